@@ -166,6 +166,7 @@ enum class mutant : std::uint8_t {
   call_repeated,
   refused_call_overtaken,
   call_begins_at_a_former_holder,
+  read_requests_count_anew,
   count, ///< How many there are.
 };
 

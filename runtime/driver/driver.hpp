@@ -362,6 +362,7 @@ private:
   storage::write_sequence identity_sequence_{}; ///< Nothing is said before this one is durable.
   storage::floor floor_;
   storage::hard_state kept_state_;          ///< Term and vote, while there is no log.
+  std::uint64_t kept_read_requests_ = 0;    ///< Likewise, though only for this life.
   storage::write_sequence drop_sequence_{}; ///< Of the newest write that drops the log.
   error halted_;
   bool verdict_due_ = false;                   ///< The reason has yet to be written to its disk.

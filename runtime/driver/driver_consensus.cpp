@@ -49,6 +49,7 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   from.state = kept_state_;
   from.lowest = floor_;
   from.last_sequence = writes_.newest();
+  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : kept_read_requests_;
   replica_ = std::make_unique<replica>(options_, std::move(from), std::move(state),
                                        rng_.fork(rng_.next()), now_ms_);
   update_core_on_space();
@@ -296,6 +297,7 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   if (mutated(mutant::vote_dropped_with_log))
     kept_state_.voted_for = {};
   kept_state_.commit = log_index{};
+  kept_read_requests_ = core.read_requests();
   floor_ = {confirmed.current.version, confirmed.applied};
   replica_.reset();
   watches_.end_all(make_error(errc::no_leader, "This node has no log any more."));

@@ -73,7 +73,8 @@ core::core(settings options, boot_state from, base::random rng)
     log_(recover_log(from)),
     configs_(recover_configurations(from, log_)),
     persistence_(from.last_sequence, log_.last().index, options.writes_in_flight_max),
-    image_(std::move(from.image)) {
+    image_(std::move(from.image)),
+    read_requests_(from.read_requests) {
   QUORATE_CHECK(options.election_ticks >= 3, "election_ticks", options.election_ticks);
   QUORATE_CHECK(options.heartbeat_ticks >= 1 && options.heartbeat_ticks < options.election_ticks,
                 "heartbeat_ticks", options.heartbeat_ticks);

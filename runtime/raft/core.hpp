@@ -144,6 +144,10 @@ public:
   const counters& counts() const noexcept;
   const storage::hard_state& hard_state() const noexcept;
   const replica& self() const noexcept;
+  /// How often leaders were asked for reads in this boot.
+  std::uint64_t read_requests() const noexcept {
+    return read_requests_;
+  }
   /// Everything on a few lines, for traces and crash reports.
   std::string describe() const;
 
@@ -334,7 +338,7 @@ private:
   std::uint64_t now_ = 0;            ///< In ticks since boot.
   base::stall_timer disk_stall_;     ///< In ticks: with the writes that it was given.
   std::uint64_t promised_until_ = 0; ///< In ticks: nobody else is elected before, with this vote.
-  std::uint64_t next_forwarded_ = 1; ///< The id of the next request for reads to a leader.
+  std::uint64_t read_requests_ = 0;  ///< To leaders, in this boot; each has its number as its id.
   std::uint64_t election_elapsed_ = 0;
   std::uint64_t election_timeout_ = 0; ///< E to 2E-1, drawn anew at every change of role or term.
 

@@ -113,7 +113,7 @@ void core::on(const envelope& m, const read_request& request) {
 void core::request_read_index(follower& self) {
   if (self.reads_waiting.empty())
     return;
-  forwarded_reads next{next_forwarded_++, now_, std::exchange(self.reads_waiting, {})};
+  forwarded_reads next{++read_requests_, now_, std::exchange(self.reads_waiting, {})};
   send(leader_, read_request{next.id});
   self.reads_asked.push_back(std::move(next));
 }

@@ -60,6 +60,9 @@ struct boot_state {
   /// Where no leader can be expected, the core doesn't wait a whole election timeout for one, but
   /// so many ticks at most. Zero: it does.
   std::uint64_t campaign_within = 0;
+  /// `core::read_requests` of the core that this boot had before: the leader's answer to one of
+  /// those may still come, and must not fit a request of this one.
+  std::uint64_t read_requests = 0;
 };
 
 } // namespace quorate::raft

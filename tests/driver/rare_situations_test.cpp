@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -64,6 +65,58 @@ TEST(an_answer_older_than_an_admission, takes_no_log_away) {
 TEST(an_answer_older_than_an_admission, that_takes_the_log_away_is_found) {
   planted bug{base::mutant::outdated_answer_retires};
   EXPECT_THROW(tell_a_member_that_it_was_out(), sim::violation);
+}
+
+// -- an answer that is older than a log -----------------------------------------------------------
+
+/// The leader's answer to the first request of `to` for reads, as it would be now.
+raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_t to) {
+  const auto& core = *c.world.at(leader).core();
+  raft::envelope out;
+  out.cluster = c.world.at(leader).node->identity().cluster;
+  out.from = core.self();
+  out.from_boot = c.world.at(leader).node->boot();
+  out.to = c.world.at(to).core()->self();
+  out.request_boot = c.world.at(to).node->boot();
+  out.config = core.active_config().version;
+  out.sender_term = core.current().current_term;
+  out.content = raft::read_reply{1, true, core.current().commit};
+  return out;
+}
+
+/// A follower reads, is parked and taken in again, misses a write, and reads again. Then the answer
+/// to its first request comes once more. Returns what it has read; nothing: it has refused.
+std::optional<std::string> read_with_the_answer_to_an_earlier_log() {
+  cluster c;
+  c.defaults.follower_reads = true;
+  c.policy.warm_spares = 0;
+  c.found(3);
+  const auto f = c.follower();
+  const auto leader = c.leader();
+  const kv::request read{kv::read_request{"key"}};
+  c.put("key", "old");
+  EXPECT_TRUE(c.ask<kv::reply>(f, read));
+  const auto late = first_read_reply(c, leader, f);
+  EXPECT_TRUE(c.intend(park_intent{c.id(f), true}).changed);
+  EXPECT_TRUE(c.comes_true([&] { return !c.has_log(f); }));
+  EXPECT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
+  EXPECT_TRUE(c.settles());
+  c.world.net().cut(leader, f);
+  c.put("key", "new");
+  c.world.time().after(sim::ms(10),
+                       [&] { hear_late(c, f, c.world.at(leader).options.address, late); });
+  const auto said = c.ask<kv::reply>(f, read).value();
+  const auto* found = std::get_if<kv::read_result>(&said);
+  return found != nullptr ? std::optional{std::string{found->value.value().view()}} : std::nullopt;
+}
+
+TEST(an_answer_to_an_earlier_log, confirms_no_read) {
+  EXPECT_EQ(read_with_the_answer_to_an_earlier_log(), std::nullopt);
+}
+
+TEST(an_answer_to_an_earlier_log, that_confirms_a_read_is_found) {
+  planted bug{base::mutant::read_requests_count_anew};
+  EXPECT_EQ(read_with_the_answer_to_an_earlier_log(), "old");
 }
 
 // -- mail of an earlier life --------------------------------------------------------------------------------

@@ -171,6 +171,7 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(call_repeated, "A call whose connection has ended is sent to the next holder."),
   PLANTED(refused_call_overtaken, "A call begins although one before it was refused."),
   PLANTED(call_begins_at_a_former_holder, "A process that stood still handles calls for what it had before."),
+  PLANTED(read_requests_count_anew, "A node that is taken in again takes an old answer for that to a new read."),
 };
 // clang-format on
 
@@ -205,6 +206,7 @@ std::vector<base::mutant> mutants_in_reach() {
     mutant::log_freed_under_image,
     mutant::old_life_moves_row,
     mutant::outdated_answer_retires,
+    mutant::read_requests_count_anew,
     // Beside what they are about, in tests/driver and tests/raft
     mutant::confirms_against_admission,
     mutant::floor_campaigns,
