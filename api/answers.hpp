@@ -57,7 +57,10 @@ template <class T, class Start>
 std::future<result<T>> call_async(Start start) {
   answer_promise<T> promise;
   auto future = promise.future();
-  start(std::move(promise));
+  if (auto may = may_promise(); !may)
+    promise(may.error());
+  else
+    start(std::move(promise));
   return future;
 }
 

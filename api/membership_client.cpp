@@ -20,6 +20,10 @@ template <class T, class Convert>
 std::future<result<T>> call_async(api::client_handle& to, client_side::call what, Convert convert) {
   api::answer_promise<T> promise;
   auto future = promise.future();
+  if (auto may = api::may_promise(); !may) {
+    promise(may.error());
+    return future;
+  }
   to.submit(std::move(what), [promise = std::move(promise), convert](client_side::answer x) {
     if (auto* failed = std::get_if<error>(&x))
       promise(std::move(*failed));

@@ -49,11 +49,6 @@ To same(From x) {
   return static_cast<To>(static_cast<std::uint8_t>(x) + 1);
 }
 
-kv::comparison comparison_of(const comparison& x) {
-  return {to_message(x.keys), same<kv::compared>(x.field), same<kv::relation>(x.how), x.number,
-          shared_bytes{x.value}};
-}
-
 std::vector<key_value> all_of(std::vector<kv::record> all) {
   std::vector<key_value> out;
   out.reserve(all.size());
@@ -66,6 +61,11 @@ std::vector<key_value> all_of(std::vector<kv::record> all) {
 
 kv::key_range to_message(const key_range& x) {
   return {x.from, x.to};
+}
+
+kv::comparison to_message(const comparison& x) {
+  return {to_message(x.keys), same<kv::compared>(x.field), same<kv::relation>(x.how), x.number,
+          shared_bytes{x.value}};
 }
 
 kv::consistency to_message(read_level x) {
@@ -121,7 +121,7 @@ kv::txn to_message(const txn& transaction) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto& from = *all[i];
     kv::txn_block block;
-    add_all(from.when, block.when, comparison_of);
+    add_all(from.when, block.when, to_message);
     add_all(from.then, block.then, step_of);
     add_all(from.otherwise, block.otherwise, step_of);
     out.blocks.push_back(std::move(block));

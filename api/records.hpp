@@ -17,6 +17,7 @@ kv::txn to_message(const txn& transaction);
 kv::put_step to_message(put_request x);
 kv::erase_step to_message(const erase_request& x);
 kv::consistency to_message(read_level x);
+kv::comparison to_message(const comparison& x);
 
 key_value to_public(kv::record x);
 range_result to_public(kv::range_result x, revision at);

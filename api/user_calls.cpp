@@ -4,6 +4,7 @@
 
 #include <cxxabi.h>
 
+#include <algorithm>
 #include <csetjmp>
 #include <exception>
 #include <future>
@@ -22,9 +23,17 @@ thread_local bool is_actor_thread = false;
 
 } // namespace
 
+result<void> may_promise() {
+  if (current_callback != callback_kind::procedure)
+    return {};
+  return make_error(errc::invalid_argument,
+                    "A procedure waits for nobody, because its node waits for it: it reads and "
+                    "writes by its procedure_call.");
+}
+
 result<void> may_wait() {
   if (current_callback != callback_kind::must_not_block)
-    return {};
+    return may_promise();
   return make_error(
     errc::invalid_argument,
     "This call waits, and was made in a callback, on the thread that would bring its "
@@ -38,11 +47,11 @@ bool within_callback() noexcept {
 bool is_needed_by_others() noexcept {
   return current_callback == callback_kind::none
            ? is_actor_thread
-           : current_callback == callback_kind::must_not_block;
+           : current_callback >= callback_kind::must_not_block;
 }
 
 callback_scope::callback_scope(callback_kind kind) noexcept : before_(current_callback) {
-  current_callback = current_callback == callback_kind::must_not_block ? current_callback : kind;
+  current_callback = current_callback >= callback_kind::must_not_block ? std::max(current_callback, kind) : kind;
 }
 
 callback_scope::~callback_scope() {

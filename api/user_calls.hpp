@@ -20,8 +20,12 @@ bool within_callback() noexcept;
 /// Whether other work, and maybe the very thing that is waited for, needs this thread.
 bool is_needed_by_others() noexcept;
 
-/// What a callback may do on its thread: some threads bring the answers of other calls, too.
-enum class callback_kind { none, may_block, must_not_block };
+/// Refuses all calls of a procedure that give a future: it could only wait for that for ever.
+result<void> may_promise();
+
+/// What a callback may do on its thread, each less than the one before: some threads bring the
+/// answers of other calls, too, and a procedure has that of its node.
+enum class callback_kind { none, may_block, must_not_block, procedure };
 
 /// Marks this thread as within a callback for its lifetime.
 class callback_scope {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 namespace quorate {
 
@@ -39,15 +40,23 @@ struct goodbye {
   boot_number boot; ///< The life that ends. A later one is back.
 };
 
+/// "These are my procedures." Said to the leader now and then, by each replica that has some: so it
+/// can tell a caller who has one that it lacks itself.
+struct procedure_list {
+  fingerprint cluster;
+  raft::replica from;
+  std::vector<std::string> names;
+};
+
 using node_message = std::variant<
   raft::envelope, membership::register_request, membership::register_reply,
   membership::join_request, membership::join_reply, discover_request, discover_reply,
-  storage_in_use, goodbye, membership::founder_word, membership::first_entry>;
+  storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list>;
 
 /// What a build has to know to read the message.
 constexpr std::uint16_t feature_level_of(const node_message& x) noexcept {
   constexpr std::size_t of_first_level = 9;
-  return x.index() < of_first_level ? 1 : 3;
+  return x.index() < of_first_level ? 1 : std::holds_alternative<procedure_list>(x) ? 4 : 3;
 }
 
 /// A message on its way from one address to another.
@@ -82,6 +91,12 @@ template <class Inspector>
 inspected<Inspector, goodbye> inspect(Inspector& f, goodbye& x) {
   return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
                             f.field("boot", x.boot));
+}
+
+template <class Inspector>
+inspected<Inspector, procedure_list> inspect(Inspector& f, procedure_list& x) {
+  return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
+                            f.field("names", x.names));
 }
 
 template <class Inspector>

@@ -7,6 +7,7 @@
 #include "messages/image.hpp"
 #include "messages/inspect.hpp"
 #include "messages/kv.hpp"
+#include "messages/procedure.hpp"
 #include "messages/txn.hpp"
 
 #include <cstdint>
@@ -65,10 +66,11 @@ struct housekeeping {
   std::vector<lease_id> lease_ends; ///< Their time is over.
 };
 
-/// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 has the others.
+/// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 the next two,
+/// and format 3 the last.
 struct command {
   std::uint16_t format = 1;
-  std::variant<open_session, session_write, session_change, housekeeping> content;
+  std::variant<open_session, session_write, session_change, housekeeping, session_procedure> content;
 };
 
 // -- requests -------------------------------------------------------------------------------------
@@ -105,7 +107,12 @@ struct store_status_request {
 
 using store_request = std::variant<range_request, txn_read_request, change_request,
                                    keep_alive_request, lease_request, store_status_request,
-                                   image_request>;
+                                   image_request, procedure_request>;
+
+/// What a build has to know to read the request.
+constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
+  return std::holds_alternative<procedure_request>(x) ? procedures_feature_level : 3;
+}
 
 /// Why nothing was done.
 struct refusal {
@@ -148,7 +155,7 @@ struct store_state {
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
-                                 store_state, image_part>;
+                                 store_state, image_part, procedure_reply>;
 
 // -- fields ---------------------------------------------------------------------------------------
 

@@ -157,6 +157,7 @@ public:
   void update(const node_troubles& troubles) {
     std::optional<wait_lines::line> wait;
     std::optional<slow_lines::line> slow;
+    std::vector<slow_procedure> procedures;
     bool other_cluster_changed = false;
     bool was_founded = false;
     bool has_few_files = false;
@@ -176,6 +177,7 @@ public:
                       && !std::exchange(few_files_logged_, true);
       wait = wait_lines_.update(troubles.waits_for, clock::now());
       slow = slow_lines_.update(troubles, clock::now());
+      procedures = procedure_lines_.update(troubles, clock::now());
     }
     if (was_founded) // Only an operator can tell whether that is right.
       write(level::warn, {{"event", "table"},
@@ -192,6 +194,11 @@ public:
                           {"why", wait->reason.message}});
     if (slow)
       write(level::warn, fields_of(*slow));
+    for (const auto& each : procedures)
+      write(level::warn, {{"event", "slow_procedure"},
+                          {"procedure", each.name},
+                          {"slow_runs", each.slow_runs},
+                          {"longest_ms", each.longest_ms}});
     if (other_cluster_changed && troubles.other_cluster.code != errc::none)
       write(level::err, {{"event", "other_cluster"},
                          {"code", text_of(to_string(troubles.other_cluster.code))},
@@ -288,6 +295,7 @@ private:
   bool few_files_logged_ = false;
   std::vector<std::string> hanging_shards_;
   std::vector<std::string> hanging_calls_;
+  procedure_lines procedure_lines_;
   clock::time_point refusal_second_;
   std::uint32_t refusals_in_second_ = 0;
   std::uint64_t skipped_refusals_ = 0;

@@ -40,6 +40,19 @@ std::optional<slow_lines::line> slow_lines::update(const node_troubles& troubles
   return out;
 }
 
+std::vector<slow_procedure> procedure_lines::update(const node_troubles& troubles,
+                                                    clock::time_point now) {
+  std::vector<slow_procedure> out;
+  if (!spacing_.may_write(now))
+    return out;
+  for (const auto& each : troubles.slow_procedures)
+    if (std::exchange(logged_runs_[each.name], each.slow_runs) != each.slow_runs)
+      out.push_back(each);
+  if (!out.empty())
+    spacing_.wrote(now);
+  return out;
+}
+
 std::vector<shard_lines::line> shard_lines::update(const node_status& status) {
   std::vector<line> out;
   for (const auto& each : status.counters)

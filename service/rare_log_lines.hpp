@@ -64,6 +64,20 @@ private:
   std::uint64_t logged_total_ = 0; ///< `node_troubles::slow_total` at the last line.
 };
 
+/// Lines about procedures that have been slow since the last ones, which were some time ago.
+///
+/// Thread safety: none.
+class procedure_lines {
+public:
+  using clock = line_spacing::clock;
+
+  std::vector<slow_procedure> update(const node_troubles& troubles, clock::time_point now);
+
+private:
+  line_spacing spacing_{std::chrono::seconds{10}, std::chrono::minutes{10}};
+  std::map<std::string, std::uint64_t> logged_runs_;
+};
+
 /// Lines about the shards that the process holds.
 ///
 /// Thread safety: none.

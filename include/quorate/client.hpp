@@ -4,6 +4,7 @@
 #include <quorate/export.hpp>
 #include <quorate/lease.hpp>
 #include <quorate/lock.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/range.hpp>
 #include <quorate/result.hpp>
 #include <quorate/txn.hpp>
@@ -150,6 +151,14 @@ public:
   result<store_status> status(read_level level = read_level::linearizable);
   std::future<result<store_status>> async_status(read_level level = read_level::linearizable);
   void status(read_level level, callback<store_status> done);
+
+  // -- the service's own steps (procedure.hpp) -----------------------------------------------------
+
+  /// Has the leader run that procedure on an input of up to 2 MiB. Errors: the procedure's own, as
+  /// of the error's `at`; `procedure_failed` if it throws; `unknown_procedure`.
+  result<procedure_result> call(std::string name, std::string input);
+  std::future<result<procedure_result>> async_call(std::string name, std::string input);
+  void call(std::string name, std::string input, callback<procedure_result> done);
 
   // -- what ends with whoever holds it (lease.hpp, lock.hpp) ---------------------------------------
 

@@ -62,6 +62,8 @@ enum class errc : std::uint16_t {
   lease_unknown = 64,    ///< There is no such lease, or it has ended.
   lease_exists = 65,     ///< Another lease has this id.
   too_many_leases = 66,  ///< There are as many leases as the store takes.
+  unknown_procedure = 67, ///< The leader has no procedure of that name; the sentence says who has.
+  procedure_failed = 68,  ///< The procedure has refused the call, or thrown; nothing was written.
 
   // -- 100 to 149: identity -----------------------------------------------------------------------
   storage_not_empty = 100,    ///< Provisioning needs empty storage.

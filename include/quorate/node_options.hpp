@@ -5,6 +5,7 @@
 #include <quorate/export.hpp>
 #include <quorate/membership.hpp>
 #include <quorate/notice.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
 #include <quorate/tls.hpp>
 
@@ -116,6 +117,9 @@ struct node_options {
   /// When this process has died, others have its part of shared work (quorate/shards.hpp) after so
   /// long; 1 s to 1 h.
   std::chrono::milliseconds work_lease{10'000};
+
+  /// What `client::call` runs while this node leads. All nodes that may lead have the same names.
+  procedure_table procedures{};
 
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;

@@ -24,6 +24,13 @@ struct slow_request {
   errc outcome = errc::none;   ///< What it was refused with, if it was.
 };
 
+/// A procedure of which a run took longer than 50 ms. All writes have waited for it.
+struct slow_procedure {
+  std::string name{};
+  std::uint64_t slow_runs = 0;
+  std::uint64_t longest_ms = 0;
+};
+
 /// Thread safety: plain values.
 struct node_troubles {
   /// For what the node waits that isn't registered yet, that knows no leader, or that has halted
@@ -50,6 +57,8 @@ struct node_troubles {
   /// Calls to this process that its `on_call` hasn't answered for longer than
   /// `shards_options::patience`, by set and key: `carts/customer/17`.
   std::vector<std::string> hanging_calls{};
+  /// In this life of the node, by name.
+  std::vector<slow_procedure> slow_procedures{};
 };
 
 } // namespace quorate

@@ -4,6 +4,7 @@
 
 #include <quorate/export.hpp>
 #include <quorate/membership.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
 
 #include <chrono>
@@ -70,6 +71,8 @@ struct local_cluster_options {
   std::uint64_t memory_limit_bytes = 0;
   /// As in `node_options`. Each client of the cluster counts as a process of its own.
   std::chrono::milliseconds work_lease{10'000};
+  /// As in `node_options`. Each node has a copy.
+  procedure_table procedures{};
 
   /// The default policy with timers of milliseconds.
   QUORATE_EXPORT static membership_policy local_policy();

@@ -32,6 +32,7 @@
 #include <quorate/options.hpp>
 #include <quorate/port_places.hpp>
 #include <quorate/presence.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/queue.hpp>
 #include <quorate/range.hpp>
 #include <quorate/recover.hpp>

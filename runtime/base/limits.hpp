@@ -72,6 +72,25 @@ inline constexpr std::size_t job_bytes_max = std::size_t{1} << 20;
 /// Jobs that a process does at a time, each on a thread of its own if it waits.
 inline constexpr std::size_t jobs_at_a_time_max = 10'000;
 
+// -- procedures: all writes wait while one runs ---------------------------------------------------
+/// Of a node, which tells its leader their names every second.
+inline constexpr std::size_t procedures_max = 1'024;
+/// Keys that one run reads or writes, each time counted: some milliseconds.
+inline constexpr std::size_t procedure_steps_max = 10'000;
+/// Keys of one of its ranges.
+inline constexpr std::size_t procedure_range_max = 1'000;
+/// Keys and values that it reads: as much as a transaction answers.
+inline constexpr std::size_t procedure_read_bytes_max = txn_answer_bytes_max;
+/// Those that it writes: the longest key with the longest value. With the answer, they are no
+/// longer than a request.
+inline constexpr std::size_t procedure_write_bytes_max = key_bytes_max + value_bytes_max;
+/// What it returns. A session keeps all answers that its client may wait for, and as many again.
+inline constexpr std::size_t procedure_answer_bytes_max = std::size_t{16} << 10;
+/// Calls that wait at the leader, with the writes that wait behind them: all that 128 clients have
+/// under way.
+inline constexpr std::size_t procedure_backlog_max = 16'384;
+inline constexpr std::size_t procedure_backlog_bytes_max = std::size_t{64} << 20;
+
 // -- names and lists in membership ----------------------------------------------------------------
 /// Names and addresses travel in every view.
 inline constexpr std::size_t name_bytes_max = 255;

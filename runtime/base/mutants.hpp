@@ -167,6 +167,13 @@ enum class mutant : std::uint8_t {
   refused_call_overtaken,
   call_begins_at_a_former_holder,
   read_requests_count_anew,
+  procedure_answer_not_kept,
+  procedure_builds_on_refused_writes,
+  procedure_answers_without_entry,
+  refused_procedure_not_in_snapshot,
+  procedure_never_waits,
+  procedure_overlooks_lease_end,
+  procedure_guesses_revisions,
   count, ///< How many there are.
 };
 

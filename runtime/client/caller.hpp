@@ -43,7 +43,7 @@ namespace quorate::client_side {
 using call_id = strong<struct client_call_tag, std::uint64_t>;
 
 /// A call as the user made it.
-using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::store_request,
+using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation, kv::store_request,
                           membership::reconfigure_request, ops::question, ops::nodes_request,
                           ops::transfer_request>;
 

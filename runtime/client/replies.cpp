@@ -35,18 +35,21 @@ errc outcome_in(const reply_content& reply) {
     return written != nullptr ? written->outcome : errc::none;
   }
   const auto* store = std::get_if<kv::store_reply>(&reply);
-  const auto* changed = store != nullptr ? std::get_if<kv::change_result>(store) : nullptr;
+  if (const auto* called = std::get_if<kv::procedure_reply>(store))
+    return called->outcome;
+  const auto* changed = std::get_if<kv::change_result>(store);
   return changed != nullptr ? changed->outcome : errc::none;
 }
 
 bool has_lost_only_reads(const reply_content& reply) {
-  if (outcome_in(reply) != errc::answer_forgotten)
+  const auto* changed = std::get_if<kv::change_result>(std::get_if<kv::store_reply>(&reply));
+  if (changed == nullptr || changed->outcome != errc::answer_forgotten)
     return false;
   const auto writes = [](const kv::step_done& x) {
     const auto* erased = std::get_if<kv::erase_done>(&x);
     return std::holds_alternative<kv::put_done>(x) || (erased != nullptr && erased->count != 0);
   };
-  const auto& done = std::get<kv::change_result>(std::get<kv::store_reply>(reply)).done;
+  const auto& done = changed->done;
   return std::none_of(done.blocks.begin(), done.blocks.end(), [&](const kv::block_done& x) {
     return std::any_of(x.steps.begin(), x.steps.end(), writes);
   });

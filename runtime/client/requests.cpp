@@ -17,6 +17,8 @@ result<void> check_call(const call& request) {
     return kv::check_request(kv::request{*read});
   if (const auto* change = std::get_if<kv::change>(&request))
     return kv::check_change(*change);
+  if (const auto* run = std::get_if<kv::invocation>(&request))
+    return kv::check_invocation(*run);
   if (const auto* asked = std::get_if<kv::store_request>(&request))
     return kv::check_request(*asked);
   return {};
@@ -24,7 +26,7 @@ result<void> check_call(const call& request) {
 
 bool is_write(const call& what) {
   return std::holds_alternative<kv::put>(what) || std::holds_alternative<kv::erase>(what)
-         || std::holds_alternative<kv::change>(what);
+         || std::holds_alternative<kv::change>(what) || std::holds_alternative<kv::invocation>(what);
 }
 
 bool is_local(const call& what) {
@@ -49,6 +51,8 @@ request_content write_request_of(const call& what, const write_numbers& as) {
   if (const auto* change = std::get_if<kv::change>(&what))
     return kv::store_request{
       kv::make_change_request(kv::session_change{as.session, as.sequence, as.ack_below, *change})};
+  if (const auto* run = std::get_if<kv::invocation>(&what))
+    return kv::store_request{kv::procedure_request{as.session, as.sequence, as.ack_below, *run}};
   const auto* put = std::get_if<kv::put>(&what);
   auto content = put != nullptr ? kv::write{*put} : kv::write{std::get<kv::erase>(what)};
   return kv::request{kv::make_write_request(

@@ -72,6 +72,12 @@ struct sizes {
   std::uint64_t operator()(const goodbye&) const {
     return small_bytes;
   }
+  std::uint64_t operator()(const procedure_list& m) const {
+    auto sum = small_bytes;
+    for (const auto& name : m.names)
+      sum += name.size();
+    return sum;
+  }
   std::uint64_t operator()(const membership::founder_word& m) const {
     auto sum = row_bytes + m.self.name.size() + m.self.address.size();
     for (const auto& node : m.wants.nodes)

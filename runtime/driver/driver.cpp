@@ -78,7 +78,8 @@ driver::driver(options from, const storage::recovered& disk, base::random rng, s
     outsider_(options_, rng.fork(2)),
     leader_heard_{{}, {}, now_ms},
     seeds_asked_ms_(now_ms),
-    founders_(membership::charter{}, membership::founder{}, storage::recovered{}, rng, now_ms) {
+    founders_(membership::charter{}, membership::founder{}, storage::recovered{}, rng, now_ms),
+    procedures_(options_.procedures, election_timeout_ms() * 1'000) {
   if (disk.identity) {
     marker_ = *disk.identity;
   } else {
@@ -173,6 +174,7 @@ void driver::tick(std::uint64_t now_ms) {
   if (replica_ != nullptr) {
     replica_->tick(now_ms_);
     end_isolated_watches();
+    tell_procedures();
   }
   follow_restoration();
   founders_.tick(now_ms_);
@@ -180,6 +182,8 @@ void driver::tick(std::uint64_t now_ms) {
   contact_leader();
   if (leads()) {
     leadership_->tick();
+    leadership_->calls().ahead.applied(replica_->state.applied().index,
+ replica_->state.sessions().last_refused_procedure());
     if (leadership_->observation_due(now_ms_, options_.observe_ms))
       observe();
     call_silent_outsiders();
@@ -240,6 +244,7 @@ effects driver::take_effects() {
   if (speaks()) {
     propose_housekeeping();
     process_ready();
+    resume_calls();
   }
   continue_stop();
   finish_transfer();

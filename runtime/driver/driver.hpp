@@ -49,6 +49,7 @@
 #include "runtime/driver/stopping_node.hpp"
 #include "runtime/kv/watches.hpp"
 #include "runtime/membership/founders.hpp"
+#include "runtime/procedures/catalog.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -124,8 +125,8 @@ public:
   effects take_effects();
   /// Whether `take_effects` would return anything.
   bool has_effects() const noexcept;
-  /// Whether it left work for the next turn, which is to come at once: old events of watches, and a
-  /// snapshot that somebody waits for. What comes meanwhile has its turn between.
+  /// Whether it left work for the next turn, which is to come at once: old events of watches, calls
+  /// of procedures, and a snapshot that somebody waits for. What comes meanwhile has its turn between.
   bool has_more_to_do() const noexcept;
 
   /// When `tick` next has something to do, if nothing else happens until then: a log wants every
@@ -139,6 +140,9 @@ public:
   ops::nodes_reply nodes() const;
   /// As this node has applied it, without history; of version 0 if it has no log.
   nodes_view table() const;
+  std::vector<slow_procedure> slow_procedures() const {
+    return procedures_.slow();
+  }
   /// Null if it has no log.
   const raft::core* consensus() const noexcept;
   const machine::machine* state() const noexcept;
@@ -296,6 +300,8 @@ private:
 
   // -- clients and operators (driver_requests.cpp) ------------------------------------------------
   void propose(request_token token, shared_bytes command);
+  result<log_index> append(request_token token, const std::optional<kv::write_name>& name,
+                           shared_bytes command);
   error lack_of_space() const;
   void read(request_token token, kv::read_request what);
   void await_read(request_token token, pending_read what);
@@ -313,6 +319,7 @@ private:
   // -- ranges and transactions (driver_store.cpp), images (driver_images.cpp) ---------------------
   bool has_history() const noexcept;
   error without_history() const;
+  error below_level(std::uint16_t needed, const char* what) const;
   kv::store_reply look_up(const kv::store_request& content) const;
   void serve(const store_read& what);
   void copy_image(request_token token, const kv::image_request& what);
@@ -328,6 +335,23 @@ private:
   bool take_history_needed() noexcept;
   bool history_waits(bool watched) const;
   std::uint64_t history_limit_bytes() const noexcept;
+
+  // -- procedures (driver_procedures.cpp) ---------------------------------------------------------
+  void call(request_token token, kv::procedure_request what);
+  void take_turn(procedures::waiting_call call);
+  void follow_log();
+  void run(procedures::waiting_call call);
+  void propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said);
+  void postpone(procedures::waiting_call call, log_index until);
+  bool hold_back(request_token token, const kv::write_name& name, const shared_bytes& command);
+  void refuse(request_token token, const kv::write_name& name, error why);
+  bool has_calls_due() const noexcept;
+  void resume_calls();
+  void finish_call(request_token token, log_index entry, kv::procedure_reply* reply);
+  void refuse_backlog();
+  void tell_procedures();
+  void on(const std::string& from, procedure_list& m);
+  error unknown_procedure(const std::string& name) const;
 
   // -- watches (driver_watches.cpp) ---------------------------------------------------------------
   void serve(const kv::awaited_watch& what);
@@ -388,6 +412,11 @@ private:
   std::unique_ptr<replica> replica_;     ///< Null while it has no log.
   std::optional<leadership> leadership_; ///< From the core's election on.
   std::optional<stopping_node> stopping_;
+
+  // -- its procedures -----------------------------------------------------------------------------
+  procedures::catalog procedures_;
+  node_id listed_to_{};          ///< The leader that was told of them last,
+  std::uint64_t listed_ms_ = 0; ///< and when.
 
   // -- those who watch keys -----------------------------------------------------------------------
   kv::watches watches_;

@@ -163,7 +163,7 @@ void driver::process_ready() {
 }
 
 bool driver::has_more_to_do() const noexcept {
-  return watches_.has_work()
+  return watches_.has_work() || has_calls_due()
          || (speaks() && replica_ != nullptr && replica_->snapshot_step(now_ms_) != 0);
 }
 
@@ -235,6 +235,9 @@ void driver::apply(const raft::entry& e) {
     answer(pending.token, kv::reply{std::move(*written)});
   else if (auto* changed = std::get_if<kv::change_result>(&outcome))
     answer(pending.token, kv::store_reply{std::move(*changed)});
+  else if (auto* called = std::get_if<kv::procedure_reply>(&outcome);
+           called != nullptr || std::holds_alternative<machine::procedure_outdated>(outcome))
+    finish_call(pending.token, e.index, called);
   else
     QUORATE_CHECK(false, "index", e.index.value);
 }

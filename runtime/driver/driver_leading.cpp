@@ -79,9 +79,11 @@ void driver::establish_leadership() {
 void driver::end_leadership(membership::leadership_lost why) {
   if (leads())
     effects_.controller.push_back(std::move(why));
-  if (leadership_)
-    for (const auto& [token, which] : leadership_->take_kept_later())
-      answer(token, kv::reply{make_error(errc::no_leader)});
+  if (!leadership_)
+    return;
+  for (const auto& [token, which] : leadership_->take_kept_later())
+    answer(token, kv::reply{make_error(errc::no_leader)});
+  refuse_backlog();
   leadership_.reset();
 }
 

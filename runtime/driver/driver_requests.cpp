@@ -35,19 +35,27 @@ void driver::propose(request_token token, shared_bytes command) {
   if (replica_->core.current().role != raft::role_kind::leader)
     return answer(token, kv::reply{not_leader()});
   const auto name = kv::name_of(command);
-  if (name && replica_->writes.join(*name, token))
+  if (name && (replica_->writes.join(*name, token) || hold_back(token, *name, command)))
     return;
+  if (const auto at = append(token, name, std::move(command)); !at)
+    answer(token, kv::reply{at.error()});
+}
+
+/// `token` is answered when the entry is applied, unless there is none.
+result<log_index> driver::append(request_token token, const std::optional<kv::write_name>& name,
+                                 shared_bytes command) {
   auto lack = lack_of_space();
   if (lack.code == errc::none)
     lack = machine::lack_of_memory(replica_->state, command, options_.memory_limit_bytes);
   if (lack.code != errc::none) {
     counters_.count(lack.code);
-    return answer(token, kv::reply{std::move(lack)});
+    return lack;
   }
   auto at = replica_->core.propose({std::move(command)}, log_time_ms());
   if (!at)
-    return answer(token, kv::reply{at.error()});
+    return at.error();
   replica_->writes.add(*at, name, token);
+  return at->index;
 }
 
 /// Why what a client asks for isn't proposed; none: it may be.
@@ -276,6 +284,7 @@ ops::node_status driver::status() const {
   out.halted = halted();
   out.room = space_.own();
   out.counters = counters_.table();
+  procedures_.add_counters(out.counters);
   if (marker_.id)
     out.position = outsider_.view().own ? to_string(membership::position_of(*outsider_.view().own))
                                         : "unknown";

@@ -32,6 +32,8 @@ void driver::request(request_token token, kv::store_request content) {
     return answer(token, refusal_of(fits.error()));
   if (replica_ == nullptr || departed())
     return answer(token, kv::reply{not_leader()});
+  if (auto* procedure = std::get_if<kv::procedure_request>(&content))
+    return call(token, std::move(*procedure));
   auto* change = std::get_if<kv::change_request>(&content);
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
     return answer(token, kv::reply{without_history()});
@@ -59,16 +61,19 @@ bool driver::has_history() const noexcept {
   return replica_ != nullptr && replica_->state.store().has_history();
 }
 
-/// A replica that lags behind may not know yet that the others have come further.
 error driver::without_history() const {
+  return below_level(machine::store_feature_level, "ranges, transactions, watches and leases");
+}
+
+/// A replica that lags behind may not know yet that the others have come further.
+error driver::below_level(std::uint16_t needed, const char* what) const {
   if (!leads())
     return not_leader();
   const auto& nodes = replica_->state.nodes();
-  const auto behind = membership::names_below(nodes, machine::store_feature_level);
+  const auto behind = membership::names_below(nodes, needed);
   return make_error(
     errc::feature_level_too_low,
-    "ranges, transactions, watches and leases need feature level "
-      + std::to_string(machine::store_feature_level) + ", and the cluster is at level "
+    std::string{what} + " need feature level " + std::to_string(needed) + ", and the cluster is at level "
       + std::to_string(nodes.feature_level()) + ": "
       + (behind.empty() ? "it rises as soon as the present change of members is done."
                         : "it rises when these run a newer build, and without a lower "

@@ -7,10 +7,12 @@
 
 #include "messages/controller.hpp"
 #include "runtime/driver/lease_clock.hpp"
+#include "runtime/driver/procedure_calls.hpp"
 #include "runtime/membership/nodes_config.hpp"
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -45,6 +47,12 @@ public:
   }
   const lease_clock& leases() const noexcept {
     return leases_;
+  }
+  procedure_calls& calls() noexcept {
+    return *calls_;
+  }
+  const procedure_calls& calls() const noexcept {
+    return *calls_;
   }
   /// Whether a tick has passed since the last time.
   bool housekeeping_due(std::uint64_t now_ms) noexcept {
@@ -127,6 +135,8 @@ private:
   std::uint64_t compacted_ms_ = 0;
   std::optional<std::uint64_t> watched_ms_; ///< When that was heard last.
   std::vector<kept_leases> kept_later_;
+  /// Apart, because each node has room for a leadership, and few lead.
+  std::unique_ptr<procedure_calls> calls_ = std::make_unique<procedure_calls>();
 
   std::uint64_t observed_ms_ = 0;
   std::uint32_t early_observations_ = 0; ///< Since the last tick.

@@ -3,9 +3,11 @@
 
 #include "messages/founding.hpp"
 #include "messages/membership.hpp"
+#include "runtime/procedures/catalog.hpp"
 #include "runtime/raft/settings.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -61,6 +63,8 @@ struct options {
   /// addresses are among the seeds, too.
   std::vector<membership::initial_node> initial_nodes;
   membership_policy initial_policy; ///< Of the cluster that they found.
+  /// What it runs for clients while it leads; null: nothing.
+  std::shared_ptr<const procedures::table> procedures;
 };
 
 } // namespace quorate::driver

@@ -45,6 +45,14 @@ public:
     QUORATE_CHECK(fresh, "index", at.index.value);
   }
 
+  /// The write has no entry yet, but others may join it; or it isn't to get one any more.
+  void expect(const kv::write_name& name, request_token who) {
+    named_[name] = who;
+  }
+  void forget(const kv::write_name& name) {
+    named_.erase(name);
+  }
+
   /// `who` waits, too, for the write of that name. False if none is under way.
   bool join(const kv::write_name& name, request_token who) {
     const auto found = named_.find(name);

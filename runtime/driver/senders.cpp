@@ -34,6 +34,9 @@ struct claim_in {
   claimed_sender operator()(const goodbye& m) const {
     return {m.cluster, m.from, m.boot};
   }
+  claimed_sender operator()(const procedure_list& m) const {
+    return {m.cluster, m.from, {}};
+  }
   template <class Other>
   claimed_sender operator()(const Other&) const {
     return {};

@@ -28,28 +28,42 @@ std::size_t size_of(const write& x) {
 }
 
 /// Of what its steps put: the rest is short.
-std::size_t size_of(const change& x) {
+std::size_t size_of(const txn& x) {
   std::size_t out = 0;
-  if (const auto* all = std::get_if<txn>(&x))
-    for (const auto& block : all->blocks)
-      for (const auto* branch : {&block.then, &block.otherwise})
-        for (const auto& step : *branch)
-          if (const auto* put = std::get_if<put_step>(&step))
-            out += step_overhead_bytes + put->key.size() + put->value.size();
+  for (const auto& block : x.blocks)
+    for (const auto* branch : {&block.then, &block.otherwise})
+      for (const auto& step : *branch)
+        if (const auto* put = std::get_if<put_step>(&step))
+          out += step_overhead_bytes + put->key.size() + put->value.size();
   return out;
+}
+
+std::size_t size_of(const session_write& x) {
+  return size_of(x.content);
+}
+
+std::size_t size_of(const session_change& x) {
+  const auto* all = std::get_if<txn>(&x.content);
+  return all != nullptr ? size_of(*all) : 0;
+}
+
+std::size_t size_of(const session_procedure& x) {
+  return size_of(x.writes) + x.answer.text.size();
 }
 
 /// The encoding of a client's command, without room that nobody needs: logs keep it as it is.
 template <class What>
 std::string encoded(std::uint16_t format, What what) {
   std::string out;
-  out.reserve(overhead_bytes + size_of(what.content));
+  out.reserve(overhead_bytes + size_of(what));
   base::encoder{out}.value(command{format, std::move(what)});
   return out;
 }
 
 /// Of commands that 0.1.0 doesn't know.
 constexpr std::uint16_t second_format = 2;
+/// Of those that 0.2.0 doesn't know.
+constexpr std::uint16_t third_format = 3;
 
 /// Where `Content` stands in a variant: so it is written.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -65,9 +79,10 @@ constexpr auto session_change_index = index_in<session_change, decltype(command:
 constexpr auto txn_index = index_in<txn, change>();
 constexpr auto put_step_index = index_in<put_step, txn_step>();
 
-bool is_known_before(const command& x) {
-  return std::holds_alternative<open_session>(x.content)
-         || std::holds_alternative<session_write>(x.content);
+std::uint16_t format_for(const command& x) {
+  if (x.content.index() <= session_write_index)
+    return command{}.format;
+  return std::holds_alternative<session_procedure>(x.content) ? third_format : second_format;
 }
 
 } // namespace
@@ -82,6 +97,10 @@ change_request make_change_request(session_change what) {
 
 shared_bytes make_housekeeping(housekeeping what) {
   return base::encode(command{second_format, std::move(what)});
+}
+
+shared_bytes make_procedure_entry(session_procedure what) {
+  return encoded(third_format, std::move(what));
 }
 
 shared_bytes make_open_session() {
@@ -145,7 +164,7 @@ std::string_view key_of(const shared_bytes& command) {
 
 result<command> read_command(const shared_bytes& from) {
   auto found = base::decode_sharing<command>(from);
-  if (found && found->format != (is_known_before(*found) ? command{}.format : second_format))
+  if (found && found->format != format_for(*found))
     return make_error(errc::malformed, "The command has format " + std::to_string(found->format)
                                          + ", which this build doesn't know.");
   return found;

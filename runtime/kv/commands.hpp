@@ -31,6 +31,9 @@ write_request make_write_request(session_write what);
 change_request make_change_request(session_change what);
 shared_bytes make_housekeeping(housekeeping what);
 
+/// Likewise for what needs feature level 4.
+shared_bytes make_procedure_entry(session_procedure what);
+
 /// The payload of an entry that opens a session.
 shared_bytes make_open_session();
 

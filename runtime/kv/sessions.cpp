@@ -69,8 +69,10 @@ sessions::turn sessions::take_turn_in(session& state, numbered command, Do now) 
   const auto known = state.answers.find(command.sequence);
   if (known != state.answers.end() && !mutated(mutant::session_executes_again))
     return {errc::none, &known->second};
-  remember(state, command.sequence, now());
-  keep_bounds(state);
+  if (std::optional<answer> made = now()) {
+    remember(state, command.sequence, std::move(*made));
+    keep_bounds(state);
+  }
   return {};
 }
 
@@ -87,7 +89,7 @@ write_result sessions::execute(session_write what, std::uint64_t log_time_ms, st
 
 change_result sessions::execute(session_change change, std::uint64_t log_time_ms, store& target) {
   change_result out;
-  with_changes_ = true;
+  newest_kind_ = std::max(newest_kind_, answer_kind::change);
   const auto taken = take_turn({change.session, change.sequence, change.ack_below}, log_time_ms,
                                [&] {
                                  out = target.execute(std::move(change.content));
@@ -99,6 +101,44 @@ change_result sessions::execute(session_change change, std::uint64_t log_time_ms
     return out;
   auto again = base::decode<change_result>(taken.known->current.view());
   return again ? std::move(again).value() : out;
+}
+
+std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
+                                                 std::uint64_t log_time_ms, store& target) {
+  newest_kind_ = answer_kind::procedure;
+  const bool is_outdated = call.computed_at < last_refused_procedure_
+                           && !mutated(mutant::procedure_builds_on_refused_writes);
+  bool lacks_writes = !call.writes.blocks.empty();
+  std::optional<procedure_reply> out;
+  const auto now = [&]() -> std::optional<answer> {
+    if (is_outdated)
+      return std::nullopt;
+    const auto refused = lacks_writes ? target.execute(std::move(call.writes)).outcome : errc::none;
+    lacks_writes = refused != errc::none;
+    if (lacks_writes)
+      call.answer = {refused, std::string{sentence(refused)}};
+    out = procedure_reply{errc::none, target.current(), std::move(call.answer)};
+    if (mutated(mutant::procedure_answer_not_kept))
+      return std::nullopt;
+    return answer_of(*out);
+  };
+  const auto taken = take_turn({call.session, call.sequence, call.ack_below}, log_time_ms, now);
+  // Whoever has seen the writes of an outdated entry is outdated already.
+  if (lacks_writes && !is_outdated)
+    last_refused_procedure_ = index;
+  if (taken.refused != errc::none)
+    return procedure_reply{taken.refused, {}, {}};
+  if (taken.known == nullptr)
+    return out;
+  if (taken.known->kind != answer_kind::procedure) // Its client has used one number twice.
+    return procedure_reply{errc::outcome_unknown, {}, {}};
+  return base::decode<procedure_reply>(taken.known->current.view()).value();
+}
+
+bool sessions::would_execute(session_id id, std::uint64_t sequence) const {
+  const auto found = open_.find(id);
+  return found != open_.end() && sequence >= found->second.low_water
+         && found->second.answers.count(sequence) == 0;
 }
 
 sessions::answer sessions::answer_of(const write_result& x) {
@@ -114,7 +154,7 @@ sessions::answer sessions::answer_of(const write_result& x) {
 /// What it has read is left out if that is too much: whoever repeats it reads at its revision.
 sessions::answer sessions::answer_of(change_result change) {
   answer out;
-  out.of_change = true;
+  out.kind = answer_kind::change;
   out.outcome = change.outcome;
   out.at = change.at;
   out.has_current = true;
@@ -127,6 +167,15 @@ sessions::answer sessions::answer_of(change_result change) {
     bytes = base::encode(change);
   }
   out.current = std::move(bytes);
+  return out;
+}
+
+sessions::answer sessions::answer_of(const procedure_reply& x) {
+  answer out;
+  out.kind = answer_kind::procedure;
+  out.at = x.at;
+  out.has_current = true;
+  out.current = base::encode(x);
   return out;
 }
 
@@ -211,8 +260,8 @@ std::uint64_t sessions::hash_of(std::uint64_t sequence, const answer& x) {
   result.add(x.at.value);
   result.add(std::uint64_t{x.has_current});
   result.add(x.current.view());
-  if (x.of_change) // Else it is the hash of 0.1.0.
-    result.add(std::uint64_t{1});
+  if (x.kind != answer_kind::write) // Else it is the hash of 0.1.0.
+    result.add(static_cast<std::uint64_t>(x.kind));
   return result.value();
 }
 
@@ -231,6 +280,8 @@ std::uint64_t sessions::state_hash() const {
   result.add(sum_);
   result.add(open_.size());
   result.add(now_);
+  if (last_refused_procedure_) // Else it is the hash of 0.2.0.
+    result.add(last_refused_procedure_.value);
   return result.value();
 }
 

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -50,6 +51,17 @@ public:
   write_result execute(session_write what, std::uint64_t log_time_ms, store& target);
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
   change_result execute(session_change change, std::uint64_t log_time_ms, store& target);
+  /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused, so
+  /// it has done nothing and left no answer, and the call has to run again.
+  std::optional<procedure_reply> execute(session_procedure call, log_index index,
+                                         std::uint64_t log_time_ms, store& target);
+
+  /// Whether a write under that number would be executed now. If not, it never will. O(log n).
+  bool would_execute(session_id id, std::uint64_t sequence) const;
+  /// The last entry of a procedure whose writes were refused; 0: there was none.
+  log_index last_refused_procedure() const noexcept {
+    return last_refused_procedure_;
+  }
 
   /// O(log n).
   bool is_open(session_id id) const {
@@ -88,13 +100,16 @@ public:
   static result<sessions> load(std::string_view in);
 
 private:
+  /// What an answer answers. Snapshots have these numbers.
+  enum class answer_kind : std::uint8_t { write = 0, change = 1, procedure = 2 };
+
   /// `current` of a write is the store's own copy as long as the store has it.
   struct answer {
     errc outcome = errc::none;
     revision at{};
     bool has_current = false;
-    shared_bytes current; ///< Of a change: its encoded result.
-    bool of_change = false;
+    shared_bytes current; ///< Of a change or a procedure: its encoded result.
+    answer_kind kind = answer_kind::write;
     std::uint64_t hash = 0; ///< What it adds to `session::answers_sum`.
   };
 
@@ -110,6 +125,7 @@ private:
   static write_result repeat(const answer& x);
   static answer answer_of(const write_result& x);
   static answer answer_of(change_result change);
+  static answer answer_of(const procedure_reply& x);
   static std::uint64_t hash_of(std::uint64_t sequence, const answer& x);
   static std::uint64_t hash_of(session_id id, const session& x);
   static void remember(session& where, std::uint64_t sequence, answer what);
@@ -136,15 +152,17 @@ private:
   void end(map::iterator which);
   void add(session_id id, session&& content);
 
-  static bool load_session(base::decoder& in, session& into, bool with_changes);
-  static bool load_answer(base::decoder& in, session& into, bool with_changes);
+  static bool load_session(base::decoder& in, session& into, answer_kind newest);
+  static bool load_answer(base::decoder& in, session& into, answer_kind newest);
 
   map open_;
   std::set<std::pair<std::uint64_t, session_id>> by_activity_; ///< Longest idle first.
   std::uint64_t now_ = 0;
   std::uint64_t sum_ = 0;          ///< Of the hashes of all sessions, modulo 2^64.
   std::uint64_t answer_bytes_ = 0; ///< Of all `session::answer_bytes`.
-  bool with_changes_ = false;      ///< There was one, which members of 0.1.0 don't know.
+  /// The newest kind of write that there ever was: older builds read snapshots until then.
+  answer_kind newest_kind_ = answer_kind::write;
+  log_index last_refused_procedure_{};
 };
 
 } // namespace quorate::kv

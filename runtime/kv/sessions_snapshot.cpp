@@ -11,15 +11,18 @@ namespace quorate::kv {
 
 namespace {
 
-/// The second one says of each answer whether it is that of a change.
-constexpr std::uint16_t sessions_format = 1;
-constexpr std::uint16_t format_with_changes = 2;
+/// Each kind of answer has brought a format. From the second on, each answer says its kind; the
+/// third has the last entry of a procedure that was refused.
+constexpr std::uint16_t first_sessions_format = 1;
+constexpr std::uint16_t last_sessions_format = 3;
 
 } // namespace
 
 void sessions::save(base::encoder& out) const {
-  out.value(with_changes_ ? format_with_changes : sessions_format);
+  out.value(static_cast<std::uint16_t>(first_sessions_format + static_cast<int>(newest_kind_)));
   out.value(now_);
+  if (newest_kind_ == answer_kind::procedure)
+    out.value(mutated(mutant::refused_procedure_not_in_snapshot) ? log_index{} : last_refused_procedure_);
   out.value(static_cast<std::uint64_t>(open_.size()));
   for (auto& [id, content] : open_) {
     out.value(id);
@@ -32,8 +35,8 @@ void sessions::save(base::encoder& out) const {
       out.value(kept.at);
       out.value(kept.has_current);
       out.value(kept.current);
-      if (with_changes_)
-        out.value(kept.of_change);
+      if (newest_kind_ != answer_kind::write)
+        out.value(static_cast<std::uint8_t>(kept.kind));
     }
   }
 }
@@ -44,17 +47,19 @@ bool sessions::load(base::decoder& in) {
   std::uint64_t count = 0;
   if (!in.value(format))
     return false;
-  loaded.with_changes_ = format == format_with_changes;
-  if (format != sessions_format && !loaded.with_changes_)
+  if (format < first_sessions_format || format > last_sessions_format)
     return in.fail("sessions of the unknown format " + std::to_string(format));
-  if (!in.value(loaded.now_) || !in.value(count))
+  loaded.newest_kind_ = static_cast<answer_kind>(format - first_sessions_format);
+  if (!in.value(loaded.now_)
+      || (loaded.newest_kind_ == answer_kind::procedure && !in.value(loaded.last_refused_procedure_))
+      || !in.value(count))
     return false;
   if (count > limits::sessions_max)
     return in.fail("there are more sessions than allowed");
   for (std::uint64_t i = 0; i < count; ++i) {
     session_id id;
     session content;
-    if (!in.value(id) || !load_session(in, content, loaded.with_changes_))
+    if (!in.value(id) || !load_session(in, content, loaded.newest_kind_))
       return false;
     if (!id || (!loaded.open_.empty() && loaded.open_.rbegin()->first >= id))
       return in.fail("the sessions don't ascend");
@@ -67,7 +72,7 @@ bool sessions::load(base::decoder& in) {
   return true;
 }
 
-bool sessions::load_session(base::decoder& in, session& into, bool with_changes) {
+bool sessions::load_session(base::decoder& in, session& into, answer_kind newest) {
   std::uint64_t count = 0;
   if (!in.value(into.last_active) || !in.value(into.low_water) || !in.value(count))
     return false;
@@ -76,25 +81,31 @@ bool sessions::load_session(base::decoder& in, session& into, bool with_changes)
   if (count > limits::session_answers_max)
     return in.fail("a session has more answers than allowed");
   for (std::uint64_t i = 0; i < count; ++i)
-    if (!load_answer(in, into, with_changes))
+    if (!load_answer(in, into, newest))
       return false;
   return true;
 }
 
-bool sessions::load_answer(base::decoder& in, session& into, bool with_changes) {
+bool sessions::load_answer(base::decoder& in, session& into, answer_kind newest) {
   std::uint64_t sequence = 0;
+  std::uint8_t kind = 0;
   answer kept;
   if (!in.value(sequence) || !in.value(kept.outcome) || !in.value(kept.at)
       || !in.value(kept.has_current) || !in.value(kept.current)
-      || (with_changes && !in.value(kept.of_change)))
+      || (newest != answer_kind::write && !in.value(kind)))
     return false;
+  kept.kind = static_cast<answer_kind>(kind);
+  if (kept.kind > newest)
+    return in.fail("an answer is of a kind that its format doesn't have");
   bool ascends = into.answers.empty() || sequence > into.answers.rbegin()->first;
   if (sequence < into.low_water || !ascends)
     return in.fail("the answers don't ascend from the low-water mark");
   if (!kept.has_current && !kept.current.empty())
     return in.fail("an answer has a value that it says it hasn't");
-  if (kept.of_change && !base::decode<change_result>(kept.current.view()))
+  if (kept.kind == answer_kind::change && !base::decode<change_result>(kept.current.view()))
     return in.fail("the answer to a change can't be read");
+  if (kept.kind == answer_kind::procedure && !base::decode<procedure_reply>(kept.current.view()))
+    return in.fail("the answer of a procedure can't be read");
   remember(into, sequence, std::move(kept));
   if (into.answer_bytes > answer_bytes_max)
     return in.fail("a session has larger answers than allowed");

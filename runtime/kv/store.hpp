@@ -121,6 +121,8 @@ public:
   }
   /// The key, if it has a value or an event tells of it; else null.
   const keyed* find_keyed(const std::string& key) const;
+  /// The first key with a value from there on; null: there is none. O(log n).
+  const keyed* first_from(std::string_view key) const;
 
   /// These keys are read or written next: all are fetched from memory at once, and not one after
   /// another. Changes nothing. O(keys).

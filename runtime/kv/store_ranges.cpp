@@ -184,6 +184,11 @@ const keyed* store::find_keyed(const std::string& key) const {
   return gone != gone_.end() ? &*gone : nullptr;
 }
 
+const keyed* store::first_from(std::string_view key) const {
+  const auto found = live_.lower_bound(key);
+  return found != live_.end() ? &*found : nullptr;
+}
+
 /// Calls `visit(key, content)` for each key that has a value then, until it returns false.
 template <class Visit>
 void store::walk(const key_range& keys, revision at, bool descending, Visit visit) const {

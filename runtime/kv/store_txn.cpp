@@ -1,6 +1,7 @@
 // Transactions: all is checked before the first step, so an error leaves nothing behind.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/kv/comparisons.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/records.hpp"
 #include "runtime/kv/store.hpp"
@@ -12,41 +13,6 @@
 #include <vector>
 
 namespace quorate::kv {
-
-namespace {
-
-template <class T>
-bool related(relation wanted, const T& a, const T& b) {
-  switch (wanted) {
-  case relation::equal:
-    return a == b;
-  case relation::unequal:
-    return a != b;
-  case relation::less:
-    return a < b;
-  case relation::greater:
-    return a > b;
-  }
-  return false;
-}
-
-bool holds_of(const comparison& condition, const content& has) {
-  switch (condition.what) {
-  case compared::value:
-    return has && related(condition.how, has.value.view(), condition.value.view());
-  case compared::version:
-    return related(condition.how, has.version, condition.number);
-  case compared::created:
-    return related(condition.how, has.created.value, condition.number);
-  case compared::modified:
-    return related(condition.how, has.modified.value, condition.number);
-  case compared::lease:
-    return related(condition.how, has.lease.value, condition.number);
-  }
-  return false;
-}
-
-} // namespace
 
 /// One transaction on one store, which it changes only in `run`.
 class txn_run {

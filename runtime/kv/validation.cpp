@@ -1,5 +1,6 @@
 #include "runtime/kv/validation.hpp"
 
+#include "runtime/base/procedure_names.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
@@ -155,6 +156,11 @@ result<void> check(const image_request& x) {
   return {};
 }
 
+result<void> check(const procedure_request& x) {
+  auto numbers = check_numbers(x.sequence, x.ack_below);
+  return numbers ? check_invocation(x.content) : numbers;
+}
+
 } // namespace
 
 result<void> check_key(std::string_view key, const sizes& most) {
@@ -181,6 +187,14 @@ result<void> check_request(const request& what, const sizes& most) {
 
 result<void> check_change(const change& what) {
   return std::visit([](const auto& content) { return check(content); }, what);
+}
+
+result<void> check_invocation(const invocation& what) {
+  if (what.input.size() > limits::value_bytes_max)
+    return too_large(errc::value_too_large, "input", what.input.size(), limits::value_bytes_max);
+  if (!base::is_procedure_name(what.name))
+    return make_error(errc::invalid_argument, "A procedure has " + base::procedure_name_rule());
+  return {};
 }
 
 consistency level_of(const store_request& what) noexcept {

@@ -43,5 +43,7 @@ consistency level_of(const store_request& what) noexcept;
 /// a level. O(steps²).
 result<void> check_request(const store_request& what);
 result<void> check_change(const change& what);
+/// `invalid_argument` for a name that no procedure can have, `value_too_large`. O(1).
+result<void> check_invocation(const invocation& what);
 
 } // namespace quorate::kv

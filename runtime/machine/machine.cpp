@@ -138,6 +138,10 @@ outcome machine::apply_command(const raft::entry& next) {
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content))
     return sessions_.execute(std::move(*change), log_time_ms_, store_);
+  if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
+    auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_);
+    return done ? outcome{std::move(*done)} : procedure_outdated{};
+  }
   store_.execute(std::get<kv::housekeeping>(command->content));
   return {};
 }

@@ -37,6 +37,8 @@ std::optional<kv::txn> puts_in(kv::command&& x) {
     auto* put = std::get_if<kv::put>(&write->content);
     return put != nullptr ? std::optional{as_transaction(std::move(*put))} : std::nullopt;
   }
+  if (auto* call = std::get_if<kv::session_procedure>(&x.content))
+    return std::move(call->writes);
   auto* change = std::get_if<kv::session_change>(&x.content);
   auto* txn = change != nullptr ? std::get_if<kv::txn>(&change->content) : nullptr;
   return txn != nullptr ? std::optional{std::move(*txn)} : std::nullopt;

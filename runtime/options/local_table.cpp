@@ -56,7 +56,7 @@ const std::vector<row<local_cluster_options>>& table() {
 result<void> check_together(const local_cluster_options& x, const naming& called) {
   if (x.make_storage && !x.data_dir.empty())
     return disagreement(called("make_storage") + ": either that or " + called("data_dir") + '.');
-  return {};
+  return check_procedures(x.procedures);
 }
 
 } // namespace options

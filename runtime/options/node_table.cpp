@@ -177,6 +177,8 @@ result<void> check_silence(milliseconds link_heartbeat, milliseconds link_timeou
 result<void> check_together(const node_options& options, const naming& called) {
   if (options.storage && !options.data_dir.empty())
     return disagreement("storage: either that or " + called("data-dir") + '.');
+  if (auto valid = check_procedures(options.procedures); !valid)
+    return valid;
   if (auto valid = check_tls(options.tls, called); !valid)
     return valid;
   if (auto valid = check_founding(options, called); !valid)

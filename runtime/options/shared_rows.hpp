@@ -3,7 +3,9 @@
 // Thread safety: pure functions.
 #pragma once
 
+#include "quorate/procedure.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/procedure_names.hpp"
 #include "runtime/options/table.hpp"
 
 #include <chrono>
@@ -13,6 +15,19 @@
 namespace quorate::options {
 
 // -- consensus and data of one node: `node_options`, and `local_cluster_options` for each of its nodes ----
+
+/// They have no row, because no text can name one.
+inline result<void> check_procedures(const procedure_table& all) {
+  if (all.size() > limits::procedures_max)
+    return disagreement("procedures: " + std::to_string(limits::procedures_max) + " at most.");
+  for (const auto& [name, function] : all) {
+    if (!base::is_procedure_name(name))
+      return disagreement("procedures: each has " + base::procedure_name_rule());
+    if (!function)
+      return disagreement("procedures: " + name + " is an empty function.");
+  }
+  return {};
+}
 
 template <class Options>
 row<Options> tick_row() {

@@ -79,6 +79,7 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"raft", {"base"}},
   {"membership", {"base"}},
   {"kv", {"base"}},
+  {"procedures", {"base", "kv"}},
   {"storage", {"base"}},
   {"tls", {"base"}},
   {"wire", {"base", "tls"}},
@@ -89,14 +90,14 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"work", {"base", "kv", "client"}},
   {"jobs", {"base", "kv", "client", "work"}},
   {"calls", {"base"}},
-  {"driver", {"base", "raft", "membership", "kv", "storage", "wire", "machine"}},
+  {"driver", {"base", "raft", "membership", "kv", "procedures", "storage", "wire", "machine"}},
 };
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft", "membership", "client", "work", "jobs", "calls", "driver"};
+const names ordered_modules{"raft", "membership", "client", "work", "jobs", "calls", "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

@@ -146,6 +146,11 @@ constexpr std::string_view situation_names[] = {
   "call_answered",
   "call_sent_again",
   "call_unknown",
+  "procedure_done",
+  "procedure_repeated",
+  "procedure_refused",
+  "procedure_outdated",
+  "procedure_unknown",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

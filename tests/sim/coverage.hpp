@@ -148,6 +148,11 @@ enum class situation : std::uint8_t {
   call_answered,
   call_sent_again,
   call_unknown,
+  procedure_done,
+  procedure_repeated,
+  procedure_refused,
+  procedure_outdated,
+  procedure_unknown,
   count, ///< How many there are.
 };
 

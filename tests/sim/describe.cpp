@@ -62,6 +62,9 @@ struct message_text {
   std::string operator()(const goodbye& m) const {
     return "goodbye " + to_string(m.from.id) + " of boot " + std::to_string(m.boot.counter);
   }
+  std::string operator()(const procedure_list& m) const {
+    return "has " + std::to_string(m.names.size()) + " procedures";
+  }
   std::string operator()(const membership::founder_word& m) const {
     return (m.asks ? "founder asks" : "founder") + std::string{m.accepted ? " has accepted" : ""}
            + (m.cluster ? " has a cluster" : "") + " attempt " + std::to_string(m.attempt.value);

@@ -62,6 +62,10 @@ struct store_request_text {
   std::string operator()(const kv::image_request& x) const {
     return "image " + std::to_string(x.id.value) + " from " + std::to_string(x.offset);
   }
+  std::string operator()(const kv::procedure_request& x) const {
+    return "session " + std::to_string(x.session.value) + '/' + std::to_string(x.sequence)
+           + " call " + x.content.name;
+  }
 };
 
 struct store_reply_text {
@@ -88,6 +92,10 @@ struct store_reply_text {
   }
   std::string operator()(const kv::image_part& x) const {
     return std::to_string(x.content.size()) + " of " + std::to_string(x.image_bytes) + " bytes";
+  }
+  std::string operator()(const kv::procedure_reply& x) const {
+    return "called " + std::string{to_string(x.outcome)} + revision_text(x.at) + ' '
+           + std::string{to_string(x.answer.failure)} + ' ' + std::string{x.answer.text.view()};
   }
 };
 

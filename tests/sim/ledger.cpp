@@ -96,6 +96,10 @@ void ledger::applied(const raft::entry& x, const machine::outcome& what, revisio
     const auto& asked = std::get<kv::session_change>(command->content);
     check_session(x, asked.session, done->outcome);
     changed(x, asked, *done, before);
+  } else if (const auto* call = std::get_if<kv::session_procedure>(&command->content)) {
+    const auto* reply = std::get_if<kv::procedure_reply>(&what);
+    check_session(x, call->session, reply != nullptr ? reply->outcome : errc::none);
+    called(x, *call, reply, before);
   }
 }
 

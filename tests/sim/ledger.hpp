@@ -98,6 +98,15 @@ public:
   /// Likewise, of any number of keys. A transaction that only reads is one, too.
   void require_found(const kv::store_request& asked, const kv::store_reply& said) const;
 
+  // -- calls of procedures, each known by its input -------------------------------------------------
+
+  /// A node is asked so. Entries have only what came of it.
+  void expect(const kv::procedure_request& call);
+  /// Null: it hasn't taken effect.
+  const kv::procedure_reply* find_call(const std::string& input) const;
+  /// It is said never to happen.
+  void forbid_call(const std::string& input);
+
 private:
   void applied(const raft::entry& x, const machine::outcome& what, revision before);
   void check_condition(const kv::write& asked, const kv::write_result& result,
@@ -105,6 +114,8 @@ private:
   void check_session(const raft::entry& x, kv::session_id session, errc outcome);
   void changed(const raft::entry& x, const kv::session_change& asked,
                const kv::change_result& result, revision before);
+  void called(const raft::entry& x, const kv::session_procedure& entry,
+              const kv::procedure_reply* reply, revision before);
   void wrote(const raft::entry& x, const kv::session_write& asked, const kv::write_result& result,
              revision before);
 
@@ -116,6 +127,9 @@ private:
   std::map<write_key, executed> writes_;
   std::map<write_key, executed_change> changes_;
   std::map<write_key, bool> forbidden_;
+  std::map<write_key, std::string> inputs_;
+  std::map<std::string, kv::procedure_reply> calls_; ///< By input.
+  std::set<std::string> forbidden_calls_;
   std::map<kv::session_id, std::uint64_t> sessions_; ///< When each was active last, in log time.
   std::uint64_t expired_ = 0;
   std::set<std::pair<std::string, std::string>> forbidden_values_;

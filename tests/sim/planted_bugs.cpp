@@ -172,6 +172,13 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(refused_call_overtaken, "A call begins although one before it was refused."),
   PLANTED(call_begins_at_a_former_holder, "A process that stood still handles calls for what it had before."),
   PLANTED(read_requests_count_anew, "A node that is taken in again takes an old answer for that to a new read."),
+  PLANTED(procedure_answer_not_kept, "A repeated call of a procedure takes effect again."),
+  PLANTED(procedure_builds_on_refused_writes, "A run counts that has seen writes which never happened."),
+  PLANTED(procedure_answers_without_entry, "A run that writes nothing is answered at once, by writes that may never happen."),
+  PLANTED(refused_procedure_not_in_snapshot, "A snapshot forgets which procedure's entry was refused last."),
+  PLANTED(procedure_never_waits, "A procedure overlooks the puts and transactions before it in the log."),
+  PLANTED(procedure_overlooks_lease_end, "A procedure reads a key whose lease ends before its own entry."),
+  PLANTED(procedure_guesses_revisions, "A procedure compares the revisions of writes that have none yet."),
 };
 // clang-format on
 

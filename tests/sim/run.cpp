@@ -4,6 +4,7 @@
 #include "tests/sim/copies.hpp"
 #include "tests/sim/equals.hpp"
 #include "tests/sim/faults.hpp"
+#include "tests/sim/hasty_caller.hpp"
 #include "tests/sim/holders.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/operators.hpp"
@@ -41,6 +42,7 @@ enum run_streams : std::uint64_t {
   first_holder = 5'000,
   first_watcher = 6'000,
   first_watch_user = 7'000,
+  first_hasty_caller = 8'000,
   sharing = 25,
 };
 
@@ -94,6 +96,8 @@ public:
     for (auto& one : store_clients_)
       one->stop();
     for (auto& one : holders_)
+      one->stop();
+    for (auto& one : hasty_callers_)
       one->stop();
     for (auto& one : watchers_)
       one->calm_down();
@@ -186,6 +190,8 @@ private:
                        "n" + std::to_string(k));
       if (swarm_.moves < count) // Else a sole voter that moves would never be found again.
         o.seeds.push_back(moved_to);
+      if (i == swarm_.lacks_procedures)
+        o.procedures = nullptr;
       o.parked = i > 0 && swarm_.some_register_parked && draw.chance(30);
       if (o.parked)
         world_.log().membership().registers_parked(o.name);
@@ -222,6 +228,7 @@ private:
     workload_.trusting = order_.trusting;
     workload_.keys = swarm_.keys;
     workload_.large_values = swarm_.large_values;
+    workload_.procedures = swarm_.procedures;
     workload_.pause = swarm_.client_pause;
     workload_.patience = swarm_.client_patience;
     for (std::size_t i = 0; i < swarm_.clients; ++i) {
@@ -252,6 +259,7 @@ private:
   void start_store_clients() {
     begin_all(store_clients_, swarm_.store_clients, first_store_client);
     begin_all(holders_, swarm_.holders, first_holder);
+    begin_all(hasty_callers_, swarm_.hasty_callers, first_hasty_caller);
     begin_all(watchers_, swarm_.watchers, first_watcher);
     begin_all(watch_users_, swarm_.watch_users, first_watch_user);
     if (swarm_.workers == 0)
@@ -362,6 +370,7 @@ private:
   std::vector<std::unique_ptr<user>> users_;
   std::vector<std::unique_ptr<store_client>> store_clients_;
   std::vector<std::unique_ptr<holder>> holders_;
+  std::vector<std::unique_ptr<hasty_caller>> hasty_callers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<std::unique_ptr<watch_user>> watch_users_;
   std::unique_ptr<workers> workers_; ///< Null: this seed has none.

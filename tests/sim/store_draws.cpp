@@ -70,8 +70,6 @@ kv::watch_begin draw_watch(base::random& from, const workload& in) {
   return out;
 }
 
-namespace {
-
 kv::comparison draw_comparison(base::random& from, const workload& in, const store_model& store) {
   kv::comparison out;
   const auto key = draw_key(from, in);
@@ -90,6 +88,8 @@ kv::comparison draw_comparison(base::random& from, const workload& in, const sto
                                                     : has.lease.value;
   return out;
 }
+
+namespace {
 
 kv::put_step draw_put(base::random& from, workload& in) {
   kv::put_step out;

@@ -23,4 +23,6 @@ kv::watch_begin draw_watch(base::random& from, const workload& in);
 /// One that is valid. Values are new in the whole run.
 kv::txn draw_txn(base::random& from, workload& in, const store_model& store);
 
+kv::comparison draw_comparison(base::random& from, const workload& in, const store_model& store);
+
 } // namespace quorate::sim

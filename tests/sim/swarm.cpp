@@ -1,6 +1,7 @@
 #include "tests/sim/swarm.hpp"
 
 #include "runtime/base/random.hpp"
+#include "tests/sim/scripts.hpp"
 
 #include <algorithm>
 
@@ -120,6 +121,19 @@ void draw_leases(base::random draw, swarm& out) {
   out.faults.of(fault_kind::frozen_clock) = 0;
 }
 
+/// Beside transactions and leases, which have the same keys.
+void draw_procedures(base::random& draw, swarm& out) {
+  out.procedures = true;
+  out.options.procedures = script_procedures();
+  out.users = draw.between(1, 3);
+  out.hasty_callers = draw.below(2);
+  out.store_clients = out.workers == 0 ? draw.below(3) : 0;
+  out.holders = draw.below(3);
+  out.clients = std::max<std::size_t>(out.clients / 2, 2);
+  if (draw.chance(25))
+    out.lacks_procedures = draw.below(out.nodes);
+}
+
 } // namespace
 
 swarm draw_swarm(std::uint64_t seed) {
@@ -211,6 +225,8 @@ swarm draw_swarm(std::uint64_t seed) {
     out.workers = sharing.between(2, 4);
     out.store_clients = 0;
   }
+  if (auto calling = base::random{seed}.fork(811); calling.chance(12))
+    draw_procedures(calling, out);
   return out;
 }
 

@@ -39,6 +39,9 @@ struct swarm {
   std::size_t watch_users = 0;   ///< likewise, by the production client;
   bool large_values = false;     ///< some of which have 400 KiB.
   std::size_t workers = 0;       ///< Processes that share shards; one in twelve seeds has them.
+  bool procedures = false;       ///< Users call them in one of eight seeds;
+  std::size_t lacks_procedures = SIZE_MAX; ///< this node has none.
+  std::size_t hasty_callers = 0;
   std::size_t operators = 1;
   micros operator_pause = seconds(1);
   micros duration = seconds(10);      ///< With faults.

@@ -1,5 +1,7 @@
 #include "tests/sim/users.hpp"
 
+#include "runtime/base/codec.hpp"
+#include "tests/sim/scripts.hpp"
 #include "tests/sim/violation.hpp"
 
 #include <algorithm>
@@ -43,6 +45,8 @@ void user::begin() {
 }
 
 void user::next() {
+  if (shared_.procedures && draw_.chance(70))
+    return call_procedures();
   const client_side::call_id id{next_call_++};
   asked what;
   what.key = "u" + std::to_string(draw_.below(shared_.keys));
@@ -55,6 +59,18 @@ void user::next() {
     caller_.submit(id, kv::read_request{what.key, kv::consistency::linearizable}, now_ms());
   }
   calls_.emplace(id, std::move(what));
+  work();
+}
+
+/// Several at once, so that each builds on what isn't applied.
+void user::call_procedures() {
+  for (auto left = draw_.between(1, 4); left > 0; --left) {
+    const client_side::call_id id{next_call_++};
+    auto script = draw_script(draw_, shared_, world_.log().store());
+    calls_.emplace(id, asked{{}, script.input, true, shared_.newest_acknowledged,
+                             now_ms() + options_.deadline_ms});
+    caller_.submit(id, std::move(script), now_ms());
+  }
   work();
 }
 
@@ -82,7 +98,9 @@ void user::wake() {
 
 void user::send(const client_side::outgoing_request& request) {
   const auto percent = world_.net().conditions.drop_percent;
-  if (!std::holds_alternative<kv::request>(request.content) || draw_.chance(percent))
+  const bool is_of_store = std::holds_alternative<kv::request>(request.content)
+                           || std::holds_alternative<kv::store_request>(request.content);
+  if (!is_of_store || draw_.chance(percent))
     return;
   const hears then = [this, attempt = request.attempt](client_side::reply_content said) {
     if (draw_.chance(world_.net().conditions.drop_percent))
@@ -99,15 +117,25 @@ void user::send(const client_side::outgoing_request& request) {
 }
 
 void user::send_within_reach(const client_side::outgoing_request& request, const hears& then) {
-  const auto& what = std::get<kv::request>(request.content);
+  const auto* plain = std::get_if<kv::request>(&request.content);
+  const auto what = plain != nullptr ? world::question{*plain}
+                                     : std::get<kv::store_request>(request.content);
   if (!request.forward_to.empty())
     return forward(request.forward_to, what, then);
-  world_.ask(world_.index_of(request.to), what,
-             [then](const driver::reply_body& said) { then(std::get<kv::reply>(said)); });
+  ask(world_.index_of(request.to), what, then);
+}
+
+void user::ask(std::size_t node, const world::question& what, const hears& then) {
+  world_.ask(node, what, [then](const driver::reply_body& said) {
+    if (const auto* plain = std::get_if<kv::reply>(&said))
+      then(*plain);
+    else
+      then(std::get<kv::store_reply>(said));
+  });
 }
 
 /// As the connections of that node do it.
-void user::forward(const std::string& to, const kv::request& what, const hears& then) {
+void user::forward(const std::string& to, const world::question& what, const hears& then) {
   const auto* by = world_.at(reached_).node.get();
   if (by == nullptr)
     return;
@@ -118,10 +146,7 @@ void user::forward(const std::string& to, const kv::request& what, const hears& 
   if (next == world_.size() || !world_.at(next).running())
     return then(make_error(errc::unreachable));
   world_.situations().hit(situation::request_forwarded);
-  world_.time().after(world_.net().latency(draw_), [this, next, what, then] {
-    world_.ask(next, what,
-               [then](const driver::reply_body& said) { then(std::get<kv::reply>(said)); });
-  });
+  world_.time().after(world_.net().latency(draw_), [this, next, what, then] { ask(next, what, then); });
 }
 
 bool user::reaches(const std::string& address) const {
@@ -137,7 +162,9 @@ void user::finished(const client_side::finished_call& call) {
   calls_.erase(found);
   if (!world_.watched())
     return; // The log of what is committed ends there.
-  if (what.value.empty())
+  if (what.is_call)
+    call_finished(what, call.content);
+  else if (what.value.empty())
     read_finished(what, call.content);
   else
     put_finished(what, call.content);
@@ -156,16 +183,36 @@ void user::put_finished(const asked& what, const client_side::answer& answer) {
   }
   const auto* refusal = std::get_if<error>(&answer);
   require(refusal != nullptr, "a put is answered as a put", what.value);
-  const bool full = refusal->code == errc::storage_full;
-  require(full || refusal->code == errc::outcome_unknown
-            || refusal->code == errc::deadline_exceeded,
-          "a put fails for lack of time or room only", what.value, to_string(*refusal));
-  // What may have been done in a session that ended since can't be repeated.
-  const bool forgotten = refusal->code == errc::outcome_unknown && world_.log().expired() != 0;
-  require(full || forgotten || now_ms() >= what.deadline_ms, "the client tries until the deadline",
-          what.value);
-  if (refusal->code != errc::outcome_unknown)
+  if (!may_have_happened(what, *refusal))
     world_.log().forbid_value(what.key, what.value);
+}
+
+void user::call_finished(const asked& what, const client_side::answer& answer) {
+  if (const auto* refusal = std::get_if<error>(&answer)) {
+    if (refusal->code == errc::feature_level_too_low || !may_have_happened(what, *refusal))
+      world_.log().forbid_call(what.value);
+    return;
+  }
+  const auto& said = std::get<kv::procedure_reply>(std::get<kv::store_reply>(answer));
+  const auto* done = world_.log().find_call(what.value);
+  require(done != nullptr && base::encode(*done) == base::encode(said),
+          "a procedure's answer is what the log says", name_, to_string(said.outcome),
+          said.answer.text.view());
+  require(said.at >= what.at_least, "a call comes after all that was acknowledged before it began",
+          name_, "at", said.at.value);
+  shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, said.at);
+}
+
+/// Of a write that has failed, for a reason that it may have.
+bool user::may_have_happened(const asked& what, const error& refusal) const {
+  const bool full = refusal.code == errc::storage_full;
+  require(full || refusal.code == errc::outcome_unknown || refusal.code == errc::deadline_exceeded,
+          "a write fails for lack of time or room only", name_, to_string(refusal));
+  // What may have been done in a session that ended since can't be repeated.
+  const bool forgotten = refusal.code == errc::outcome_unknown && world_.log().expired() != 0;
+  require(full || forgotten || now_ms() >= what.deadline_ms, "the client tries until the deadline",
+          name_);
+  return refusal.code == errc::outcome_unknown;
 }
 
 void user::read_finished(const asked& what, const client_side::answer& answer) {

@@ -1,5 +1,6 @@
-// Users of the production client (runtime/client): puts of values that nobody else puts, and what
-// their answers claim, compared with the log. Some reach one node only, which forwards the rest.
+// Users of the production client (runtime/client): puts of values that nobody else puts, calls of
+// procedures, and what their answers claim, compared with the log. Some reach one node only, which
+// forwards the rest.
 //
 // Thread safety: none.
 #pragma once
@@ -32,21 +33,26 @@ private:
   struct asked {
     std::string key;
     std::string value; ///< Empty: a read.
+    bool is_call = false; ///< Then `value` is its input.
     revision at_least{};
     std::uint64_t deadline_ms = 0;
   };
 
   void next();
+  void call_procedures();
   void wake();
   void work();
   using hears = std::function<void(client_side::reply_content)>;
 
   void send(const client_side::outgoing_request& request);
   void send_within_reach(const client_side::outgoing_request& request, const hears& then);
-  void forward(const std::string& to, const kv::request& what, const hears& then);
+  void forward(const std::string& to, const world::question& what, const hears& then);
+  void ask(std::size_t node, const world::question& what, const hears& then);
   bool reaches(const std::string& address) const;
   void finished(const client_side::finished_call& call);
   void put_finished(const asked& what, const client_side::answer& answer);
+  void call_finished(const asked& what, const client_side::answer& answer);
+  bool may_have_happened(const asked& what, const error& refusal) const;
   void read_finished(const asked& what, const client_side::answer& answer);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;

@@ -235,6 +235,8 @@ void world::ask(std::size_t i, question what, answer_handler then) {
   auto& p = at(i);
   if (!p.running())
     return;
+  if (const auto* call = std::get_if<kv::procedure_request>(std::get_if<kv::store_request>(&what)))
+    ledger_.expect(*call);
   const driver::request_token token{next_token_++};
   callers_[token] = {i, p.life, {now(), p.awake_at(now())}, std::move(then)};
   lines_.line(now(), i, "is asked", '#', token.value, ' ', [&] { return describe(what); });

@@ -1,0 +1,14 @@
+// Users' procedures as a node runs them.
+#pragma once
+
+#include "quorate/procedure.hpp"
+#include "runtime/procedures/catalog.hpp"
+
+#include <memory>
+
+namespace quorate::api {
+
+/// Each is timed, and returns whatever the user's function does. Null if there are none.
+std::shared_ptr<const procedures::table> runnable(const procedure_table& all);
+
+} // namespace quorate::api

@@ -1,0 +1,226 @@
+// Calls of procedures: the leader runs them, and the log has what they wrote (docs/adr/0029).
+#include "runtime/base/check.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "runtime/driver/driver.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/procedures/turn.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace quorate::driver {
+
+namespace {
+
+constexpr std::uint64_t list_every_ms = 1'000;
+/// Then the node is gone, or was started again without procedures.
+constexpr std::uint64_t list_kept_ms = 3 * list_every_ms;
+
+kv::write_name name_of_call(const kv::procedure_request& x) {
+  return {x.session, x.sequence};
+}
+
+} // namespace
+
+// -- one call -------------------------------------------------------------------------------------
+
+/// Only a leader that has applied an entry of its own term knows all that was before.
+void driver::call(request_token token, kv::procedure_request what) {
+  if (!leads() || replica_->core.current().role != raft::role_kind::leader)
+    return answer(token, kv::reply{not_leader()});
+  if (replica_->state.nodes().feature_level() < kv::procedures_feature_level)
+    return answer(token, kv::reply{below_level(kv::procedures_feature_level, "procedures")});
+  if (replica_->writes.join(name_of_call(what), token))
+    return;
+  if (leadership_->calls().proposed_bytes >= limits::procedure_backlog_bytes_max)
+    return answer(token, kv::reply{make_error(errc::overloaded)});
+  take_turn({token, std::move(what), {}, {}, 0});
+}
+
+/// Also a call that doesn't run gets an entry. If it is a repetition, the session answers that with
+/// what it has kept; else the answer that it leaves keeps an earlier attempt from ever counting.
+void driver::take_turn(procedures::waiting_call call) {
+  follow_log();
+  const auto& name = call.request.content.name;
+  const auto applied = replica_->state.applied().index;
+  if (!replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
+    return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
+  if (!procedures_.has(name)) {
+    auto said = procedures::failure_of(unknown_procedure(name));
+    return propose(std::move(call), {}, std::move(said));
+  }
+  const auto until = std::max(call.until, leadership_->calls().waiting.wanted_until(call.reads));
+  if (until > applied || !procedures_.has_time(name))
+    return postpone(std::move(call), std::max(until, applied));
+  run(std::move(call));
+}
+
+/// Entries of other kinds are read only now, so they cost nothing where nobody calls.
+void driver::follow_log() {
+  auto& ahead = leadership_->calls().ahead;
+  const auto& state = replica_->state;
+  ahead.applied(state.applied().index, state.sessions().last_refused_procedure());
+  const auto& log = replica_->core.entries();
+  while (ahead.last() < log.last().index) {
+    const auto& next = log.at(log_index{ahead.last().value + 1});
+    ahead.add_uncertain(next.index, next.kind == raft::entry_kind::command
+                                      ? procedures::writes_of(next.payload)
+                                      : procedures::footprint{});
+  }
+}
+
+void driver::run(procedures::waiting_call call) {
+  const auto& calls = leadership_->calls();
+  procedures::turn turn{replica_->state.store(), calls.ahead, call.request.content.input};
+  auto said = procedures_.run(call.request, turn);
+  auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
+  auto until = turn.waits_for();
+  if (!calls.waiting.empty())
+    until = std::max(until, calls.waiting.wanted_until(procedures::writes_of(writes)));
+  if (until) {
+    procedures_.count_wait(call.request.content.name);
+    call.reads = turn.take_reads();
+    return postpone(std::move(call), until);
+  }
+  if (writes.blocks.empty() && mutated(mutant::procedure_answers_without_entry)) {
+    replica_->writes.forget(name_of_call(call.request));
+    const kv::procedure_reply reply{errc::none, replica_->state.store().current(), said};
+    return answer(call.token, kv::store_reply{reply});
+  }
+  propose(std::move(call), std::move(writes), std::move(said));
+}
+
+void driver::propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said) {
+  const auto& asked = call.request;
+  const auto at = append(call.token, name_of_call(asked),
+                         kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
+                                                   replica_->state.applied().index, writes,
+                                                   std::move(said)}));
+  if (!at)
+    return refuse(call.token, name_of_call(asked), at.error());
+  auto& calls = leadership_->calls();
+  calls.ahead.add_known(*at, writes, replica_->state.store());
+  calls.proposed_bytes += asked.content.input.size();
+  calls.proposed.emplace_back(*at, std::move(call.request));
+}
+
+/// Its entry is applied. `reply` null: it has to run again.
+void driver::finish_call(request_token token, log_index entry, kv::procedure_reply* reply) {
+  std::optional<kv::procedure_request> asked;
+  if (auto* calls = leadership_ ? &leadership_->calls() : nullptr;
+      calls != nullptr && !calls->proposed.empty() && calls->proposed.front().first == entry) {
+    asked = std::move(calls->proposed.front().second);
+    calls->proposed_bytes -= asked->content.input.size();
+    calls->proposed.pop_front();
+  }
+  if (reply != nullptr)
+    answer(token, kv::store_reply{std::move(*reply)});
+  else if (asked)
+    postpone({token, std::move(*asked), {}, {}, 0}, entry);
+  else
+    answer(token, kv::reply{not_leader()});
+}
+
+// -- what waits -----------------------------------------------------------------------------------
+
+void driver::postpone(procedures::waiting_call call, log_index until) {
+  auto& waiting = leadership_->calls().waiting;
+  if (waiting.is_full())
+    return refuse(call.token, name_of_call(call.request), make_error(errc::overloaded));
+  replica_->writes.expect(name_of_call(call.request), call.token);
+  call.until = until;
+  waiting.add(std::move(call));
+}
+
+/// Whether a client's write waits for calls, or is refused because too much does.
+bool driver::hold_back(request_token token, const kv::write_name& name,
+                       const shared_bytes& command) {
+  if (!leadership_ || leadership_->calls().waiting.empty())
+    return false;
+  auto& waiting = leadership_->calls().waiting;
+  procedures::held_write write{token, name, command, procedures::writes_of(command), 0};
+  if (!waiting.holds_back(write))
+    return false;
+  if (waiting.is_full()) {
+    refuse(token, name, make_error(errc::overloaded));
+  } else {
+    replica_->writes.expect(name, token);
+    waiting.add(std::move(write));
+  }
+  return true;
+}
+
+/// What has no entry, and may have waited.
+void driver::refuse(request_token token, const kv::write_name& name, error why) {
+  replica_->writes.forget(name);
+  answer(token, kv::reply{std::move(why)});
+}
+
+bool driver::has_calls_due() const noexcept {
+  return leadership_ && speaks()
+         && leadership_->calls().waiting.is_due(replica_->state.applied().index);
+}
+
+/// With every turn of the node. All calls run before any write that they have held back.
+void driver::resume_calls() {
+  procedures_.begin_turn();
+  if (!has_calls_due())
+    return;
+  auto& waiting = leadership_->calls().waiting;
+  for (auto& call : waiting.take_calls())
+    take_turn(std::move(call));
+  for (auto& write : waiting.take_free_writes())
+    if (const auto at = append(write.token, write.name, std::move(write.command)); !at)
+      refuse(write.token, write.name, at.error());
+  process_ready();
+}
+
+/// The leadership ends. Nothing of what waits is in any log.
+void driver::refuse_backlog() {
+  auto& waiting = leadership_->calls().waiting;
+  for (const auto& call : waiting.take_calls())
+    refuse(call.token, name_of_call(call.request), make_error(errc::no_leader));
+  for (const auto& write : waiting.take_free_writes())
+    refuse(write.token, write.name, make_error(errc::no_leader));
+}
+
+// -- who has which procedure ----------------------------------------------------------------------
+
+void driver::tell_procedures() {
+  if (procedures_.empty() || replica_->state.nodes().feature_level() < kv::procedures_feature_level)
+    return;
+  const auto to = replica_->core.current().leader;
+  const bool is_new = std::exchange(listed_to_, to) != to;
+  if (!to || to == marker_.id || (!is_new && now_ms_ - listed_ms_ < list_every_ms))
+    return;
+  listed_ms_ = now_ms_;
+  send(address_of(to), procedure_list{marker_.cluster, self(), procedures_.names()});
+}
+
+void driver::on(const std::string&, procedure_list& m) {
+  if (!leadership_ || m.cluster != marker_.cluster || m.names.size() > limits::procedures_max
+      || replica_->state.nodes().role_of(m.from.id) == node_role::outsider)
+    return;
+  auto& lists = leadership_->calls().lists;
+  for (auto next = lists.begin(); next != lists.end();)
+    next = now_ms_ - next->second.heard_ms > list_kept_ms ? lists.erase(next) : std::next(next);
+  lists[m.from.id] = {std::move(m.names), now_ms_};
+}
+
+error driver::unknown_procedure(const std::string& name) const {
+  std::string others;
+  for (const auto& [id, list] : leadership_->calls().lists) {
+    const auto* row = replica_->state.nodes().find(id);
+    if (row != nullptr && now_ms_ - list.heard_ms <= list_kept_ms
+        && std::find(list.names.begin(), list.names.end(), name) != list.names.end())
+      others += (others.empty() ? "" : ", ") + row->name;
+  }
+  return make_error(errc::unknown_procedure,
+                    options_.name + " leads, and has no procedure " + name + ". "
+                      + (others.empty() ? "No other member or learner has said that it has it."
+                                        : "These have it: " + others + '.'));
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,34 @@
+// What a leader has for the calls of procedures. All of it is empty where nobody calls one.
+//
+// Thread safety: none; owned by the driver.
+#pragma once
+
+#include "quorate/types.hpp"
+#include "runtime/procedures/backlog.hpp"
+#include "runtime/procedures/unapplied_writes.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::driver {
+
+struct procedure_calls {
+  /// What another replica has said last.
+  struct known_list {
+    std::vector<std::string> names;
+    std::uint64_t heard_ms = 0;
+  };
+
+  procedures::unapplied_writes ahead;
+  procedures::backlog waiting;
+  /// Those in the log, by the index of their entries: they may have to run again.
+  std::deque<std::pair<log_index, kv::procedure_request>> proposed;
+  std::size_t proposed_bytes = 0; ///< Of their inputs.
+  std::map<node_id, known_list> lists;
+};
+
+} // namespace quorate::driver

@@ -1,0 +1,86 @@
+// The procedures of a node: runs them, and knows how long each of them takes.
+//
+// Nothing can stop one that runs, and all else waits for it. So each gets a short time in each turn
+// of its node, and more of its calls wait for the next one, behind heartbeats and other writes.
+//
+// Thread safety: none; one owner. Complexity: O(log procedures), beside the run.
+#pragma once
+
+#include "quorate/node_troubles.hpp"
+#include "quorate/result.hpp"
+#include "quorate/status.hpp"
+#include "messages/procedure.hpp"
+#include "runtime/kv/commands.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorate::procedures {
+
+class turn;
+
+/// Whoever calls the user's function has the clock.
+struct timed_answer {
+  result<std::string> answer;
+  std::uint64_t took_us = 0;
+};
+
+using function = std::function<timed_answer(turn&)>;
+using table = std::map<std::string, function>;
+
+class catalog {
+public:
+  /// `all` may be null. A run of `fatal_us` costs its node the leadership.
+  catalog(std::shared_ptr<const table> all, std::uint64_t fatal_us);
+
+  bool empty() const noexcept {
+    return all_ == nullptr || all_->empty();
+  }
+  bool has(const std::string& name) const {
+    return all_ != nullptr && all_->count(name) != 0;
+  }
+  std::vector<std::string> names() const;
+
+  void begin_turn() noexcept {
+    ++turn_;
+  }
+  /// Whether it may run again in this turn of the node.
+  bool has_time(const std::string& name) const;
+
+  /// Runs one that it has. A call that has cost the leadership once fails without a run: its client
+  /// repeats it, and it would do so again.
+  kv::procedure_answer run(const kv::procedure_request& call, turn& in);
+  /// Its last run didn't count.
+  void count_wait(const std::string& name);
+
+  void add_counters(std::vector<counter>& to) const;
+  std::vector<slow_procedure> slow() const;
+
+private:
+  struct record {
+    std::uint64_t runs = 0;
+    std::uint64_t failures = 0;
+    std::uint64_t waits = 0;
+    std::uint64_t slow_runs = 0;
+    std::uint64_t total_us = 0;
+    std::uint64_t longest_us = 0;
+    std::uint64_t turn = 0;    ///< The last in which it ran,
+    std::uint64_t turn_us = 0; ///< and for how long.
+  };
+
+  void count_run(record& of, std::uint64_t took_us) const;
+
+  std::shared_ptr<const table> all_;
+  std::uint64_t fatal_us_;
+  std::map<std::string, record> records_; ///< Of those that have run.
+  std::vector<kv::write_name> fatal_calls_; ///< The latest ones.
+  std::uint64_t turn_ = 0;
+};
+
+kv::procedure_answer failure_of(const error& why);
+
+} // namespace quorate::procedures

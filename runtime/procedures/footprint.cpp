@@ -1,0 +1,134 @@
+#include "runtime/procedures/footprint.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <variant>
+
+namespace quorate::procedures {
+
+namespace {
+
+bool overlap(const kv::key_range& a, const kv::key_range& b) {
+  const auto& later = std::max(a.from, b.from);
+  return kv::in(a, later) && kv::in(b, later);
+}
+
+footprint writes_of_change(const kv::change& what) {
+  if (const auto* all = std::get_if<kv::txn>(&what))
+    return writes_of(*all);
+  if (const auto* grant = std::get_if<kv::lease_grant>(&what))
+    return {{}, {}, {grant->lease}};
+  if (const auto* end = std::get_if<kv::lease_revocation>(&what))
+    return {{}, {}, {end->lease}};
+  return {};
+}
+
+} // namespace
+
+void footprint::add(const kv::key_range& more) {
+  if (kv::is_one_key(more))
+    keys.push_back(more.from);
+  else
+    ranges.push_back(more);
+}
+
+std::size_t footprint::bytes() const noexcept {
+  auto out = leases.size() * sizeof(lease_id);
+  for (const auto& each : keys)
+    out += sizeof each + each.size();
+  for (const auto& each : ranges)
+    out += sizeof each + each.from.size() + each.to.size();
+  return out;
+}
+
+footprint writes_of(const kv::txn& what) {
+  footprint out;
+  for (const auto& block : what.blocks)
+    for (const auto* branch : {&block.then, &block.otherwise})
+      for (const auto& step : *branch)
+        if (const auto* put = std::get_if<kv::put_step>(&step))
+          out.keys.push_back(put->key);
+        else if (const auto* erase = std::get_if<kv::erase_step>(&step))
+          out.add(erase->keys);
+  return out;
+}
+
+footprint writes_of(const shared_bytes& command) {
+  auto read = kv::read_command(command);
+  QUORATE_CHECK(read, "why", to_string(read.error()));
+  if (auto* write = std::get_if<kv::session_write>(&read->content))
+    return {{std::visit([](auto& x) { return std::move(x.key); }, write->content)}, {}, {}};
+  if (const auto* change = std::get_if<kv::session_change>(&read->content))
+    return writes_of_change(change->content);
+  if (const auto* call = std::get_if<kv::session_procedure>(&read->content))
+    return writes_of(call->writes);
+  if (auto* upkeep = std::get_if<kv::housekeeping>(&read->content))
+    return {{}, {}, std::move(upkeep->lease_ends)};
+  return {};
+}
+
+// -- marks ----------------------------------------------------------------------------------------
+
+void marked_keys::mark(const footprint& what, log_index until) {
+  for (const auto& key : what.keys)
+    if (auto& known = keys_[key]; known < until) {
+      known = until;
+      in_order_.emplace_back(until, key);
+    }
+  for (const auto& keys : what.ranges)
+    ranges_.emplace_back(until, keys);
+  for (const auto lease : what.leases)
+    leases_[lease] = std::max(leases_[lease], until);
+}
+
+void marked_keys::forget_up_to(log_index applied) {
+  for (; !in_order_.empty() && in_order_.front().first <= applied; in_order_.pop_front())
+    if (const auto known = keys_.find(in_order_.front().second);
+        known != keys_.end() && known->second <= applied)
+      keys_.erase(known);
+  while (!ranges_.empty() && ranges_.front().first <= applied)
+    ranges_.pop_front();
+  for (auto next = leases_.begin(); next != leases_.end();)
+    next = next->second <= applied ? leases_.erase(next) : std::next(next);
+}
+
+log_index marked_keys::of(std::string_view key) const {
+  const auto known = keys_.find(key);
+  auto out = known != keys_.end() ? known->second : log_index{};
+  for (const auto& [until, keys] : ranges_)
+    if (kv::in(keys, key))
+      out = std::max(out, until);
+  return out;
+}
+
+log_index marked_keys::of(const kv::key_range& keys) const {
+  log_index out{};
+  for (auto [next, end] = kv::part_of(keys_, keys); next != end; ++next)
+    out = std::max(out, next->second);
+  for (const auto& [until, marked] : ranges_)
+    if (overlap(marked, keys))
+      out = std::max(out, until);
+  return out;
+}
+
+log_index marked_keys::of(lease_id lease) const {
+  const auto known = leases_.find(lease);
+  return known != leases_.end() ? known->second : log_index{};
+}
+
+log_index marked_keys::of(const footprint& what) const {
+  log_index out{};
+  for (const auto& key : what.keys)
+    out = std::max(out, of(key));
+  for (const auto& keys : what.ranges)
+    out = std::max(out, of(keys));
+  for (const auto lease : what.leases)
+    out = std::max(out, of(lease));
+  return out;
+}
+
+} // namespace quorate::procedures

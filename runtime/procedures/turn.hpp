@@ -1,0 +1,90 @@
+// One run of a procedure: what it sees of the store, and what it writes.
+//
+// It sees what is applied, over that what other procedures have written since, and over that its
+// own writes. If it reads what another kind of entry may change, it runs on as if that entry weren't
+// there, so it never sees a state that couldn't be. But the run doesn't count then (`waits_for`).
+//
+// Errors: a step beyond a limit makes the run a `failure`, and from then on nothing is found or
+// written. Thread safety: none. Complexity: O(log keys) for each key that is looked at.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "messages/txn.hpp"
+#include "runtime/kv/store.hpp"
+#include "runtime/procedures/footprint.hpp"
+#include "runtime/procedures/unapplied_writes.hpp"
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::procedures {
+
+class turn {
+public:
+  /// All three outlive it, and don't change meanwhile.
+  turn(const kv::store& applied, const unapplied_writes& ahead, const std::string& input);
+
+  // -- for the procedure --------------------------------------------------------------------------
+
+  const std::string& input() const noexcept {
+    return input_;
+  }
+  std::optional<shared_bytes> get(const std::string& key);
+  /// The first `limit` keys of the range, with their values.
+  std::vector<std::pair<std::string, shared_bytes>> range(const kv::key_range& keys,
+                                                          std::size_t limit);
+  /// As in a transaction: before any write of its own.
+  bool holds(const kv::comparison& what);
+  void put(std::string key, shared_bytes value, lease_id lease);
+  void erase(std::string key);
+  /// The first reason counts.
+  void fail(error why);
+
+  // -- what came of it ----------------------------------------------------------------------------
+
+  /// `none`: no step has failed.
+  const error& failure() const noexcept {
+    return failure_;
+  }
+  /// The entry that has to be applied before it runs again; 0: this run counts.
+  log_index waits_for() const noexcept {
+    return waits_for_;
+  }
+  footprint take_reads() {
+    return std::move(reads_);
+  }
+  /// As `kv::session_procedure` has them.
+  kv::txn writes() const;
+
+private:
+  struct own_write {
+    std::optional<shared_bytes> value; ///< None: the key is erased.
+    lease_id lease{};
+  };
+
+  const kv::content* look_at(const std::string& key);
+  const std::string* first_from(const std::string& from, const kv::key_range& keys) const;
+  void depend_on(const kv::key_range& keys);
+  void wait_for(log_index entry);
+  bool take_step(std::size_t read_bytes);
+  bool has_room_on(lease_id lease);
+  void write(std::string key, own_write what);
+  static std::size_t bytes_of(const std::string& key, const own_write& what);
+
+  const kv::store& applied_;
+  const unapplied_writes& ahead_;
+  const std::string& input_;
+  std::map<std::string, own_write> own_;
+  footprint reads_;
+  log_index waits_for_{};
+  error failure_;
+  std::size_t steps_ = 0;
+  std::size_t read_bytes_ = 0;
+  std::size_t write_bytes_ = 0;
+};
+
+} // namespace quorate::procedures
