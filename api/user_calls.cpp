@@ -51,7 +51,9 @@ bool is_needed_by_others() noexcept {
 }
 
 callback_scope::callback_scope(callback_kind kind) noexcept : before_(current_callback) {
-  current_callback = current_callback >= callback_kind::must_not_block ? std::max(current_callback, kind) : kind;
+  current_callback = current_callback >= callback_kind::must_not_block
+                       ? std::max(current_callback, kind)
+                       : kind;
 }
 
 callback_scope::~callback_scope() {

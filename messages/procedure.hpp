@@ -73,8 +73,9 @@ inspected<Inspector, procedure_answer> inspect(Inspector& f, procedure_answer& x
 template <class Inspector>
 inspected<Inspector, session_procedure> inspect(Inspector& f, session_procedure& x) {
   return f.object(x).fields(f.field("session", x.session), f.field("sequence", x.sequence),
-                            f.field("ack_below", x.ack_below), f.field("computed_at", x.computed_at),
-                            f.field("writes", x.writes), f.field("answer", x.answer));
+                            f.field("ack_below", x.ack_below),
+                            f.field("computed_at", x.computed_at), f.field("writes", x.writes),
+                            f.field("answer", x.answer));
 }
 
 template <class Inspector>

@@ -70,7 +70,8 @@ struct housekeeping {
 /// and format 3 the last.
 struct command {
   std::uint16_t format = 1;
-  std::variant<open_session, session_write, session_change, housekeeping, session_procedure> content;
+  std::variant<open_session, session_write, session_change, housekeeping, session_procedure>
+    content;
 };
 
 // -- requests -------------------------------------------------------------------------------------

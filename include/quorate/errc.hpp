@@ -52,16 +52,16 @@ enum class errc : std::uint16_t {
   precondition_failed = 56, ///< The key's revision isn't the expected one; nothing was written.
   answer_too_long = 57, ///< What was asked for doesn't fit into one answer; ask for a part of it.
   compacted = 58, ///< That revision is history no more; the error's `at` is the first that is.
-  future_revision = 59,  ///< The store hasn't reached that revision.
-  answer_forgotten = 60, ///< The write took effect at the error's `at`; its answer was too long to
-                         ///< be kept for a retry. Of a transaction, the sentence says which of its
-                         ///< branches did.
-  key_absent = 61,       ///< The key has no value that could be kept.
-  duplicate_key = 62,    ///< A transaction changes a key once at most.
-  too_many_keys = 63,    ///< One write erases, and one lease takes, `limits::keys_per_change_max`.
-  lease_unknown = 64,    ///< There is no such lease, or it has ended.
-  lease_exists = 65,     ///< Another lease has this id.
-  too_many_leases = 66,  ///< There are as many leases as the store takes.
+  future_revision = 59,   ///< The store hasn't reached that revision.
+  answer_forgotten = 60,  ///< The write took effect at the error's `at`; its answer was too long to
+                          ///< be kept for a retry. Of a transaction, the sentence says which of its
+                          ///< branches did.
+  key_absent = 61,        ///< The key has no value that could be kept.
+  duplicate_key = 62,     ///< A transaction changes a key once at most.
+  too_many_keys = 63,     ///< One write erases, and one lease takes, `limits::keys_per_change_max`.
+  lease_unknown = 64,     ///< There is no such lease, or it has ended.
+  lease_exists = 65,      ///< Another lease has this id.
+  too_many_leases = 66,   ///< There are as many leases as the store takes.
   unknown_procedure = 67, ///< The leader has no procedure of that name; the sentence says who has.
   procedure_failed = 68,  ///< The procedure has refused the call, or thrown; nothing was written.
 

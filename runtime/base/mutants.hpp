@@ -174,6 +174,10 @@ enum class mutant : std::uint8_t {
   procedure_never_waits,
   procedure_overlooks_lease_end,
   procedure_guesses_revisions,
+  job_recorded_without_claim,
+  job_leaves_when_claimed,
+  turn_taken_unseen,
+  unknown_claim_stays,
   count, ///< How many there are.
 };
 

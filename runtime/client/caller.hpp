@@ -43,9 +43,9 @@ namespace quorate::client_side {
 using call_id = strong<struct client_call_tag, std::uint64_t>;
 
 /// A call as the user made it.
-using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation, kv::store_request,
-                          membership::reconfigure_request, ops::question, ops::nodes_request,
-                          ops::transfer_request>;
+using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation,
+                          kv::store_request, membership::reconfigure_request, ops::question,
+                          ops::nodes_request, ops::transfer_request>;
 
 /// Its final answer.
 using answer = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,

@@ -26,7 +26,8 @@ result<void> check_call(const call& request) {
 
 bool is_write(const call& what) {
   return std::holds_alternative<kv::put>(what) || std::holds_alternative<kv::erase>(what)
-         || std::holds_alternative<kv::change>(what) || std::holds_alternative<kv::invocation>(what);
+         || std::holds_alternative<kv::change>(what)
+         || std::holds_alternative<kv::invocation>(what);
 }
 
 bool is_local(const call& what) {

@@ -183,7 +183,7 @@ void driver::tick(std::uint64_t now_ms) {
   if (leads()) {
     leadership_->tick();
     leadership_->calls().ahead.applied(replica_->state.applied().index,
- replica_->state.sessions().last_refused_procedure());
+                                       replica_->state.sessions().last_refused_procedure());
     if (leadership_->observation_due(now_ms_, options_.observe_ms))
       observe();
     call_silent_outsiders();

@@ -126,7 +126,8 @@ public:
   /// Whether `take_effects` would return anything.
   bool has_effects() const noexcept;
   /// Whether it left work for the next turn, which is to come at once: old events of watches, calls
-  /// of procedures, and a snapshot that somebody waits for. What comes meanwhile has its turn between.
+  /// of procedures, and a snapshot that somebody waits for. What comes meanwhile has its turn
+  /// between.
   bool has_more_to_do() const noexcept;
 
   /// When `tick` next has something to do, if nothing else happens until then: a log wants every
@@ -415,7 +416,7 @@ private:
 
   // -- its procedures -----------------------------------------------------------------------------
   procedures::catalog procedures_;
-  node_id listed_to_{};          ///< The leader that was told of them last,
+  node_id listed_to_{};         ///< The leader that was told of them last,
   std::uint64_t listed_ms_ = 0; ///< and when.
 
   // -- those who watch keys -----------------------------------------------------------------------

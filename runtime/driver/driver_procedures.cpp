@@ -94,10 +94,10 @@ void driver::run(procedures::waiting_call call) {
 
 void driver::propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said) {
   const auto& asked = call.request;
-  const auto at = append(call.token, name_of_call(asked),
-                         kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
-                                                   replica_->state.applied().index, writes,
-                                                   std::move(said)}));
+  const auto at = append(
+    call.token, name_of_call(asked),
+    kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
+                              replica_->state.applied().index, writes, std::move(said)}));
   if (!at)
     return refuse(call.token, name_of_call(asked), at.error());
   auto& calls = leadership_->calls();

@@ -1,6 +1,7 @@
 #include "runtime/jobs/queue_worker.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/work/comparisons.hpp"
 #include "runtime/work/shard_of.hpp"
@@ -374,7 +375,7 @@ void queue_worker::add_turn(const std::string& name, const timer& x, std::uint64
   const auto due = x.takes_all ? x.what.due_ms : x.rule->last_missed(x.what.due_ms, wall_ms);
   const auto next = x.rule->next_after(due);
   const auto job_name = job_of_turn(name, due);
-  const auto waiting = keys_.waiting(work::shard_of(job_name, shards_of_queue), job_name);
+  const auto waiting = keys_.waiting(work::shard_of(job_name, how_.shards), job_name);
   const auto key = keys_.timer(x.shard, name);
   const auto held = held_.find(x.shard);
   turn later{name, x.what};
@@ -385,6 +386,8 @@ void queue_worker::add_turn(const std::string& name, const timer& x, std::uint64
                   held != held_.end() ? held->second : revision{}),
     kv::comparison{
       kv::only(key), kv::compared::modified, kv::relation::equal, x.modified.value, {}}};
+  if (mutated(mutant::turn_taken_unseen))
+    moves.when.clear();
   if (next)
     moves.then.emplace_back(
       kv::put_step{key, shared_bytes{to_text(later.next)}, {}, false, false, false});
@@ -411,7 +414,8 @@ kv::txn_block queue_worker::record_of(const result_of_job& x, std::uint64_t wall
   const auto claim = keys_.claim(x.of.shard, x.of.name);
   const auto waiting = keys_.waiting(x.of.shard, x.of.name);
   kv::txn_block out;
-  out.when = {work::created(claim, kv::relation::equal, x.of.token)};
+  if (!mutated(mutant::job_recorded_without_claim))
+    out.when = {work::created(claim, kv::relation::equal, x.of.token)};
   out.then = {kv::erase_step{kv::only(claim), false}};
   if (x.outcome) {
     ++markers_.count;
@@ -458,7 +462,10 @@ kv::txn_block queue_worker::claim_of(const std::string& name, const job& x) cons
     out.when.push_back(work::created(shards_.held(x.shard), kv::relation::equal,
                                      held != held_.end() ? held->second : revision{}));
   out.then = {kv::put_step{claim, shared_bytes{how_.process}, lease_, false, false, false}};
-  out.otherwise = {look};
+  if (mutated(mutant::job_leaves_when_claimed))
+    out.then.emplace_back(kv::erase_step{out.when.front().keys, false});
+  if (!mutated(mutant::unknown_claim_stays))
+    out.otherwise = {look};
   return out;
 }
 

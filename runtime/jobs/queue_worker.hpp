@@ -41,8 +41,9 @@ struct worker_options {
   std::uint32_t attempts_max = 10; ///< Then the job is put aside.
   std::uint64_t first_pause_ms = 1'000;
   std::uint64_t longest_pause_ms = 600'000;
-  std::uint64_t kept_ms = 600'000; ///< How long the names of jobs that were done are known.
-  zone_source zones;               ///< For schedules.
+  std::uint64_t kept_ms = 600'000;        ///< How long the names of jobs that were done are known.
+  zone_source zones;                      ///< For schedules.
+  std::uint32_t shards = shards_of_queue; ///< The simulator has fewer.
 };
 
 /// Names a job's work under one claim.

@@ -51,8 +51,8 @@ public:
   write_result execute(session_write what, std::uint64_t log_time_ms, store& target);
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
   change_result execute(session_change change, std::uint64_t log_time_ms, store& target);
-  /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused, so
-  /// it has done nothing and left no answer, and the call has to run again.
+  /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused,
+  /// so it has done nothing and left no answer, and the call has to run again.
   std::optional<procedure_reply> execute(session_procedure call, log_index index,
                                          std::uint64_t log_time_ms, store& target);
 

@@ -22,7 +22,8 @@ void sessions::save(base::encoder& out) const {
   out.value(static_cast<std::uint16_t>(first_sessions_format + static_cast<int>(newest_kind_)));
   out.value(now_);
   if (newest_kind_ == answer_kind::procedure)
-    out.value(mutated(mutant::refused_procedure_not_in_snapshot) ? log_index{} : last_refused_procedure_);
+    out.value(mutated(mutant::refused_procedure_not_in_snapshot) ? log_index{}
+                                                                 : last_refused_procedure_);
   out.value(static_cast<std::uint64_t>(open_.size()));
   for (auto& [id, content] : open_) {
     out.value(id);
@@ -51,7 +52,8 @@ bool sessions::load(base::decoder& in) {
     return in.fail("sessions of the unknown format " + std::to_string(format));
   loaded.newest_kind_ = static_cast<answer_kind>(format - first_sessions_format);
   if (!in.value(loaded.now_)
-      || (loaded.newest_kind_ == answer_kind::procedure && !in.value(loaded.last_refused_procedure_))
+      || (loaded.newest_kind_ == answer_kind::procedure
+          && !in.value(loaded.last_refused_procedure_))
       || !in.value(count))
     return false;
   if (count > limits::sessions_max)

@@ -40,7 +40,8 @@ struct procedure_outdated {};
 
 /// What one entry did. A leader's first entry does nothing.
 using outcome = std::variant<std::monostate, kv::session_opened, kv::write_result,
-                             kv::change_result, kv::procedure_reply, procedure_outdated, config_changed>;
+                             kv::change_result, kv::procedure_reply, procedure_outdated,
+                             config_changed>;
 
 /// The feature level from which on the store has history, and does what messages/store.hpp has.
 inline constexpr std::uint16_t store_feature_level = 3;

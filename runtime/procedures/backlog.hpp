@@ -5,8 +5,8 @@
 // a key that is written all the time would never be certain, and the call would starve. Nothing
 // stands back for what came after it, so writes don't starve either.
 //
-// Thread safety: none; one owner. Complexity: O(log keys) for each key, and O(all that wait) to take
-// some.
+// Thread safety: none; one owner. Complexity: O(log keys) for each key, and O(all that wait) to
+// take some.
 #pragma once
 
 #include "quorate/bytes.hpp"

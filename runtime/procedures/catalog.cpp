@@ -24,10 +24,10 @@ kv::procedure_answer answer_of(result<std::string> returned, const turn& in) {
   if (!returned)
     return failure_of(returned.error());
   if (returned->size() > limits::procedure_answer_bytes_max)
-    return failure_of(make_error(errc::answer_too_long,
-                                 "A procedure returns "
-                                   + std::to_string(limits::procedure_answer_bytes_max)
-                                   + " bytes at most; it may put more into a key."));
+    return failure_of(
+      make_error(errc::answer_too_long, "A procedure returns "
+                                          + std::to_string(limits::procedure_answer_bytes_max)
+                                          + " bytes at most; it may put more into a key."));
   return {errc::none, std::move(*returned)};
 }
 

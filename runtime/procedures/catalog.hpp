@@ -76,7 +76,7 @@ private:
 
   std::shared_ptr<const table> all_;
   std::uint64_t fatal_us_;
-  std::map<std::string, record> records_; ///< Of those that have run.
+  std::map<std::string, record> records_;   ///< Of those that have run.
   std::vector<kv::write_name> fatal_calls_; ///< The latest ones.
   std::uint64_t turn_ = 0;
 };

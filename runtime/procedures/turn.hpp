@@ -1,8 +1,9 @@
 // One run of a procedure: what it sees of the store, and what it writes.
 //
 // It sees what is applied, over that what other procedures have written since, and over that its
-// own writes. If it reads what another kind of entry may change, it runs on as if that entry weren't
-// there, so it never sees a state that couldn't be. But the run doesn't count then (`waits_for`).
+// own writes. If it reads what another kind of entry may change, it runs on as if that entry
+// weren't there, so it never sees a state that couldn't be. But the run doesn't count then
+// (`waits_for`).
 //
 // Errors: a step beyond a limit makes the run a `failure`, and from then on nothing is found or
 // written. Thread safety: none. Complexity: O(log keys) for each key that is looked at.

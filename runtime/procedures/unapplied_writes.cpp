@@ -30,8 +30,12 @@ void unapplied_writes::add_known(log_index at, const kv::txn& writes, const kv::
     kv::content has;
     if (put != nullptr) {
       const auto* before = find(key, applied);
-      has = {put->value, newest_, before != nullptr ? before->created : newest_,
-             before != nullptr ? before->version + 1 : 1, put->lease, 0};
+      has = {put->value,
+             newest_,
+             before != nullptr ? before->created : newest_,
+             before != nullptr ? before->version + 1 : 1,
+             put->lease,
+             0};
     }
     in_order_.emplace_back(at, known_.insert_or_assign(key, write{std::move(has), at}).first);
   }

@@ -6,7 +6,6 @@
 #include "tests/work/world.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorate::jobs {
 
@@ -16,12 +15,11 @@ namespace {
 constexpr std::uint64_t pause_ms_max = 8'000;
 constexpr int job_count = 150;
 
-work::world_options options_for(std::uint64_t seed, std::function<void(kv::txn&)> spoil) {
+work::world_options options_for(std::uint64_t seed) {
   work::world_options out;
   out.shards = shards_of_queue;
   out.jobs_at_a_time = 1 + seed % 4;
   out.value_of_jobs = "x";
-  out.spoil_jobs = std::move(spoil);
   out.lost_percent = seed % 4 * 2;
   out.job_fail_percent = seed % 3 * 10;
   return out;
@@ -29,8 +27,7 @@ work::world_options options_for(std::uint64_t seed, std::function<void(kv::txn&)
 
 class play {
 public:
-  play(std::uint64_t seed, std::function<void(kv::txn&)> spoil)
-    : all_(seed, options_for(seed, std::move(spoil))) {
+  play(std::uint64_t seed) : all_(seed, options_for(seed)) {
     // nop
   }
 
@@ -125,8 +122,8 @@ private:
 
 } // namespace
 
-std::vector<std::string> play_queue(std::uint64_t seed, std::function<void(kv::txn&)> spoil) {
-  return play{seed, std::move(spoil)}.run();
+std::vector<std::string> play_queue(std::uint64_t seed) {
+  return play{seed}.run();
 }
 
 } // namespace quorate::jobs

@@ -97,7 +97,8 @@ const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variabl
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft", "membership", "client", "work", "jobs", "calls", "procedures", "driver"};
+const names ordered_modules{"raft", "membership", "client",     "work",
+                            "jobs", "calls",      "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

@@ -151,6 +151,9 @@ constexpr std::string_view situation_names[] = {
   "procedure_refused",
   "procedure_outdated",
   "procedure_unknown",
+  "job_begun",
+  "job_begun_again",
+  "job_of_a_turn",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

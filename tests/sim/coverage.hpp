@@ -153,6 +153,9 @@ enum class situation : std::uint8_t {
   procedure_refused,
   procedure_outdated,
   procedure_unknown,
+  job_begun,
+  job_begun_again,
+  job_of_a_turn,
   count, ///< How many there are.
 };
 

@@ -179,6 +179,10 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(procedure_never_waits, "A procedure overlooks the puts and transactions before it in the log."),
   PLANTED(procedure_overlooks_lease_end, "A procedure reads a key whose lease ends before its own entry."),
   PLANTED(procedure_guesses_revisions, "A procedure compares the revisions of writes that have none yet."),
+  PLANTED(job_recorded_without_claim, "A job is recorded by who has lost its claim."),
+  PLANTED(job_leaves_when_claimed, "A job is taken out of its queue when it is claimed, and goes with its worker."),
+  PLANTED(turn_taken_unseen, "A turn of a schedule is taken without a look whether it has been."),
+  PLANTED(unknown_claim_stays, "A claim whose answer was lost stays on a living lease, and nobody does the job."),
 };
 // clang-format on
 

@@ -47,7 +47,8 @@ result<std::string> play_script(const script& what, Store& on) {
     if (const auto* put = std::get_if<kv::put_step>(&step)) {
       base::hasher sum;
       sum.add(seen);
-      on.put(put->key, "p" + std::to_string(what.number) + ':' + std::to_string(sum.value() % 1'000),
+      on.put(put->key,
+             "p" + std::to_string(what.number) + ':' + std::to_string(sum.value() % 1'000),
              put->lease);
     } else if (const auto* erase = std::get_if<kv::erase_step>(&step)) {
       on.erase(erase->keys.from);

@@ -1,6 +1,6 @@
-// The simulator's one procedure: it does what its input says, and answers with all that it has seen.
-// What it writes depends on that, too. The same script runs on the model of the store, where nothing
-// is ever under way, and has to come to the same.
+// The simulator's one procedure: it does what its input says, and answers with all that it has
+// seen. What it writes depends on that, too. The same script runs on the model of the store, where
+// nothing is ever under way, and has to come to the same.
 //
 // Thread safety: none.
 #pragma once

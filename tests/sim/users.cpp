@@ -67,8 +67,9 @@ void user::call_procedures() {
   for (auto left = draw_.between(1, 4); left > 0; --left) {
     const client_side::call_id id{next_call_++};
     auto script = draw_script(draw_, shared_, world_.log().store());
-    calls_.emplace(id, asked{{}, script.input, true, shared_.newest_acknowledged,
-                             now_ms() + options_.deadline_ms});
+    calls_.emplace(
+      id,
+      asked{{}, script.input, true, shared_.newest_acknowledged, now_ms() + options_.deadline_ms});
     caller_.submit(id, std::move(script), now_ms());
   }
   work();
@@ -146,7 +147,8 @@ void user::forward(const std::string& to, const world::question& what, const hea
   if (next == world_.size() || !world_.at(next).running())
     return then(make_error(errc::unreachable));
   world_.situations().hit(situation::request_forwarded);
-  world_.time().after(world_.net().latency(draw_), [this, next, what, then] { ask(next, what, then); });
+  world_.time().after(world_.net().latency(draw_),
+                      [this, next, what, then] { ask(next, what, then); });
 }
 
 bool user::reaches(const std::string& address) const {

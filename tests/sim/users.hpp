@@ -32,7 +32,7 @@ public:
 private:
   struct asked {
     std::string key;
-    std::string value; ///< Empty: a read.
+    std::string value;    ///< Empty: a read.
     bool is_call = false; ///< Then `value` is its input.
     revision at_least{};
     std::uint64_t deadline_ms = 0;

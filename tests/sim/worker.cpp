@@ -59,11 +59,21 @@ worker::worker(world& in, base::random draw, const worker_options& how, shared_w
            {how.process.name, number, how.shards.name, how.shards.count,
             [this](action what) { arrive(std::move(what)); }, [this] { return still_until_; }}) {
   sharing_.follow_holders(shards_);
+  if (how.jobs.at_a_time != 0)
+    jobs_.emplace(in, draw_.fork(5), how.jobs, common.jobs,
+                  worker_jobs::host{how.process.name, how.shards.count,
+                                    [this](action what) { arrive(std::move(what)); },
+                                    [this](work::request what, hears_store then) {
+                                      submit(std::move(what), std::move(then));
+                                    },
+                                    watching_});
 }
 
 void worker::begin() {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " starts, life ", number_);
   calls_.begin();
+  if (jobs_)
+    jobs_->begin();
   work();
 }
 
@@ -87,8 +97,9 @@ void worker::work() {
     return;
   checks_.require_ended(number_, world_.now());
   calls_.require_in_time();
-  require(sharing_.due_ms() > now_ms(), "a process that has nothing to do sleeps", name(),
-          "wakes at ms", sharing_.due_ms(), "now", now_ms());
+  const auto due_ms = std::min(sharing_.due_ms(), jobs_ ? jobs_->due_ms() : work::never);
+  require(due_ms > now_ms(), "a process that has nothing to do sleeps", name(), "wakes at ms",
+          due_ms, "now", now_ms());
   sleep();
 }
 
@@ -97,40 +108,45 @@ bool worker::work_once() {
   auto wanted = sharing_.take_effects(now_ms());
   tell_user(wanted);
   for (auto& [id, what] : wanted.requests)
-    submit(id, std::move(what));
+    submit(std::move(what), [this, id = id](work::answer said) {
+      sharing_.answered(id, std::move(said), now_ms());
+    });
   for (const auto id : wanted.ended)
     watching_.end(id);
   for (auto& each : wanted.begun)
     watching_.begin(std::move(each), false, now_ms());
   const bool has_called = calls_.work_once();
+  const bool has_worked = jobs_ && jobs_->work_once(sharing_.entry().lease(now_ms()));
   auto called = caller_.take_effects();
   for (const auto& each : called.requests)
     send(each);
   for (auto& each : called.finished)
     if (const auto found = requests_.find(each.id); found != requests_.end()) {
-      const auto id = found->second;
+      const auto then = std::move(found->second);
       requests_.erase(found);
-      sharing_.answered(id, answer_of_store(std::move(each.content)), now_ms());
+      then(answer_of_store(std::move(each.content)));
     }
   auto watched = watching_.take_effects();
   for (const auto& [to, calls] : watched.calls)
     watch(to, calls);
   for (auto& [id, news] : watched.news) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    sharing_.on_news(id, std::move(news), now_ms());
+    if (!jobs_ || !jobs_->on_news(id, news))
+      sharing_.on_news(id, std::move(news), now_ms());
     if (is_batch)
       watching_.acknowledge(id);
   }
-  return finish_retirement() || has_called || !wanted.requests.empty() || !wanted.begun.empty()
-         || !wanted.ended.empty() || !wanted.calls.empty() || !called.requests.empty()
-         || !called.finished.empty() || !watched.calls.empty() || !watched.news.empty();
+  return finish_retirement() || has_called || has_worked || !wanted.requests.empty()
+         || !wanted.begun.empty() || !wanted.ended.empty() || !wanted.calls.empty()
+         || !called.requests.empty() || !called.finished.empty() || !watched.calls.empty()
+         || !watched.news.empty();
 }
 
 /// Until something is due.
 void worker::sleep() {
-  const auto due = std::min({sharing_.due_ms(), calls_.due_ms(),
-                             caller_.next_due_ms().value_or(work::never),
-                             watching_.next_due_ms().value_or(work::never)});
+  const auto due = std::min(
+    {sharing_.due_ms(), calls_.due_ms(), jobs_ ? jobs_->due_ms() : work::never,
+     caller_.next_due_ms().value_or(work::never), watching_.next_due_ms().value_or(work::never)});
   if (due >= wakes_ms_)
     return;
   wakes_ms_ = due;
@@ -146,9 +162,9 @@ void worker::sleep() {
   });
 }
 
-void worker::submit(work::request_id id, work::request what) {
+void worker::submit(work::request what, hears_store then) {
   const client_side::call_id call{++last_call_};
-  requests_.emplace(call, id);
+  requests_.emplace(call, std::move(then));
   const auto at_most_ms = what.until_ms - std::min(what.until_ms, now_ms());
   std::visit(
     [&](auto&& content) {
@@ -192,6 +208,8 @@ void worker::call(const work::participant::user_call& what) {
     return run_callback(what);
   }
   checks_.ends(number_, shard, world_.now());
+  if (jobs_)
+    jobs_->queue().end(shard);
   calls_.end(shard, what.what.is_lost, [this, what] { run_callback(what); });
 }
 
@@ -209,6 +227,8 @@ void worker::run_callback(const work::participant::user_call& what) {
     arrive([this, what, fails, is_heard_after, returned] {
       if (what.begins && !fails)
         calls_.has_begun(what.number, what.token);
+      if (what.begins && !fails && jobs_)
+        jobs_->queue().begin(what.number, what.token);
       if (is_heard_after == 0)
         return returned();
       world_.time().after(is_heard_after, [this, returned] { arrive(returned); });
@@ -238,6 +258,8 @@ void worker::retire() {
     world_.lines().line(world_.now(), trace::nobody, "process", name(), " retires");
     retires_ = true;
     calls_.stop();
+    if (jobs_)
+      jobs_->queue().drain();
     sharing_.drain(shards_, now_ms());
   });
 }
@@ -247,7 +269,8 @@ bool worker::finish_retirement() {
   if (!retires_)
     return false;
   const auto* shards = sharing_.find(shards_);
-  if (shards != nullptr && shards->is_drained() && calls_.is_idle()) {
+  if (shards != nullptr && shards->is_drained() && calls_.is_idle()
+      && (!jobs_ || jobs_->queue().is_drained())) {
     sharing_.forget(shards_);
     sharing_.leave();
     return true;

@@ -13,12 +13,14 @@
 #include "tests/sim/call_lines.hpp"
 #include "tests/sim/shard_checks.hpp"
 #include "tests/sim/worker_calls.hpp"
+#include "tests/sim/worker_jobs.hpp"
 #include "tests/sim/world.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace quorate::sim {
@@ -31,6 +33,7 @@ struct worker_options {
   std::uint64_t hang_percent = 0; ///< They take longer than they may.
   std::uint64_t fail_percent = 0;
   calling_habits calls;
+  job_habits jobs;
 };
 
 /// What all of them have in common.
@@ -38,6 +41,7 @@ struct shared_work {
   shard_checks shards;
   call_checks calls;
   call_lines lines;
+  job_checks jobs;
 };
 
 class worker {
@@ -65,6 +69,8 @@ public:
     how_.hang_percent = how_.fail_percent = 0;
     cut_until_.clear();
     calls_.calm_down();
+    if (jobs_)
+      jobs_->calm_down();
   }
 
   // -- how it stands ------------------------------------------------------------------------------------------------
@@ -91,6 +97,7 @@ public:
 private:
   using action = std::function<void()>;
   using hears = std::function<void(client_side::reply_content)>;
+  using hears_store = std::function<void(work::answer)>;
   struct connection {
     kv::watcher_id id{};
     std::uint64_t number = 0; ///< Of all that it has made.
@@ -101,7 +108,7 @@ private:
   void work();
   bool work_once();
   void sleep();
-  void submit(work::request_id id, work::request what);
+  void submit(work::request what, hears_store then);
   void tell_user(const work::participant::effects& news);
   void call(const work::participant::user_call& what);
   void run_callback(const work::participant::user_call& what);
@@ -130,7 +137,8 @@ private:
   work::participant sharing_;
   work::set_id shards_;
   worker_calls calls_;
-  std::map<client_side::call_id, work::request_id> requests_;
+  std::optional<worker_jobs> jobs_; ///< None: the shards have no queue.
+  std::map<client_side::call_id, hears_store> requests_;
   std::uint64_t last_call_ = 0;
   std::map<std::string, connection> connections_; ///< By address.
   std::uint64_t last_connection_ = 0;

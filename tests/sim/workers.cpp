@@ -10,8 +10,6 @@ namespace quorate::sim {
 
 namespace {
 
-constexpr const char* shared_name = "jobs";
-
 /// A process that is lost with its shards again and again gets none for ever longer. So often it
 /// may be lost that it has its part back within seconds.
 constexpr std::size_t losses_max = 2;
@@ -36,10 +34,23 @@ calling_habits draw_calling_habits(base::random& draw, std::uint64_t ttl_ms) {
   return out;
 }
 
+job_habits draw_job_habits(base::random draw) {
+  job_habits out;
+  if (draw.chance(50))
+    return out;
+  out.at_a_time = draw.between(1, 4);
+  out.pause_ms_max = draw.between(200, 1'000);
+  out.work_ms_max = draw.between(0, 400);
+  out.long_percent = draw.chance(50) ? draw.between(1, 15) : 0;
+  out.fail_percent = draw.chance(50) ? draw.between(1, 25) : 0;
+  out.unknown_percent = draw.chance(50) ? draw.between(1, 10) : 0;
+  return out;
+}
+
 worker_options draw_habits(base::random& draw) {
   worker_options out;
   out.process.ttl_ms = draw.between(1'000, 3'000);
-  out.shards.name = shared_name;
+  out.shards.name = jobs::shards_of(queue_name);
   out.shards.count = static_cast<std::uint32_t>(draw.between(1, 12));
   out.shards.patience_ms = draw.between(200, 2'000);
   out.call_ms_max = draw.between(1, 150);
@@ -48,6 +59,7 @@ worker_options draw_habits(base::random& draw) {
   if (draw.chance(30))
     out.fail_percent = draw.between(1, 5);
   out.calls = draw_calling_habits(draw, out.process.ttl_ms);
+  out.jobs = draw_job_habits(draw.fork(6));
   return out;
 }
 
@@ -59,10 +71,11 @@ workers::workers(world& in, base::random draw, std::size_t count)
     habits_(draw_habits(draw_)),
     common_{{in.log(),
              in.situations(),
-             {shared_name, habits_.shards.count, ms(habits_.shards.patience_ms),
+             {habits_.shards.name, habits_.shards.count, ms(habits_.shards.patience_ms),
               ms(habits_.process.ttl_ms)}},
             {common_.shards, in.situations()},
-            {in, draw_.fork(5)}} {
+            {in, draw_.fork(5)},
+            {in.log(), in.situations()}} {
   for (std::size_t i = 0; i < count; ++i) {
     places_.push_back({habits_, nullptr, 0, false});
     places_.back().how.process.name = places_.back().how.shards.address = "p" + std::to_string(i);
@@ -103,6 +116,7 @@ void workers::befall() {
     if (calm_)
       return;
     auto& x = places_[draw_.below(places_.size())];
+    common_.jobs.follow();
     if (x.present != nullptr && x.present->lives())
       strike(x);
     befall();
@@ -170,6 +184,7 @@ void workers::calm_down() {
 bool workers::comes_true(const std::function<bool()>& condition, micros at_most) {
   for (const auto until = world_.now() + at_most; world_.now() < until; world_.run_for(ms(20))) {
     checks_.follow(world_.now());
+    common_.jobs.follow();
     if (condition())
       return true;
   }
@@ -212,6 +227,8 @@ void workers::require_shares() {
   require_in_time(comes_true([this] { return has_fair_parts(); }, fair_parts_at_most),
                   "each process has its part", "shards", habits_.shards.count, "processes",
                   places_.size());
+  require_in_time(comes_true([this] { return common_.jobs.left() == 0; }, seconds(60)),
+                  "all jobs are done, and no claim stays", "keys", common_.jobs.left());
   const auto are_done = [this, so_far = common_.calls.count()] {
     return common_.calls.have_ended(so_far);
   };

@@ -23,8 +23,8 @@ public:
   void begin();
   /// Some are gone for good, the others come back, and nothing befalls them any more.
   void calm_down();
-  /// In a healed cluster: each shard finds its holder and each process its part, nothing moves
-  /// without need, and all leave in the end.
+  /// In a healed cluster: each shard finds its holder and each process its part, all jobs are done,
+  /// nothing moves without need, and all leave in the end.
   void require_shares();
 
 private:

@@ -168,15 +168,10 @@ void process::do_jobs() {
   const auto now = world_.now_ms();
   worker_->on_lease(work_.entry().lease(now), now);
   auto todo = worker_->take_effects(now, now);
-  for (auto& [id, what] : todo.requests) {
-    auto* change = std::get_if<kv::change>(&what.content);
-    if (auto* txn = change != nullptr ? std::get_if<kv::txn>(change) : nullptr;
-        txn != nullptr && world_.how_.spoil_jobs)
-      world_.how_.spoil_jobs(*txn);
+  for (auto& [id, what] : todo.requests)
     send(what, [id = id](process& x, answer said) {
       x.worker_->answered(id, std::move(said), x.world_.now_ms());
     });
-  }
   for (const auto id : todo.ended)
     world_.watches_.end(watcher_, kv::watch_id{id.value + of_worker});
   for (auto& each : todo.begun) {

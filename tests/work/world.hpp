@@ -36,8 +36,6 @@ struct world_options {
   std::size_t jobs_at_a_time = 0; ///< What each process does of the queue `jobs`; 0: nothing.
   std::string value_of_jobs;      ///< Whoever does one has to find that; empty: anything.
   std::uint64_t job_fail_percent = 0;
-  /// Changes what workers write, as if they had a bug.
-  std::function<void(kv::txn&)> spoil_jobs;
 };
 
 class world;
