@@ -121,7 +121,7 @@ kv::txn to_message(const txn& transaction) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto& from = *all[i];
     kv::txn_block block;
-    add_all(from.when, block.when, to_message);
+    add_all(from.when, block.when, [](const comparison& x) { return to_message(x); });
     add_all(from.then, block.then, step_of);
     add_all(from.otherwise, block.otherwise, step_of);
     out.blocks.push_back(std::move(block));

@@ -77,6 +77,13 @@ quorate_executable(
   LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
 target_include_directories(quorate_queue PRIVATE "${PROJECT_SOURCE_DIR}")
 
+# Procedures on keys that all clients write, beside what they would do without.
+quorate_executable(
+  NAME quorate_procedures
+  OUTPUT procedures
+  SOURCES procedures/main.cpp
+  LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
+
 # What growing, shrinking and replaced members cost those who write meanwhile.
 quorate_executable(
   NAME membership_churn

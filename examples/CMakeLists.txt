@@ -5,6 +5,7 @@ quorate_executable(NAME quorate_coordination OUTPUT coordination SOURCES coordin
 quorate_executable(NAME quorate_mails OUTPUT mails SOURCES mails.cpp)
 if(TARGET quorate_with_service)
   quorate_executable(NAME quorate_watched OUTPUT watched SOURCES watched.cpp LIBRARIES quorate::service)
+  quorate_executable(NAME quorate_bank OUTPUT bank SOURCES bank.cpp LIBRARIES quorate::service)
 endif()
 if(TARGET quorate_with_etcd)
   quorate_executable(NAME quorate_etcd_endpoint OUTPUT etcd_endpoint SOURCES etcd_endpoint.cpp LIBRARIES quorate::etcd)

@@ -107,7 +107,8 @@ void application::on_end(std::function<void()> stop) {
 }
 
 int run_application(int argc, const char* const* argv, const std::vector<application_option>& own,
-                    const std::function<result<void>(application&)>& work) {
+                    const std::function<result<void>(application&)>& work,
+                    const procedure_table& procedures) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
   const auto fail = [&program](const error& why, int code) {
@@ -126,6 +127,7 @@ int run_application(int argc, const char* const* argv, const std::vector<applica
   process_end end; // Before there are other threads, which inherit what it does to signals.
   node_process what;
   what.node = settings->node;
+  what.node.procedures = procedures;
   what.process = settings->process;
   what.version = program;
   what.work = [&](quorate::node& node, node_service& beside) -> result<void> {

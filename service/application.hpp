@@ -20,6 +20,7 @@
 
 #include <quorate/client.hpp>
 #include <quorate/node.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
 
 #include <functional>
@@ -65,8 +66,10 @@ private:
   state& state_;
 };
 
-/// Returns the exit code: 0, 1 if something has failed, 2 if the options can't be used.
+/// Returns the exit code: 0, 1 if something has failed, 2 if the options can't be used. The node
+/// has `procedures` from its start.
 int run_application(int argc, const char* const* argv, const std::vector<application_option>& own,
-                    const std::function<result<void>(application&)>& work);
+                    const std::function<result<void>(application&)>& work,
+                    const procedure_table& procedures = {});
 
 } // namespace quorate::service

@@ -19,7 +19,8 @@ constexpr std::size_t jobs_at_once_max = 100;
 constexpr std::size_t bytes_at_once = std::size_t{1} << 20;
 /// Names of finished jobs on one lease: their end is one entry of the log.
 constexpr std::size_t marked_max = 10'000;
-constexpr std::uint64_t marked_ms_max = 60'000;
+/// A lease takes names for this part of the time that they are kept, and lives so much longer.
+constexpr std::uint64_t marking_share = 10;
 /// Until a job that couldn't be claimed is looked at again.
 constexpr std::uint64_t refused_pause_ms = 20;
 /// Jobs may wait so long for a free hand here before others are asked.
@@ -482,11 +483,12 @@ queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint
   may_end_soon_ = !started_.empty() || (may_end_soon_ && now_ms == started_ms_);
   const bool may_ask = pace_.allows(now_ms) && lease_ && !exchange_ && !grant_ && !may_end_soon_;
   if (may_ask && wants_markers(now_ms)) {
-    markers_ = {lease_id{rng_.next() >> 1 | 1}, 0, now_ms + marked_ms_max};
+    const auto marking_ms = how_.kept_ms / marking_share;
+    markers_ = {lease_id{rng_.next() >> 1 | 1}, 0, now_ms + marking_ms};
     grant_ = next_id();
     out.requests.emplace_back(
-      *grant_,
-      work::request{kv::change{kv::lease_grant{markers_.lease, how_.kept_ms}}, work::never});
+      *grant_, work::request{kv::change{kv::lease_grant{markers_.lease, how_.kept_ms + marking_ms}},
+                             work::never});
   }
   if (may_ask && !grant_)
     if (auto what = next_exchange(wall_ms))

@@ -107,6 +107,7 @@ command_cluster::command_cluster(std::size_t count, const cluster_shape& shape) 
   options.bootstrap = false;
   options.deadline = shape.deadline;
   options.election_ticks = shape.election_ticks;
+  options.procedures = shape.procedures;
   auto started = local_cluster::start(options);
   if (!started) {
     ADD_FAILURE() << to_string(started.error());

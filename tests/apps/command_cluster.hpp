@@ -45,6 +45,7 @@ struct cluster_shape {
   bool found = true; ///< On alpha, by the command itself.
   std::chrono::milliseconds deadline = std::chrono::seconds{20};
   std::uint32_t election_ticks = 20;
+  procedure_table procedures{};
 };
 
 /// A cluster with one node after the other, so that alpha is n1, beta n2, and so on.

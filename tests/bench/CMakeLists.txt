@@ -104,3 +104,9 @@ if(TARGET quorate_scale)
            COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/scale_test" $<TARGET_FILE:quorate_scale>)
   set_tests_properties(scale.says_how_the_cost_of_an_operation_grows PROPERTIES TIMEOUT 120)
 endif()
+
+# It fails by itself unless counter and accounts are what the calls have said.
+if(TARGET quorate_procedures)
+  add_test(NAME procedures.are_measured_beside_transactions COMMAND quorate_procedures --clients 8 --seconds 0.2)
+  set_tests_properties(procedures.are_measured_beside_transactions PROPERTIES TIMEOUT 120)
+endif()

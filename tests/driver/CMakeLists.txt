@@ -29,6 +29,7 @@ quorate_test(
           notices_test.cpp
           pace_test.cpp
           pending_requests_test.cpp
+          procedures_test.cpp
           rare_situations_test.cpp
           reads_test.cpp
           recovered_test.cpp

@@ -48,6 +48,19 @@ protected:
   std::vector<std::string> names_;
 };
 
+TEST_P(a_queue, keeps_the_name_of_a_job_for_ten_minutes_after_it_was_done) {
+  work::world all{GetParam(), three_at_a_time()};
+  all.start("p1");
+  add(all, "first");
+  ASSERT_TRUE(all.run_until([&] { return are_all_done(all); }, 10'000));
+  all.run_for(50'000);
+  add(all, "later");
+  ASSERT_TRUE(all.run_until([&] { return are_all_done(all); }, 10'000));
+  const auto lease = all.store().find_keyed(keys_.done("later"))->second.now.lease;
+  ASSERT_EQ(lease, all.store().find_keyed(keys_.done("first"))->second.now.lease);
+  EXPECT_GE(all.store().leases().find(lease)->ttl_ms, 50'000U + 600'000U);
+}
+
 TEST_P(a_queue, loses_no_job_and_records_none_twice) {
   auto how = three_at_a_time();
   how.lost_percent = GetParam() % 4;

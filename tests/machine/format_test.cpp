@@ -71,8 +71,19 @@ std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   return out;
 }
 
+/// Behind those: one that is done, one whose session is unknown, and one that has built on that.
+std::vector<std::pair<std::string, shared_bytes>> procedure_entries() {
+  const auto entry = [](kv::session_id in, std::uint64_t sequence) {
+    const kv::txn writes{{{{}, {kv::put_step{"c", "4", lease, false, false, false}}, {}}}};
+    return kv::make_procedure_entry({in, sequence, 1, log_index{12}, writes, {errc::none, "said"}});
+  };
+  return {{"procedure", entry(session, 10)},
+          {"procedure_refused", entry(kv::session_id{99}, 1)},
+          {"procedure_outdated", entry(session, 11)}};
+}
+
 /// A cluster of one node at that feature level, after all commands that it knows.
-machine state(std::uint16_t level) {
+machine state(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
   const membership::founder self{"n1", "h1", storage_id{7, 1}, {}, membership::told(build)};
@@ -85,7 +96,11 @@ machine state(std::uint16_t level) {
   first.payload = shared_bytes{base::encode(founding)};
   first.config = std::make_shared<const raft::configuration>(founding.config);
   out.apply(first);
-  for (const auto& [name, payload] : commands(level >= store_feature_level)) {
+  auto all = commands(level >= store_feature_level);
+  if (with_procedures)
+    for (auto& each : procedure_entries())
+      all.push_back(std::move(each));
+  for (const auto& [name, payload] : all) {
     raft::entry next;
     next.index = log_index{out.applied().index.value + 1};
     next.entry_term = term{1};
@@ -104,6 +119,8 @@ samples written() {
   out["state_of_level_2"] = base::hexadecimal(state(2).image());
   out["state_of_level_3"] = base::hexadecimal(state(3).image());
   out["state_of_level_4"] = base::hexadecimal(state(4).image());
+  out["procedure"] = base::hexadecimal(procedure_entries().front().second.view());
+  out["state_with_procedures"] = base::hexadecimal(state(4, true).image());
   return out;
 }
 
@@ -136,6 +153,18 @@ TEST(formats, mean_what_they_meant) {
     EXPECT_EQ(read->store().leases().size(), level == 2 ? 0U : 1U);
     EXPECT_EQ(read->store().events_from(), revision{level == 2 ? 0U : 3U});
   }
+}
+
+TEST(formats, keep_which_entry_of_a_procedure_was_refused) {
+  const auto before = state(4, true);
+  const auto read = machine::load(base::from_hexadecimal(golden()["state_with_procedures"]),
+                                  before.applied());
+  ASSERT_TRUE(read) << to_string(read.error());
+  EXPECT_EQ(read->state_hash(), before.state_hash());
+  EXPECT_EQ(read->sessions().last_refused_procedure(), log_index{14});
+  EXPECT_FALSE(read->sessions().would_execute(session, 10));
+  EXPECT_TRUE(read->sessions().would_execute(session, 11)) << "it has to run again";
+  EXPECT_EQ(read->store().get("c").value, "4");
 }
 
 } // namespace

@@ -1,7 +1,7 @@
 # Shared by the scripts beside it, each of which is an upgrade or a way back with real processes of
 # two builds: CASE QUORATE RELEASE, where QUORATE is the new one, and RELEASE the old one's version.
 # See tests/cases/lib.sh for the rest.
-released=$(realpath "${0%/*}")/quorate-$2.xz
+released=$(realpath "${0%/*}/../released")/quorate-$2.xz
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
 old=$where/quorate-$2

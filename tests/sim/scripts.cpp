@@ -143,6 +143,12 @@ kv::invocation draw_script(base::random& from, workload& in, const store_model& 
     out.steps.push_back(draw_script_step(from, in));
   if (from.chance(25))
     out.comparisons.push_back(draw_comparison(from, in, store));
+  if (from.chance(15)) // Whether that was written after some of the entries that are under way.
+    out.comparisons.push_back({kv::only(draw_key(from, in)),
+                               kv::compared::modified,
+                               kv::relation::greater,
+                               store.current().value + from.below(4),
+                               {}});
   out.more_keys = from.chance(1) ? limits::txn_steps_max + 1 : 0;
   out.refuses = from.chance(5);
   out.takes_us = from.chance(5) ? 5'000 : 1; // Then the next ones wait for another turn.

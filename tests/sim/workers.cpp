@@ -227,8 +227,13 @@ void workers::require_shares() {
   require_in_time(comes_true([this] { return has_fair_parts(); }, fair_parts_at_most),
                   "each process has its part", "shards", habits_.shards.count, "processes",
                   places_.size());
-  require_in_time(comes_true([this] { return common_.jobs.left() == 0; }, seconds(60)),
-                  "all jobs are done, and no claim stays", "keys", common_.jobs.left());
+  // Hundreds may have piled up, and one hand on a slow network does four a second.
+  for (auto left = common_.jobs.left(); left != 0; left = common_.jobs.left())
+    require_in_time(
+      comes_true(
+        [this, left] { return common_.jobs.left() <= left - std::min<std::size_t>(left, 50); },
+        seconds(60)),
+      "all jobs are done, and no claim stays", "keys", common_.jobs.left());
   const auto are_done = [this, so_far = common_.calls.count()] {
     return common_.calls.have_ended(so_far);
   };

@@ -61,6 +61,7 @@ verb_table all_verbs(const own_verbs& own) {
   add_leader_verbs(table);
   add_kv_verbs(table);
   add_txn_verb(table);
+  add_call_verb(table);
   add_watch_verb(table);
   add_lease_verbs(table);
   add_lock_verbs(table);

@@ -27,6 +27,7 @@ void add_op_verbs(verb_table& to);
 void add_controller_verbs(verb_table& to);
 void add_kv_verbs(verb_table& to);
 void add_txn_verb(verb_table& to);
+void add_call_verb(verb_table& to);
 void add_watch_verb(verb_table& to);
 void add_lease_verbs(verb_table& to);
 void add_lock_verbs(verb_table& to);

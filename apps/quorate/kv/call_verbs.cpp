@@ -1,0 +1,59 @@
+// `kv call`: a procedure of the service whose processes the nodes are.
+#include "apps/quorate/command/call.hpp"
+#include "apps/quorate/command/options.hpp"
+#include "apps/quorate/command/words.hpp"
+#include "apps/quorate/kv/kv_text.hpp"
+#include "apps/quorate/verbs/verbs.hpp"
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+namespace quorate::app {
+
+namespace {
+
+result<std::string> procedure_input(call& in) {
+  constexpr std::size_t input_bytes_max = std::size_t{2} << 20; // As `client::call` has it.
+  const auto& operands = in.given().operands;
+  if (operands.size() < 2)
+    return std::string{};
+  if (operands[1] != "-")
+    return operands[1];
+  return read_all(in.around().in, input_bytes_max, "standard input");
+}
+
+int call_procedure(call& in) {
+  auto input = procedure_input(in);
+  if (!input)
+    return in.fail(input.error());
+  auto reached = in.cluster();
+  if (!reached)
+    return in.fail(reached.error());
+  const auto done = (*reached)->client().call(in.given().operands[0], std::move(*input));
+  if (!done)
+    return in.fail(done.error());
+  json_object body;
+  put_bytes(body, "answer", done->answer);
+  body["revision"] = done->at.value;
+  return in.answer("cli-kv-call", std::move(body), done->answer);
+}
+
+} // namespace
+
+void add_call_verb(verb_table& to) {
+  to.push_back(
+    {"kv call",
+     "PROCEDURE [INPUT|-]",
+     1,
+     2,
+     "run a procedure of the service, as one step of the store",
+     "The leader runs it, and it takes effect once. Prints its answer as it is, without "
+     "a newline. Procedures are functions of a service that links quorate; nodes of "
+     "'quorate serve' have none. With '-', the input is read from standard input.\n",
+     {{"kv call transfer 'ann bob 450'", "with an input"}, {"kv call next_id", "without one"}},
+     with_connection(),
+     call_procedure});
+}
+
+} // namespace quorate::app

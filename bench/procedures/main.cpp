@@ -1,0 +1,202 @@
+// procedures: how often many clients change the same keys by a procedure, beside how often they do
+// by reading, computing and comparing, and beside transactions that don't meet at all.
+#include <boost/program_options.hpp>
+#include <nlohmann/json.hpp>
+#include <quorate/quorate.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <functional>
+#include <future>
+#include <iostream>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate::bench {
+
+namespace {
+
+constexpr std::uint64_t accounts = 10;
+
+std::int64_t number_in(const std::optional<std::string>& text) {
+  return text ? std::stoll(*text) : 0;
+}
+
+std::string raise_counter(procedure_call& call) {
+  auto next = std::to_string(number_in(call.get("counter")) + 1);
+  call.put("counter", next);
+  return next;
+}
+
+/// The input is a digit for each of the two accounts.
+std::string transfer(procedure_call& call) {
+  const auto from = std::string{"account/"} + call.input().at(0);
+  const auto to = std::string{"account/"} + call.input().at(1);
+  call.put(from, std::to_string(number_in(call.get(from)) - 1));
+  call.put(to, std::to_string(number_in(call.get(to)) + 1));
+  return {};
+}
+
+// -- what a client does once ----------------------------------------------------------------------
+
+struct load_client {
+  quorate::client store;
+  std::size_t number = 0;
+  std::uint64_t done = 0;
+  std::promise<errc> ended;
+};
+
+/// `none`: it is done. `precondition_failed`: it has to be tried again.
+using step_done = std::function<void(errc)>;
+using step = void (*)(load_client&, const step_done&);
+
+template <class T>
+client::callback<T> telling(const step_done& then) {
+  return [&then](const result<T>& x) { then(x ? errc::none : x.error().code); };
+}
+
+void raise_by_procedure(load_client& by, const step_done& then) {
+  by.store.call("raise", "", telling<procedure_result>(then));
+}
+
+void raise_by_comparing(load_client& by, const step_done& then) {
+  by.store.get("compared", read_level::linearizable, [&by, &then](const auto& found) {
+    if (!found)
+      return then(found.error().code);
+    const auto had = found->value_or(versioned_value{"0", {}});
+    by.store.put("compared", std::to_string(std::stoll(had.value) + 1), matches(had.revision),
+                 telling<revision>(then));
+  });
+}
+
+void transfer_by_procedure(load_client& by, const step_done& then) {
+  const auto from = (by.number + by.done) % accounts;
+  const auto to = (from + 1 + by.done % (accounts - 1)) % accounts;
+  by.store.call("transfer", std::to_string(from) + std::to_string(to),
+                telling<procedure_result>(then));
+}
+
+void write_own_keys(load_client& by, const step_done& then) {
+  const auto own = "own/" + std::to_string(by.number);
+  txn both;
+  both.when = {is_absent(own + "/closed")};
+  both.then = {put_request{own + "/from", std::to_string(by.done)},
+               put_request{own + "/to", std::to_string(by.done)}};
+  by.store.run(std::move(both), telling<txn_result>(then));
+}
+
+// -- the run --------------------------------------------------------------------------------------
+
+struct measured {
+  std::uint64_t done = 0;
+  double per_second = 0;
+};
+
+/// Each client takes the next step as soon as the last one is answered.
+measured measure(local_cluster& on, std::size_t count, double seconds, step what) {
+  std::vector<load_client> clients;
+  std::vector<step_done> next(count);
+  std::atomic<bool> enough = false;
+  clients.reserve(count);
+  const auto began = std::chrono::steady_clock::now();
+  for (std::size_t i = 0; i < count; ++i) {
+    auto& by = clients.emplace_back(load_client{on.client(), i, 0, {}});
+    next[i] = [&by, &then = next[i], &enough, what](errc outcome) {
+      by.done += outcome == errc::none ? 1 : 0;
+      const bool has_failed = outcome != errc::none && outcome != errc::precondition_failed;
+      if (enough || has_failed)
+        by.ended.set_value(has_failed ? outcome : errc::none);
+      else
+        what(by, then);
+    };
+  }
+  std::vector<std::future<errc>> ends;
+  ends.reserve(count);
+  for (auto& each : clients) {
+    ends.push_back(each.ended.get_future());
+    what(each, next[each.number]);
+  }
+  std::this_thread::sleep_for(std::chrono::duration<double>{seconds});
+  enough = true;
+  auto failure = errc::none;
+  measured out;
+  for (std::size_t i = 0; i < count; ++i) {
+    failure = std::max(failure, ends[i].get());
+    out.done += clients[i].done;
+  }
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
+  static_cast<void>(on.client().status()); // Behind the last callback, which uses `next`.
+  if (failure != errc::none)
+    throw std::runtime_error{to_string(make_error(failure))};
+  out.per_second = static_cast<double>(out.done) / took.count();
+  return out;
+}
+
+nlohmann::ordered_json compare(std::size_t clients, double seconds) {
+  local_cluster_options how;
+  how.procedures = {{"raise", raise_counter}, {"transfer", transfer}};
+  auto cluster = local_cluster::start(how);
+  if (!cluster || !cluster->wait_for_members(how.nodes, std::chrono::minutes{1}))
+    throw std::runtime_error{"there is no cluster"};
+  const auto raised = measure(*cluster, clients, seconds, raise_by_procedure);
+  const auto compared = measure(*cluster, clients, seconds, raise_by_comparing);
+  const auto moved = measure(*cluster, clients, seconds, transfer_by_procedure);
+  const auto apart = measure(*cluster, clients, seconds, write_own_keys);
+  auto store = cluster->client();
+  std::int64_t sum = 0;
+  const auto all = store.range(prefix("account/"));
+  for (const auto& each : all->entries)
+    sum += std::stoll(each.value);
+  if (sum != 0 || store.get("counter")->value().value != std::to_string(raised.done))
+    throw std::runtime_error{"the store hasn't what the calls have said"};
+  return {{"counter_by_procedure_per_second", raised.per_second},
+          {"counter_by_comparing_per_second", compared.per_second},
+          {"counter_ratio", raised.per_second / compared.per_second},
+          {"transfers_per_second", moved.per_second},
+          {"transactions_apart_per_second", apart.per_second},
+          {"transfer_ratio", moved.per_second / apart.per_second}};
+}
+
+int run(int argc, char** argv) {
+  namespace po = boost::program_options;
+  po::options_description known{"procedures [OPTIONS]"};
+  auto add = known.add_options();
+  add("clients", po::value<std::size_t>()->default_value(64), "1 to 10,000");
+  add("seconds", po::value<double>()->default_value(3), "for each of the four loads, up to 3,600");
+  add("help", "this text");
+  po::variables_map given;
+  po::store(po::parse_command_line(argc, argv, known), given);
+  const auto clients = given["clients"].as<std::size_t>();
+  const auto seconds = given["seconds"].as<double>();
+  const bool fits = clients >= 1 && clients <= 10'000 && seconds > 0 && seconds <= 3'600;
+  if (given.count("help") != 0 || !fits) {
+    (fits ? std::cout : std::cerr) << known;
+    return fits ? 0 : 2;
+  }
+  std::cout << compare(clients, seconds).dump(2) << '\n';
+  return 0;
+}
+
+} // namespace
+
+} // namespace quorate::bench
+
+int main(int argc, char** argv) {
+  try {
+    return quorate::bench::run(argc, argv);
+  } catch (const boost::program_options::error& wrong) {
+    std::cerr << "procedures: " << wrong.what() << '\n';
+    return 2;
+  } catch (const std::exception& failure) {
+    std::cerr << "procedures: " << failure.what() << '\n';
+    return 1;
+  }
+}

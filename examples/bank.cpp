@@ -1,0 +1,45 @@
+// A bank of equal processes, whose transfers are procedures: however many come at once for one
+// account, none has to try again, and no money is made or lost.
+//
+//   bank --name n1 --initial-nodes n1=127.0.0.1:7411,n2=127.0.0.1:7412,n3=127.0.0.1:7413
+//
+//   quorate kv put account/ann 500
+//   quorate kv call transfer 'ann bob 450'
+#include "service/application.hpp"
+
+#include <quorate/quorate.hpp>
+
+#include <cstdint>
+#include <sstream>
+#include <string>
+
+namespace {
+
+std::int64_t balance(quorate::procedure_call& call, const std::string& owner) {
+  return std::stoll(call.get("account/" + owner).value_or("0"));
+}
+
+/// `FROM TO AMOUNT`. Answers with what is left.
+quorate::result<std::string> transfer(quorate::procedure_call& call) {
+  std::string from;
+  std::string to;
+  std::int32_t amount = 0;
+  if (!(std::istringstream{call.input()} >> from >> to >> amount) || amount <= 0)
+    return make_error(quorate::errc::invalid_argument, "A transfer is FROM TO AMOUNT.");
+  if (balance(call, from) < amount)
+    return make_error(quorate::errc::procedure_failed, from + " hasn't that much.");
+  call.put("account/" + from, std::to_string(balance(call, from) - amount));
+  call.put("account/" + to, std::to_string(balance(call, to) + amount));
+  return std::to_string(balance(call, from));
+}
+
+quorate::result<void> stay_open(quorate::service::application& self) {
+  self.wait_for_end();
+  return {};
+}
+
+} // namespace
+
+int main(int argc, char** argv) {
+  return quorate::service::run_application(argc, argv, {}, stay_open, {{"transfer", transfer}});
+}

@@ -1,0 +1,259 @@
+// Procedures as users write and call them, on clusters with real threads.
+#include "quorate/quorate.hpp"
+#include "tests/actors/real_time.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <future>
+#include <optional>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+std::string next_id(procedure_call& call) {
+  auto next = std::to_string(std::stoull(call.get("id").value_or("0")) + 1);
+  call.put("id", next);
+  return next;
+}
+
+local_cluster cluster_with(procedure_table procedures, std::uint32_t nodes = 1) {
+  local_cluster_options options;
+  options.nodes = nodes;
+  options.policy.target_members = nodes;
+  options.deadline = patience;
+  options.procedures = std::move(procedures);
+  options.procedures["next_id"] = next_id;
+  auto out = local_cluster::start(options).value();
+  EXPECT_TRUE(out.wait_for_members(nodes, patience));
+  return out;
+}
+
+std::string said(const result<procedure_result>& x) {
+  return x ? x->answer : to_string(x.error());
+}
+
+TEST(a_procedure, answers_in_all_three_forms_with_the_revision_of_its_writes) {
+  auto cluster = cluster_with({});
+  auto client = cluster.client();
+  const auto first = client.call("next_id", "");
+  ASSERT_EQ(said(first), "1");
+  EXPECT_EQ(first->at, client.get("id")->value().revision);
+  EXPECT_EQ(said(client.async_call("next_id", "").get()), "2");
+  std::promise<std::string> third;
+  client.call("next_id", "", [&](const result<procedure_result>& x) { third.set_value(said(x)); });
+  EXPECT_EQ(third.get_future().get(), "3");
+}
+
+TEST(a_procedure, takes_effect_once_for_each_call_while_leaders_die) {
+  auto cluster = cluster_with({}, 3);
+  std::atomic<bool> enough = false;
+  std::vector<std::future<std::vector<std::string>>> callers;
+  callers.reserve(8);
+  for (int i = 0; i < 8; ++i)
+    callers.push_back(std::async(std::launch::async, [&, client = cluster.client()]() mutable {
+      std::vector<std::string> out;
+      while (!enough)
+        out.push_back(said(client.call("next_id", "")));
+      return out;
+    }));
+  auto client = cluster.client();
+  std::vector<std::string> ids;
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 20; ++i)
+      ids.push_back(said(client.call("next_id", "")));
+    for (const auto& name : cluster.running())
+      if (cluster.status(name)->leads) {
+        EXPECT_TRUE(cluster.kill(name));
+        EXPECT_TRUE(cluster.restart(name));
+        break;
+      }
+  }
+  enough = true;
+  for (auto& each : callers)
+    for (auto& id : each.get())
+      ids.push_back(std::move(id));
+  const std::set<std::string> different{ids.begin(), ids.end()};
+  EXPECT_EQ(different.size(), ids.size());
+  EXPECT_EQ(client.get("id")->value().value, std::to_string(ids.size()));
+}
+
+TEST(a_procedure, sees_its_own_writes_but_compares_what_was_before) {
+  const auto look = [](procedure_call& call) {
+    call.put("job/2", "new");
+    call.erase("job/1");
+    std::string out = call.get("job/1").value_or("gone");
+    for (const auto& [key, value] : call.range(prefix("job/"), 2))
+      out.append(' ' + key).append('=' + value);
+    return out + (call.holds(is_present("job/1")) && call.holds(is_absent("job/2")) ? " held" : "");
+  };
+  auto cluster = cluster_with({{"look", look}});
+  auto client = cluster.client();
+  for (const auto* key : {"job/1", "job/3", "job/4"})
+    ASSERT_TRUE(client.put(key, "old"));
+  EXPECT_EQ(said(client.call("look", "")), "gone job/2=new job/3=old held");
+  EXPECT_FALSE(*client.get("job/1"));
+}
+
+TEST(a_procedure, puts_keys_that_go_with_their_lease) {
+  const auto hang = [](procedure_call& call) {
+    call.put("key", "x", lease_id{7});
+    return "";
+  };
+  auto cluster = cluster_with({{"hang", hang}});
+  auto client = cluster.client();
+  EXPECT_THAT(said(client.call("hang", "")), HasSubstr("lease_unknown"));
+  ASSERT_TRUE(client.grant(1h, lease_id{7}));
+  ASSERT_TRUE(client.call("hang", ""));
+  EXPECT_TRUE(*client.get("key"));
+  ASSERT_TRUE(client.revoke(lease_id{7}));
+  EXPECT_FALSE(*client.get("key"));
+}
+
+// -- what harms its own call only -----------------------------------------------------------------
+
+/// Follows keys that name each other, with a large frame for each.
+std::string follow(procedure_call& call, const std::string& key) { // NOLINT(misc-no-recursion)
+  volatile char frame[4'096] = {};
+  const auto next = call.get(key).value_or(key);
+  const auto out = next.empty() ? key : follow(call, next);
+  return frame[0] == 0 ? out : std::string{};
+}
+
+struct misdeed {
+  procedure does;
+  const char* is_told;
+};
+
+template <class Steps>
+procedure doing(Steps steps) {
+  return [steps](procedure_call& call) {
+    steps(call);
+    return "done";
+  };
+}
+
+std::vector<misdeed> beyond_limits() {
+  const std::string large(std::size_t{2} << 20, 'x');
+  return {
+    {doing([](auto& call) { follow(call, "circle"); }),
+     "procedure_failed: The procedure takes more"},
+    {doing([](auto& call) {
+       while (!call.get("never")) {
+         // nop
+       }
+     }),
+     "too_many_keys: A procedure looks at 10000 keys"},
+    {doing([](auto& call) {
+       for (int i = 0; i < 128; ++i)
+         call.put(std::to_string(i), "");
+     }),
+     "too_many_keys: A procedure writes 128 keys"},
+    {doing([large](auto& call) {
+       call.put("a", large);
+       call.put("b", large);
+     }),
+     "value_too_large: A procedure writes"},
+    {doing([large](auto& call) {
+       call.put("a", large);
+       while (call.get("a")) {
+         // nop
+       }
+     }),
+     "answer_too_long: A procedure reads"},
+    {doing([large](auto& call) { call.put("a", large + 'x'); }), "value_too_large"},
+    {doing([](auto& call) { call.range(prefix(""), 1'001); }), "invalid_argument"},
+    {doing([](auto& call) {
+       try {
+         call.put("", "x");
+       } catch (...) {
+         return; // It has failed all the same.
+       }
+     }),
+     "key_empty"},
+    {[](procedure_call&) { return std::string((16 << 10) + 1, 'x'); }, "answer_too_long"},
+  };
+}
+
+TEST(a_procedure, that_goes_wrong_writes_nothing_and_harms_no_other_call) {
+  auto all = beyond_limits();
+  all.push_back({doing([](auto&) { throw std::runtime_error{"no stock"}; }),
+                 "procedure_failed: The procedure has thrown: no stock"});
+  all.push_back({doing([](auto&) { throw 7; }), "procedure_failed"});
+  all.push_back({[](procedure_call&) { return make_error(errc::not_leader, "Its own."); },
+                 "not_leader: Its own."});
+  all.push_back({[](procedure_call&) { return make_error(errc::outcome_unknown, "It is known."); },
+                 "procedure_failed: It is known."});
+  const auto misbehave = [&all](procedure_call& call) {
+    call.put("written", "x");
+    return all.at(std::stoul(call.input())).does(call);
+  };
+  auto cluster = cluster_with({{"misbehave", misbehave}});
+  auto client = cluster.client();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    auto wrong = client.async_call("misbehave", std::to_string(i));
+    auto right = client.async_call("next_id", "");
+    EXPECT_THAT(said(wrong.get()), testing::StartsWith(all[i].is_told));
+    EXPECT_EQ(said(right.get()), std::to_string(i + 1));
+  }
+  EXPECT_EQ(client.status()->keys, 1U);
+}
+
+TEST(a_procedure, is_refused_to_wait_for_a_client) {
+  std::optional<client> own;
+  const auto recurse = [&own](procedure_call&) {
+    return said(own->call("recurse", "")) + '\n' + said(own->async_call("recurse", "").get());
+  };
+  auto cluster = cluster_with({{"recurse", recurse}});
+  own = cluster.client();
+  EXPECT_THAT(said(own->call("recurse", "")),
+              testing::MatchesRegex("invalid_argument: A procedure waits for nobody.*\n"
+                                    "invalid_argument: A procedure waits for nobody.*"));
+}
+
+TEST(a_procedure, that_is_slow_stands_in_troubles_and_metrics) {
+  node_options options;
+  options.name = "n1";
+  options.listen = "127.0.0.1:0";
+  options.procedures["nap"] = doing([](auto&) { std::this_thread::sleep_for(60ms); });
+  auto alone = node::start(options).value();
+  ASSERT_TRUE(alone.provision());
+  EXPECT_EQ(said(alone.client().call("nap", "")), "done");
+  const auto slow = alone.troubles()->slow_procedures;
+  ASSERT_EQ(slow.size(), 1U);
+  EXPECT_EQ(slow[0].name, "nap");
+  EXPECT_GE(slow[0].longest_ms, 60U);
+  using testing::Field;
+  EXPECT_THAT(alone.status()->counters,
+              testing::Contains(testing::AllOf(Field(&counter::name, "procedure_us_total"),
+                                               Field(&counter::label, "nap"),
+                                               Field(&counter::value, testing::Ge(60'000U)))));
+}
+
+TEST(procedures, have_names_that_can_be_shown_and_are_functions) {
+  local_cluster_options options;
+  options.procedures = {{"two words", next_id}};
+  EXPECT_THAT(options.validate().error().message, HasSubstr("procedures: each has a name of"));
+  options.procedures = {{"nothing", nullptr}};
+  EXPECT_THAT(options.validate().error().message, HasSubstr("nothing is an empty function"));
+  auto cluster = cluster_with({});
+  auto client = cluster.client();
+  EXPECT_THAT(said(client.call("", "")), HasSubstr("invalid_argument"));
+  EXPECT_THAT(said(client.call("next_id", std::string((2 << 20) + 1, 'x'))),
+              HasSubstr("value_too_large"));
+}
+
+} // namespace
+} // namespace quorate
