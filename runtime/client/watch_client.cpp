@@ -315,7 +315,8 @@ void watch_client::on(const std::string& from, const kv::watch_ended& x, std::ui
   if (one == nullptr)
     return;
   if (!is_final(x.why.code)) {
-    one->leader = x.why.leader_address;
+    if (!x.why.leader_address.empty())
+      one->leader = x.why.leader_address;
     return retry(*one, now_ms);
   }
   auto why = x.why;

@@ -272,6 +272,20 @@ TEST_F(a_watching_client, goes_to_the_leader_when_chance_finds_no_node_that_serv
   EXPECT_EQ(at, "leader");
 }
 
+TEST_F(a_watching_client, remembers_the_leader_while_other_nodes_name_none) {
+  begin();
+  auto why = make_error(errc::not_leader);
+  why.leader_address = "leader";
+  for (int attempts = 0; attempts < 5 && at != "leader"; ++attempts) {
+    on(kv::watch_ended{attempt, std::exchange(why, make_error(errc::node_halted)), {}});
+    subject.take_effects();
+    now = *subject.next_due_ms();
+    subject.tick(now);
+    note_attempt();
+  }
+  EXPECT_EQ(at, "leader");
+}
+
 TEST_F(a_watching_client, asks_as_soon_as_it_knows_a_node) {
   subject = watch_client{{}, base::random{1}};
   kv::watch_begin what;
