@@ -117,6 +117,18 @@ void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
 }
 
+/// The connection has ended. Owners hear that from here, because a mark of the next connection
+/// could overtake the hub's word, and move their watches past events that they haven't got.
+void outbound_connection_actor::end_watches() {
+  std::map<caf::strong_actor_ptr, actors::watch_replies> ended;
+  for (const auto& [id, reply_to] : std::exchange(watches_, {}))
+    ended[reply_to].report.all.emplace_back(kv::watch_ended{id, make_error(errc::unreachable), {}});
+  for (auto& [reply_to, replies] : ended) {
+    replies.from = address_;
+    send(caf::actor_cast<caf::actor>(reply_to), std::move(replies));
+  }
+}
+
 /// Sends each event to the owner of its watch, and a mark to all owners. Events of a watch that has
 /// ended are answered by another `watch_end`: nodes of release 0.2.0 begin a watch that ended while
 /// they asked their leader.

@@ -275,7 +275,7 @@ void outbound_connection_actor::on_end(wire::link_end end, const error& reason) 
     if (call.promise.pending())
       call.promise.deliver(actors::node_call_reply{make_error(
         errc::outcome_unknown, address_ + ": the connection ended before the answer came.")});
-  watches_.clear();
+  end_watches();
   unsent_requests_.clear();
   unsent_bytes_ = 0;
   if (reason.code == errc::overloaded)

@@ -132,6 +132,7 @@ private:
   // -- watches (outbound_answers.cpp)
   void handle(actors::watch_requests& x);
   void send_watch_calls(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& what);
+  void end_watches();
   void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& what, const error& why);
   void handle(kv::watch_report& report);
 

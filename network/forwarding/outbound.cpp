@@ -71,15 +71,6 @@ void outbound_connection_actor::refuse_forwarded() {
   for (const auto& unsent : unsent_requests_)
     if (std::holds_alternative<wire::forwarded_request>(unsent.request.content))
       refuse(unsent.reply_to, unsent.request, make_error(errc::unreachable));
-  std::map<caf::strong_actor_ptr, actors::watch_replies> ended;
-  for (const auto& [id, reply_to] : watches_)
-    if (wire::is_forwarded(id))
-      ended[reply_to].report.all.emplace_back(
-        kv::watch_ended{id, make_error(errc::unreachable), {}});
-  for (auto& [reply_to, replies] : ended) {
-    replies.from = address_;
-    send(caf::actor_cast<caf::actor>(reply_to), std::move(replies));
-  }
   replies_.send_all(*this);
 }
 

@@ -122,10 +122,13 @@ void watch_user::send(const std::string& to, const kv::watch_calls& calls) {
       world_.situations().hit(situation::watch_begun_in_vain);
   if (connections_.count(to) == 0)
     connect(to);
-  if (const auto found = connections_.find(to); found != connections_.end())
-    world_.watch(found->second.id, calls.all);
-  else
-    refuse(to, calls);
+  const auto found = connections_.find(to);
+  if (found == connections_.end())
+    return refuse(to, calls);
+  for (const auto& each : calls.all)
+    if (const auto* begun = std::get_if<kv::watch_begin>(&each))
+      found->second.attempts.push_back(begun->id);
+  world_.watch(found->second.id, calls.all);
 }
 
 void watch_user::connect(const std::string& to) {
@@ -162,8 +165,8 @@ void watch_user::refuse(const std::string& from, const kv::watch_calls& calls) {
       });
 }
 
-/// A connection breaks. The client hears of that a little later, and may have made another one by
-/// then.
+/// A connection breaks. Its watches end with it. That the node is gone the client hears a little
+/// later, and may have made another connection by then.
 void watch_user::hang_up() {
   if (connections_.empty())
     return;
@@ -175,6 +178,9 @@ void watch_user::hang_up() {
     watching_.node_gone(to, now_ms());
     work();
   });
+  for (const auto id : which->second.attempts)
+    watching_.received(which->first, kv::watch_ended{id, make_error(errc::unreachable), {}},
+                       now_ms());
   connections_.erase(which);
 }
 

@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace quorate::sim {
 
@@ -44,7 +45,8 @@ private:
   };
   struct connection {
     kv::watcher_id id{};
-    std::uint64_t number = 0; ///< Of all that it has made.
+    std::uint64_t number = 0;             ///< Of all that it has made.
+    std::vector<kv::watch_id> attempts{}; ///< That were begun by it.
   };
 
   void add_watch(kv::watch_begin what);
