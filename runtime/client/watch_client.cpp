@@ -119,15 +119,19 @@ void watch_client::forget(map::iterator which) {
 // -- where it is served ---------------------------------------------------------------------------
 
 /// At the process's own node first; else at any, so that they share the work. Where few of many
-/// nodes have the data, chance finds none of them: then at the leader, which the others name.
+/// nodes have the data, chance finds none of them: then at the leader, if the others name it, or
+/// where another watch has begun.
 void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
   if (watched.next_batch) // Keep one batch at most for a slow user.
     return schedule(watched, now_ms + options_.backoff_ms_max);
   const bool again = watched.backoff_ms > options_.backoff_ms_min;
+  const bool is_unlucky = watched.backoff_ms > longest_pause_at_random(options_);
   if (!options_.own.empty() && !again)
     watched.at = options_.own;
-  else if (!watched.leader.empty() && watched.backoff_ms > longest_pause_at_random(options_))
+  else if (!watched.leader.empty() && is_unlucky)
     watched.at = std::exchange(watched.leader, {});
+  else if (!last_server_.empty() && is_unlucky)
+    watched.at = last_server_;
   else if (!options_.nodes.empty())
     watched.at = options_.nodes[rng_.below(options_.nodes.size())];
   else
@@ -148,6 +152,8 @@ void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
 void watch_client::retry(watch& watched, std::uint64_t now_ms) {
   if (!watched.at.empty())
     at_[watched.at].erase(watched.what.id);
+  if (watched.at == last_server_)
+    last_server_.clear();
   watched.at.clear();
   watched.begun = false;
   watched.owes_acknowledgement = false;
@@ -244,6 +250,7 @@ void watch_client::on(const std::string& from, const kv::watch_begun& begun) {
   auto* one = served_by(from, begun.id);
   if (one == nullptr)
     return;
+  last_server_ = from;
   one->begun = true;
   one->until_ms = 0;
   one->backoff_ms = options_.backoff_ms_min;

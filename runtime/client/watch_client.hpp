@@ -135,6 +135,7 @@ private:
   map all_;
   std::set<std::pair<std::uint64_t, kv::watch_id>> due_;
   std::map<std::string, std::set<kv::watch_id>> at_; ///< By the node that serves them.
+  std::string last_server_; ///< Has begun a watch last, and failed none since; empty: none.
   effects effects_;
 };
 

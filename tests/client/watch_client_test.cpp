@@ -286,6 +286,23 @@ TEST_F(a_watching_client, remembers_the_leader_while_other_nodes_name_none) {
   EXPECT_EQ(at, "leader");
 }
 
+TEST_F(a_watching_client, goes_where_another_watch_has_begun_when_nobody_names_a_leader) {
+  begin();
+  on(kv::watch_begun{attempt, revision{5}});
+  subject.end(first);
+  subject.take_effects();
+  subject.nodes_changed({"n2", "n3"}, {}, now);
+  begin();
+  for (int attempts = 0; attempts < 5 && at != "n1"; ++attempts) {
+    on(kv::watch_ended{attempt, make_error(errc::unprovisioned), {}});
+    subject.take_effects();
+    now = *subject.next_due_ms();
+    subject.tick(now);
+    note_attempt();
+  }
+  EXPECT_EQ(at, "n1");
+}
+
 TEST_F(a_watching_client, asks_as_soon_as_it_knows_a_node) {
   subject = watch_client{{}, base::random{1}};
   kv::watch_begin what;
