@@ -3,7 +3,7 @@
 # kills the one that does a long one, and waits until that job is done by another.
 set -euo pipefail
 program=$(realpath "${1:-build/release/examples/scheduler}")
-base=${QUORATE_SCHEDULER_PORT:-7480}
+base=${QUORATE_SCHEDULER_PORT:-7540}
 
 where=$(mktemp -d)
 declare -A process
@@ -28,6 +28,7 @@ ask() { # PATH [CURL OPTION...]
     sleep 0.1
   done
   echo "nobody answers $path" >&2
+  tail n?.log >&2
   return 1
 }
 

@@ -5,7 +5,10 @@ set -uo pipefail
 quorate=$(realpath "$1")
 where=$(mktemp -d)
 # Below those that the kernel gives to clients, and apart from those of a case that runs beside it.
-port=$((10000 + $$ % 1100 * 20))
+for ((block = $$; block < $$ + 100; ++block)); do
+  port=$((10000 + block % 1100 * 20))
+  [[ -n $(ss -Htan "sport >= :$port and sport < :$((port + 20))") ]] || break
+done
 declare -A process=()
 others=()
 trap 'end_all; cd /; rm -rf "$where"' EXIT
