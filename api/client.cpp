@@ -67,6 +67,10 @@ client::client(std::shared_ptr<state> from) : state_(std::move(from)) {
   // nop
 }
 
+client client::on_behalf_of(principal who) const {
+  return client{std::make_shared<state>(state_, std::move(who))};
+}
+
 // -- put ------------------------------------------------------------------------------------------
 
 void client::put(std::string key, std::string value, condition pre, callback<revision> done) {

@@ -13,22 +13,29 @@ namespace quorate::api {
 client_handle::client_handle(caf::actor clients, actors::client_id id,
                              std::shared_ptr<user_threads> users,
                              std::shared_ptr<const common_deadline> deadline)
-  : clients_(std::move(clients)),
-    id_(id),
-    users_(std::move(users)),
-    deadline_(std::move(deadline)) {
+  : line_(std::make_shared<line>()) {
+  line_->clients = std::move(clients);
+  line_->id = id;
+  line_->users = std::move(users);
+  line_->deadline = std::move(deadline);
+}
+
+client_handle::client_handle(const client_handle& first, principal who)
+  : line_(first.line_),
+    who_(std::move(who)),
+    owns_line_(false) {
   // nop
 }
 
 /// The time until the common deadline.
 std::uint64_t client_handle::left_ms() const {
-  return static_cast<std::uint64_t>(deadline_->left().count());
+  return static_cast<std::uint64_t>(line_->deadline->left().count());
 }
 
 /// Answers on another thread, as the actor would, so that no callback runs within the call.
 template <class Callback>
 void client_handle::refuse(Callback callback) const {
-  users_->run([callback = std::move(callback)] {
+  line_->users->run([callback = std::move(callback)] {
     const callback_scope scope{callback_kind::must_not_block};
     callback(make_error(errc::shutting_down));
   });
@@ -37,10 +44,11 @@ void client_handle::refuse(Callback callback) const {
 void client_handle::submit(client_side::call what, std::function<void(client_side::answer)> done,
                            std::uint64_t at_most_ms) {
   {
-    const std::lock_guard guard{mutex_};
-    if (clients_)
-      return actors::anon_send(clients_, actors::client_call{id_, std::move(what), std::move(done),
-                                                             std::min(left_ms(), at_most_ms)});
+    const std::lock_guard guard{line_->mutex};
+    if (line_->clients)
+      return actors::anon_send(line_->clients,
+                               actors::client_call{line_->id, std::move(what), std::move(done),
+                                                   std::min(left_ms(), at_most_ms), who_});
   }
   refuse(std::move(done));
 }
@@ -51,9 +59,10 @@ void client_handle::call_soon(std::function<void()> call) {
     call();
   };
   {
-    const std::lock_guard guard{mutex_};
-    if (clients_) // The actor doesn't know a client 0, and answers such calls at once.
-      return actors::anon_send(clients_, actors::client_call{actors::client_id{}, {}, answered});
+    const std::lock_guard guard{line_->mutex};
+    if (line_->clients) // The actor doesn't know a client 0, and answers such calls at once.
+      return actors::anon_send(line_->clients,
+                               actors::client_call{actors::client_id{}, {}, answered});
   }
   refuse(answered);
 }
@@ -65,67 +74,69 @@ kv::watch_id client_handle::next_watch_id() {
 
 void client_handle::open_watch(kv::watch_begin what, bool progress,
                                std::function<void(client_side::watch_news)> callback) {
+  what.by = who_;
   {
-    const std::lock_guard guard{mutex_};
-    if (clients_)
-      return actors::anon_send(clients_, actors::open_watch{id_, std::move(what), progress,
-                                                            std::move(callback), left_ms()});
+    const std::lock_guard guard{line_->mutex};
+    if (line_->clients)
+      return actors::anon_send(
+        line_->clients,
+        actors::open_watch{line_->id, std::move(what), progress, std::move(callback), left_ms()});
   }
   refuse(std::move(callback));
 }
 
 void client_handle::acknowledge_watch(kv::watch_id which) {
-  const std::lock_guard guard{mutex_};
-  if (clients_)
-    actors::anon_send(clients_, actors::acknowledge_watch{which});
+  const std::lock_guard guard{line_->mutex};
+  if (line_->clients)
+    actors::anon_send(line_->clients, actors::acknowledge_watch{which});
 }
 
 void client_handle::request_watch_progress(kv::watch_id which, revision reached) {
-  const std::lock_guard guard{mutex_};
-  if (clients_)
-    actors::anon_send(clients_, actors::request_watch_progress{which, reached});
+  const std::lock_guard guard{line_->mutex};
+  if (line_->clients)
+    actors::anon_send(line_->clients, actors::request_watch_progress{which, reached});
 }
 
 void client_handle::close_watch(kv::watch_id which) {
-  const std::lock_guard guard{mutex_};
-  if (clients_)
-    actors::anon_send(clients_, actors::close_watch{which});
+  const std::lock_guard guard{line_->mutex};
+  if (line_->clients)
+    actors::anon_send(line_->clients, actors::close_watch{which});
 }
 
 void client_handle::keep_lease(lease_id which, actors::lease_validity since,
                                std::function<void(actors::lease_update)> callback) {
   {
-    const std::lock_guard guard{mutex_};
-    if (clients_)
-      return actors::anon_send(clients_,
-                               actors::keep_lease{id_, which, since, std::move(callback)});
+    const std::lock_guard guard{line_->mutex};
+    if (line_->clients)
+      return actors::anon_send(line_->clients,
+                               actors::keep_lease{line_->id, which, since, std::move(callback)});
   }
   refuse(std::move(callback));
 }
 
 void client_handle::forget_lease(lease_id which) {
-  const std::lock_guard guard{mutex_};
-  if (clients_)
-    actors::anon_send(clients_, actors::forget_lease{which});
+  const std::lock_guard guard{line_->mutex};
+  if (line_->clients)
+    actors::anon_send(line_->clients, actors::forget_lease{which});
 }
 
 std::shared_ptr<call_queue> client_handle::queue_for_user() const {
-  return std::make_shared<call_queue>(users_);
+  return std::make_shared<call_queue>(line_->users);
 }
 
 void client_handle::close() {
-  if (actors::process_exit::lacks_threads())
+  if (!owns_line_ || actors::process_exit::lacks_threads())
     return;
-  const std::lock_guard guard{mutex_};
-  if (!clients_)
+  const std::lock_guard guard{line_->mutex};
+  if (!line_->clients)
     return;
-  actors::anon_send(clients_, actors::close_client{id_});
-  clients_ = nullptr;
+  actors::anon_send(line_->clients, actors::close_client{line_->id});
+  line_->clients = nullptr;
 }
 
 bool client_handle::closed() const {
-  const std::lock_guard guard{mutex_};
-  return !clients_;
+  const std::lock_guard guard{line_->mutex};
+  return !line_->clients;
 }
 
 } // namespace quorate::api

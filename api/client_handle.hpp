@@ -29,6 +29,8 @@ class client_handle {
 public:
   client_handle(caf::actor clients, actors::client_id id, std::shared_ptr<user_threads> users,
                 std::shared_ptr<const common_deadline> deadline);
+  /// By the same line, on behalf of somebody else. It is closed with `first`, and only so.
+  client_handle(const client_handle& first, principal who);
 
   client_handle(const client_handle&) = delete;
   client_handle& operator=(const client_handle&) = delete;
@@ -68,11 +70,17 @@ private:
   void refuse(Callback callback) const;
   std::uint64_t left_ms() const;
 
-  mutable std::mutex mutex_;
-  caf::actor clients_; ///< None: closed.
-  actors::client_id id_;
-  const std::shared_ptr<user_threads> users_;
-  const std::shared_ptr<const common_deadline> deadline_;
+  struct line {
+    std::mutex mutex;
+    caf::actor clients; ///< None: closed.
+    actors::client_id id;
+    std::shared_ptr<user_threads> users;
+    std::shared_ptr<const common_deadline> deadline;
+  };
+
+  const std::shared_ptr<line> line_;
+  const principal who_;
+  const bool owns_line_ = true;
 };
 
 /// A promise that can't be broken: its future gets `shutting_down` if it is dropped.

@@ -54,6 +54,15 @@ public:
     // nop
   }
 
+  /// Shares the session of `first`, and keeps that open.
+  state(std::shared_ptr<state> first, principal who)
+    : api::client_handle_owner(
+      std::make_shared<api::client_handle>(first->handle(), std::move(who))),
+      work_(first->work_),
+      first_(std::move(first)) {
+    // nop
+  }
+
   api::work_host& work() noexcept {
     return *work_;
   }
@@ -68,6 +77,7 @@ public:
 
 private:
   const std::shared_ptr<api::work_host> work_;
+  const std::shared_ptr<state> first_;
 };
 
 class membership_client::state : public api::client_handle_owner {

@@ -73,6 +73,8 @@ driver::options driver_options(const Options& from) {
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
                                                        : memory_for_data();
   to.procedures = runnable(from.procedures);
+  if constexpr (std::is_same_v<Options, node_options>)
+    to.has_plain_port = !from.tls.wanted();
   return to;
 }
 

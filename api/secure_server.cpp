@@ -88,6 +88,16 @@ secure_server::~secure_server() = default;
 
 result<secure_server> secure_server::open(const tls_options& files,
                                           std::vector<std::string> protocols) {
+  return open(files, std::move(protocols), false);
+}
+
+result<secure_server> secure_server::open_to_all(const tls_options& files,
+                                                 std::vector<std::string> protocols) {
+  return open(files, std::move(protocols), true);
+}
+
+result<secure_server> secure_server::open(const tls_options& files,
+                                          std::vector<std::string> protocols, bool to_all) {
   constexpr std::size_t name_bytes_max = 255; // RFC 7301, section 3.1.
   const auto is_name = [](const std::string& x) {
     return !x.empty() && x.size() <= name_bytes_max;
@@ -95,7 +105,7 @@ result<secure_server> secure_server::open(const tls_options& files,
   if (protocols.empty() || !std::all_of(protocols.begin(), protocols.end(), is_name))
     return make_error(errc::invalid_argument,
                       "A server speaks one protocol at least, and its name has 1 to 255 bytes.");
-  auto found = network::tls_files::open(files, {std::move(protocols), true});
+  auto found = network::tls_files::open(files, {std::move(protocols), true, to_all});
   if (!found)
     return found.error();
   auto made = std::make_unique<state>();

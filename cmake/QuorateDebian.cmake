@@ -32,10 +32,10 @@ service for systemd.")
 
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libquorate-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libcaf-dev, librocksdb-dev, libssl-dev")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libcaf-dev, libcrypt-dev, librocksdb-dev, libssl-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS
     "libboost-program-options-dev, libcpp-httplib-dev, libspdlog-dev, nlohmann-json3-dev, prometheus-cpp-dev")
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS "libnghttp2-dev, libprotobuf-dev")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS "libjwt-dev, libnghttp2-dev, libprotobuf-dev")
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION
     "Headers and a static library, for services that become a cluster. What is
 recommended is for health, metrics and logs, what is suggested for clients of

@@ -24,7 +24,8 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 ///   `page_request`, and found clusters as equals (messages/founding.hpp).
 /// - Feature level 4: the policy removes outsiders that are gone for good, and they join again if
 ///   they come back (`node_forgotten`). Messages on a connection have late fields
-///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp).
+///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
+///   users and their rights (messages/rights.hpp).
 inline constexpr node_versions this_build{1, 1, 4, 4};
 
 // -- what an operator can want --------------------------------------------------------------------

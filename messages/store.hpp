@@ -8,6 +8,7 @@
 #include "messages/inspect.hpp"
 #include "messages/kv.hpp"
 #include "messages/procedure.hpp"
+#include "messages/rights.hpp"
 #include "messages/txn.hpp"
 
 #include <cstdint>
@@ -67,10 +68,11 @@ struct housekeeping {
 };
 
 /// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 the next two,
-/// and format 3 the last.
+/// and format 3 the others.
 struct command {
   std::uint16_t format = 1;
-  std::variant<open_session, session_write, session_change, housekeeping, session_procedure>
+  std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
+               rights::session_change>
     content;
 };
 
@@ -106,13 +108,14 @@ struct store_status_request {
   consistency level = consistency::linearizable;
 };
 
-using store_request = std::variant<range_request, txn_read_request, change_request,
-                                   keep_alive_request, lease_request, store_status_request,
-                                   image_request, procedure_request>;
+using store_request = std::variant<
+  range_request, txn_read_request, change_request, keep_alive_request, lease_request,
+  store_status_request, image_request, procedure_request, rights::session_change, rights::question>;
 
 /// What a build has to know to read the request.
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
-  return std::holds_alternative<procedure_request>(x) ? procedures_feature_level : 3;
+  constexpr std::size_t of_third_level = 7;
+  return x.index() < of_third_level ? 3 : 4;
 }
 
 /// Why nothing was done.
@@ -156,7 +159,7 @@ struct store_state {
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
-                                 store_state, image_part, procedure_reply>;
+                                 store_state, image_part, procedure_reply, rights::report>;
 
 // -- fields ---------------------------------------------------------------------------------------
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "messages/inspect.hpp"
+#include "messages/principal.hpp"
 #include "messages/txn.hpp"
 
 #include <cstdint>
@@ -26,6 +27,7 @@ struct watch_begin {
   bool previous = false; ///< Events also have what the key had before.
   bool puts = true;
   bool erasures = true;
+  principal by{}; ///< On a connection, it stands in `watch_calls::by`.
 };
 
 /// The watcher has processed the newest batch, and is ready for the next.
@@ -47,6 +49,8 @@ using watch_call = std::variant<watch_begin, watch_acknowledge, watch_end, watch
 
 struct watch_calls {
   std::vector<watch_call> all;
+  std::vector<principal> by{}; ///< Of each `watch_begin` in turn, on a connection; none: all are
+                               ///< trusted.
 };
 
 // -- from a node ----------------------------------------------------------------------------------
@@ -115,6 +119,12 @@ inspected<Inspector, watch_request_progress> inspect(Inspector& f, watch_request
 template <class Inspector>
 inspected<Inspector, watch_calls> inspect(Inspector& f, watch_calls& x) {
   return f.object(x).fields(f.field("all", x.all));
+}
+
+/// Since feature level 4 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, watch_calls& x) {
+  f(1, x.by);
 }
 
 template <class Inspector>

@@ -5,9 +5,13 @@
 #include "quorate/bytes.hpp"
 #include "messages/enum_bounds.hpp"
 #include "messages/inspect.hpp"
+#include "messages/kv.hpp"
+#include "messages/principal.hpp"
+#include "messages/store.hpp"
 
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <variant>
 
 namespace quorate::wire {
@@ -62,6 +66,7 @@ template <class Content>
 struct call {
   call_id id{};
   Content content;
+  principal by{}; ///< Of requests to the store only.
 };
 
 /// In place of a reply: the other end didn't pass the request on.
@@ -124,6 +129,21 @@ inspected<Inspector, closing> inspect(Inspector& f, closing& x) {
 template <class Inspector, class Content>
 inspected<Inspector, call<Content>> inspect(Inspector& f, call<Content>& x) {
   return f.object(x).fields(f.field("id", x.id), f.field("content", x.content));
+}
+
+template <class Content>
+inline constexpr bool
+  is_for_store = std::is_same_v<Content, kv::request> || std::is_same_v<Content, kv::store_request>;
+
+/// Since feature level 4 (runtime/wire/late_fields.hpp).
+template <class Visitor, class Content, class = std::enable_if_t<is_for_store<Content>>>
+void late_fields(Visitor& f, call<Content>& x) {
+  f(200, x.by);
+}
+
+template <class Content>
+bool has_usual_late_fields(const call<Content>& x) noexcept {
+  return is_trusted(x.by) && x.by.user.empty() && x.by.revision == 0 && !x.by.needs_rights;
 }
 
 template <class Inspector>

@@ -2,6 +2,7 @@
 
 #include "network/calls/call_network.hpp"
 #include "runtime/base/one_of.hpp"
+#include "runtime/wire/principals.hpp"
 
 #include <caf/all.hpp>
 #include <unistd.h>
@@ -157,6 +158,9 @@ void inbound_connection_actor::on_end(wire::link_end end, const error& why) {
 void inbound_connection_actor::on_message(wire::message& received) {
   if (!node_ || refused_ || is_for_calls(received) || !unwrap_or_forward(received))
     return;
+  const auto& peer = link()->peer();
+  wire::settle_principals(received, peer.role, peer.name,
+                          peer.versions.feature_level >= rights::feature_level);
   std::visit(
     [this](auto& message) {
       using type = std::decay_t<decltype(message)>;
@@ -253,7 +257,8 @@ void inbound_connection_actor::pass_on(wire::call<Content>& x) {
   if (of_store && !may_use_store(x.id))
     return;
   if (has_room_for_call(x.id))
-    requests_.all.push_back({actors::client_id{}, x.id.value, std::move(x.content)});
+    requests_.all.push_back(
+      {actors::client_id{}, x.id.value, std::move(x.content), 0, 0, std::move(x.by)});
 }
 
 /// Counts the call if there is room for it.

@@ -1,6 +1,7 @@
 // Messages from the other node: answers, and the events of watches.
 #include "network/outbound_connection_actor.hpp"
 #include "runtime/base/one_of.hpp"
+#include "runtime/wire/principals.hpp"
 
 #include <caf/all.hpp>
 
@@ -86,6 +87,7 @@ actors::watch_replies refusal_of(std::string from, const kv::watch_calls& what, 
 }
 
 void outbound_connection_actor::handle(actors::watch_requests& x) {
+  wire::gather_principals(x.calls);
   if (!is_open() && can_wait())
     waiting_.emplace_back(waiting_watches{current_sender(), std::move(x.calls)});
   else

@@ -132,7 +132,7 @@ void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_
   const auto sent = std::visit(
     [&](auto& content) {
       using content_type = std::decay_t<decltype(content)>;
-      return link()->send(wire::call<content_type>{id, std::move(content)});
+      return link()->send(wire::call<content_type>{id, std::move(content), std::move(request.by)});
     },
     request.content);
   if (sent)

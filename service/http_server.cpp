@@ -64,9 +64,11 @@ result<void> http_limits::validate() const {
 
 class http_server::state {
 public:
-  state(std::map<std::string, http_handler> routes, std::map<std::string, http_stream> streams)
+  state(std::map<std::string, http_handler> routes, std::map<std::string, http_stream> streams,
+        http_guard guard)
     : routes_(std::move(routes)),
-      streams_(std::move(streams)) {
+      streams_(std::move(streams)),
+      guard_(std::move(guard)) {
     // nop
   }
 
@@ -139,6 +141,8 @@ private:
 
   void answer(const web::exchange_ptr& exchange) const {
     const auto& request = exchange->request();
+    if (auto refused = guard_ ? guard_(request) : std::nullopt)
+      return exchange->answer(uncached(std::move(*refused)));
     const auto found = streams_.find(request.path);
     if (found != streams_.end() && request.method == "GET")
       found->second(exchange);
@@ -166,6 +170,7 @@ private:
 
   const std::map<std::string, http_handler> routes_;
   const std::map<std::string, http_stream> streams_;
+  const http_guard guard_;
   std::optional<web::server> server_;
   std::mutex stopping_;
   std::mutex mutex_; ///< Guards the next three.
@@ -184,10 +189,10 @@ result<http_server> http_server::start(const std::string& address,
 result<http_server> http_server::start(const std::string& address,
                                        std::map<std::string, http_handler> routes,
                                        std::map<std::string, http_stream> streams,
-                                       const http_limits& limits) {
+                                       const http_limits& limits, http_guard guard) {
   if (auto valid = limits.validate(); !valid)
     return valid.error();
-  auto made = std::make_unique<state>(std::move(routes), std::move(streams));
+  auto made = std::make_unique<state>(std::move(routes), std::move(streams), std::move(guard));
   if (auto started = made->start(address, limits); !started)
     return started.error();
   return http_server{std::move(made)};

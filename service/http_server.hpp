@@ -15,11 +15,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace quorate::web {
 
 class exchange;
+struct request;
 
 } // namespace quorate::web
 
@@ -32,6 +34,9 @@ using http_handler = std::function<http_response()>;
 
 /// What answers a path piece by piece, for as long as the client listens. It returns at once.
 using http_stream = std::function<void(const std::shared_ptr<web::exchange>&)>;
+
+/// The answer in place of any other; none: the request may go on. It may block for a moment.
+using http_guard = std::function<std::optional<http_response>(const web::request&)>;
 
 struct http_limits {
   /// Beyond so many, the one that has been silent for longest gives way to the next; 1 to 4,096.
@@ -63,7 +68,7 @@ public:
   static result<http_server> start(const std::string& address,
                                    std::map<std::string, http_handler> routes,
                                    std::map<std::string, http_stream> streams,
-                                   const http_limits& limits = {});
+                                   const http_limits& limits = {}, http_guard guard = {});
 
   http_server(http_server&&) noexcept;
   http_server& operator=(http_server&&) noexcept;

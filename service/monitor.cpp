@@ -8,6 +8,7 @@
 #include "service/readiness.hpp"
 #include "service/render.hpp"
 #include "service/sampler.hpp"
+#include "web/page_guard.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
@@ -114,7 +115,7 @@ public:
       return {};
     auto made = http_server::start(
       options_.http, routes(), {{"/live", [this](const auto& exchange) { live_->open(exchange); }}},
-      options_.limits);
+      options_.limits, guard_of_pages());
     if (!made) {
       if (!options_.waits_for_address || platform::is_local_address(options_.http))
         return made.error();
@@ -209,6 +210,19 @@ private:
   error waits_for() {
     const std::lock_guard guard{mutex_};
     return waits_for_;
+  }
+
+  /// Health is for everybody, this node's own numbers for any user, and the cluster's for root.
+  http_guard guard_of_pages() const {
+    if (!sources_.rights)
+      return {};
+    return [guard = std::make_shared<web::page_guard>(*sources_.rights)](
+             const web::request& x) -> std::optional<http_response> {
+      if (x.path == "/livez" || x.path == "/readyz")
+        return std::nullopt;
+      const bool is_own = x.path == "/status" || x.path == "/metrics";
+      return guard->refusal(x, is_own ? clearance::any_user : clearance::root);
+    };
   }
 
   std::map<std::string, http_handler> routes() {

@@ -31,8 +31,8 @@ namespace quorate::service {
 
 struct monitor_options {
   /// Where HTTP is spoken: `host:port`; port 0: any that is free; empty: nowhere. Anybody who
-  /// reaches it may read everything that is shown, so it is the machine itself unless told
-  /// otherwise.
+  /// reaches it may read everything that is shown while rights are off, so it is the machine itself
+  /// unless told otherwise.
   std::string http = "127.0.0.1:7401";
   http_limits limits;
   /// How old what is shown may be, so that many who look don't load the node; 0 to 1 min. The table

@@ -5,6 +5,7 @@
 // `nodes` by one thread at a time, the others by several.
 #pragma once
 
+#include <quorate/access_control.hpp>
 #include <quorate/client.hpp>
 #include <quorate/membership_client.hpp>
 #include <quorate/node_troubles.hpp>
@@ -44,6 +45,8 @@ struct service_sources {
   std::function<void(const std::string& address)> answers_http{};
   /// Where that other node answers HTTP; empty: nowhere. May block as `status` does, and be empty.
   std::function<result<std::string>(const node_record& other)> http_of{};
+  /// Says who may see the pages. None: everybody.
+  std::optional<access_control> rights{};
 };
 
 } // namespace quorate::service

@@ -194,7 +194,7 @@ void connection::dispatch_request() {
   response_begun_ = false;
   is_disconnected_ = false;
   if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.from = peer{true, secure->peer().role, secure->peer().name};
+    request.from = peer_of(secure->peer());
   set_state(connection_state::handling, no_limit);
   try {
     context_.options.on_request(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <quorate/certificates.hpp>
+#include <quorate/principal.hpp>
 
 #include <string>
 
@@ -14,6 +15,19 @@ struct peer {
   certificate_role role = certificate_role::operator_;
   std::string name; ///< From its certificate.
 };
+
+/// Of a connection with TLS.
+inline peer peer_of(const certificate_owner& x) {
+  return {!x.name.empty(), x.role, x.name};
+}
+
+/// Who that is for the store, unless a password or a token says otherwise.
+inline principal principal_of(const peer& client) {
+  const bool is_client = client.role == certificate_role::client;
+  if (!client.secure)
+    return {proof::none, {}, 0, is_client};
+  return is_client ? principal{proof::certificate, client.name, 0, false} : principal{};
+}
 
 /// Whether the client may change members, hand over leadership and the like. Nodes may do so, too.
 inline bool may_operate(const peer& client) noexcept {

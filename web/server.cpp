@@ -188,7 +188,9 @@ result<server> server::start(server_options options) {
     std::vector<std::string> protocols{"http/1.1"};
     if (options.accept_http2)
       protocols.emplace_back("h2");
-    auto opened = secure_server::open(options.tls, std::move(protocols));
+    auto opened = options.takes_anonymous
+                    ? secure_server::open_to_all(options.tls, std::move(protocols))
+                    : secure_server::open(options.tls, std::move(protocols));
     if (!opened)
       return opened.error();
     tls = std::move(*opened);

@@ -69,6 +69,8 @@ struct server_options {
   /// The files of a node: clients have to show a certificate of its cluster. Clients that offer
   /// both HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plain.
   tls_options tls;
+  /// With TLS, whoever shows no certificate is heard, too.
+  bool takes_anonymous = false;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.

@@ -125,7 +125,7 @@ std::shared_ptr<set_calls> call_host::set_of(wire::call_id which) const {
 
 call_host::caller call_host::find(calls::caller_id which) const {
   if (!which)
-    return {process(), nullptr};
+    return {process(), nullptr, false};
   const std::lock_guard guard{mutex_};
   const auto found = callers_.find(which);
   return found != callers_.end() ? found->second : caller{};
@@ -158,10 +158,10 @@ void call_host::on_answers(std::vector<answer> all) {
   }
 }
 
-void call_host::on_caller(calls::caller_id by, const std::string& name,
+void call_host::on_caller(calls::caller_id by, const std::string& name, bool is_client,
                           std::shared_ptr<network::call_connection> back) {
   const std::lock_guard guard{mutex_};
-  callers_[by] = {name, std::move(back)};
+  callers_[by] = {name, std::move(back), is_client};
 }
 
 std::shared_ptr<set_calls> call_host::set_of(const std::string& shards) const {
@@ -171,20 +171,42 @@ std::shared_ptr<set_calls> call_host::set_of(const std::string& shards) const {
 }
 
 void call_host::on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) {
+  const auto who = how_.permits != nullptr ? find(by) : caller{};
   for (auto from = all.begin(); from != all.end();) {
     const auto to = std::find_if(
       from, all.end(), [&](const auto& x) { return x.content.shards != from->content.shards; });
-    if (const auto set = set_of(from->content.shards)) {
-      set->on_requests(by, {std::make_move_iterator(from), std::make_move_iterator(to)});
-    } else if (const auto back = find(by).back) {
-      for (auto each = from; each != to; ++each)
-        back->send(wire::call_refused{
-          each->id, make_error(errc::unreachable, process() + " has no part in '"
-                                                    + each->content.shards + "' at present.")});
-      back->flush();
-    }
+    call_permits::requests for_set{std::make_move_iterator(from), std::make_move_iterator(to)};
     from = to;
+    if (!who.is_client || set_of(for_set.front().content.shards) == nullptr) {
+      pass_on(by, std::move(for_set),
+              who.is_client ? result<void>{make_error(errc::unreachable)} : result<void>{});
+      continue;
+    }
+    how_.permits->check(by, who.name, std::move(for_set),
+                        [weak = weak_from_this(), by](auto judged, const result<void>& permitted) {
+                          if (const auto self = weak.lock())
+                            self->pass_on(by, std::move(judged), permitted);
+                        });
   }
+}
+
+/// All are for one set. Without it, the caller asks the next holder; what isn't permitted ends.
+void call_host::pass_on(calls::caller_id by, call_permits::requests all,
+                        const result<void>& permitted) {
+  const auto set = set_of(all.front().content.shards);
+  if (set != nullptr && permitted)
+    return set->on_requests(by, std::move(all));
+  const auto back = find(by).back;
+  if (back == nullptr)
+    return;
+  for (const auto& each : all)
+    if (set != nullptr)
+      back->send(wire::call<calls::reply>{each.id, {permitted.error()}});
+    else
+      back->send(wire::call_refused{
+        each.id, make_error(errc::unreachable, process() + " has no part in '" + each.content.shards
+                                                 + "' at present.")});
+  back->flush();
 }
 
 void call_host::on_caller_gone(calls::caller_id by) {
@@ -192,6 +214,8 @@ void call_host::on_caller_gone(calls::caller_id by) {
     const std::lock_guard guard{mutex_};
     callers_.erase(by);
   }
+  if (how_.permits != nullptr)
+    how_.permits->forget(by);
   for (const auto& each : all())
     each->on_caller_gone(by);
 }

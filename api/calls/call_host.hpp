@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/status.hpp"
+#include "api/calls/call_permits.hpp"
 #include "api/calls/set_calls.hpp"
 #include "network/calls/call_connection.hpp"
 #include "platform/task_thread.hpp"
@@ -55,6 +56,7 @@ public:
     std::string address; ///< Where it takes calls; empty: others can't call it.
     std::shared_ptr<network::call_transport> transport;
     std::weak_ptr<platform::task_thread> timer; ///< Of the actor system.
+    std::shared_ptr<call_permits> permits;      ///< Null: no caller has a certificate.
   };
 
   explicit call_host(settings how) noexcept : how_(std::move(how)) {
@@ -93,13 +95,14 @@ public:
   struct caller {
     std::string name;
     std::shared_ptr<network::call_connection> back; ///< Null: it has gone.
+    bool is_client = false;                         ///< By its certificate.
   };
   caller find(calls::caller_id which) const;
 
   void on_open(const std::string& address) override;
   void on_closed(const std::string& address, const error& why) override;
   void on_answers(std::vector<answer> all) override;
-  void on_caller(calls::caller_id by, const std::string& name,
+  void on_caller(calls::caller_id by, const std::string& name, bool is_client,
                  std::shared_ptr<network::call_connection> back) override;
   void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) override;
   void on_caller_gone(calls::caller_id by) override;
@@ -110,6 +113,7 @@ public:
 private:
   std::shared_ptr<set_calls> set_of(wire::call_id which) const;
   std::shared_ptr<set_calls> set_of(const std::string& shards) const;
+  void pass_on(calls::caller_id by, call_permits::requests all, const result<void>& permitted);
 
   const settings how_;
   call_counts counts_;

@@ -95,7 +95,7 @@ void in_process_transport::connect(const std::string& address, const std::string
   to.queue->add([events = to.events, as, name = process_,
                  back = std::make_shared<in_process_connection>(to, self, as)] {
     if (const auto other = events.lock())
-      other->on_caller(as, name, back);
+      other->on_caller(as, name, false, back);
   });
   {
     const std::lock_guard guard{mutex_};

@@ -136,14 +136,34 @@ result<revision> client::revoke(lease_id which) {
   return api::call_and_wait<revision>([&](auto done) { revoke(which, std::move(done)); });
 }
 
-void client::time_to_live(lease_id which, callback<lease_state> done) {
-  if (!which) // To the cluster, that would mean all of them.
-    return state_->handle().call_soon(
+namespace {
+
+void look_at_lease(api::client_handle& by, kv::lease_request asked,
+                   client::callback<lease_state> done) {
+  if (!asked.lease) // To the cluster, that would mean all of them.
+    return by.call_soon(
       [callback = api::answer_callback(std::move(done), [](const client_side::answer&) {
          return result<lease_state>{lease_state{}};
        })]() mutable { callback({}); });
-  state_->handle().submit(kv::store_request{kv::lease_request{which, true}},
-                          api::answer_callback(std::move(done), to_only_lease));
+  by.submit(kv::store_request{asked}, api::answer_callback(std::move(done), to_only_lease));
+}
+
+} // namespace
+
+void client::time_left(lease_id which, callback<lease_state> done) {
+  look_at_lease(state_->handle(), {which, false}, std::move(done));
+}
+
+std::future<result<lease_state>> client::async_time_left(lease_id which) {
+  return api::call_async<lease_state>([&](auto done) { time_left(which, std::move(done)); });
+}
+
+result<lease_state> client::time_left(lease_id which) {
+  return api::call_and_wait<lease_state>([&](auto done) { time_left(which, std::move(done)); });
+}
+
+void client::time_to_live(lease_id which, callback<lease_state> done) {
+  look_at_lease(state_->handle(), {which, true}, std::move(done));
 }
 
 std::future<result<lease_state>> client::async_time_to_live(lease_id which) {

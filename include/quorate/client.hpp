@@ -4,6 +4,7 @@
 #include <quorate/export.hpp>
 #include <quorate/lease.hpp>
 #include <quorate/lock.hpp>
+#include <quorate/principal.hpp>
 #include <quorate/procedure.hpp>
 #include <quorate/range.hpp>
 #include <quorate/result.hpp>
@@ -199,10 +200,22 @@ public:
   std::future<result<lease_state>> async_time_to_live(lease_id which);
   void time_to_live(lease_id which, callback<lease_state> done);
 
+  /// The same without its keys, and so for any user.
+  result<lease_state> time_left(lease_id which);
+  std::future<result<lease_state>> async_time_left(lease_id which);
+  void time_left(lease_id which, callback<lease_state> done);
+
   /// All there are, in the order of their ids, without keys and without what is left of their time.
   result<std::vector<lease_state>> leases();
   std::future<result<std::vector<lease_state>>> async_leases();
   void leases(callback<std::vector<lease_state>> done);
+
+  // -- for servers that have users of their own (access_control.hpp) -------------------------------
+
+  /// A copy whose calls are judged by that one's rights. That takes a node's or an operator's
+  /// certificate: with a client's, they are refused while rights are on. Shards and queues are
+  /// joined by the process, whichever copy asks.
+  client on_behalf_of(principal who) const;
 
 private:
   std::shared_ptr<state> state_;

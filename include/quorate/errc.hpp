@@ -78,7 +78,7 @@ enum class errc : std::uint16_t {
   already_provisioned = 109,  ///< This node belongs to a cluster already.
   storage_in_use = 110,       ///< Another process runs on a copy of this node's storage.
   storage_lost = 111,   ///< The node came back under a new id; this storage never votes again.
-  not_authorised = 112, ///< The role of whoever asks doesn't allow it.
+  not_authorised = 112, ///< The certificate or the rights of whoever asks don't allow it.
   untrusted_peer = 113, ///< The other end's certificate isn't one of this cluster, or of another
                         ///< name.
   initial_nodes_missing = 114, ///< The cluster is founded by several nodes together, and some
@@ -86,8 +86,21 @@ enum class errc : std::uint16_t {
   initial_nodes_differ = 115, ///< The nodes that are to found a cluster together don't agree on it.
   restored_beside_cluster = 116, ///< The node was restored from a backup, and another cluster lives
                                  ///< at the addresses in its options.
-  node_forgotten = 117, ///< The node was silent for so long that its row has gone; it joins again
-                        ///< by itself.
+  node_forgotten = 117,  ///< The node was silent for so long that its row has gone; it joins again
+                         ///< by itself.
+  no_user = 118,         ///< Rights are switched on, and nobody has said who asks.
+  invalid_token = 119,   ///< The token isn't one, or has ended.
+  outdated_token = 120,  ///< Rights have changed since the signed token was made.
+  wrong_password = 121,  ///< There is no user of that name with that password.
+  rights_disabled = 122, ///< Rights are switched off, so nobody logs in.
+  user_exists = 123,     ///< Another user has this name.
+  unknown_user = 124,    ///< There is no such user.
+  role_exists = 125,     ///< Another role has this name.
+  unknown_role = 126,    ///< There is no such role.
+  not_granted = 127,     ///< The user hasn't that role, or the role not that permission.
+  root_needed = 128,     ///< While rights are on, the user `root` and its role `root` stay.
+  too_many_rights = 129, ///< There are as many users, roles or permissions as the cluster takes.
+  tls_needed = 130,      ///< Without TLS anybody is an operator, so rights would protect nothing.
 
   // -- 150 to 249: lifecycle, one code for each guard of the transition table ---------------------
   unknown_node = 150,         ///< No such node in the nodes config.

@@ -143,6 +143,16 @@ struct process_options {
   /// Where these clients reach it, if that isn't `etcd`; port 0: the one listened on. Has to name a
   /// host if `etcd` doesn't.
   std::string etcd_advertise{};
+  /// If the node has TLS: `mutual`, clients of etcd show a certificate; `server`, they may have a
+  /// password instead; `off`, their port is plain.
+  std::string etcd_tls = "mutual";
+  /// How long a simple token lives after its last use, and a signed one after it was made.
+  std::chrono::milliseconds etcd_token_ttl{300'000};
+  /// With one of these files, tokens are JWTs. The first signs them: a private key, or the secret
+  /// of `HS256`. The second checks them, unless there is a secret.
+  std::string etcd_jwt_key{};
+  std::string etcd_jwt_public_key{};
+  std::string etcd_jwt_method = "RS256";
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

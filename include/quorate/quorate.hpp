@@ -6,6 +6,7 @@
 //   auto got = client.get("greeting");
 #pragma once
 
+#include <quorate/access_control.hpp>
 #include <quorate/backup.hpp>
 #include <quorate/certificates.hpp>
 #include <quorate/client.hpp>
@@ -32,6 +33,7 @@
 #include <quorate/options.hpp>
 #include <quorate/port_places.hpp>
 #include <quorate/presence.hpp>
+#include <quorate/principal.hpp>
 #include <quorate/procedure.hpp>
 #include <quorate/queue.hpp>
 #include <quorate/range.hpp>

@@ -82,6 +82,10 @@ public:
   /// Errors: `invalid_argument` if a name is empty or longer than 255 bytes; `tls_unusable`, with
   /// the file and what is wrong with it.
   static result<secure_server> open(const tls_options& files, std::vector<std::string> protocols);
+  /// Likewise for a server whose users may have passwords instead: who shows no certificate is a
+  /// client without a name.
+  static result<secure_server> open_to_all(const tls_options& files,
+                                           std::vector<std::string> protocols);
 
   secure_server(secure_server&&) noexcept;
   secure_server& operator=(secure_server&&) noexcept;
@@ -97,6 +101,8 @@ public:
 private:
   class QUORATE_LOCAL state;
   explicit QUORATE_LOCAL secure_server(std::unique_ptr<state> from);
+  QUORATE_LOCAL static result<secure_server> open(const tls_options& files,
+                                                  std::vector<std::string> protocols, bool to_all);
 
   std::unique_ptr<state> state_;
 };

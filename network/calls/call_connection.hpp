@@ -45,8 +45,8 @@ public:
   virtual void on_answers(std::vector<answer> all) = 0;
 
   // -- of those that others have made -------------------------------------------------------------
-  /// `name`: as that process has proven it.
-  virtual void on_caller(calls::caller_id by, const std::string& name,
+  /// `name`: as that process has proven it. `is_client`: it has a client's certificate.
+  virtual void on_caller(calls::caller_id by, const std::string& name, bool is_client,
                          std::shared_ptr<call_connection> back) = 0;
   virtual void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) = 0;
   virtual void on_caller_gone(calls::caller_id by) = 0;

@@ -149,7 +149,9 @@ public:
     by_caller_[x->caller] = id;
     accepted_.emplace(id,
                       accepted{socket, x->caller, std::move(x->is_unwanted), std::move(x->on_end)});
-    tell([&](call_events& to) { to.on_caller(id, socket->peer().name, socket); });
+    tell([&](call_events& to) {
+      to.on_caller(id, socket->peer().name, socket->peer().role == wire::peer_role::client, socket);
+    });
     const auto take = [weak = weak_from_this(), id](std::vector<wire::message> all) {
       const auto self = weak.lock();
       auto requests = those<wire::call<calls::request>>(all);

@@ -91,6 +91,21 @@ inline constexpr std::size_t procedure_answer_bytes_max = std::size_t{16} << 10;
 inline constexpr std::size_t procedure_backlog_max = 16'384;
 inline constexpr std::size_t procedure_backlog_bytes_max = std::size_t{64} << 20;
 
+// -- users and their rights: each snapshot writes them at once ------------------------------------
+/// Users, and roles: one for each service of a large company.
+inline constexpr std::size_t users_max = 10'000;
+/// Each request of the user may look at all of them.
+inline constexpr std::size_t roles_per_user_max = 128;
+inline constexpr std::size_t permissions_per_role_max = 1'024;
+/// Of either end of a permission's range.
+inline constexpr std::size_t permission_key_bytes_max = std::size_t{4} << 10;
+/// Of all users and roles together.
+inline constexpr std::size_t rights_bytes_max = std::size_t{16} << 20;
+/// Simple tokens; the one that would end first makes room, and its client logs in again.
+inline constexpr std::size_t tokens_max = 65'536;
+/// How long one may live without being used.
+inline constexpr std::uint64_t token_ttl_ms_max = 30ULL * 24 * 3'600 * 1'000;
+
 // -- names and lists in membership ----------------------------------------------------------------
 /// Names and addresses travel in every view.
 inline constexpr std::size_t name_bytes_max = 255;

@@ -178,6 +178,7 @@ enum class mutant : std::uint8_t {
   job_leaves_when_claimed,
   turn_taken_unseen,
   unknown_claim_stays,
+  rights_judged_before_the_log_only,
   count, ///< How many there are.
 };
 

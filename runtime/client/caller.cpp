@@ -28,7 +28,8 @@ caller::caller(caller_options from, base::random rng) : options_(std::move(from)
 
 // -- calls ----------------------------------------------------------------------------------------
 
-void caller::submit(call_id id, call request, std::uint64_t now_ms, std::uint64_t at_most_ms) {
+void caller::submit(call_id id, call request, std::uint64_t now_ms, std::uint64_t at_most_ms,
+                    const principal& as) {
   QUORATE_CHECK(id != session_call && id != probe_call && calls_.count(id) == 0, "call", id.value);
   if (auto fits = check_call(request); !fits)
     return finish(id, fits.error());
@@ -38,6 +39,8 @@ void caller::submit(call_id id, call request, std::uint64_t now_ms, std::uint64_
     return finish(id, make_error(errc::deadline_exceeded));
   auto& pending = calls_[id];
   pending.what = std::move(request);
+  if (!is_trusted(as))
+    pending.as = as;
   pending.began_ms = now_ms;
   pending.deadline_ms = now_ms + std::min(options_.deadline_ms, at_most_ms);
   pending.backoff_ms = options_.backoff_ms_min;
@@ -89,6 +92,8 @@ void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
   pending.asked = std::move(to);
   choose_way(out, pending, now_ms);
   out.deadline_ms = pending.deadline_ms;
+  if (!is_trusted(pending.as))
+    out.by = pending.as;
   attempts_.emplace(pending.attempt, id);
   schedule(id, pending);
   if (id == session_call) {

@@ -45,7 +45,7 @@ using call_id = strong<struct client_call_tag, std::uint64_t>;
 /// A call as the user made it.
 using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation,
                           kv::store_request, membership::reconfigure_request, ops::question,
-                          ops::nodes_request, ops::transfer_request>;
+                          ops::nodes_request, ops::transfer_request, rights::change>;
 
 /// Its final answer.
 using answer = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,
@@ -66,6 +66,7 @@ struct outgoing_request {
   std::uint64_t deadline_ms = 0; ///< Then nobody waits for the reply any more.
   std::string forward_to;        ///< `to` is to forward it to that address; empty: `to` answers.
   std::uint64_t connect_until_ms = 0; ///< Refused if there is no connection by then; 0: any time.
+  principal by{};
 };
 
 /// The last one only answers what was forwarded for others than callers.
@@ -110,7 +111,8 @@ public:
 
   /// `at_most_ms`: until its deadline, if that of the options is later.
   void submit(call_id id, call what, std::uint64_t now_ms,
-              std::uint64_t at_most_ms = std::numeric_limits<std::uint64_t>::max());
+              std::uint64_t at_most_ms = std::numeric_limits<std::uint64_t>::max(),
+              const principal& as = {});
   void received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
   /// The node there is gone: what was asked of it is asked elsewhere.
   void node_gone(const std::string& address, std::uint64_t now_ms);
@@ -132,6 +134,7 @@ public:
 private:
   struct pending_call {
     call what;
+    principal as;
     std::uint64_t began_ms = 0;
     std::uint64_t deadline_ms = 0;
     std::uint64_t sequence = 0;         ///< Of a write that was given one.

@@ -89,9 +89,9 @@ public:
 
   // -- callers: each token is answered once -------------------------------------------------------
 
-  void request(request_token token, kv::request content);
+  void request(request_token token, kv::request content, const principal& by = {});
   /// What needs history. Refused with `feature_level_too_low` as long as a member doesn't know it.
-  void request(request_token token, kv::store_request content);
+  void request(request_token token, kv::store_request content, const principal& by = {});
   void request(request_token token, membership::reconfigure_request what);
   /// Answered by the leader's controller; anybody else shows the way to it.
   void request(request_token token, ops::question question);
@@ -300,11 +300,14 @@ private:
   void propose(const membership::propose_change& x);
 
   // -- clients and operators (driver_requests.cpp) ------------------------------------------------
-  void propose(request_token token, shared_bytes command);
+  void propose(request_token token, shared_bytes command, const principal& by);
+  void propose(request_token token, const std::optional<kv::write_name>& name, shared_bytes command,
+               const principal& by);
   result<log_index> append(request_token token, const std::optional<kv::write_name>& name,
-                           shared_bytes command);
+                           shared_bytes command, const principal& by);
   error lack_of_space() const;
-  void read(request_token token, kv::read_request what);
+  void read(request_token token, kv::read_request what, const principal& by);
+  kv::reply look_up(const std::string& key, const principal& by) const;
   void await_read(request_token token, pending_read what);
   void serve(const std::vector<pending_read>& all);
   void serve(const client_read& what);
@@ -321,14 +324,14 @@ private:
   bool has_history() const noexcept;
   error without_history() const;
   error below_level(std::uint16_t needed, const char* what) const;
-  kv::store_reply look_up(const kv::store_request& content) const;
+  kv::store_reply look_up(const kv::store_request& content, const principal& by) const;
   void serve(const store_read& what);
   void copy_image(request_token token, const kv::image_request& what);
   kv::store_reply part_of_image(const kv::image_request& what);
 
   // -- leases (driver_leases.cpp), their end and compactions (driver_housekeeping.cpp) ------------
   kv::lease_reply look_up(const kv::lease_request& request) const;
-  void keep_alive(request_token token, std::vector<lease_id> which);
+  void keep_alive(request_token token, std::vector<lease_id> which, const principal& by);
   void serve(const lease_keeping& keeping);
   void serve_late_keep_alives(log_index applied);
   std::uint64_t lease_now_ms() const noexcept;
@@ -338,13 +341,14 @@ private:
   std::uint64_t history_limit_bytes() const noexcept;
 
   // -- procedures (driver_procedures.cpp) ---------------------------------------------------------
-  void call(request_token token, kv::procedure_request what);
+  void call(request_token token, kv::procedure_request what, const principal& by);
   void take_turn(procedures::waiting_call call);
   void follow_log();
   void run(procedures::waiting_call call);
   void propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said);
   void postpone(procedures::waiting_call call, log_index until);
-  bool hold_back(request_token token, const kv::write_name& name, const shared_bytes& command);
+  bool hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
+                 const principal& by);
   void refuse(request_token token, const kv::write_name& name, error why);
   bool has_calls_due() const noexcept;
   void resume_calls();
@@ -353,6 +357,15 @@ private:
   void tell_procedures();
   void on(const std::string& from, procedure_list& m);
   error unknown_procedure(const std::string& name) const;
+
+  // -- rights (driver_rights.cpp) -----------------------------------------------------------------
+  void change_rights(request_token token, rights::session_change what, const principal& by);
+  error refusal_to_enable() const;
+  bool may_use_session(const principal& by, kv::session_id session) const;
+  result<void> judge_write(const std::optional<kv::write_name>& name, const shared_bytes& command,
+                           const principal& by);
+  result<void> judge_watch(const kv::watch_begin& what) const;
+  void follow_rights();
 
   // -- watches (driver_watches.cpp) ---------------------------------------------------------------
   void serve(const kv::awaited_watch& what);

@@ -198,6 +198,7 @@ void driver::handle(raft::ready& r) {
 void driver::install(const raft::snapshot& image) {
   if (auto installed = replica_->install(image); !installed)
     return halt(installed.error());
+  follow_rights();
   outsider_.set_view(
     membership::make_view(replica_->state.nodes(), marker_.id, outsider_.view().leader));
   check_own_row();
@@ -215,6 +216,7 @@ void driver::apply(const raft::entry& e) {
   replica_->log_bytes += bytes;
   replica_->tail.add(e.index, bytes);
   auto outcome = replica_->state.apply(e);
+  follow_rights();
   if (auto* change = std::get_if<machine::config_changed>(&outcome))
     apply_change(*change);
   if (const auto* granted = std::get_if<kv::change_result>(&outcome);

@@ -81,8 +81,8 @@ void driver::end_leadership(membership::leadership_lost why) {
     effects_.controller.push_back(std::move(why));
   if (!leadership_)
     return;
-  for (const auto& [token, which] : leadership_->take_kept_later())
-    answer(token, kv::reply{make_error(errc::no_leader)});
+  for (const auto& keeping : leadership_->take_kept_later())
+    answer(keeping.token, kv::reply{make_error(errc::no_leader)});
   refuse_backlog();
   leadership_.reset();
 }

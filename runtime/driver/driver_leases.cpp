@@ -31,14 +31,26 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
 
 /// The leases don't end while the quorum is asked. They are extended when it has answered, because
 /// a deposed leader can't promise anything.
-void driver::keep_alive(request_token token, std::vector<lease_id> which) {
+///
+/// A process keeps all its leases alive by one request. One that it may not keep is answered as
+/// gone, unless it may keep none.
+void driver::keep_alive(request_token token, std::vector<lease_id> which, const principal& by) {
+  const auto judge = replica_->state.judge_of(by);
   const auto& all = replica_->state.store().leases();
-  for (const auto id : which)
-    if (all.find(id) != nullptr)
+  lease_keeping keeping{token, std::move(which), {}};
+  for (const auto id : keeping.which) {
+    if (const auto may = judge.keys_on(rights::mode::write, id); !may) {
+      keeping.denied.push_back(id);
+      if (keeping.denied.size() == keeping.which.size())
+        return answer(token, kv::reply{may.error()});
+    } else if (all.find(id) != nullptr) {
       leadership_->leases().extend(id, election_timeout_ms(), awake_ms_);
+    }
+  }
+  std::sort(keeping.denied.begin(), keeping.denied.end());
   if (mutated(mutant::lease_kept_without_round))
-    return serve(lease_keeping{token, std::move(which)});
-  await_read(token, lease_keeping{token, std::move(which)});
+    return serve(keeping);
+  await_read(token, std::move(keeping));
 }
 
 /// If the end of one is being committed, the answer waits for that.
@@ -48,10 +60,11 @@ void driver::serve(const lease_keeping& keeping) {
   auto& clock = leadership_->leases();
   if (std::any_of(keeping.which.begin(), keeping.which.end(),
                   [&](lease_id id) { return clock.is_ending(id); }))
-    return leadership_->keep_later(keeping.token, keeping.which);
+    return leadership_->keep_later(keeping);
   kv::lease_reply out;
   for (const auto id : keeping.which) {
-    const auto* lease = replica_->state.store().leases().find(id);
+    const bool is_denied = std::binary_search(keeping.denied.begin(), keeping.denied.end(), id);
+    const auto* lease = is_denied ? nullptr : replica_->state.store().leases().find(id);
     const auto ttl_ms = lease != nullptr ? lease->ttl_ms : 0;
     if (lease != nullptr)
       clock.extend(id, ttl_ms, awake_ms_);
@@ -68,8 +81,8 @@ std::uint64_t driver::lease_now_ms() const noexcept {
 void driver::serve_late_keep_alives(log_index applied) {
   if (!leads() || !leadership_->leases().applied(applied))
     return;
-  for (auto& [token, which] : leadership_->take_kept_later())
-    serve(lease_keeping{token, std::move(which)});
+  for (const auto& keeping : leadership_->take_kept_later())
+    serve(keeping);
 }
 
 } // namespace quorate::driver

@@ -27,16 +27,18 @@ kv::write_name name_of_call(const kv::procedure_request& x) {
 // -- one call -------------------------------------------------------------------------------------
 
 /// Only a leader that has applied an entry of its own term knows all that was before.
-void driver::call(request_token token, kv::procedure_request what) {
+void driver::call(request_token token, kv::procedure_request what, const principal& by) {
   if (!leads() || replica_->core.current().role != raft::role_kind::leader)
     return answer(token, kv::reply{not_leader()});
   if (replica_->state.nodes().feature_level() < kv::procedures_feature_level)
     return answer(token, kv::reply{below_level(kv::procedures_feature_level, "procedures")});
+  if (!may_use_session(by, what.session))
+    return answer(token, kv::store_reply{kv::procedure_reply{errc::session_expired, {}, {}}});
   if (replica_->writes.join(name_of_call(what), token))
     return;
   if (leadership_->calls().proposed_bytes >= limits::procedure_backlog_bytes_max)
     return answer(token, kv::reply{make_error(errc::overloaded)});
-  take_turn({token, std::move(what), {}, {}, 0});
+  take_turn({token, std::move(what), {}, {}, 0, by});
 }
 
 /// Also a call that doesn't run gets an entry. If it is a repetition, the session answers that with
@@ -47,6 +49,8 @@ void driver::take_turn(procedures::waiting_call call) {
   const auto applied = replica_->state.applied().index;
   if (!replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
+  if (const auto may = replica_->state.judge_of(call.by).any_user(); !may)
+    return refuse(call.token, name_of_call(call.request), may.error());
   if (!procedures_.has(name)) {
     auto said = procedures::failure_of(unknown_procedure(name));
     return propose(std::move(call), {}, std::move(said));
@@ -73,7 +77,8 @@ void driver::follow_log() {
 
 void driver::run(procedures::waiting_call call) {
   const auto& calls = leadership_->calls();
-  procedures::turn turn{replica_->state.store(), calls.ahead, call.request.content.input};
+  const auto caller = replica_->state.judge_of(call.by);
+  procedures::turn turn{replica_->state.store(), calls.ahead, caller, call.request.content.input};
   auto said = procedures_.run(call.request, turn);
   auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
   auto until = turn.waits_for();
@@ -97,28 +102,31 @@ void driver::propose(procedures::waiting_call call, kv::txn writes, kv::procedur
   const auto at = append(
     call.token, name_of_call(asked),
     kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
-                              replica_->state.applied().index, writes, std::move(said)}));
+                              replica_->state.applied().index, writes, std::move(said)}),
+    call.by);
   if (!at)
     return refuse(call.token, name_of_call(asked), at.error());
   auto& calls = leadership_->calls();
   calls.ahead.add_known(*at, writes, replica_->state.store());
   calls.proposed_bytes += asked.content.input.size();
-  calls.proposed.emplace_back(*at, std::move(call.request));
+  call.reads = {};
+  call.arrival = 0;
+  calls.proposed.emplace_back(*at, std::move(call));
 }
 
 /// Its entry is applied. `reply` null: it has to run again.
 void driver::finish_call(request_token token, log_index entry, kv::procedure_reply* reply) {
-  std::optional<kv::procedure_request> asked;
+  std::optional<procedures::waiting_call> asked;
   if (auto* calls = leadership_ ? &leadership_->calls() : nullptr;
       calls != nullptr && !calls->proposed.empty() && calls->proposed.front().first == entry) {
     asked = std::move(calls->proposed.front().second);
-    calls->proposed_bytes -= asked->content.input.size();
+    calls->proposed_bytes -= asked->request.content.input.size();
     calls->proposed.pop_front();
   }
   if (reply != nullptr)
     answer(token, kv::store_reply{std::move(*reply)});
   else if (asked)
-    postpone({token, std::move(*asked), {}, {}, 0}, entry);
+    postpone(std::move(*asked), entry);
   else
     answer(token, kv::reply{not_leader()});
 }
@@ -135,12 +143,12 @@ void driver::postpone(procedures::waiting_call call, log_index until) {
 }
 
 /// Whether a client's write waits for calls, or is refused because too much does.
-bool driver::hold_back(request_token token, const kv::write_name& name,
-                       const shared_bytes& command) {
+bool driver::hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
+                       const principal& by) {
   if (!leadership_ || leadership_->calls().waiting.empty())
     return false;
   auto& waiting = leadership_->calls().waiting;
-  procedures::held_write write{token, name, command, procedures::writes_of(command), 0};
+  procedures::held_write write{token, name, command, procedures::writes_of(command), 0, by};
   if (!waiting.holds_back(write))
     return false;
   if (waiting.is_full()) {
@@ -172,7 +180,7 @@ void driver::resume_calls() {
   for (auto& call : waiting.take_calls())
     take_turn(std::move(call));
   for (auto& write : waiting.take_free_writes())
-    if (const auto at = append(write.token, write.name, std::move(write.command)); !at)
+    if (const auto at = append(write.token, write.name, std::move(write.command), write.by); !at)
       refuse(write.token, write.name, at.error());
   process_ready();
 }

@@ -16,7 +16,7 @@ namespace quorate::driver {
 
 // -- clients --------------------------------------------------------------------------------------
 
-void driver::request(request_token token, kv::request content) {
+void driver::request(request_token token, kv::request content, const principal& by) {
   if (!takes_part())
     return answer(token, kv::reply{make_error(errc::node_halted)});
   const auto most = replica_ == nullptr || has_history() ? kv::sizes{} : kv::sizes_before_history;
@@ -25,25 +25,39 @@ void driver::request(request_token token, kv::request content) {
   if (replica_ == nullptr || departed())
     return answer(token, kv::reply{not_leader()});
   if (auto* asked = std::get_if<kv::read_request>(&content))
-    return read(token, std::move(*asked));
+    return read(token, std::move(*asked), by);
   if (auto* asked = std::get_if<kv::write_request>(&content))
-    return propose(token, std::move(asked->command));
-  propose(token, kv::make_open_session());
+    return propose(token, std::move(asked->command), by);
+  propose(token, kv::make_open_session(), by);
 }
 
-void driver::propose(request_token token, shared_bytes command) {
-  if (replica_->core.current().role != raft::role_kind::leader)
-    return answer(token, kv::reply{not_leader()});
+void driver::propose(request_token token, shared_bytes command, const principal& by) {
   const auto name = kv::name_of(command);
-  if (name && (replica_->writes.join(*name, token) || hold_back(token, *name, command)))
+  propose(token, name, std::move(command), by);
+}
+
+void driver::propose(request_token token, const std::optional<kv::write_name>& name,
+                     shared_bytes command, const principal& by) {
+  // Until it has applied an entry of its own term, a leader doesn't know whether there are rights.
+  const bool is_judged = !is_trusted(by);
+  if (replica_->core.current().role != raft::role_kind::leader || (is_judged && !leads()))
+    return answer(token, kv::reply{not_leader()});
+  // A write in another one's session does nothing, and waits with nobody.
+  const bool is_named = name && (!is_judged || may_use_session(by, name->session));
+  if (is_named && replica_->writes.join(*name, token))
     return;
-  if (const auto at = append(token, name, std::move(command)); !at)
+  if (is_judged)
+    if (const auto may = judge_write(name, command, by); !may)
+      return answer(token, kv::reply{may.error()});
+  if (is_named && hold_back(token, *name, command, by))
+    return;
+  if (const auto at = append(token, is_named ? name : std::nullopt, std::move(command), by); !at)
     answer(token, kv::reply{at.error()});
 }
 
 /// `token` is answered when the entry is applied, unless there is none.
 result<log_index> driver::append(request_token token, const std::optional<kv::write_name>& name,
-                                 shared_bytes command) {
+                                 shared_bytes command, const principal& by) {
   auto lack = lack_of_space();
   if (lack.code == errc::none)
     lack = machine::lack_of_memory(replica_->state, command, options_.memory_limit_bytes);
@@ -51,6 +65,8 @@ result<log_index> driver::append(request_token token, const std::optional<kv::wr
     counters_.count(lack.code);
     return lack;
   }
+  if (!is_trusted(by) && replica_->state.rights().revision() != 0)
+    command = kv::with_principal(by, command);
   auto at = replica_->core.propose({std::move(command)}, log_time_ms());
   if (!at)
     return at.error();
@@ -71,14 +87,21 @@ error driver::lack_of_space() const {
   return space_.full_error(active, marker_.id, replica_->state.nodes());
 }
 
-void driver::read(request_token token, kv::read_request what) {
+void driver::read(request_token token, kv::read_request what, const principal& by) {
   if (what.level == kv::consistency::local)
-    return answer(token, kv::reply{replica_->state.store().get(what.key)});
+    return answer(token, look_up(what.key, by));
   if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms) {
-    send_reply({token, kv::reply{replica_->state.store().get(what.key)}, until_ms});
+    send_reply({token, look_up(what.key, by), until_ms});
     return;
   }
-  await_read(token, client_read{token, std::move(what.key)});
+  await_read(token, client_read{token, std::move(what.key), by});
+}
+
+kv::reply driver::look_up(const std::string& key, const principal& by) const {
+  if (!is_trusted(by))
+    if (const auto may = replica_->state.judge_of(by).key(rights::mode::read, key); !may)
+      return may.error();
+  return replica_->state.store().get(key);
 }
 
 /// It is served when a quorum has confirmed how far the log goes, and that much is applied.
@@ -104,7 +127,7 @@ void driver::serve(const std::vector<pending_read>& all) {
 }
 
 void driver::serve(const client_read& what) {
-  answer(what.token, kv::reply{replica_->state.store().get(what.key)});
+  answer(what.token, look_up(what.key, what.by));
 }
 
 void driver::serve(const join_confirmation& asked) {
@@ -306,6 +329,7 @@ ops::node_status driver::status() const {
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
   using base::metric;
+  add(out.counters, metric::rights_enabled, state.rights().enabled() ? 1U : 0U);
   add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
   if (state.store().has_history()) {
     add(out.counters, metric::kv_history_bytes, state.store().history_bytes());

@@ -25,7 +25,7 @@ kv::store_reply refusal_of(const error& why) {
 
 } // namespace
 
-void driver::request(request_token token, kv::store_request content) {
+void driver::request(request_token token, kv::store_request content, const principal& by) {
   if (!takes_part())
     return answer(token, kv::reply{make_error(errc::node_halted)});
   if (auto fits = kv::check_request(content); !fits)
@@ -33,28 +33,32 @@ void driver::request(request_token token, kv::store_request content) {
   if (replica_ == nullptr || departed())
     return answer(token, kv::reply{not_leader()});
   if (auto* procedure = std::get_if<kv::procedure_request>(&content))
-    return call(token, std::move(*procedure));
+    return call(token, std::move(*procedure), by);
+  if (auto* of_rights = std::get_if<rights::session_change>(&content))
+    return change_rights(token, std::move(*of_rights), by);
   auto* change = std::get_if<kv::change_request>(&content);
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
     return answer(token, kv::reply{without_history()});
   if (change != nullptr)
-    return propose(token, std::move(change->command));
-  if (const auto* image = std::get_if<kv::image_request>(&content))
-    return copy_image(token, *image);
+    return propose(token, std::move(change->command), by);
+  if (const auto* image = std::get_if<kv::image_request>(&content)) {
+    const auto may = replica_->state.judge_of(by).request(content);
+    return may ? copy_image(token, *image) : answer(token, refusal_of(may.error()));
+  }
   history_needed_ = history_needed_ || needs_history(content);
   const bool of_leases = std::holds_alternative<kv::keep_alive_request>(content)
                          || std::holds_alternative<kv::lease_request>(content);
   if (of_leases && !leads())
     return answer(token, kv::reply{not_leader()});
   if (auto* kept = std::get_if<kv::keep_alive_request>(&content))
-    return keep_alive(token, std::move(kept->leases));
+    return keep_alive(token, std::move(kept->leases), by);
   if (kv::level_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
-    return answer(token, look_up(content));
+    return answer(token, look_up(content, by));
   if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms) {
-    send_reply({token, look_up(content), until_ms});
+    send_reply({token, look_up(content, by), until_ms});
     return;
   }
-  await_read(token, store_read{token, std::move(content)});
+  await_read(token, store_read{token, std::move(content), by});
 }
 
 bool driver::has_history() const noexcept {
@@ -81,7 +85,14 @@ error driver::below_level(std::uint16_t needed, const char* what) const {
                             + behind + '.'));
 }
 
-kv::store_reply driver::look_up(const kv::store_request& content) const {
+kv::store_reply driver::look_up(const kv::store_request& content, const principal& by) const {
+  if (!is_trusted(by))
+    if (const auto may = replica_->state.judge_of(by).request(content); !may)
+      return refusal_of(may.error());
+  if (const auto* asked = std::get_if<rights::question>(&content)) {
+    auto found = replica_->state.rights().answer(*asked, log_time_ms());
+    return found ? kv::store_reply{std::move(found).value()} : refusal_of(found.error());
+  }
   const auto& store = replica_->state.store();
   if (const auto* range = std::get_if<kv::range_request>(&content)) {
     auto found = store.range(range->what);
@@ -113,7 +124,7 @@ kv::store_reply driver::look_up(const kv::store_request& content) const {
 void driver::serve(const store_read& what) {
   const auto* image = std::get_if<kv::image_request>(&what.what);
   if (image == nullptr)
-    return answer(what.token, look_up(what.what));
+    return answer(what.token, look_up(what.what, what.by));
   const auto begun = replica_->copy.begin(image->id, now_ms_);
   answer(what.token, begun ? part_of_image(*image) : refusal_of(begun.error()));
 }

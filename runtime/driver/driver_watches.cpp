@@ -40,7 +40,7 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     return refuse(make_error(errc::invalid_argument, "The watched range is empty."));
   const auto& store = replica_->state.store();
   const revision next{store.current().value + 1};
-  if (begun.from >= next)
+  if (begun.from >= next && judge_watch(begun)) // Else the right may be newer than this replica.
     return watches_.begin(watcher, std::move(begun), store);
   // Ask the leader first: a watch from now on then misses no write, and one from the past learns of
   // a compaction.
@@ -60,6 +60,9 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
 }
 
 void driver::serve(const kv::awaited_watch& what) {
+  const auto* asked = watches_.find_awaited(what);
+  if (const auto may = asked != nullptr ? judge_watch(*asked) : result<void>{}; !may)
+    return watches_.refuse(what, may.error());
   watches_.begin(what, replica_->state.store());
 }
 

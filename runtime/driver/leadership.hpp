@@ -7,6 +7,7 @@
 
 #include "messages/controller.hpp"
 #include "runtime/driver/lease_clock.hpp"
+#include "runtime/driver/pending_requests.hpp"
 #include "runtime/driver/procedure_calls.hpp"
 #include "runtime/membership/nodes_config.hpp"
 
@@ -74,11 +75,10 @@ public:
     return watched_ms_ && now_ms - *watched_ms_ < away_ms_max;
   }
   /// A keep-alive waits until a lease of it has ended.
-  using kept_leases = std::pair<membership::request_token, std::vector<lease_id>>;
-  void keep_later(membership::request_token who, std::vector<lease_id> which) {
-    kept_later_.emplace_back(who, std::move(which));
+  void keep_later(lease_keeping what) {
+    kept_later_.push_back(std::move(what));
   }
-  std::vector<kept_leases> take_kept_later() {
+  std::vector<lease_keeping> take_kept_later() {
     return std::exchange(kept_later_, {});
   }
 
@@ -134,7 +134,7 @@ private:
   std::uint64_t housekeeping_ms_ = 0;
   std::uint64_t compacted_ms_ = 0;
   std::optional<std::uint64_t> watched_ms_; ///< When that was heard last.
-  std::vector<kept_leases> kept_later_;
+  std::vector<lease_keeping> kept_later_;
   /// Apart, because each node has room for a leadership, and few lead.
   std::unique_ptr<procedure_calls> calls_ = std::make_unique<procedure_calls>();
 

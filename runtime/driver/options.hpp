@@ -65,6 +65,8 @@ struct options {
   membership_policy initial_policy; ///< Of the cluster that they found.
   /// What it runs for clients while it leads; null: nothing.
   std::shared_ptr<const procedures::table> procedures;
+  /// Its port takes anybody for an operator, so rights aren't switched on while it leads.
+  bool has_plain_port = false;
 };
 
 } // namespace quorate::driver

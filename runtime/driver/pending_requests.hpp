@@ -104,18 +104,21 @@ private:
 struct client_read {
   request_token token{};
   std::string key;
+  principal by{};
 };
 
 /// A range, a transaction that only reads, or what is like it.
 struct store_read {
   request_token token{};
   kv::store_request what;
+  principal by{};
 };
 
 /// These leases are to live on.
 struct lease_keeping {
   request_token token{};
   std::vector<lease_id> which;
+  std::vector<lease_id> denied{}; ///< Of those: they are answered as gone.
 };
 
 /// A node with a log asks whether it is still a replica.

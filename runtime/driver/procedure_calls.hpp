@@ -26,7 +26,7 @@ struct procedure_calls {
   procedures::unapplied_writes ahead;
   procedures::backlog waiting;
   /// Those in the log, by the index of their entries: they may have to run again.
-  std::deque<std::pair<log_index, kv::procedure_request>> proposed;
+  std::deque<std::pair<log_index, procedures::waiting_call>> proposed;
   std::size_t proposed_bytes = 0; ///< Of their inputs.
   std::map<node_id, known_list> lists;
 };

@@ -121,6 +121,7 @@ struct replica {
   pending_reads reads;
   std::optional<pending_transfer> transfer;
   image_copy copy;
+  std::uint64_t judged_rights = 0; ///< The revision of the rights by which watches were judged.
 
   // -- how much there is of the log ---------------------------------------------------------------
 

@@ -67,6 +67,10 @@ kv::key_range queue_keys::claims() const {
   return {claims_ + '0', claims_ + ':'};
 }
 
+std::array<kv::key_range, 2> queue_keys::folders() const {
+  return {kv::prefixed(jobs_), kv::prefixed(claims_)};
+}
+
 kv::key_range queue_keys::all_done() const {
   return kv::prefixed(jobs_ + "done/");
 }

@@ -15,6 +15,7 @@
 
 #include "messages/txn.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -35,6 +36,8 @@ public:
   /// Jobs and timers of all shards.
   kv::key_range all() const;
   kv::key_range claims() const;
+  /// Both folders of the queue, with all that is in them.
+  std::array<kv::key_range, 2> folders() const;
   kv::key_range all_done() const;
   kv::key_range all_failed() const;
   kv::key_range busy() const;

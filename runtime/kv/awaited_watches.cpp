@@ -16,18 +16,21 @@ std::optional<awaited_watch> watches::await(watcher_id who, watch_begin what) {
   return out;
 }
 
-/// None: the watch has ended since.
-std::optional<watches::request> watches::take_awaited(const awaited_watch& which) {
+const watch_begin* watches::find_awaited(const awaited_watch& which) const {
   const auto holder = watchers_.find(which.who);
   if (holder == watchers_.end())
-    return std::nullopt;
-  auto& awaited = holder->second.awaited;
+    return nullptr;
+  const auto& awaited = holder->second.awaited;
   const auto found = awaited.find(which.id);
-  if (found == awaited.end() || found->second.number != which.number)
+  return found != awaited.end() && found->second.number == which.number ? &found->second.what
+                                                                        : nullptr;
+}
+
+/// None: the watch has ended since.
+std::optional<watches::request> watches::take_awaited(const awaited_watch& which) {
+  if (find_awaited(which) == nullptr)
     return std::nullopt;
-  auto out = std::move(found->second);
-  awaited.erase(found);
-  return out;
+  return std::move(watchers_.at(which.who).awaited.extract(which.id).mapped());
 }
 
 void watches::begin(const awaited_watch& which, const store& at) {

@@ -64,6 +64,8 @@ std::string encoded(std::uint16_t format, What what) {
 constexpr std::uint16_t second_format = 2;
 /// Of those that 0.2.0 doesn't know.
 constexpr std::uint16_t third_format = 3;
+/// A principal, and a command of another format behind it. It is its own first byte.
+constexpr char format_with_principal = 4;
 
 /// Where `Content` stands in a variant: so it is written.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -76,13 +78,32 @@ constexpr std::uint8_t index_in() {
 
 constexpr auto session_write_index = index_in<session_write, decltype(command::content)>();
 constexpr auto session_change_index = index_in<session_change, decltype(command::content)>();
+constexpr auto session_procedure_index = index_in<session_procedure, decltype(command::content)>();
 constexpr auto txn_index = index_in<txn, change>();
 constexpr auto put_step_index = index_in<put_step, txn_step>();
 
 std::uint16_t format_for(const command& x) {
   if (x.content.index() <= session_write_index)
     return command{}.format;
-  return std::holds_alternative<session_procedure>(x.content) ? third_format : second_format;
+  return x.content.index() < session_procedure_index ? second_format : third_format;
+}
+
+bool has_principal(std::string_view command) {
+  return !command.empty() && command.front() == format_with_principal;
+}
+
+/// What stands behind the principal; empty: that can't be read.
+std::string_view behind_principal(std::string_view command, principal& who) {
+  base::decoder in{command.substr(1)};
+  return in.value(who) ? command.substr(command.size() - in.left()) : std::string_view{};
+}
+
+result<command> read_plain_command(const shared_bytes& from) {
+  auto found = base::decode_sharing<command>(from);
+  if (found && found->format != format_for(*found))
+    return make_error(errc::malformed, "The command has format " + std::to_string(found->format)
+                                         + ", which this build doesn't know.");
+  return found;
 }
 
 } // namespace
@@ -103,12 +124,26 @@ shared_bytes make_procedure_entry(session_procedure what) {
   return encoded(third_format, std::move(what));
 }
 
+shared_bytes make_rights_entry(rights::session_change what) {
+  return base::encode(command{third_format, std::move(what)});
+}
+
+shared_bytes with_principal(const principal& who, const shared_bytes& command) {
+  constexpr std::size_t numbers_bytes = 16;
+  std::string out;
+  out.reserve(numbers_bytes + who.user.size() + command.size());
+  out += format_with_principal;
+  base::encoder{out}.value(who);
+  out += command.view();
+  return out;
+}
+
 shared_bytes make_open_session() {
   return base::encode(command{});
 }
 
 result<session_write> read_write_request(const write_request& from) {
-  auto found = read_command(from.command);
+  auto found = read_plain_command(from.command); // A client names no principal by itself.
   if (!found)
     return found.error();
   if (auto* content = std::get_if<session_write>(&found->content))
@@ -117,7 +152,7 @@ result<session_write> read_write_request(const write_request& from) {
 }
 
 result<session_change> read_change_request(const change_request& from) {
-  auto found = read_command(from.command);
+  auto found = read_plain_command(from.command);
   if (!found)
     return found.error();
   if (auto* content = std::get_if<session_change>(&found->content))
@@ -139,7 +174,12 @@ std::optional<write_name> name_of(const shared_bytes& command) {
 }
 
 std::string_view key_of(const shared_bytes& command) {
-  base::decoder in{command.view()};
+  auto bytes = command.view();
+  if (has_principal(bytes)) {
+    principal who;
+    bytes = behind_principal(bytes, who);
+  }
+  base::decoder in{bytes};
   auto format = kv::command{}.format;
   std::uint8_t index = 0;
   write_name name;
@@ -163,11 +203,14 @@ std::string_view key_of(const shared_bytes& command) {
 }
 
 result<command> read_command(const shared_bytes& from) {
-  auto found = base::decode_sharing<command>(from);
-  if (found && found->format != format_for(*found))
-    return make_error(errc::malformed, "The command has format " + std::to_string(found->format)
-                                         + ", which this build doesn't know.");
-  return found;
+  principal who;
+  return read_command(from, who);
+}
+
+result<command> read_command(const shared_bytes& from, principal& who) {
+  if (!has_principal(from.view()))
+    return read_plain_command(from);
+  return read_plain_command(from.share(behind_principal(from.view(), who)));
 }
 
 } // namespace quorate::kv

@@ -33,6 +33,11 @@ shared_bytes make_housekeeping(housekeeping what);
 
 /// Likewise for what needs feature level 4.
 shared_bytes make_procedure_entry(session_procedure what);
+shared_bytes make_rights_entry(rights::session_change what);
+
+/// The same command with the principal in front, so that it is judged again when it is applied.
+/// What follows reads it as the command itself.
+shared_bytes with_principal(const principal& who, const shared_bytes& command);
 
 /// The payload of an entry that opens a session.
 shared_bytes make_open_session();
@@ -44,6 +49,8 @@ result<session_change> read_change_request(const change_request& from);
 
 /// Likewise, of any command.
 result<command> read_command(const shared_bytes& from);
+/// With who has asked for it; `who` stays as it is if it has no principal.
+result<command> read_command(const shared_bytes& from, principal& who);
 
 /// Reads no more of it than that: O(1). None: it isn't a write.
 std::optional<write_name> name_of(const shared_bytes& command);

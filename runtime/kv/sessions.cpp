@@ -23,9 +23,15 @@ void forget_records(step_done& x) {
     found->records.clear();
 }
 
+change_result refused_change(errc why) {
+  change_result out;
+  out.outcome = why;
+  return out;
+}
+
 } // namespace
 
-void sessions::open(session_id id, std::uint64_t log_time_ms) {
+void sessions::open(session_id id, std::uint64_t log_time_ms, const std::string& owner) {
   QUORATE_CHECK(static_cast<bool>(id), "log_time_ms", log_time_ms);
   QUORATE_CHECK(!is_open(id), "id", id.value);
   advance(log_time_ms);
@@ -33,6 +39,9 @@ void sessions::open(session_id id, std::uint64_t log_time_ms) {
     end(open_.find(by_activity_.begin()->second));
   session fresh;
   fresh.last_active = now_;
+  fresh.owner = owner;
+  if (!owner.empty())
+    newest_kind_ = answer_kind::procedure;
   add(id, std::move(fresh));
   QUORATE_CHECK(open_.size() <= limits::sessions_max, "size", open_.size());
 }
@@ -41,7 +50,7 @@ template <class Do>
 sessions::turn sessions::take_turn(const numbered& command, std::uint64_t log_time_ms, Do now) {
   advance(log_time_ms);
   auto found = open_.find(command.session);
-  if (found == open_.end())
+  if (found == open_.end() || (command.owner != nullptr && *command.owner != found->second.owner))
     return {errc::session_expired, nullptr};
   auto& [id, state] = *found;
   sum_ -= hash_of(id, state);
@@ -76,25 +85,30 @@ sessions::turn sessions::take_turn_in(session& state, numbered command, Do now) 
   return {};
 }
 
-write_result sessions::execute(session_write what, std::uint64_t log_time_ms, store& target) {
+write_result sessions::execute(session_write what, std::uint64_t log_time_ms, store& target,
+                               const admission& as) {
   write_result out;
-  const auto taken = take_turn({what.session, what.sequence, what.ack_below}, log_time_ms, [&] {
-    out = target.apply(std::move(what.content));
-    return answer_of(out);
-  });
+  const auto taken = take_turn({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms,
+                               [&] {
+                                 if (as.refusal == errc::none)
+                                   out = target.apply(std::move(what.content));
+                                 else
+                                   out.outcome = as.refusal;
+                                 return answer_of(out);
+                               });
   if (taken.refused != errc::none)
     out.outcome = taken.refused;
   return taken.known != nullptr ? repeat(*taken.known) : out;
 }
 
-change_result sessions::execute(session_change change, std::uint64_t log_time_ms, store& target) {
+template <class Do>
+change_result sessions::execute_change(const numbered& command, std::uint64_t log_time_ms, Do now) {
   change_result out;
   newest_kind_ = std::max(newest_kind_, answer_kind::change);
-  const auto taken = take_turn({change.session, change.sequence, change.ack_below}, log_time_ms,
-                               [&] {
-                                 out = target.execute(std::move(change.content));
-                                 return answer_of(out);
-                               });
+  const auto taken = take_turn(command, log_time_ms, [&] {
+    out = now();
+    return answer_of(out);
+  });
   if (taken.refused != errc::none)
     out.outcome = taken.refused;
   if (taken.known == nullptr)
@@ -103,8 +117,25 @@ change_result sessions::execute(session_change change, std::uint64_t log_time_ms
   return again ? std::move(again).value() : out;
 }
 
+change_result sessions::execute(session_change change, std::uint64_t log_time_ms, store& target,
+                                const admission& as) {
+  return execute_change(
+    {change.session, change.sequence, change.ack_below, as.owner}, log_time_ms, [&] {
+      return as.refusal == errc::none ? target.execute(std::move(change.content))
+                                      : refused_change(as.refusal);
+    });
+}
+
+change_result sessions::execute(const rights::session_change& what, std::uint64_t log_time_ms,
+                                const std::function<change_result()>& change, const admission& as) {
+  return execute_change({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms, [&] {
+    return as.refusal == errc::none ? change() : refused_change(as.refusal);
+  });
+}
+
 std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
-                                                 std::uint64_t log_time_ms, store& target) {
+                                                 std::uint64_t log_time_ms, store& target,
+                                                 const admission& as) {
   newest_kind_ = answer_kind::procedure;
   const bool is_outdated = call.computed_at < last_refused_procedure_
                            && !mutated(mutant::procedure_builds_on_refused_writes);
@@ -113,16 +144,19 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
   const auto now = [&]() -> std::optional<answer> {
     if (is_outdated)
       return std::nullopt;
-    const auto refused = lacks_writes ? target.execute(std::move(call.writes)).outcome : errc::none;
-    lacks_writes = refused != errc::none;
-    if (lacks_writes)
+    auto refused = as.refusal;
+    if (refused == errc::none && lacks_writes)
+      refused = target.execute(std::move(call.writes)).outcome;
+    lacks_writes = lacks_writes && refused != errc::none;
+    if (refused != errc::none)
       call.answer = {refused, std::string{sentence(refused)}};
     out = procedure_reply{errc::none, target.current(), std::move(call.answer)};
     if (mutated(mutant::procedure_answer_not_kept))
       return std::nullopt;
     return answer_of(*out);
   };
-  const auto taken = take_turn({call.session, call.sequence, call.ack_below}, log_time_ms, now);
+  const auto taken = take_turn({call.session, call.sequence, call.ack_below, as.owner}, log_time_ms,
+                               now);
   // Whoever has seen the writes of an outdated entry is outdated already.
   if (lacks_writes && !is_outdated)
     last_refused_procedure_ = index;
@@ -133,6 +167,11 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
   if (taken.known->kind != answer_kind::procedure) // Its client has used one number twice.
     return procedure_reply{errc::outcome_unknown, {}, {}};
   return base::decode<procedure_reply>(taken.known->current.view()).value();
+}
+
+bool sessions::belongs_to(session_id id, const std::string& owner) const {
+  const auto found = open_.find(id);
+  return found != open_.end() && found->second.owner == owner;
 }
 
 bool sessions::would_execute(session_id id, std::uint64_t sequence) const {
@@ -272,6 +311,8 @@ std::uint64_t sessions::hash_of(session_id id, const session& x) {
   result.add(x.low_water);
   result.add(x.answers.size());
   result.add(x.answers_sum);
+  if (!x.owner.empty()) // Else it is the hash of 0.2.0.
+    result.add(x.owner);
   return result.value();
 }
 

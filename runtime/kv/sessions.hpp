@@ -10,13 +10,23 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 
 namespace quorate::kv {
+
+/// What the rights of whoever asks say of a write.
+struct admission {
+  /// The session has to be theirs: else it counts as expired, so nobody gets another one's answers,
+  /// or uses up their numbers. Null: it may be anybody's.
+  const std::string* owner = nullptr;
+  errc refusal = errc::none; ///< Then this is the answer of the write, which does nothing.
+};
 
 /// The clients' sessions with the answers that they may still ask for. Replicated like the store:
 /// part of the log, of snapshots, and of the state hash.
@@ -37,7 +47,7 @@ public:
 
   /// Opens a session named by the index of its entry, which no other entry has. O(log n), and the
   /// same for each session that ends by it.
-  void open(session_id id, std::uint64_t log_time_ms);
+  void open(session_id id, std::uint64_t log_time_ms, const std::string& owner = {});
 
   /// Executes `what.content` on `target`, unless
   ///
@@ -48,17 +58,32 @@ public:
   ///   unless the client breaks the bounds above.
   ///
   /// O(log n + size of the write), and O(log n) for each session that ends by it.
-  write_result execute(session_write what, std::uint64_t log_time_ms, store& target);
+  write_result execute(session_write what, std::uint64_t log_time_ms, store& target,
+                       const admission& as = {});
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
-  change_result execute(session_change change, std::uint64_t log_time_ms, store& target);
+  change_result execute(session_change change, std::uint64_t log_time_ms, store& target,
+                        const admission& as = {});
   /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused,
   /// so it has done nothing and left no answer, and the call has to run again.
   std::optional<procedure_reply> execute(session_procedure call, log_index index,
-                                         std::uint64_t log_time_ms, store& target);
+                                         std::uint64_t log_time_ms, store& target,
+                                         const admission& as = {});
 
+  /// Likewise, for what `change` does beside the store.
+  change_result execute(const rights::session_change& what, std::uint64_t log_time_ms,
+                        const std::function<change_result()>& change, const admission& as);
+  /// Runs of procedures that came before that entry was applied don't count.
+  void outdate_procedures(log_index by) noexcept {
+    newest_kind_ = answer_kind::procedure;
+    last_refused_procedure_ = by;
+  }
+
+  /// Whether it is open, and was opened by them. O(log n).
+  bool belongs_to(session_id id, const std::string& owner) const;
   /// Whether a write under that number would be executed now. If not, it never will. O(log n).
   bool would_execute(session_id id, std::uint64_t sequence) const;
-  /// The last entry of a procedure whose writes were refused; 0: there was none.
+  /// The last entry of a procedure whose writes were refused, or that changed rights; 0: there was
+  /// none.
   log_index last_refused_procedure() const noexcept {
     return last_refused_procedure_;
   }
@@ -119,6 +144,7 @@ private:
     std::map<std::uint64_t, answer> answers; ///< By sequence number.
     std::size_t answer_bytes = 0;            ///< Of all `answer::current`.
     std::uint64_t answers_sum = 0;           ///< Of all `answer::hash`, modulo 2^64.
+    std::string owner; ///< The client that has opened it, once there are users; else empty.
   };
   using map = std::map<session_id, session>;
 
@@ -138,6 +164,7 @@ private:
     session_id session{};
     std::uint64_t sequence = 0;
     std::uint64_t ack_below = 0;
+    const std::string* owner = nullptr; ///< As in `admission`.
   };
   /// What is answered without doing anything: why, or the first answer. Neither: it was done now.
   struct turn {
@@ -148,6 +175,8 @@ private:
   turn take_turn(const numbered& command, std::uint64_t log_time_ms, Do now);
   template <class Do>
   turn take_turn_in(session& state, numbered command, Do now);
+  template <class Do>
+  change_result execute_change(const numbered& command, std::uint64_t log_time_ms, Do now);
   void advance(std::uint64_t log_time_ms);
   void end(map::iterator which);
   void add(session_id id, session&& content);

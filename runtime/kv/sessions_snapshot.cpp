@@ -12,7 +12,7 @@ namespace quorate::kv {
 namespace {
 
 /// Each kind of answer has brought a format. From the second on, each answer says its kind; the
-/// third has the last entry of a procedure that was refused.
+/// third has the last entry of a procedure that was refused, and each session's owner.
 constexpr std::uint16_t first_sessions_format = 1;
 constexpr std::uint16_t last_sessions_format = 3;
 
@@ -27,6 +27,8 @@ void sessions::save(base::encoder& out) const {
   out.value(static_cast<std::uint64_t>(open_.size()));
   for (auto& [id, content] : open_) {
     out.value(id);
+    if (newest_kind_ == answer_kind::procedure)
+      out.value(content.owner);
     out.value(content.last_active);
     out.value(mutated(mutant::low_water_not_in_snapshot) ? std::uint64_t{1} : content.low_water);
     out.value(static_cast<std::uint64_t>(content.answers.size()));
@@ -76,6 +78,8 @@ bool sessions::load(base::decoder& in) {
 
 bool sessions::load_session(base::decoder& in, session& into, answer_kind newest) {
   std::uint64_t count = 0;
+  if (newest == answer_kind::procedure && !in.value(into.owner))
+    return false;
   if (!in.value(into.last_active) || !in.value(into.low_water) || !in.value(count))
     return false;
   if (into.low_water == 0)

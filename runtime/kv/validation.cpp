@@ -2,8 +2,10 @@
 
 #include "runtime/base/procedure_names.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/txn_rules.hpp"
 
+#include <algorithm>
 #include <string>
 #include <variant>
 
@@ -161,6 +163,15 @@ result<void> check(const procedure_request& x) {
   return numbers ? check_invocation(x.content) : numbers;
 }
 
+result<void> check(const rights::session_change& x) {
+  auto numbers = check_numbers(x.sequence, x.ack_below);
+  return numbers ? check_rights_change(x.content) : numbers;
+}
+
+result<void> check(const rights::question& x) {
+  return check_level(x.level);
+}
+
 } // namespace
 
 result<void> check_key(std::string_view key, const sizes& most) {
@@ -197,11 +208,34 @@ result<void> check_invocation(const invocation& what) {
   return {};
 }
 
+result<void> check_rights_change(const rights::change& what) {
+  using rights::verb;
+  const auto bad = [](const std::string& why) { return make_error(errc::invalid_argument, why); };
+  const auto is = what.what;
+  const bool has_user = (is >= verb::add_user && is <= verb::revoke_role) || is == verb::keep_token;
+  const bool has_role = is >= verb::grant_role && is <= verb::revoke_keys;
+  if ((has_user && what.user.empty()) || (has_role && what.role.empty())
+      || std::max({what.user.size(), what.role.size(), what.hash.size()}) > limits::name_bytes_max)
+    return bad("Users and roles have names of 1 to " + std::to_string(limits::name_bytes_max)
+               + " bytes.");
+  const auto& keys = what.permission.keys;
+  if (std::max(keys.from.size(), keys.to.size()) > limits::permission_key_bytes_max)
+    return too_large(errc::key_too_large, "key of a permission",
+                     std::max(keys.from.size(), keys.to.size()), limits::permission_key_bytes_max);
+  if (is_empty(keys))
+    return bad("The range of a permission ends behind its first key.");
+  if (what.ttl_ms > limits::token_ttl_ms_max || (is == verb::keep_token && what.hash.empty()))
+    return bad("A token has a hash, and lives for 30 days at most without being used.");
+  return {};
+}
+
 consistency level_of(const store_request& what) noexcept {
   if (const auto* range = std::get_if<range_request>(&what))
     return range->level;
   if (const auto* read = std::get_if<txn_read_request>(&what))
     return read->level;
+  if (const auto* asked = std::get_if<rights::question>(&what))
+    return asked->level;
   const auto* status = std::get_if<store_status_request>(&what);
   return status != nullptr ? status->level : consistency::linearizable;
 }

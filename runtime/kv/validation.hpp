@@ -45,5 +45,7 @@ result<void> check_request(const store_request& what);
 result<void> check_change(const change& what);
 /// `invalid_argument` for a name that no procedure can have, `value_too_large`. O(1).
 result<void> check_invocation(const invocation& what);
+/// `invalid_argument`, `key_too_large`. O(1).
+result<void> check_rights_change(const rights::change& what);
 
 } // namespace quorate::kv

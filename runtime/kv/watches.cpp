@@ -162,6 +162,15 @@ void watches::end_all(const error& why) {
   late_.clear(); // Without a log, nobody scans any more, and this would be work for ever.
 }
 
+void watches::end_refused(const std::function<result<void>(const watch_begin&)>& judge) {
+  for (auto& [id, holder] : watchers_)
+    for (auto next = holder.all.begin(); next != holder.all.end();) {
+      auto& watched = (next++)->second;
+      if (const auto may = judge(watched.what); !may)
+        finish(watched, may.error(), {});
+    }
+}
+
 void watches::send_news(const watch& watched, watch_news what) {
   news_.push_back({watched.who->id, std::move(what)});
 }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
@@ -55,6 +56,8 @@ public:
   std::optional<awaited_watch> await(watcher_id who, watch_begin what);
   void begin(const awaited_watch& which, const store& at);
   void refuse(const awaited_watch& which, const error& why);
+  /// Null: it has ended.
+  const watch_begin* find_awaited(const awaited_watch& which) const;
   /// Refuses a watch that was never awaited.
   void refuse(watcher_id who, watch_id which, const error& why, revision at = {});
 
@@ -67,6 +70,8 @@ public:
   void forget(watcher_id watcher);
   /// Ends all watches, and sends the reason.
   void end_all(const error& why);
+  /// Likewise, those that have begun and that `judge` refuses. O(watches).
+  void end_refused(const std::function<result<void>(const watch_begin&)>& judge);
 
   /// Reads the store's new events, and fills the batches of the watches that they concern. To be
   /// called before any client is answered.

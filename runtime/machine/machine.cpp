@@ -17,17 +17,21 @@ namespace {
 
 /// The image's format. Behind it follow log time, store, sessions and nodes table.
 constexpr std::uint16_t image_format = 1;
+/// From the first change of rights on, which stand behind all that.
+constexpr std::uint16_t format_with_rights = 2;
 
 } // namespace
 
 void machine::write_head(base::encoder& f) const {
-  f.value(image_format);
+  f.value(rights_.revision() != 0 ? format_with_rights : image_format);
   f.value(log_time_ms_);
 }
 
 void machine::write_tail(base::encoder& f) const {
   f.value(mutated(mutant::sessions_not_in_snapshot) ? kv::sessions{} : sessions_);
   f.value(nodes_.table());
+  if (rights_.revision() != 0)
+    rights_.save(f);
 }
 
 std::string machine::image() const {
@@ -73,14 +77,15 @@ std::optional<std::pair<log_index, std::string>> machine::continue_image(std::si
 result<machine> machine::load(std::string_view image, raft::log_position at) {
   base::decoder f{image};
   std::uint16_t format = 0;
-  if (f.value(format) && format != image_format)
+  if (f.value(format) && format != image_format && format != format_with_rights)
     return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
-                                         + ", and this build knows format "
-                                         + std::to_string(image_format));
+                                         + ", and this build knows formats up to "
+                                         + std::to_string(format_with_rights));
   machine out;
   membership::nodes_table table;
+  // The decoder notes a failure, and `finish` returns it.
   static_cast<void>(f.value(out.log_time_ms_) && f.value(out.store_) && f.value(out.sessions_)
-                    && f.value(table)); // The decoder has noted the failure; `finish` returns it.
+                    && f.value(table) && (format == image_format || out.rights_.load(f)));
   if (auto whole = f.finish(); !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
@@ -124,26 +129,46 @@ outcome machine::apply(const raft::entry& next) {
 }
 
 outcome machine::apply_command(const raft::entry& next) {
-  auto command = kv::read_command(next.payload);
+  principal who;
+  auto command = kv::read_command(next.payload, who);
   QUORATE_CHECK(command, "index", next.index.value, to_string(command.error()));
   log_time_ms_ = mutated(mutant::log_time_falls) ? next.log_time_ms
                                                  : std::max(log_time_ms_, next.log_time_ms);
   if (std::holds_alternative<kv::open_session>(command->content)) {
     const kv::session_id id{next.index.value};
-    sessions_.open(id, log_time_ms_);
+    sessions_.open(id, log_time_ms_, rights::owner_for(who));
     return kv::session_opened{id};
   }
+  kv::admission as;
+  if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only)) {
+    const auto judge = judge_of(who);
+    as = {judge.session_owner(), judge.command(*command).error().code};
+  }
   if (auto* write = std::get_if<kv::session_write>(&command->content))
-    return sessions_.execute(std::move(*write), log_time_ms_, store_);
+    return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content))
-    return sessions_.execute(std::move(*change), log_time_ms_, store_);
+    return sessions_.execute(std::move(*change), log_time_ms_, store_, as);
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
-    auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_);
+    auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_, as);
     return done ? outcome{std::move(*done)} : procedure_outdated{};
   }
+  if (const auto* asked = std::get_if<rights::session_change>(&command->content))
+    return sessions_.execute(
+      *asked, log_time_ms_, [&] { return change_rights(asked->content, next.index); }, as);
   store_.execute(std::get<kv::housekeeping>(command->content));
   return {};
+}
+
+/// What a procedure has read was judged when it ran, so runs that are under way don't count.
+kv::change_result machine::change_rights(const rights::change& what, log_index at) {
+  const auto before = rights_.revision();
+  kv::change_result out;
+  out.outcome = rights_.apply(what, log_time_ms_);
+  out.at = store_.current();
+  if (rights_.revision() != before)
+    sessions_.outdate_procedures(at);
+  return out;
 }
 
 outcome machine::apply_membership(const raft::entry& next) {
@@ -183,6 +208,7 @@ void machine::begin_cluster(membership::nodes_config nodes, raft::log_position a
   QUORATE_CHECK(nodes.identity().cluster != nodes_.identity().cluster);
   nodes_ = std::move(nodes);
   sessions_ = {};
+  rights_.end_tokens();
   applied_ = at;
   if (skips != 0 && store_.has_history())
     store_.skip_revisions(skips);
@@ -211,6 +237,8 @@ std::uint64_t machine::state_hash() const {
   sum.add(store_.state_hash());
   sum.add(sessions_.state_hash());
   sum.add(nodes_.current_digest().value);
+  if (rights_.revision() != 0) // Else it is the hash of 0.2.0.
+    sum.add(rights_.state_hash());
   return sum.value();
 }
 

@@ -1,6 +1,6 @@
-// The replicated machine: what committed entries do. Store, sessions and nodes config, changed by
-// the log and by nothing else, so that every replica that has applied the same entries has the same
-// state and the same hash.
+// The replicated machine: what committed entries do. Store, sessions, rights and nodes config,
+// changed by the log and by nothing else, so that every replica that has applied the same entries
+// has the same state and the same hash.
 //
 // Thread safety: none. Complexity: `apply` is that of the command; `image` and `load` are O(state).
 #pragma once
@@ -15,6 +15,8 @@
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/membership/nodes_config.hpp"
+#include "runtime/rights/judge.hpp"
+#include "runtime/rights/registry.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -121,6 +123,13 @@ public:
   const kv::sessions& sessions() const noexcept {
     return sessions_;
   }
+  const rights::registry& rights() const noexcept {
+    return rights_;
+  }
+  /// By the present state. `who` outlives it.
+  rights::judge judge_of(const principal& who) const {
+    return {rights_, store_.leases(), who};
+  }
   const membership::nodes_config& nodes() const noexcept {
     return nodes_;
   }
@@ -145,12 +154,14 @@ private:
   void write_head(base::encoder& f) const;
   void write_tail(base::encoder& f) const;
   outcome apply_command(const raft::entry& next);
+  kv::change_result change_rights(const rights::change& what, log_index at);
   outcome apply_membership(const raft::entry& next);
 
   raft::log_position applied_;
   std::uint64_t log_time_ms_ = 0;
   kv::store store_;
   kv::sessions sessions_;
+  rights::registry rights_;
   membership::nodes_config nodes_;
   std::optional<image_in_steps> image_;
 };

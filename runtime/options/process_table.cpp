@@ -38,6 +38,25 @@ std::vector<row<process_options>> all_process_rows() {
          "Where these clients reach this node, if that isn't where it listens; port 0 stands for the "
          "one listened on."},
         address(text_form::reachable)),
+      option<&process_options::etcd_tls>(
+        {"etcd-tls", "etcd_tls",
+         "What this port has of the node's TLS. mutual: clients show a certificate; server: they may log in with a password instead; off: it is plain."},
+        word(text_form::tls_mode)),
+      option<&process_options::etcd_token_ttl>(
+        {"etcd-token-ttl", "etcd_token_ttl",
+         "How long a simple token lives after its last use, and a signed one after it was made."},
+        duration_between(std::chrono::seconds{1}, std::chrono::hours{24 * 7})),
+      option<&process_options::etcd_jwt_key>(
+        {"etcd-jwt-key", "etcd_jwt_key",
+         "Tokens are JWTs, signed by this private key, or by the secret in this file."},
+        path()),
+      option<&process_options::etcd_jwt_public_key>(
+        {"etcd-jwt-public-key", "etcd_jwt_public_key",
+         "The public key that checks JWTs; given alone, they are made elsewhere."},
+        path()),
+      option<&process_options::etcd_jwt_method>(
+        {"etcd-jwt-method", "etcd_jwt_method", "How JWTs are signed."},
+        word(text_form::jwt_method)),
     });
   return out;
 }

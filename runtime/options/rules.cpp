@@ -41,14 +41,35 @@ std::string sentence_of(const rule& x, const std::string& what, const std::strin
   return what + ' ' + why + "; allowed is " + range_of(x) + '.';
 }
 
+/// The few words that are of that form; none for other forms.
+std::vector<std::string> words_of(text_form form) {
+  if (form == text_form::log_format)
+    return {"text", "json"};
+  if (form == text_form::tls_mode)
+    return {"mutual", "server", "off"};
+  if (form == text_form::jwt_method)
+    return {"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "HS256", "HS384", "HS512"};
+  return {};
+}
+
+std::string one_of(const std::vector<std::string>& words) {
+  auto out = words.front();
+  for (std::size_t i = 1; i < words.size(); ++i)
+    out += (i + 1 < words.size() ? ", " : " or ") + words[i];
+  return out;
+}
+
 /// Returns why the text isn't of that form; none if it is.
 std::optional<std::string> misformed(text_form form, const std::string& text) {
   if (form == text_form::listen_or_off && (text.empty() || text == "off"))
     return std::nullopt;
-  if (form == text_form::log_format)
-    return text == "text" || text == "json"
-             ? std::nullopt
-             : std::optional{in_quotes(text) + " is no form of a log; allowed is text or json."};
+  if (const auto words = words_of(form); !words.empty()) {
+    if (std::find(words.begin(), words.end(), text) != words.end())
+      return std::nullopt;
+    return in_quotes(text)
+           + (form == text_form::log_format ? " is no form of a log" : " isn't known")
+           + "; allowed is " + one_of(words) + '.';
+  }
   if (form == text_form::initial_node) {
     const auto found = parse_initial_node(text);
     return found ? std::nullopt : std::optional{found.error().message};
@@ -122,9 +143,9 @@ rule flag() {
 std::string placeholder_of(const rule& allowed) {
   switch (allowed.kind) {
   case option_kind::text:
-    return allowed.form == text_form::any || allowed.form == text_form::log_format ? "TEXT"
-           : allowed.form == text_form::path                                       ? "PATH"
-                                                                                   : "ADDRESS";
+    return allowed.form == text_form::any || !words_of(allowed.form).empty() ? "TEXT"
+           : allowed.form == text_form::path                                 ? "PATH"
+                                                                             : "ADDRESS";
   case option_kind::list:
     return allowed.form == text_form::knob           ? "KNOBS"
            : allowed.form == text_form::initial_node ? "NODES"
@@ -150,7 +171,9 @@ std::string range_of(const rule& allowed) {
   case text_form::listen_or_off:
     return "host:port, [ipv6]:port, :port or off";
   case text_form::log_format:
-    return "text or json";
+  case text_form::tls_mode:
+  case text_form::jwt_method:
+    return one_of(words_of(allowed.form));
   case text_form::reachable:
     return "host:port or [ipv6]:port";
   case text_form::seed:

@@ -26,6 +26,8 @@ enum class text_form : std::uint8_t {
   log_format,    ///< `text` or `json`.
   initial_node,  ///< `name=host:port`.
   knob,          ///< A knob of the policy with its value: `target_members=5`.
+  tls_mode,      ///< `mutual`, `server` or `off`.
+  jwt_method,    ///< `RS256` and the like.
 };
 
 struct rule {

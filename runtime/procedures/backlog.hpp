@@ -28,6 +28,7 @@ struct waiting_call {
   footprint reads;           ///< Of its last run.
   log_index until{};         ///< It runs when that is applied.
   std::uint64_t arrival = 0; ///< Its place in the backlog; 0: it hasn't had one.
+  principal by{};
 };
 
 struct held_write {
@@ -36,6 +37,7 @@ struct held_write {
   shared_bytes command;
   footprint writes;
   std::uint64_t arrival = 0;
+  principal by{};
 };
 
 class backlog {

@@ -20,9 +20,11 @@ error beyond(errc code, const char* does, std::size_t limit, const char* what) {
 
 } // namespace
 
-turn::turn(const kv::store& applied, const unapplied_writes& ahead, const std::string& input)
+turn::turn(const kv::store& applied, const unapplied_writes& ahead, const rights::judge& caller,
+           const std::string& input)
   : applied_(applied),
     ahead_(ahead),
+    caller_(caller),
     input_(input) {
   // nop
 }
@@ -30,6 +32,8 @@ turn::turn(const kv::store& applied, const unapplied_writes& ahead, const std::s
 // -- reading --------------------------------------------------------------------------------------
 
 std::optional<shared_bytes> turn::get(const std::string& key) {
+  if (!may(caller_.key(rights::mode::read, key)))
+    return std::nullopt;
   if (const auto own = own_.find(key); own != own_.end()) {
     const auto& value = own->second.value;
     return take_step(value ? value->size() : 0) ? value : std::nullopt;
@@ -48,7 +52,7 @@ std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_rang
     fail(beyond(errc::invalid_argument, "asks a range for one key at least, and for",
                 limits::procedure_range_max, "keys"));
   std::vector<std::pair<std::string, shared_bytes>> out;
-  if (!take_step(keys.from.size() + keys.to.size()))
+  if (!may(caller_.keys(rights::mode::read, keys)) || !take_step(keys.from.size() + keys.to.size()))
     return out;
   auto from = keys.from;
   for (const auto* key = first_from(from, keys); key != nullptr && out.size() < limit;
@@ -69,7 +73,8 @@ std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_rang
 }
 
 bool turn::holds(const kv::comparison& what) {
-  if (!take_step(what.keys.from.size() + what.keys.to.size()))
+  if (!may(caller_.keys(rights::mode::read, what.keys))
+      || !take_step(what.keys.from.size() + what.keys.to.size()))
     return false;
   depend_on(what.keys);
   // Revisions and versions of what isn't applied depend on the entries between.
@@ -125,7 +130,7 @@ void turn::wait_for(log_index entry) {
 void turn::put(std::string key, shared_bytes value, lease_id lease) {
   if (auto fits = kv::check_value(value); !fits)
     return fail(fits.error());
-  if (!lease || has_room_on(lease))
+  if (!lease || (may(caller_.keys_on(rights::mode::write, lease)) && has_room_on(lease)))
     write(std::move(key), {std::move(value), lease});
 }
 
@@ -147,7 +152,7 @@ bool turn::has_room_on(lease_id lease) {
 void turn::write(std::string key, own_write what) {
   if (auto fits = kv::check_key(key); !fits)
     return fail(fits.error());
-  if (!take_step(0))
+  if (!may(caller_.key(rights::mode::write, key)) || !take_step(0))
     return;
   const auto [place, is_new] = own_.try_emplace(std::move(key));
   write_bytes_ += bytes_of(place->first, what);
@@ -179,6 +184,12 @@ kv::txn turn::writes() const {
 }
 
 // -- limits ---------------------------------------------------------------------------------------
+
+bool turn::may(const result<void>& verdict) {
+  if (!verdict)
+    fail(verdict.error());
+  return static_cast<bool>(verdict);
+}
 
 /// False: the run has failed, now or before.
 bool turn::take_step(std::size_t read_bytes) {

@@ -5,8 +5,9 @@
 // weren't there, so it never sees a state that couldn't be. But the run doesn't count then
 // (`waits_for`).
 //
-// Errors: a step beyond a limit makes the run a `failure`, and from then on nothing is found or
-// written. Thread safety: none. Complexity: O(log keys) for each key that is looked at.
+// Errors: a step beyond a limit or the caller's rights makes the run a `failure`, and from then on
+// nothing is found or written. Thread safety: none. Complexity: O(log keys) for each key that is
+// looked at.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -14,6 +15,7 @@
 #include "runtime/kv/store.hpp"
 #include "runtime/procedures/footprint.hpp"
 #include "runtime/procedures/unapplied_writes.hpp"
+#include "runtime/rights/judge.hpp"
 
 #include <cstddef>
 #include <map>
@@ -26,8 +28,9 @@ namespace quorate::procedures {
 
 class turn {
 public:
-  /// All three outlive it, and don't change meanwhile.
-  turn(const kv::store& applied, const unapplied_writes& ahead, const std::string& input);
+  /// All four outlive it, and don't change meanwhile.
+  turn(const kv::store& applied, const unapplied_writes& ahead, const rights::judge& caller,
+       const std::string& input);
 
   // -- for the procedure --------------------------------------------------------------------------
 
@@ -71,6 +74,7 @@ private:
   const std::string* first_from(const std::string& from, const kv::key_range& keys) const;
   void depend_on(const kv::key_range& keys);
   void wait_for(log_index entry);
+  bool may(const result<void>& verdict);
   bool take_step(std::size_t read_bytes);
   bool has_room_on(lease_id lease);
   void write(std::string key, own_write what);
@@ -78,6 +82,7 @@ private:
 
   const kv::store& applied_;
   const unapplied_writes& ahead_;
+  const rights::judge& caller_;
   const std::string& input_;
   std::map<std::string, own_write> own_;
   footprint reads_;

@@ -106,7 +106,9 @@ result<void> credentials::configure() {
   SSL_CTX_set_mode(context_, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context_, static_cast<long>(limits::tls_chain_bytes_max));
   SSL_CTX_set_verify_depth(context_, limits::tls_chain_between_max);
-  SSL_CTX_set_verify(context_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  SSL_CTX_set_verify(
+    context_, SSL_VERIFY_PEER | (spoken_.may_be_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+    nullptr);
   SSL_CTX_set_cert_verify_callback(context_, verify_peer, &self_);
   SSL_CTX_set_alpn_select_cb(context_, choose_protocol, &offered_);
   return {};

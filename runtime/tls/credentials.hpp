@@ -29,6 +29,8 @@ struct protocols {
   /// Whoever names none is taken, too. Else it could be a server of something else that happens to
   /// trust the same authority.
   bool may_be_unnamed = false;
+  /// A server takes whoever shows no certificate, too: as a client without a name.
+  bool may_be_anonymous = false;
 };
 
 /// TLS 1.3 only, each end shows a certificate, no authority but the given ones is believed, and

@@ -98,6 +98,9 @@ void session::shake() {
   const auto done = SSL_do_handshake(my.ssl.get());
   if (done != 1)
     return judge(done);
+  if (side_ == side::acceptor && own_->spoken_.may_be_anonymous
+      && SSL_get0_peer_certificate(my.ssl.get()) == nullptr)
+    my.found.peer.emplace();
   QUORATE_CHECK(my.found.peer.has_value(), "found", my.found.refusal);
   const unsigned char* name = nullptr;
   unsigned size = 0;

@@ -4,6 +4,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/tls/identity.hpp"
 #include "runtime/wire/greeting.hpp"
+#include "runtime/wire/principals.hpp"
 
 #include <type_traits>
 #include <utility>
@@ -77,6 +78,7 @@ result<message> open_request(const call<forwarded_request>& x) {
     return out;
   if (auto refusal = refusal_of(*out, from.role, from.name); refusal.code != errc::none)
     return refusal;
+  settle_principals(*out, from.role, from.name, true);
   std::visit([&](auto& request) { give_id(request, x.id); }, *out);
   return out;
 }

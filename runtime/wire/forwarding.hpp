@@ -22,8 +22,8 @@ namespace quorate::wire {
 enclosed_request enclose(const message& request);
 
 template <class Content>
-enclosed_request enclose(const Content& what) {
-  return enclose(message{call<Content>{call_id{}, what}});
+enclosed_request enclose(const Content& what, const principal& by = {}) {
+  return enclose(message{call<Content>{call_id{}, what, by}});
 }
 
 /// Why a node doesn't forward this for the peer that greeted with `from`; `none`: it does.

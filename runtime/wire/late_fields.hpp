@@ -114,6 +114,12 @@ std::vector<late_field> encode_late_fields(T& x) {
   return out;
 }
 
+/// Messages that come often say this by an overload, which spares encoding their fields twice.
+template <class T>
+bool has_usual_late_fields(const T&) noexcept {
+  return false;
+}
+
 /// Appends the tail of a message: nothing if all late fields are as in a new message of its type.
 template <class T>
 void write_late_fields(std::string& to, const T& x) {
@@ -121,6 +127,8 @@ void write_late_fields(std::string& to, const T& x) {
   std::uint8_t last = 0;
   const auto write_part = [&](auto& part) {
     using part_type = std::decay_t<decltype(part)>;
+    if (has_usual_late_fields(part))
+      return;
     part_type untouched{};
     const auto defaults = encode_late_fields(untouched);
     const auto fields = encode_late_fields(part);

@@ -28,7 +28,9 @@ const std::map<int, std::set<errc>> expected{
     errc::node_halted, errc::storage_corrupt, errc::storage_amnesiac, errc::unreachable,
     errc::address_unusable}},
   {exit_identity, {errc::foreign_cluster, errc::cluster_name_differs, errc::untrusted_peer}},
-  {exit_unauthorised, {errc::not_authorised}},
+  {exit_unauthorised,
+   {errc::not_authorised, errc::no_user, errc::invalid_token, errc::outdated_token,
+    errc::wrong_password}},
   {exit_unwritten, {errc::answer_forgotten}},
 };
 

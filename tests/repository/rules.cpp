@@ -79,26 +79,28 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"raft", {"base"}},
   {"membership", {"base"}},
   {"kv", {"base"}},
-  {"procedures", {"base", "kv"}},
+  {"rights", {"base", "kv"}},
+  {"procedures", {"base", "kv", "rights"}},
   {"storage", {"base"}},
   {"tls", {"base"}},
   {"wire", {"base", "tls"}},
-  {"machine", {"base", "kv", "membership", "storage"}},
+  {"machine", {"base", "kv", "rights", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
   {"backup", {"base", "membership", "storage", "machine"}},
   {"client", {"base", "kv"}},
   {"work", {"base", "kv", "client"}},
   {"jobs", {"base", "kv", "client", "work"}},
   {"calls", {"base"}},
-  {"driver", {"base", "raft", "membership", "kv", "procedures", "storage", "wire", "machine"}},
+  {"driver",
+   {"base", "raft", "membership", "kv", "rights", "procedures", "storage", "wire", "machine"}},
 };
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft", "membership", "client",     "work",
-                            "jobs", "calls",      "procedures", "driver"};
+const names ordered_modules{"raft",  "membership", "client",     "work",  "jobs",
+                            "calls", "rights",     "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

@@ -62,6 +62,12 @@ struct store_request_text {
   std::string operator()(const kv::image_request& x) const {
     return "image " + std::to_string(x.id.value) + " from " + std::to_string(x.offset);
   }
+  std::string operator()(const rights::session_change& x) const {
+    return "change " + std::to_string(static_cast<int>(x.content.what)) + " of rights";
+  }
+  std::string operator()(const rights::question& x) const {
+    return "question " + std::to_string(static_cast<int>(x.about)) + " of rights";
+  }
   std::string operator()(const kv::procedure_request& x) const {
     return "session " + std::to_string(x.session.value) + '/' + std::to_string(x.sequence)
            + " call " + x.content.name;
@@ -92,6 +98,9 @@ struct store_reply_text {
   }
   std::string operator()(const kv::image_part& x) const {
     return std::to_string(x.content.size()) + " of " + std::to_string(x.image_bytes) + " bytes";
+  }
+  std::string operator()(const rights::report& x) const {
+    return "rights of revision " + std::to_string(x.revision);
   }
   std::string operator()(const kv::procedure_reply& x) const {
     return "called " + std::string{to_string(x.outcome)} + revision_text(x.at) + ' '

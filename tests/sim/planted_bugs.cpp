@@ -183,6 +183,7 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(job_leaves_when_claimed, "A job is taken out of its queue when it is claimed, and goes with its worker."),
   PLANTED(turn_taken_unseen, "A turn of a schedule is taken without a look whether it has been."),
   PLANTED(unknown_claim_stays, "A claim whose answer was lost stays on a living lease, and nobody does the job."),
+  PLANTED(rights_judged_before_the_log_only, "A write is done whose right was taken away by an entry before it."),
 };
 // clang-format on
 
@@ -224,6 +225,8 @@ std::vector<base::mutant> mutants_in_reach() {
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
     mutant::lost_voter_counts_live,
+    // tests/rights/judge_test.cpp
+    mutant::rights_judged_before_the_log_only,
     // tests/scenarios/mutants_test.cpp
     mutant::commit_beyond_verified,
     mutant::old_answers_count,

@@ -82,8 +82,8 @@ TEST(version_1, is_described) {
 TEST(version_1, has_its_late_fields_described) {
   std::set<std::pair<std::string, std::string>> all;
   for (auto& [name, x] : examples()) {
-    const auto add_field = [&, of = name.substr(0, name.find(".late_fields"))](std::uint8_t number,
-                                                                               const auto&) {
+    const auto add_field = [&, of = name.substr(0, name.find('.'))](std::uint8_t number,
+                                                                    const auto&) {
       all.emplace(of, std::to_string(number));
     };
     const auto add_part = [&](auto& part) { late_fields(add_field, part); };

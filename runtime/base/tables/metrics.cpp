@@ -98,6 +98,8 @@ constexpr metric_row metric_rows[] = {
    {"refusals_total", type::total, "code", "What this node refused, by code."}},
   {metric::registrations_sent_total,
    {"registrations_sent_total", type::total, "", "Requests to be registered that were sent."}},
+  {metric::rights_enabled,
+   {"rights_enabled", type::gauge, "", "Whether users and their rights are switched on: 1, or 0."}},
   {metric::serves,
    {"serves", type::text, "",
     "Where the node serves another protocol: the protocol's name, and an address."}},

@@ -54,6 +54,7 @@ enum class metric : std::uint8_t {
   reads_total,
   refusals_total,
   registrations_sent_total,
+  rights_enabled,
   serves,
   shards_begun_total,
   shards_hanging,

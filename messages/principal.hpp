@@ -1,0 +1,24 @@
+// The fields of `principal`, which travels beside requests and stands in front of commands.
+#pragma once
+
+#include "quorate/principal.hpp"
+#include "messages/enum_bounds.hpp"
+#include "messages/inspect.hpp"
+
+namespace quorate {
+
+inline bool is_trusted(const principal& x) noexcept {
+  return x.by == proof::trusted;
+}
+
+template <class Inspector>
+inspected<Inspector, principal> inspect(Inspector& f, principal& x) {
+  return f.object(x).fields(f.field("by", x.by), f.field("user", x.user),
+                            f.field("revision", x.revision),
+                            f.field("needs_rights", x.needs_rights));
+}
+
+template <>
+struct base::enum_bounds<proof> : base::enum_between<proof, proof::trusted, proof::connection> {};
+
+} // namespace quorate
