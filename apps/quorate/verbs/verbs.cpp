@@ -68,6 +68,7 @@ verb_table all_verbs(const own_verbs& own) {
   add_history_verbs(table);
   add_shard_verbs(table);
   add_queue_verbs(table);
+  add_rights_verbs(table);
   add_backup_verbs(table);
   add_cert(table, own.cert);
   add_recover(table, own.recover);

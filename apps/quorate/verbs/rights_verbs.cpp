@@ -1,0 +1,414 @@
+// `auth`, `user` and `role`: who may do what.
+#include "quorate/access_control.hpp"
+#include "apps/quorate/command/call.hpp"
+#include "apps/quorate/command/options.hpp"
+#include "apps/quorate/command/text.hpp"
+#include "apps/quorate/kv/kv_options.hpp"
+#include "apps/quorate/kv/kv_text.hpp"
+#include "apps/quorate/verbs/verbs.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::app {
+
+namespace {
+
+using names_of_rights = result<std::vector<std::string>>;
+
+/// Ends with what `ask(rights)` returns.
+template <class Ask>
+int with_rights(call& in, Ask ask) {
+  auto reached = in.cluster();
+  return reached ? ask(access_control{(*reached)->client()}) : in.fail(reached.error());
+}
+
+/// Says `done` if `change(rights)` succeeds.
+template <class Change>
+int change_rights(call& in, const std::string& done, Change change) {
+  return with_rights(in, [&](const access_control& rights) {
+    const result<void> changed = change(rights);
+    return changed ? in.answer("cli-auth-change", json_object::object(), done + '\n')
+                   : in.fail(changed.error());
+  });
+}
+
+template <class Ask>
+int list_names(call& in, Ask ask) {
+  return with_rights(in, [&](const access_control& rights) {
+    const names_of_rights found = ask(rights);
+    if (!found)
+      return in.fail(found.error());
+    json_object body{{"names", json_object::array()}};
+    std::string text;
+    for (const auto& each : *found) {
+      put_bytes(body["names"].emplace_back(), "name", each);
+      text += rest_of_line(each) + '\n';
+    }
+    return in.answer("cli-auth-names", std::move(body), text);
+  });
+}
+
+const std::string& operand(const call& in, std::size_t number) {
+  return in.given().operands[number];
+}
+
+// -- auth -----------------------------------------------------------------------------------------
+
+int show_auth(call& in) {
+  return with_rights(in, [&](const access_control& rights) {
+    const auto found = rights.status();
+    if (!found)
+      return in.fail(found.error());
+    return in.answer("cli-auth-status",
+                     {{"enabled", found->enabled}, {"revision", found->revision}},
+                     found->enabled ? "rights are on.\n" : "rights are off.\n");
+  });
+}
+
+int enable_auth(call& in) {
+  return change_rights(in, "rights are on.", [](const access_control& x) { return x.enable(); });
+}
+
+int disable_auth(call& in) {
+  return change_rights(in, "rights are off.", [](const access_control& x) { return x.disable(); });
+}
+
+// -- users ----------------------------------------------------------------------------------------
+
+/// Never from the command line, which other users of the machine see.
+result<password_hash> password_from(call& in) {
+  const bool is_hash = in.given().has("hash-stdin");
+  if (!is_hash && !in.given().has("password-stdin"))
+    return password_hash{};
+  constexpr std::size_t line_bytes_max = 1'024;
+  auto line = read_all(in.around().in, line_bytes_max, "standard input");
+  if (!line)
+    return line.error();
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (line->compare(0, byte_order_mark.size(), byte_order_mark) == 0)
+    line->erase(0, byte_order_mark.size());
+  line->erase(line->find_last_not_of("\r\n") + 1);
+  if (line->empty() || line->find_first_of("\r\n") != std::string::npos)
+    return make_error(errc::invalid_argument, "Standard input has one line, which isn't empty.");
+  return is_hash ? password_hash::parse(*line) : password_hash::of(*line);
+}
+
+int add_user(call& in) {
+  const auto password = password_from(in);
+  if (!password)
+    return in.fail(password.error());
+  return change_rights(
+    in, "added.", [&](const access_control& x) { return x.add_user(operand(in, 0), *password); });
+}
+
+int set_password(call& in) {
+  const auto password = password_from(in);
+  if (!password)
+    return in.fail(password.error());
+  if (password->text().empty() != in.given().has("none"))
+    return in.misuse("give one of --password-stdin, --hash-stdin and --none.");
+  return change_rights(in, "changed.", [&](const access_control& x) {
+    return x.set_password(operand(in, 0), *password);
+  });
+}
+
+int remove_user(call& in) {
+  return change_rights(in, "removed.",
+                       [&](const access_control& x) { return x.remove_user(operand(in, 0)); });
+}
+
+int grant_role(call& in) {
+  return change_rights(in, "granted.", [&](const access_control& x) {
+    return x.grant_role(operand(in, 0), operand(in, 1));
+  });
+}
+
+int revoke_role(call& in) {
+  return change_rights(in, "revoked.", [&](const access_control& x) {
+    return x.revoke_role(operand(in, 0), operand(in, 1));
+  });
+}
+
+int list_users(call& in) {
+  return list_names(in, [](const access_control& x) { return x.users(); });
+}
+
+int show_user(call& in) {
+  return list_names(in, [&](const access_control& x) { return x.roles_of(operand(in, 0)); });
+}
+
+// -- roles ----------------------------------------------------------------------------------------
+
+result<std::vector<permission>> permissions_from(const invocation& given) {
+  const auto shards = given.value("shards");
+  const auto queue = given.value("queue");
+  const bool has_key = given.operands.size() > 1;
+  if ((shards ? 1 : 0) + (queue ? 1 : 0) + (has_key ? 1 : 0) != 1
+      || (!has_key && (names_range(given) || given.has("read-only") || given.has("write-only"))))
+    return make_error(errc::invalid_argument,
+                      "give a key with its options, or --shards, or --queue.");
+  if (!has_key)
+    return shards ? permissions_for_shards(*shards) : permissions_for_queue(*queue);
+  if (given.has("read-only") && given.has("write-only"))
+    return make_error(errc::invalid_argument, "--read-only and --write-only exclude each other.");
+  auto of_key = given;
+  of_key.operands.erase(of_key.operands.begin());
+  auto keys = keys_from(of_key);
+  if (!keys)
+    return keys.error();
+  const auto allows = given.has("read-only")    ? access_mode::read
+                      : given.has("write-only") ? access_mode::write
+                                                : access_mode::read_write;
+  return std::vector<permission>{{allows, std::move(*keys)}};
+}
+
+int grant_keys(call& in) {
+  const auto all = permissions_from(in.given());
+  if (!all)
+    return in.fail(all.error());
+  return change_rights(in, "granted.", [&](const access_control& x) {
+    for (const auto& each : *all)
+      if (auto done = x.grant(operand(in, 0), each); !done)
+        return done;
+    return result<void>{};
+  });
+}
+
+/// All shards and queues share the first of their permissions, so that one stays.
+int revoke_keys(call& in) {
+  const auto all = permissions_from(in.given());
+  if (!all)
+    return in.fail(all.error());
+  return change_rights(in, "revoked.", [&](const access_control& x) {
+    for (std::size_t i = all->size() > 1 ? 1 : 0; i < all->size(); ++i)
+      if (auto done = x.revoke(operand(in, 0), (*all)[i].keys); !done)
+        return done;
+    return result<void>{};
+  });
+}
+
+std::string keys_in_words(const key_range& x) {
+  if (x.to == only(x.from).to)
+    return word_of(x.from);
+  if (x.to == prefix(x.from).to)
+    return word_of(x.from) + " --prefix";
+  return word_of(x.from) + " --to " + word_of(x.to);
+}
+
+int show_role(call& in) {
+  return with_rights(in, [&](const access_control& rights) {
+    const auto found = rights.permissions_of(operand(in, 0));
+    if (!found)
+      return in.fail(found.error());
+    json_object body{{"permissions", json_object::array()}};
+    std::vector<std::vector<std::string>> rows{{"ALLOWS", "KEYS"}};
+    for (const auto& [allows, keys] : *found) {
+      const char* word = allows == access_mode::read    ? "read"
+                         : allows == access_mode::write ? "write"
+                                                        : "read-write";
+      auto& object = body["permissions"].emplace_back(json_object{{"allows", word}});
+      put_bytes(object, "from", keys.from);
+      put_bytes(object, "to", keys.to);
+      rows.push_back({word, keys_in_words(keys)});
+    }
+    return in.answer("cli-auth-role", std::move(body), table_text(rows));
+  });
+}
+
+int add_role(call& in) {
+  return change_rights(in, "added.",
+                       [&](const access_control& x) { return x.add_role(operand(in, 0)); });
+}
+
+int remove_role(call& in) {
+  return change_rights(in, "removed.",
+                       [&](const access_control& x) { return x.remove_role(operand(in, 0)); });
+}
+
+int list_roles(call& in) {
+  return list_names(in, [](const access_control& x) { return x.roles(); });
+}
+
+// -- the table ------------------------------------------------------------------------------------
+
+void add_auth_verbs(verb_table& to) {
+  to.push_back(
+    {"auth status",
+     "",
+     0,
+     0,
+     "whether users and their rights are switched on",
+     "While they are off, every certificate of the cluster may read and write all keys.\n",
+     {{"auth status", "on, or off"}},
+     with_connection(),
+     show_auth});
+  to.push_back(
+    {"auth enable",
+     "",
+     0,
+     0,
+     "judge every request by its user's rights",
+     "Needs a user root with the role root, TLS, and this release on all nodes. From then on a client is the user that its certificate or its token names; nodes and operators may do everything. docs/security.md says how to begin.\n",
+     {{"auth enable", "after the users of all services were added"}},
+     with_connection(),
+     enable_auth});
+  to.push_back({"auth disable",
+                "",
+                0,
+                0,
+                "stop judging requests",
+                "Users and roles stay, and all simple tokens end.\n",
+                {{"auth disable", "every certificate may do everything again"}},
+                with_connection(),
+                disable_auth});
+}
+
+void add_user_verbs(verb_table& to) {
+  const std::vector<option> secrets{
+    with_value("password-stdin", "", "read the password from standard input"),
+    with_value("hash-stdin", "",
+               "read its bcrypt hash from there, as etcd or htpasswd -B has made it")};
+  to.push_back(
+    {"user add",
+     "NAME",
+     1,
+     1,
+     "add a user",
+     "Without a password, it is whoever shows the client's certificate of that name. Passwords are for clients of etcd and for the pages; the cluster gets their hashes only.\n",
+     {{"user add web", "for the certificate of 'cert client web'"},
+      {"user add ann --password-stdin", "with a password"}},
+     with_connection(secrets),
+     add_user});
+  to.push_back({"user password",
+                "NAME",
+                1,
+                1,
+                "change a user's password",
+                "Its tokens end.\n",
+                {{"user password ann --password-stdin", "another one"}},
+                with_connection(joined(secrets, {with_value("none", "", "it has none any more")})),
+                set_password});
+  to.push_back({"user grant",
+                "NAME ROLE",
+                2,
+                2,
+                "give a user a role",
+                "The role root allows everything.\n",
+                {{"user grant web shop", "web may do what shop allows"}},
+                with_connection(),
+                grant_role});
+  to.push_back({"user revoke",
+                "NAME ROLE",
+                2,
+                2,
+                "take a role from a user",
+                "Watches that have needed it end.\n",
+                {{"user revoke web shop", "and not any more"}},
+                with_connection(),
+                revoke_role});
+  to.push_back({"user rm",
+                "NAME",
+                1,
+                1,
+                "remove a user",
+                "Its tokens and its watches end.\n",
+                {{"user rm ann", "her password counts no more"}},
+                with_connection(),
+                remove_user});
+  to.push_back({"user ls",
+                "",
+                0,
+                0,
+                "the users",
+                "One name a line.\n",
+                {{"user ls", "all of them"}},
+                with_connection(),
+                list_users});
+  to.push_back({"user show",
+                "NAME",
+                1,
+                1,
+                "the roles of a user",
+                "One name a line.\n",
+                {{"user show web", "its roles"}},
+                with_connection(),
+                show_user});
+}
+
+void add_role_verbs(verb_table& to) {
+  const auto which = joined(
+    range_options_of_keys(),
+    {with_value("shards", "NAME",
+                "in place of a key: all that these shards and calls to them need"),
+     with_value("queue", "NAME", "in place of a key: all that this queue needs")});
+  to.push_back({"role add",
+                "NAME",
+                1,
+                1,
+                "add a role",
+                "It allows nothing yet.\n",
+                {{"role add shop", "one for each service"}},
+                with_connection(),
+                add_role});
+  to.push_back(
+    {"role grant",
+     "NAME [KEY]",
+     1,
+     2,
+     "let a role read and write keys",
+     "In place of what it had for the same range. A lock or an election needs the prefix of its name.\n",
+     {{"role grant shop shop/ --prefix", "all keys that begin so"},
+      {"role grant shop prices --read-only", "one key, to read"},
+      {"role grant shop --queue mails", "to add jobs, and to do them"}},
+     with_connection(joined(which, {with_value("read-only", "", "to read and to watch only"),
+                                    with_value("write-only", "", "to put and to erase only")})),
+     grant_keys});
+  to.push_back({"role revoke",
+                "NAME [KEY]",
+                1,
+                2,
+                "take keys from a role",
+                "The range is named as it was granted.\n",
+                {{"role revoke shop shop/ --prefix", "as 'role show' has it"}},
+                with_connection(which),
+                revoke_keys});
+  to.push_back({"role rm",
+                "NAME",
+                1,
+                1,
+                "remove a role",
+                "Its users lose it.\n",
+                {{"role rm shop", "with its permissions"}},
+                with_connection(),
+                remove_role});
+  to.push_back({"role ls",
+                "",
+                0,
+                0,
+                "the roles",
+                "One name a line.\n",
+                {{"role ls", "all of them"}},
+                with_connection(),
+                list_roles});
+  to.push_back({"role show",
+                "NAME",
+                1,
+                1,
+                "what a role allows",
+                "One range of keys a line.\n",
+                {{"role show shop", "its permissions"}},
+                with_connection(),
+                show_role});
+}
+
+} // namespace
+
+void add_rights_verbs(verb_table& to) {
+  add_auth_verbs(to);
+  add_user_verbs(to);
+  add_role_verbs(to);
+}
+
+} // namespace quorate::app
