@@ -6,6 +6,8 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
+#include <type_traits>
 #include <utility>
 
 namespace quorate::etcd {
@@ -13,10 +15,6 @@ namespace quorate::etcd {
 /// What etcd takes, and 512 KiB more: a request that is slightly too long is refused by `calls`,
 /// with etcd's own text.
 inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 10;
-
-inline outcome not_permitted() {
-  return {status_code::permission_denied, "etcdserver: permission denied"};
-}
 
 /// Clients go on at another member then.
 inline outcome too_many_streams() {
@@ -30,15 +28,63 @@ inline outcome request_too_long(std::size_t bytes) {
                                              + std::to_string(request_bytes_max) + ")"};
 }
 
-/// `is_operator`: whether the client may change members and the like.
+/// Of the metadata `token`, or the field `Authorization`. A password for a proxy is none.
+inline std::string token_in(std::string_view value) {
+  constexpr std::string_view bearer = "Bearer ";
+  if (value.substr(0, bearer.size()) == bearer)
+    value.remove_prefix(bearer.size());
+  return std::string{value.find(' ') == std::string_view::npos ? value : std::string_view{}};
+}
+
+template <class Request, class... Kinds>
+inline constexpr bool is_among = (std::is_same_v<Request, Kinds> || ...);
+
+/// A request that isn't named here is root's or an operator's.
+template <class Request>
+admission admission_for([[maybe_unused]] const Request& request) {
+  if constexpr (is_among<Request, pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
+                         pb::TxnRequest, pb::CompactionRequest, pb::LeaseGrantRequest,
+                         pb::LeaseRevokeRequest, pb::LeaseTimeToLiveRequest, pb::LeaseLeasesRequest,
+                         locks::UnlockRequest, elections::ProclaimRequest, elections::LeaderRequest,
+                         elections::ResignRequest, pb::AuthStatusRequest, pb::AuthDisableRequest,
+                         pb::AuthUserGetRequest, pb::AuthUserListRequest, pb::AuthRoleGetRequest,
+                         pb::AuthRoleListRequest>)
+    return admission::by_store;
+  else if constexpr (is_among<Request, pb::StatusRequest, pb::MemberListRequest>)
+    return admission::any_user;
+  else if constexpr (is_among<Request, pb::AlarmRequest>)
+    return request.action() == pb::AlarmRequest::GET ? admission::any_user : admission::root;
+  else if constexpr (is_among<Request, pb::HashRequest, pb::HashKVRequest>)
+    return admission::root;
+  else
+    return admission::root_or_operator;
+}
+
 template <class Request, class Response>
-void dispatch(calls& to, bool is_operator, const Request& request, Response& response,
+void dispatch(calls& to, const credentials& shown, const Request& request, Response& response,
               done_callback on_done) {
-  if (for_operators<Request>() && !is_operator)
-    return on_done(not_permitted());
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
     return on_done(request_too_long(bytes));
-  to.answer(request, response, std::move(on_done));
+  if constexpr (std::is_same_v<Request, pb::AuthenticateRequest>)
+    to.answer(request, response, std::move(on_done));
+  else
+    to.admit(shown, admission_for(request),
+             [&request, &response, on_done = std::move(on_done)](const outcome& verdict,
+                                                                 calls& as) mutable {
+               if (verdict)
+                 as.answer(request, response, std::move(on_done));
+               else
+                 on_done(verdict);
+             });
+}
+
+/// Of a call that is always refused: with `refusal()`, if root or an operator asks.
+inline void dispatch_refused(calls& to, const credentials& shown, outcome (*refusal)(),
+                             done_callback on_done) {
+  to.admit(shown, admission::root_or_operator,
+           [refusal, on_done = std::move(on_done)](const outcome& verdict, calls&) {
+             on_done(verdict ? refusal() : verdict);
+           });
 }
 
 } // namespace quorate::etcd

@@ -1,5 +1,6 @@
 #include "etcd/front.hpp"
 
+#include "etcd/calls/auth/signed_tokens.hpp"
 #include "etcd/calls/calls.hpp"
 #include "etcd/gateway/gateway.hpp"
 #include "etcd/gateway/json.hpp"
@@ -71,6 +72,8 @@ result<void> front_options::validate() const {
   }
   if (tls.wanted() && (tls.ca_file.empty() || tls.certificate_file.empty() || tls.key_file.empty()))
     return invalid_option("tls", "it takes all three files, or none of them.");
+  if (tokens.ttl < std::chrono::seconds{1} || tokens.ttl > std::chrono::hours{24 * 7})
+    return invalid_option("tokens.ttl", "it is 1 s to 7 days.");
   return {};
 }
 
@@ -91,16 +94,23 @@ public:
   }
 
   result<void> open() {
+    auto signer = signed_tokens::open(options_.tokens);
+    if (!signer)
+      return signer.error();
     auto made = web::server::start(server_options());
     if (!made)
       return made.error();
     server_.emplace(std::move(*made));
     url_ = url_of(options_, server_->port());
-    calls_.emplace(cluster_of(node_, url_));
+    auto backend = cluster_of(node_, url_);
+    backend.token_ttl = options_.tokens.ttl;
+    backend.signer = std::move(*signer);
+    status_pages::sources pages{[&of = node_] { return of.status(); }, options_.metrics, nullptr};
+    if (backend.may_have_rights)
+      pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
+    calls_.emplace(std::move(backend));
     tasks_.emplace();
-    status_pages_.emplace(
-      *calls_, *tasks_,
-      status_pages::sources{[&of = node_] { return of.status(); }, options_.metrics});
+    status_pages_.emplace(*calls_, *tasks_, std::move(pages));
     gateway_.emplace(*calls_, streams_, *tasks_, pending_calls_);
     grpc_.emplace(*calls_, streams_, *tasks_, pending_calls_);
     opened_.set_value();
@@ -143,6 +153,7 @@ private:
     };
     out.keep_streams_open = false; // The gateway knows which of them last.
     out.tls = options_.tls;
+    out.takes_anonymous = options_.certificate_optional;
     return out;
   }
 

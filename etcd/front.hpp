@@ -12,12 +12,25 @@
 #include <quorate/result.hpp>
 #include <quorate/tls.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
 
 namespace quorate::etcd {
+
+/// What users get for their passwords (docs/security.md).
+struct token_options {
+  /// How long a simple token lives after its last use, and a signed one after it was made; 1 s to
+  /// 7 days.
+  std::chrono::milliseconds ttl{300'000};
+  /// With one of these files, tokens are JWTs. The first signs them: a private key in PEM, or the
+  /// secret of `HS256`. The second checks them, unless there is a secret.
+  std::string jwt_key_file{};
+  std::string jwt_public_key_file{};
+  std::string jwt_method = "RS256"; ///< `RS`, `ES` or `HS`, and `256`, `384` or `512`.
+};
 
 struct front_options {
   /// `host:port`, `[ipv6]:port` or `:port` for all addresses of the machine; port 0: any that is
@@ -30,6 +43,10 @@ struct front_options {
   tls_options tls;
   /// For `/metrics`, beside what the front says by itself; may be empty.
   std::function<std::string()> metrics;
+  /// With `tls`: who has a user's password needs no certificate. Without either, nothing is
+  /// allowed.
+  bool certificate_optional = false;
+  token_options tokens{};
 
   /// `invalid_argument`, naming the option and what is allowed.
   result<void> validate() const;

@@ -44,8 +44,20 @@ void visit_calls(Visitor& to) {
   to.template add_call<pb::AuthStatusRequest, pb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", "/auth/status");
   to.template add_call<pb::AuthEnableRequest, pb::AuthEnableResponse>("/etcdserverpb.Auth/AuthEnable", "/auth/enable");
   to.template add_call<pb::AuthDisableRequest, pb::AuthDisableResponse>("/etcdserverpb.Auth/AuthDisable", "/auth/disable");
+  to.template add_call<pb::AuthenticateRequest, pb::AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate");
+  to.template add_call<pb::AuthUserAddRequest, pb::AuthUserAddResponse>("/etcdserverpb.Auth/UserAdd", "/auth/user/add");
+  to.template add_call<pb::AuthUserGetRequest, pb::AuthUserGetResponse>("/etcdserverpb.Auth/UserGet", "/auth/user/get");
   to.template add_call<pb::AuthUserListRequest, pb::AuthUserListResponse>("/etcdserverpb.Auth/UserList", "/auth/user/list");
+  to.template add_call<pb::AuthUserDeleteRequest, pb::AuthUserDeleteResponse>("/etcdserverpb.Auth/UserDelete", "/auth/user/delete");
+  to.template add_call<pb::AuthUserChangePasswordRequest, pb::AuthUserChangePasswordResponse>("/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw");
+  to.template add_call<pb::AuthUserGrantRoleRequest, pb::AuthUserGrantRoleResponse>("/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant");
+  to.template add_call<pb::AuthUserRevokeRoleRequest, pb::AuthUserRevokeRoleResponse>("/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke");
+  to.template add_call<pb::AuthRoleAddRequest, pb::AuthRoleAddResponse>("/etcdserverpb.Auth/RoleAdd", "/auth/role/add");
+  to.template add_call<pb::AuthRoleGetRequest, pb::AuthRoleGetResponse>("/etcdserverpb.Auth/RoleGet", "/auth/role/get");
   to.template add_call<pb::AuthRoleListRequest, pb::AuthRoleListResponse>("/etcdserverpb.Auth/RoleList", "/auth/role/list");
+  to.template add_call<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>("/etcdserverpb.Auth/RoleDelete", "/auth/role/delete");
+  to.template add_call<pb::AuthRoleGrantPermissionRequest, pb::AuthRoleGrantPermissionResponse>("/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant");
+  to.template add_call<pb::AuthRoleRevokePermissionRequest, pb::AuthRoleRevokePermissionResponse>("/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke");
   // clang-format on
 }
 
@@ -69,31 +81,12 @@ void visit_streams(Visitor& to) {
 template <class Request>
 inline constexpr bool is_long_lived = !std::is_same_v<Request, pb::LeaseKeepAliveRequest>;
 
-/// Calls `to.add_refused_call(name, path, refusal, for_operators)` for each call that is always
+/// Calls `to.add_refused_call(name, path, refusal)` for each call that is always
 /// refused.
 template <class Visitor>
 void visit_refused(Visitor& to) {
   to.add_refused_call("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot",
-                      calls::no_snapshot, for_operators<pb::SnapshotRequest>());
-  struct names {
-    const char* name;
-    const char* path;
-  };
-  for (const auto& [name, path] : {
-         names{"/etcdserverpb.Auth/Authenticate", "/auth/authenticate"},
-         names{"/etcdserverpb.Auth/UserAdd", "/auth/user/add"},
-         names{"/etcdserverpb.Auth/UserGet", "/auth/user/get"},
-         names{"/etcdserverpb.Auth/UserDelete", "/auth/user/delete"},
-         names{"/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw"},
-         names{"/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant"},
-         names{"/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke"},
-         names{"/etcdserverpb.Auth/RoleAdd", "/auth/role/add"},
-         names{"/etcdserverpb.Auth/RoleGet", "/auth/role/get"},
-         names{"/etcdserverpb.Auth/RoleDelete", "/auth/role/delete"},
-         names{"/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant"},
-         names{"/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke"},
-       })
-    to.add_refused_call(name, path, calls::no_authentication, false);
+                      calls::no_snapshot);
 }
 
 } // namespace quorate::etcd

@@ -90,6 +90,10 @@ void status_pages::send_health(const web::exchange_ptr& exchange, bool as_text) 
 }
 
 void status_pages::send_metrics(const web::exchange_ptr& exchange) {
+  if (auto refused = sources_.guard
+                       ? sources_.guard->refusal(exchange->request(), clearance::any_user)
+                       : std::nullopt)
+    return exchange->answer(std::move(*refused));
   auto all = metric("process_resident_memory_bytes", "Resident memory size in bytes.",
                     resident_bytes())
              + metric("etcd_server_has_leader", "Whether there is a leader: 1, or 0.",

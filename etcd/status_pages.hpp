@@ -10,12 +10,14 @@
 
 #include "etcd/calls/calls.hpp"
 #include "platform/task_thread.hpp"
+#include "web/page_guard.hpp"
 #include "web/server.hpp"
 
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
 #include <functional>
+#include <memory>
 #include <string>
 
 namespace quorate::etcd {
@@ -25,7 +27,8 @@ class status_pages {
 public:
   struct sources {
     std::function<result<node_status>()> status;
-    std::function<std::string()> metrics; ///< May be empty.
+    std::function<std::string()> metrics;   ///< May be empty.
+    std::shared_ptr<web::page_guard> guard; ///< Of `/metrics`; null: it is for everybody.
   };
 
   /// `of` and `tasks` have to outlive it. The sources may block.

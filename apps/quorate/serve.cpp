@@ -42,8 +42,14 @@ po::options_description all_options() {
 /// The node's own port has the same rule.
 result<void> check_etcd(const serve_options& x) {
   const auto& etcd = x.process.etcd;
-  if (etcd == "off" || x.node.tls.wanted() || x.node.insecure || is_loopback(*parse_endpoint(etcd)))
+  const bool has_tls = x.node.tls.wanted() && x.process.etcd_tls != "off";
+  if (etcd == "off" || has_tls || x.node.insecure || is_loopback(*parse_endpoint(etcd)))
     return {};
+  if (x.node.tls.wanted())
+    return make_error(
+      errc::invalid_argument,
+      "--etcd is '" + etcd
+        + "', and with --etcd-tls off anybody on the way reads passwords and values; say --etcd-tls server, or listen on 127.0.0.1, or say --insecure.");
   return make_error(
     errc::invalid_argument,
     "--etcd is '" + etcd

@@ -35,15 +35,19 @@ quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,
   quorate::etcd::front_options options;
   options.listen = with.process.etcd;
   options.advertise = with.process.etcd_advertise;
-  options.tls = with.node.tls;
+  const bool has_tls = with.node.tls.wanted() && with.process.etcd_tls != "off";
+  if (has_tls)
+    options.tls = with.node.tls;
+  options.certificate_optional = with.process.etcd_tls == "server";
+  options.tokens = {with.process.etcd_token_ttl, with.process.etcd_jwt_key,
+                    with.process.etcd_jwt_public_key, with.process.etcd_jwt_method};
   options.metrics = [&beside] { return beside.metrics(); };
   auto made = quorate::etcd::front::start(of, std::move(options));
   if (!made)
     return made.error();
   const auto& url = made->url();
-  beside.log().serves_etcd(url, with.node.tls.wanted()
-                                  ? objection_to(with.node.tls.certificate_file, url)
-                                  : std::string{});
+  beside.log().serves_etcd(url, has_tls ? objection_to(with.node.tls.certificate_file, url)
+                                        : std::string{});
   return std::shared_ptr<void>{std::make_shared<quorate::etcd::front>(std::move(*made))};
 }
 

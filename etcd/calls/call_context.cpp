@@ -86,6 +86,7 @@ void call_context::stop() {
   close_streams(refusal(status_code::unavailable, texts::stopped), true);
   timers.stop();
   blocking_tasks.stop();
+  logins.stop();
 }
 
 } // namespace quorate::etcd

@@ -1,12 +1,14 @@
 // What all calls and streams of an endpoint share: the cluster, and what is known of it.
 #pragma once
 
+#include "etcd/calls/auth/tokens.hpp"
 #include "etcd/calls/cluster.hpp"
 #include "etcd/calls/headers.hpp"
 #include "etcd/calls/member_list.hpp"
 #include "etcd/calls/outcome.hpp"
 #include "platform/task_thread.hpp"
 
+#include <quorate/access_control.hpp>
 #include <quorate/client.hpp>
 
 #include <atomic>
@@ -75,6 +77,10 @@ private:
 public:
   platform::task_thread timers;         ///< Runs delayed tasks.
   platform::task_thread blocking_tasks; ///< Runs tasks that wait for answers.
+  platform::task_thread logins;         ///< Checks passwords, which is slow on purpose.
+  std::atomic<std::size_t> logins_waiting{0};
+  const access_control rights{backend_.clients.front()}; ///< With the node's own.
+  const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(rights, backend_);
 };
 
 } // namespace quorate::etcd

@@ -9,7 +9,21 @@ calls::calls(cluster of)
   // nop
 }
 
+calls::calls(std::shared_ptr<state> of, principal who)
+  : state_(std::move(of)),
+    who_(std::move(who)),
+    is_first_(false) {
+  // nop
+}
+
+client calls::store() const {
+  auto& next = state_->context->next_client();
+  return who_.by == proof::trusted ? next : next.on_behalf_of(who_);
+}
+
 calls::~calls() {
+  if (!is_first_)
+    return;
   const auto context = state_->context;
   const auto all_answered = state_->all_answered.get_future();
   state_.reset();

@@ -10,7 +10,9 @@
 #include "etcd/proto/rpc.pb.h"
 #include "web/identity.hpp"
 
+#include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 namespace quorate::etcd {
@@ -28,6 +30,21 @@ using lock_stream = stream<locks::LockRequest, locks::LockResponse>;
 using campaign_stream = stream<elections::CampaignRequest, elections::CampaignResponse>;
 using observe_stream = stream<elections::LeaderRequest, elections::LeaderResponse>;
 
+/// What a request has beside its message.
+struct credentials {
+  web::peer from;
+  std::string token; ///< Empty: none. It goes before the certificate.
+};
+
+/// What has to be true of a client before its request is looked at.
+enum class admission {
+  by_store, ///< Nothing: the store judges each step.
+  any_user, ///< While rights are on; so is the next one.
+  root,
+  root_or_operator, ///< While they are off, it has no client's certificate.
+  stream, ///< As `by_store`, and a signed token goes on counting when other rights change.
+};
+
 /// Thread safety: all methods may be called from any thread, and none of them waits. Request and
 /// response have to live until `on_done` is called.
 class calls {
@@ -37,6 +54,12 @@ public:
   calls& operator=(const calls&) = delete;
   /// Waits until all calls are answered. Not to be called by an `on_done`.
   ~calls();
+
+  /// Calls `on_admitted` once, maybe before it returns. Unless the outcome refuses the client, its
+  /// requests are to be handed to `as`, which judges them by its rights and lives for this call.
+  /// This object itself answers as the node.
+  using admitted_callback = std::function<void(const outcome&, calls& as)>;
+  void admit(const credentials& shown, admission needed, admitted_callback on_admitted);
 
   // -- KV -------------------------------------------------------------------------------------------
   void answer(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);
@@ -101,60 +124,57 @@ public:
   /// The answer to requests for a snapshot in etcd's format, which there is none of.
   static outcome no_snapshot();
 
-  // -- Auth: as an etcd without authentication ----------------------------------------------------
+  // -- Auth ---------------------------------------------------------------------------------------
   void answer(const pb::AuthStatusRequest& request, pb::AuthStatusResponse& response,
-              const done_callback& on_done);
+              done_callback on_done);
   void answer(const pb::AuthEnableRequest& request, pb::AuthEnableResponse& response,
-              const done_callback& on_done);
+              done_callback on_done);
   void answer(const pb::AuthDisableRequest& request, pb::AuthDisableResponse& response,
-              const done_callback& on_done);
+              done_callback on_done);
+  void answer(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthUserAddRequest& request, pb::AuthUserAddResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthUserGetRequest& request, pb::AuthUserGetResponse& response,
+              done_callback on_done);
   void answer(const pb::AuthUserListRequest& request, pb::AuthUserListResponse& response,
-              const done_callback& on_done);
+              done_callback on_done);
+  void answer(const pb::AuthUserDeleteRequest& request, pb::AuthUserDeleteResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthUserChangePasswordRequest& request,
+              pb::AuthUserChangePasswordResponse& response, done_callback on_done);
+  void answer(const pb::AuthUserGrantRoleRequest& request, pb::AuthUserGrantRoleResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthUserRevokeRoleRequest& request,
+              pb::AuthUserRevokeRoleResponse& response, done_callback on_done);
+  void answer(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetResponse& response,
+              done_callback on_done);
   void answer(const pb::AuthRoleListRequest& request, pb::AuthRoleListResponse& response,
-              const done_callback& on_done);
-  /// The answer to all other requests of that service.
-  static outcome no_authentication();
+              done_callback on_done);
+  void answer(const pb::AuthRoleDeleteRequest& request, pb::AuthRoleDeleteResponse& response,
+              done_callback on_done);
+  void answer(const pb::AuthRoleGrantPermissionRequest& request,
+              pb::AuthRoleGrantPermissionResponse& response, done_callback on_done);
+  void answer(const pb::AuthRoleRevokePermissionRequest& request,
+              pb::AuthRoleRevokePermissionResponse& response, done_callback on_done);
 
 private:
+  class state;
+  calls(std::shared_ptr<state> of, principal who);
+
+  /// One of the endpoint's clients, on behalf of whoever asks.
+  client store() const;
   template <class Fill>
   void answer_by_status(done_callback on_done, Fill fill);
+  template <class Response, class Ask>
+  void answer_by_rights(Response& response, done_callback on_done, Ask ask);
+  void clear(principal who, admission needed, bool is_operator, admitted_callback on_admitted);
 
-  class state;
   std::shared_ptr<state> state_;
+  const principal who_;
+  const bool is_first_ = true; ///< Else it is one that `admit` has made.
 };
-
-/// Whether only operators may send it; others are refused with `permission_denied`.
-template <class Request>
-constexpr bool for_operators() {
-  return false;
-}
-template <>
-constexpr bool for_operators<pb::MemberAddRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::MemberRemoveRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::MemberUpdateRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::MemberPromoteRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::MoveLeaderRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::DefragmentRequest>() {
-  return true;
-}
-template <>
-constexpr bool for_operators<pb::SnapshotRequest>() {
-  return true;
-}
 
 } // namespace quorate::etcd

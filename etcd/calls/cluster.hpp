@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ class node;
 } // namespace quorate
 
 namespace quorate::etcd {
+
+class signed_tokens;
 
 struct cluster {
   /// Each has a session of its own with 128 writes at a time, so calls are dealt out to them.
@@ -34,6 +37,10 @@ struct cluster {
   std::chrono::milliseconds progress_interval{600'000};
   /// Asks another node where clients reach its endpoint; empty: it has none.
   std::function<result<std::string>(const node_record&)> url_of;
+  /// False: the node has no TLS, so nobody asks for rights where the store doesn't by itself.
+  bool may_have_rights = true;
+  std::chrono::milliseconds token_ttl{300'000};
+  std::shared_ptr<const signed_tokens> signer; ///< Null: tokens are simple ones.
 };
 
 /// Also publishes the URL in the node's status, from which other nodes learn it. The node has to

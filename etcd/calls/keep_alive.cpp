@@ -23,9 +23,9 @@ class lease_renewals : public keep_alive_stream,
                        public closable,
                        public std::enable_shared_from_this<lease_renewals> {
 public:
-  lease_renewals(std::shared_ptr<call_context> context, ready_callback on_ready)
+  lease_renewals(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
-      client_(context_->next_client()),
+      client_(std::move(store)),
       responses_(std::move(on_ready)) {
     // nop
   }
@@ -142,7 +142,7 @@ private:
 } // namespace
 
 std::shared_ptr<keep_alive_stream> calls::keep_alive(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<lease_renewals>(state_->context, std::move(on_ready));
+  auto out = std::make_shared<lease_renewals>(state_->context, store(), std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

@@ -10,7 +10,7 @@ void calls::answer(const pb::RangeRequest& request, pb::RangeResponse& response,
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
   auto range = to_store(request);
-  state_->context->next_client().range(
+  store().range(
     std::move(range.keys), range.how,
     respond<range_result>(state_, std::move(on_done), [&](auto& context, range_result found) {
       context.headers.fill_and_note(*response.mutable_header(), found.newest);
@@ -22,7 +22,7 @@ void calls::answer(const pb::PutRequest& request, pb::PutResponse& response,
                    done_callback on_done) {
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
-  auto& client = state_->context->next_client();
+  auto client = store();
   if (only_sets_value(request))
     return client.put(
       request.key(), request.value(), any,
@@ -41,7 +41,7 @@ void calls::answer(const pb::DeleteRangeRequest& request, pb::DeleteRangeRespons
                    done_callback on_done) {
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
-  state_->context->next_client().erase(
+  store().erase(
     to_store(request),
     respond<erase_result>(state_, std::move(on_done), [&response](auto& context, erase_result x) {
       context.headers.fill_and_note(*response.mutable_header(), x.at);
@@ -53,19 +53,18 @@ void calls::answer(const pb::TxnRequest& request, pb::TxnResponse& response,
                    done_callback on_done) {
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
-  state_->context->next_client().run(
-    to_store(request),
-    respond<txn_result>(state_, std::move(on_done), [&](auto& context, txn_result x) {
-      context.headers.fill_and_note(*response.mutable_header(), x.at);
-      fill(response, request, std::move(x));
-    }));
+  store().run(to_store(request),
+              respond<txn_result>(state_, std::move(on_done), [&](auto& context, txn_result x) {
+                context.headers.fill_and_note(*response.mutable_header(), x.at);
+                fill(response, request, std::move(x));
+              }));
 }
 
 void calls::answer(const pb::CompactionRequest& request, pb::CompactionResponse& response,
                    done_callback on_done) {
   if (request.revision() <= 0)
     return on_done(refusal(status_code::out_of_range, texts::compacted));
-  state_->context->next_client().compact(
+  store().compact(
     revision{static_cast<std::uint64_t>(request.revision())},
     respond<revision>(state_, std::move(on_done), [&response](auto& context, revision at) {
       context.headers.fill_and_note(*response.mutable_header(), at);

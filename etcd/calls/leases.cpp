@@ -33,7 +33,7 @@ void calls::answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse&
                    done_callback on_done) {
   if (request.ttl() > ttl_max)
     return on_done(refusal(status_code::out_of_range, texts::ttl_too_large));
-  state_->context->next_client().grant(
+  store().grant(
     std::chrono::seconds{std::max(request.ttl(), ttl_min)}, lease_of(request.id()),
     respond<lease_state>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
       context.headers.fill(*response.mutable_header());
@@ -44,7 +44,7 @@ void calls::answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse&
 
 void calls::answer(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,
                    done_callback on_done) {
-  state_->context->next_client().revoke(
+  store().revoke(
     lease_of(request.id()),
     respond<revision>(state_, std::move(on_done), [&response](auto& context, revision at) {
       context.headers.fill_and_note(*response.mutable_header(), at);
@@ -53,23 +53,25 @@ void calls::answer(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeRespons
 
 void calls::answer(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiveResponse& response,
                    done_callback on_done) {
-  state_->context->next_client().time_to_live(
-    lease_of(request.id()),
-    respond<lease_state>(state_, std::move(on_done), [&](auto& context, lease_state state) {
-      context.headers.fill(*response.mutable_header());
-      response.set_id(request.id());
-      const bool lives = state.ttl.count() > 0;
-      response.set_ttl(lives ? in_seconds(state.left) : -1);
-      response.set_grantedttl(in_seconds(state.ttl));
-      if (request.keys())
-        for (auto& key : state.keys)
-          response.add_keys(std::move(key));
-    }));
+  auto answered = respond<lease_state>(state_, std::move(on_done),
+                                       [&](auto& context, lease_state state) {
+                                         context.headers.fill(*response.mutable_header());
+                                         response.set_id(request.id());
+                                         const bool lives = state.ttl.count() > 0;
+                                         response.set_ttl(lives ? in_seconds(state.left) : -1);
+                                         response.set_grantedttl(in_seconds(state.ttl));
+                                         for (auto& key : state.keys)
+                                           response.add_keys(std::move(key));
+                                       });
+  if (request.keys())
+    store().time_to_live(lease_of(request.id()), std::move(answered));
+  else
+    store().time_left(lease_of(request.id()), std::move(answered));
 }
 
 void calls::answer(const pb::LeaseLeasesRequest&, pb::LeaseLeasesResponse& response,
                    done_callback on_done) {
-  state_->context->next_client().leases(respond<std::vector<lease_state>>(
+  store().leases(respond<std::vector<lease_state>>(
     state_, std::move(on_done), [&response](auto& context, const auto& all) {
       context.headers.fill(*response.mutable_header());
       for (const auto& each : all)

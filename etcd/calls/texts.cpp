@@ -11,8 +11,30 @@ outcome with_own_text(status_code code, const error& failure) {
   return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
 }
 
+struct known_refusal {
+  errc code;
+  status_code status;
+  std::string_view text;
+};
+
+constexpr known_refusal refusals_of_rights[] = {
+  {errc::no_user, status_code::invalid_argument, texts::no_user},
+  {errc::invalid_token, status_code::unauthenticated, texts::invalid_token},
+  {errc::outdated_token, status_code::invalid_argument, texts::outdated_token},
+  {errc::wrong_password, status_code::invalid_argument, texts::wrong_password},
+  {errc::rights_disabled, status_code::failed_precondition, texts::no_authentication},
+  {errc::user_exists, status_code::failed_precondition, texts::user_exists},
+  {errc::unknown_user, status_code::failed_precondition, texts::user_unknown},
+  {errc::role_exists, status_code::failed_precondition, texts::role_exists},
+  {errc::unknown_role, status_code::failed_precondition, texts::role_unknown},
+  {errc::root_needed, status_code::invalid_argument, texts::bad_management},
+};
+
 /// For codes that no error of etcd's stands for alone.
 outcome outcome_by_kind(const error& failure) {
+  for (const auto& each : refusals_of_rights)
+    if (each.code == failure.code)
+      return refusal(each.status, each.text);
   switch (kind_of(failure.code)) {
   case error_kind::success:
     return {};
@@ -61,12 +83,24 @@ outcome outcome_of(const error& failure) {
   case errc::answer_too_long:
   case errc::too_many_keys:
   case errc::too_many_leases:
+  case errc::too_many_rights:
     return with_own_text(status_code::resource_exhausted, failure);
   case errc::feature_level_too_low:
+  case errc::tls_needed:
     return with_own_text(status_code::failed_precondition, failure);
   default:
     return outcome_by_kind(failure);
   }
+}
+
+std::string cancel_reason_of(const error& failure) {
+  auto [code, text] = outcome_of(failure);
+  if (kind_of(failure.code) != error_kind::unauthorised)
+    return text;
+  const std::string name = code == status_code::permission_denied ? "PermissionDenied"
+                           : code == status_code::unauthenticated ? "Unauthenticated"
+                                                                  : "InvalidArgument";
+  return "rpc error: code = " + name + " desc = " + text;
 }
 
 } // namespace quorate::etcd

@@ -35,6 +35,23 @@ inline constexpr std::string_view stopped = "etcdserver: server stopped";
 inline constexpr std::string_view forbidden = "etcdserver: permission denied";
 inline constexpr std::string_view member_unknown = "etcdserver: member not found";
 inline constexpr std::string_view no_authentication = "etcdserver: authentication is not enabled";
+inline constexpr std::string_view no_user = "etcdserver: user name is empty";
+inline constexpr std::string_view no_role = "etcdserver: role name is empty";
+inline constexpr std::string_view no_permission = "etcdserver: permission not given";
+inline constexpr std::string_view invalid_token = "etcdserver: invalid auth token";
+inline constexpr std::string_view outdated_token = "etcdserver: revision of auth store is old";
+inline constexpr std::string_view
+  wrong_password = "etcdserver: authentication failed, invalid user ID or password";
+inline constexpr std::string_view user_exists = "etcdserver: user name already exists";
+inline constexpr std::string_view user_unknown = "etcdserver: user name not found";
+inline constexpr std::string_view role_exists = "etcdserver: role name already exists";
+inline constexpr std::string_view role_unknown = "etcdserver: role name not found";
+inline constexpr std::string_view role_not_granted = "etcdserver: role is not granted to the user";
+inline constexpr std::string_view
+  permission_not_granted = "etcdserver: permission is not granted to the role";
+inline constexpr std::string_view bad_management = "etcdserver: invalid auth management";
+inline constexpr std::string_view too_many_requests = "etcdserver: too many requests";
+inline constexpr std::string_view no_root_role = "etcdserver: root user does not have root role";
 inline constexpr std::string_view no_root_user = "etcdserver: root user does not exist";
 inline constexpr std::string_view
   watch_id_taken = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -49,5 +66,8 @@ inline outcome refusal(status_code code, std::string_view text) {
 /// An error as clients of etcd understand it. `unavailable` promises that nothing happened, because
 /// some clients repeat a write then.
 outcome outcome_of(const error& failure);
+
+/// Why a watch has ended, or hasn't begun. Clients log in again at some of these texts.
+std::string cancel_reason_of(const error& failure);
 
 } // namespace quorate::etcd

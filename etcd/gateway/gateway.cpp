@@ -1,5 +1,6 @@
 #include "etcd/gateway/gateway.hpp"
 
+#include "etcd/admitted_stream.hpp"
 #include "etcd/dispatch.hpp"
 #include "etcd/gateway/json.hpp"
 #include "etcd/protocol.hpp"
@@ -18,6 +19,10 @@ constexpr std::array<std::string_view, 3> versions{"/v3", "/v3beta", "/v3alpha"}
 
 web::response plain(int status, std::string text) {
   return {status, "text/plain; charset=utf-8", std::move(text), {}};
+}
+
+credentials credentials_of(const web::exchange& call) {
+  return {call.request().from, token_in(call.request().field("Authorization"))};
 }
 
 void refuse(const web::exchange_ptr& exchange, const outcome& reason) {
@@ -129,7 +134,7 @@ void gateway::add_call(const char*, const char* path) {
     if (const auto read = read_json(exchange->request().body, kept->request); !read)
       return refuse(exchange, read);
     pending_calls_.add();
-    dispatch(calls_, web::may_operate(exchange->request().from), kept->request, kept->response,
+    dispatch(calls_, credentials_of(*exchange), kept->request, kept->response,
              [this, exchange, kept](const outcome& result) {
                if (result)
                  exchange->answer({200, "application/json", json_of(kept->response), {}});
@@ -140,11 +145,10 @@ void gateway::add_call(const char*, const char* path) {
   };
 }
 
-void gateway::add_refused_call(const char*, const char* path, outcome (*refusal)(),
-                               bool for_operators) {
-  paths_[path] = [=](const web::exchange_ptr& exchange) {
-    const bool permitted = !for_operators || web::may_operate(exchange->request().from);
-    refuse(exchange, permitted ? refusal() : not_permitted());
+void gateway::add_refused_call(const char*, const char* path, outcome (*refusal)()) {
+  paths_[path] = [this, refusal](const web::exchange_ptr& exchange) {
+    dispatch_refused(calls_, credentials_of(*exchange), refusal,
+                     [exchange](const outcome& why) { refuse(exchange, why); });
   };
 }
 
@@ -159,7 +163,8 @@ void gateway::add_stream(const char*, const char* path,
     if (is_long_lived<Request> && !exchange->try_keep_open())
       return refuse(exchange, too_many_streams());
     const auto make = [&](ready_callback on_ready) {
-      return (calls_.*method)(std::move(on_ready), false);
+      return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
+                                                      std::move(on_ready), false);
     };
     std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, tasks_)
       ->begin(make, request);

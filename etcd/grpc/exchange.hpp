@@ -25,6 +25,7 @@ struct grpc_request {
   std::string method;        ///< `/package.Service/Method`.
   bool needs_leader = false; ///< The client has sent the metadata `hasleader`.
   web::peer from;
+  std::string token{};
 };
 
 /// Sends the responses of a call. Destroyed before `end` or `answer`, it resets the call, so that

@@ -1,5 +1,6 @@
 #include "etcd/grpc/server.hpp"
 
+#include "etcd/admitted_stream.hpp"
 #include "etcd/dispatch.hpp"
 #include "etcd/grpc/messages.hpp"
 #include "etcd/registered_stream.hpp"
@@ -10,6 +11,10 @@
 namespace quorate::etcd {
 
 namespace {
+
+credentials credentials_of(const grpc_exchange& call) {
+  return {call.request().from, call.request().token};
+}
 
 outcome unreadable() {
   return {status_code::internal, "grpc: the request isn't the message that it should be"};
@@ -55,7 +60,7 @@ public:
 
 private:
   void dispatch() {
-    etcd::dispatch(calls_, web::may_operate(exchange_->request().from), request_, response_,
+    etcd::dispatch(calls_, credentials_of(*exchange_), request_, response_,
                    [self = this->shared_from_this()](outcome result) {
                      if (result)
                        self->exchange_->answer(framed(self->response_));
@@ -171,11 +176,10 @@ void grpc_server::add_call(const char* name, const char*) {
   };
 }
 
-void grpc_server::add_refused_call(const char* name, const char*, outcome (*refusal)(),
-                                   bool for_operators) {
-  methods_[name] = [=](const grpc_exchange_ptr& exchange) {
-    const bool permitted = !for_operators || web::may_operate(exchange->request().from);
-    exchange->end(permitted ? refusal() : not_permitted());
+void grpc_server::add_refused_call(const char* name, const char*, outcome (*refusal)()) {
+  methods_[name] = [this, refusal](const grpc_exchange_ptr& exchange) {
+    dispatch_refused(calls_, credentials_of(*exchange), refusal,
+                     [exchange](outcome why) { exchange->end(std::move(why)); });
     return std::make_shared<ignoring_listener>();
   };
 }
@@ -193,7 +197,9 @@ void grpc_server::add_stream(const char* name, const char*,
     const auto call = std::make_shared<streaming_call<Request, Response>>(streams_, tasks_,
                                                                           messages_, exchange);
     call->begin([&](ready_callback on_ready) {
-      return (calls_.*method)(std::move(on_ready), exchange->request().needs_leader);
+      return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
+                                                      std::move(on_ready),
+                                                      exchange->request().needs_leader);
     });
     return std::shared_ptr<grpc_listener>{call};
   };

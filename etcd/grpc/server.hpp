@@ -30,8 +30,7 @@ public:
   // -- for `visit_calls`, `visit_refused` and `visit_streams`
   template <class Request, class Response>
   void add_call(const char* name, const char* path);
-  void add_refused_call(const char* name, const char* path, outcome (*refusal)(),
-                        bool for_operators);
+  void add_refused_call(const char* name, const char* path, outcome (*refusal)());
   template <class Request, class Response>
   void add_stream(const char* name, const char* path,
                   stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),

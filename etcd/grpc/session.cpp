@@ -1,5 +1,7 @@
 #include "etcd/grpc/session.hpp"
 
+#include "etcd/dispatch.hpp"
+
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
@@ -283,6 +285,9 @@ private:
       found->is_grpc = field_value.substr(0, 16) == "application/grpc";
     else if (field_name == "hasleader")
       found->request.needs_leader = field_value == "true";
+    else if (field_name == "token"
+             || (field_name == "authorization" && found->request.token.empty()))
+      found->request.token = token_in(field_value);
     return 0;
   }
 

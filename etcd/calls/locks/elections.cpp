@@ -57,21 +57,22 @@ election_result result_of(range_result candidates, const std::string& name) {
 
 /// The oldest key is enough, unless it belongs to another election, whose name begins with this
 /// one's.
-void find_leader(client& store, const std::string& name,
+void find_leader(client store, const std::string& name,
                  const client::callback<election_result>& on_found) {
   range_options oldest;
   oldest.order = sort_by::created;
   oldest.limit = 1;
-  store.range(prefix(name + '/'), oldest, [&store, name, on_found](result<range_result> found) {
-    if (!found)
-      return on_found(found.error());
-    auto first = result_of(*found, name);
-    if (first.leader || found->entries.empty())
-      return on_found(std::move(first));
-    store.range(prefix(name + '/'), {}, [name, on_found](result<range_result> all) {
-      on_found(all ? result<election_result>{result_of(std::move(*all), name)} : all.error());
+  store.range(
+    prefix(name + '/'), oldest, [store, name, on_found](result<range_result> found) mutable {
+      if (!found)
+        return on_found(found.error());
+      auto first = result_of(*found, name);
+      if (first.leader || found->entries.empty())
+        return on_found(std::move(first));
+      store.range(prefix(name + '/'), {}, [name, on_found](result<range_result> all) {
+        on_found(all ? result<election_result>{result_of(std::move(*all), name)} : all.error());
+      });
     });
-  });
 }
 
 /// Sends the leader's key, each time that somebody else is elected or the leader's value changes.
@@ -79,9 +80,9 @@ class leader_observation : public observe_stream,
                            public closable,
                            public std::enable_shared_from_this<leader_observation> {
 public:
-  leader_observation(std::shared_ptr<call_context> context, ready_callback on_ready)
+  leader_observation(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
-      client_(context_->next_client()),
+      client_(std::move(store)),
       responses_(std::move(on_ready)) {
     // nop
   }
@@ -170,7 +171,7 @@ private:
   }
 
   const std::shared_ptr<call_context> context_;
-  client& client_;
+  client client_;
   response_queue<elections::LeaderResponse> responses_;
   std::mutex mutex_; ///< Of what follows.
   std::string name_;
@@ -183,14 +184,15 @@ private:
 
 std::shared_ptr<campaign_stream> calls::campaign(ready_callback on_ready, bool needs_leader) {
   using call = lock_call<elections::CampaignRequest, elections::CampaignResponse>;
-  const auto out = std::make_shared<call>(state_->context, std::move(on_ready), to_candidate,
-                                          campaign_response);
+  const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready),
+                                          to_candidate, campaign_response);
   state_->context->add_stream(out, needs_leader);
   return out;
 }
 
 std::shared_ptr<observe_stream> calls::observe(ready_callback on_ready, bool needs_leader) {
-  const auto out = std::make_shared<leader_observation>(state_->context, std::move(on_ready));
+  const auto out = std::make_shared<leader_observation>(state_->context, store(),
+                                                        std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }
@@ -202,20 +204,19 @@ void calls::answer(const elections::ProclaimRequest& request, elections::Proclai
   put_request proclaimed{request.leader().key(), request.value()};
   proclaimed.keep_lease = true;
   change.then = {proclaimed};
-  state_->context->next_client().run(
-    std::move(change),
-    [self = state_, &response, on_done = std::move(on_done)](const result<txn_result>& done) {
-      if (!done)
-        return on_done(outcome_of(done.error()));
-      self->context->headers.fill_and_note(*response.mutable_header(), done->at);
-      on_done(done->succeeded ? outcome{} : not_leader());
-    });
+  store().run(std::move(change), [self = state_, &response,
+                                  on_done = std::move(on_done)](const result<txn_result>& done) {
+    if (!done)
+      return on_done(outcome_of(done.error()));
+    self->context->headers.fill_and_note(*response.mutable_header(), done->at);
+    on_done(done->succeeded ? outcome{} : not_leader());
+  });
 }
 
 void calls::answer(const elections::LeaderRequest& request, elections::LeaderResponse& response,
                    done_callback on_done) {
   find_leader(
-    state_->context->next_client(), request.name(),
+    store(), request.name(),
     [self = state_, &response, on_done = std::move(on_done)](result<election_result> found) {
       if (!found)
         return on_done(outcome_of(found.error()));
@@ -232,7 +233,7 @@ void calls::answer(const elections::ResignRequest& request, elections::ResignRes
   txn change;
   change.when = {still_leads(request.leader())};
   change.then = {erase_request{only(request.leader().key())}};
-  state_->context->next_client().run(
+  store().run(
     std::move(change),
     respond<txn_result>(state_, std::move(on_done), [&response](auto& context, const auto& done) {
       context.headers.fill_and_note(*response.mutable_header(), done.at);

@@ -24,9 +24,10 @@ public:
   using request_translator = lock_request (*)(const Request&);
   using response_maker = Response (*)(call_context&, const Request&, const lock_grant&);
 
-  lock_call(std::shared_ptr<call_context> context, ready_callback on_ready,
+  lock_call(std::shared_ptr<call_context> context, client store, ready_callback on_ready,
             request_translator to_lock, response_maker to_response)
     : context_(std::move(context)),
+      store_(std::move(store)),
       to_lock_(to_lock),
       to_response_(to_response),
       responses_(std::move(on_ready)) {
@@ -40,7 +41,7 @@ public:
       if (std::exchange(begun_, true))
         return;
       begun = lock_ = std::make_shared<queued_lock>(
-        context_, to_lock_(request),
+        store_, to_lock_(request),
         [self = this->weak_from_this(), request](const outcome& result, const lock_grant& grant) {
           if (const auto alive = self.lock())
             alive->respond(request, result, grant);
@@ -87,6 +88,7 @@ private:
   }
 
   const std::shared_ptr<call_context> context_;
+  const client store_;
   const request_translator to_lock_;
   const response_maker to_response_;
   response_queue<Response> responses_;

@@ -22,7 +22,7 @@ locks::LockResponse lock_response(call_context& context, const locks::LockReques
 
 std::shared_ptr<lock_stream> calls::lock(ready_callback on_ready, bool needs_leader) {
   using call = lock_call<locks::LockRequest, locks::LockResponse>;
-  const auto out = std::make_shared<call>(state_->context, std::move(on_ready), to_lock,
+  const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready), to_lock,
                                           lock_response);
   state_->context->add_stream(out, needs_leader);
   return out;
@@ -32,7 +32,7 @@ void calls::answer(const locks::UnlockRequest& request, locks::UnlockResponse& r
                    done_callback on_done) {
   if (request.key().empty())
     return on_done(refusal(status_code::invalid_argument, texts::no_key));
-  state_->context->next_client().erase(
+  store().erase(
     erase_request{only(request.key())},
     respond<erase_result>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
       context.headers.fill_and_note(*response.mutable_header(), x.at);

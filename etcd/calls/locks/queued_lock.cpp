@@ -18,10 +18,8 @@ outcome session_expired() {
 
 } // namespace
 
-queued_lock::queued_lock(std::shared_ptr<call_context> context, lock_request request,
-                         granted_callback on_granted)
-  : context_(std::move(context)),
-    client_(context_->next_client()),
+queued_lock::queued_lock(client store, lock_request request, granted_callback on_granted)
+  : client_(std::move(store)),
     request_(std::move(request)),
     on_granted_(std::move(on_granted)) {
   // nop

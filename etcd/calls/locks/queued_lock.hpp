@@ -35,8 +35,7 @@ public:
   using granted_callback = std::function<void(const outcome&, const lock_grant&)>;
 
   /// `on_granted` is called once, unless the lock is released before.
-  queued_lock(std::shared_ptr<call_context> context, lock_request request,
-              granted_callback on_granted);
+  queued_lock(client store, lock_request request, granted_callback on_granted);
 
   void begin();
   /// The client has the response: the lock ends with its lease, or when its key is erased.
@@ -50,8 +49,7 @@ private:
   void on_key_found(const result<range_result>& found);
   std::optional<quorate::lock> take_lock();
 
-  const std::shared_ptr<call_context> context_;
-  client& client_;
+  client client_;
   const lock_request request_;
   const granted_callback on_granted_;
 

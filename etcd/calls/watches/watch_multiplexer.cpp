@@ -151,7 +151,7 @@ void watch_multiplexer::on_open_failed(const watch_source& source, const error& 
     set_creation_responses(
       id, {{created_response(id), {}}, {compacted_response(id, reason.at), revision{}}});
   else
-    set_creation_responses(id, {{refused_response(failure.message), {}}});
+    set_creation_responses(id, {{refused_response(cancel_reason_of(reason)), {}}});
   erase(id);
   send_creations();
 }
@@ -257,7 +257,7 @@ void watch_multiplexer::end_watch(std::int64_t id, const error& reason) {
     responses_.push_back({compacted_response(id, reason.at), revision{}});
   } else {
     auto last = canceled_response(id);
-    last.set_cancel_reason(outcome_of(reason).message);
+    last.set_cancel_reason(cancel_reason_of(reason));
     responses_.push_back({std::move(last), {}});
   }
   erase(id);

@@ -21,9 +21,9 @@ class multiplexed_watches : public watch_stream,
                             public closable,
                             public std::enable_shared_from_this<multiplexed_watches> {
 public:
-  multiplexed_watches(std::shared_ptr<call_context> context, ready_callback on_ready)
+  multiplexed_watches(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
-      client_(context_->next_client()),
+      client_(std::move(store)),
       responses_(std::move(on_ready)) {
     // nop
   }
@@ -191,7 +191,7 @@ private:
 } // namespace
 
 std::shared_ptr<watch_stream> calls::watch(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<multiplexed_watches>(state_->context, std::move(on_ready));
+  auto out = std::make_shared<multiplexed_watches>(state_->context, store(), std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

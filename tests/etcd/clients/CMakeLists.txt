@@ -11,9 +11,18 @@ foreach(case IN LISTS cases)
                                                    "${PROJECT_BINARY_DIR}/npm")
   set_tests_properties(etcd_clients.${name} PROPERTIES TIMEOUT 180)
 endforeach()
+# Once more with rights on, as a user who has the keys that begin so.
+foreach(each IN ITEMS python_clients=/ node_client=all patroni_fails_over=/service/pair/)
+  string(REGEX MATCH "(.*)=(.*)" each "${each}")
+  set(name "etcd_clients.${CMAKE_MATCH_1}_with_rights")
+  add_test(NAME ${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${CMAKE_MATCH_1}_case" $<TARGET_FILE:quorate_app>
+                                "${PROJECT_BINARY_DIR}/npm")
+  set_tests_properties(${name} PROPERTIES TIMEOUT 180 ENVIRONMENT "RIGHTS=${CMAKE_MATCH_2}")
+endforeach()
 # `scripts/test --long` installs what they need.
 set_tests_properties(
   etcd_clients.etcd_moves_over_by_a_mirror etcd_clients.node_client etcd_clients.patroni_fails_over
+  etcd_clients.node_client_with_rights etcd_clients.patroni_fails_over_with_rights
   etcd_clients.restate_runs_on_three_nodes PROPERTIES TIMEOUT 600 LABELS long)
 
 add_test(NAME etcd_clients.start_as_their_page_says

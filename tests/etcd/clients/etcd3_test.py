@@ -11,7 +11,9 @@ import grpc
 
 def connected():
     host, port = os.environ["ENDPOINT"].rsplit(":", 1)
-    return etcd3.client(host=host, port=int(port), timeout=10)
+    user, password = os.environ["LOGIN"].split(":") if "LOGIN" in os.environ else (None, None)
+    return etcd3.client(host=host, port=int(port), timeout=10, user=user, password=password,
+                        ca_cert=os.environ.get("ETCDCTL_CACERT"))
 
 
 class Client(unittest.TestCase):

@@ -12,7 +12,14 @@ class Client(unittest.TestCase):
 
     def setUp(self):
         host, port = os.environ["ENDPOINT"].rsplit(":", 1)
-        self.etcd = etcd3gw.Etcd3Client(host=host, port=int(port), api_path="/v3/", timeout=10)
+        authority = os.environ.get("ETCDCTL_CACERT")
+        self.etcd = etcd3gw.Etcd3Client(host=host, port=int(port), api_path="/v3/", timeout=10,
+                                        protocol="https" if authority else "http", ca_cert=authority)
+        self.etcd.session.trust_env = False  # Else a bundle that the environment names goes first.
+        if "LOGIN" in os.environ:
+            name, password = os.environ["LOGIN"].split(":")
+            said = self.etcd.post(self.etcd.get_url("/auth/authenticate"), json={"name": name, "password": password})
+            self.etcd.session.headers["Authorization"] = said["token"]
         self.base = f"/gateway/{self.id()}/"
 
     def key(self, name):

@@ -7,10 +7,31 @@ python=/usr/bin/python3 # Debian's, which has the packages.
 
 endpoint() { echo "127.0.0.1:$((port + 5 + $1))"; }
 
-# serve I: node n<I>, which clients of etcd find at its endpoint.
+# certificates: for three nodes, the operator `jo`, as whom `quorate` asks, and the client `web`.
+certificates() {
+  local i
+  "$quorate" cert ca --cluster quorate --out ca >/dev/null || wrong "no authority can be made"
+  for i in 1 2 3; do "$quorate" cert node "n$i" --ca-dir ca --host 127.0.0.1 >/dev/null; done
+  "$quorate" cert operator jo --ca-dir ca >/dev/null
+  "$quorate" cert client web --ca-dir ca >/dev/null
+  export QUORATE_TLS_CA=ca/ca.pem QUORATE_TLS_CERT=jo.pem QUORATE_TLS_KEY=jo.key
+}
+
+# rights_for PREFIX: switches rights on. The user `app`, with the password `open-sesame`, has the keys that begin so.
+rights_for() {
+  {
+    "$quorate" user add root --password-stdin <<<root-secret && "$quorate" user grant root root &&
+      "$quorate" user add app --password-stdin <<<open-sesame && "$quorate" role add app &&
+      "$quorate" role grant app "$1" --prefix && "$quorate" user grant app app && "$quorate" auth enable
+  } >said 2>&1 || wrong "rights aren't switched on: $(<said)"
+}
+
+# serve I option...: node n<I>, which clients of etcd find at its endpoint.
 serve() {
   if [[ ${quorate##*/} != etcd ]]; then
-    start "$1" --etcd "$(endpoint "$1")"
+    local own=()
+    [[ ! -e n$1.pem ]] || own=(--tls-ca ca/ca.pem --tls-cert "n$1.pem" --tls-key "n$1.key" --etcd-tls "${etcd_tls:-off}")
+    start "$1" --etcd "$(endpoint "$1")" "${own[@]}" "${@:2}"
     return
   fi
   local client peer members
@@ -22,13 +43,20 @@ serve() {
   process[$1]=$!
 }
 
-# three_nodes: `etcdctl` uses all of them unless it is told otherwise.
+# three_nodes: `etcdctl` uses all of them unless it is told otherwise. With RIGHTS=PREFIX or `all` in the
+# environment, rights are on, and $LOGIN has the name and the password of a user who has these keys.
 three_nodes() {
   local i
+  [[ -z ${RIGHTS:-} ]] || certificates
   for i in 1 2 3; do serve "$i"; done
   [[ ${quorate##*/} == etcd ]] || found --set warm_spares=0
   ETCDCTL_ENDPOINTS=$(endpoint 1),$(endpoint 2),$(endpoint 3)
   export ETCDCTL_ENDPOINTS
+  if [[ -n ${RIGHTS:-} ]]; then
+    rights_for "${RIGHTS#all}"
+    export LOGIN=app:open-sesame ETCDCTL_USER=root:root-secret
+    [[ ${etcd_tls:-off} == off ]] || export ETCDCTL_CACERT=$PWD/ca/ca.pem
+  fi
   within 20 etcdctl endpoint health || wrong "not every endpoint is healthy"
 }
 

@@ -5,7 +5,11 @@ import { after, test } from "node:test";
 
 import { Etcd3 } from "etcd3";
 
-const etcd = new Etcd3({ hosts: process.env.ENDPOINTS.split(",").map((host) => `http://${host}`) });
+const [username, password] = process.env.LOGIN?.split(":") ?? [];
+const etcd = new Etcd3({
+  hosts: process.env.ENDPOINTS.split(",").map((host) => `http://${host}`),
+  auth: username && { username, password },
+});
 after(() => etcd.close());
 
 const event = (from, name) => once(from, name, { signal: AbortSignal.timeout(10_000) });

@@ -1,0 +1,105 @@
+// A stream whose client isn't known yet: its requests wait until its token has been looked up.
+#pragma once
+
+#include "etcd/calls/calls.hpp"
+#include "etcd/calls/texts.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace quorate::etcd {
+
+/// Thread safety: as `stream`. `take` and `final_outcome` don't wait for the lock, because whoever
+/// holds it may be waiting for their thread.
+template <class Request, class Response>
+class admitted_stream final : public stream<Request, Response> {
+public:
+  using method = stream_ptr<Request, Response> (calls::*)(ready_callback, bool);
+
+  static stream_ptr<Request, Response> open(calls& of, method make, const credentials& shown,
+                                            ready_callback on_ready, bool needs_leader) {
+    auto out = std::make_shared<admitted_stream>();
+    out->on_ready_ = std::move(on_ready);
+    of.admit(shown, admission::stream,
+             [out, make, needs_leader](const outcome& verdict, calls& as) {
+               const std::lock_guard guard{out->mutex_};
+               if (!out->on_ready_)
+                 return;
+               if (verdict)
+                 out->begin((as.*make)(out->on_ready_, needs_leader));
+               else
+                 out->refuse(verdict);
+             });
+    const auto known = std::atomic_load(&out->inner_);
+    return known != nullptr ? known : out;
+  }
+
+  void on_request(const Request& request) override {
+    constexpr std::size_t waiting_bytes_max = std::size_t{4} << 20; // Thousands of watches.
+    const std::lock_guard guard{mutex_};
+    if (inner_ != nullptr)
+      return inner_->on_request(request);
+    waiting_bytes_ += sizeof request + request.ByteSizeLong();
+    if (waiting_bytes_ <= waiting_bytes_max)
+      waiting_.push_back(request);
+    else
+      refuse(refusal(status_code::resource_exhausted, texts::too_many_requests));
+  }
+
+  void on_half_close() override {
+    const std::lock_guard guard{mutex_};
+    is_half_closed_ = true;
+    if (inner_ != nullptr)
+      inner_->on_half_close();
+  }
+
+  std::optional<Response> take() override {
+    const auto inner = std::atomic_load(&inner_);
+    return inner != nullptr ? inner->take() : std::nullopt;
+  }
+
+  std::optional<outcome> final_outcome() const override {
+    if (const auto refused = std::atomic_load(&refused_))
+      return *refused;
+    const auto inner = std::atomic_load(&inner_);
+    return inner != nullptr ? inner->final_outcome() : std::nullopt;
+  }
+
+  void on_client_gone() override {
+    const std::lock_guard guard{mutex_};
+    on_ready_ = nullptr;
+    if (inner_ != nullptr)
+      inner_->on_client_gone();
+  }
+
+private:
+  void begin(const stream_ptr<Request, Response>& inner) {
+    std::atomic_store(&inner_, inner);
+    for (const auto& each : std::exchange(waiting_, {}))
+      inner->on_request(each);
+    if (is_half_closed_)
+      inner->on_half_close();
+    on_ready_();
+  }
+
+  void refuse(const outcome& why) {
+    if (const auto tell = std::exchange(on_ready_, nullptr)) {
+      std::atomic_store(&refused_, std::make_shared<const outcome>(why));
+      tell();
+    }
+  }
+
+  stream_ptr<Request, Response> inner_;
+  std::shared_ptr<const outcome> refused_;
+  std::mutex mutex_;        ///< Of what follows, and of changing the two above.
+  ready_callback on_ready_; ///< Empty: the client has gone, or was refused.
+  std::vector<Request> waiting_;
+  std::size_t waiting_bytes_ = 0;
+  bool is_half_closed_ = false;
+};
+
+} // namespace quorate::etcd

@@ -1,0 +1,39 @@
+// JSON Web Tokens (RFC 7519) with etcd's claims `username`, `revision` and `exp`, by libjwt.
+#pragma once
+
+#include "etcd/front.hpp"
+
+#include <quorate/access_control.hpp>
+#include <quorate/result.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace quorate::etcd {
+
+/// etcd counts revisions of rights from 1.
+constexpr std::uint64_t etcd_revision(std::uint64_t of_rights) noexcept {
+  return of_rights + 1;
+}
+
+/// Thread safety: immutable.
+class signed_tokens {
+public:
+  /// Null if the options name no key. Errors: `invalid_argument`, with the file and what is wrong.
+  static result<std::shared_ptr<const signed_tokens>> open(const token_options& how);
+
+  /// Errors: `invalid_argument` if there is no key to sign with.
+  result<std::string> sign(const principal& holder, std::chrono::milliseconds ttl) const;
+  /// The holder is `proof::invalid` unless the token has this key's signature, by this method, and
+  /// an end that hasn't come.
+  token_state verify(const std::string& token) const;
+
+private:
+  int method_ = 0;
+  std::string signing_key_;
+  std::string checking_key_;
+};
+
+} // namespace quorate::etcd
