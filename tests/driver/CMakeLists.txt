@@ -52,7 +52,7 @@ quorate_test(
 quorate_even_parts(driver_tests 3)
 
 # By itself, because it is all that the thread sanitizer looks at.
-quorate_test(NAME thread_tests SOURCES threads_test.cpp ../sim/swarm.cpp)
+quorate_test(NAME thread_tests SOURCES threads_test.cpp LIBRARIES quorate_sim_parts)
 
 # What watches a node from beside it needs no simulator.
 quorate_test(NAME troubles_tests SOURCES slow_requests_test.cpp wait_reason_test.cpp)
