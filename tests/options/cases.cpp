@@ -68,7 +68,7 @@ const std::vector<range_case>& process_ranges() {
     {"etcd", "off", "127.0.0.1:65535", "of", "127.0.0.1:65536"},
     {"etcd-advertise", "", "n1:65535", "n1", ":2379"},
     {"etcd-tls", "mutual", "off", "Mutual", "on"},
-    {"etcd-token-ttl", "1s", "168h", "999ms", "604800001ms"},
+    {"etcd-token-ttl", "1s", "7d", "999ms", "604800001ms"},
     {"etcd-jwt-key", "", longest_path, "", too_long_path},
     {"etcd-jwt-public-key", "", longest_path, "", too_long_path},
     {"etcd-jwt-method", "RS256", "HS512", "none", "PS256"},
