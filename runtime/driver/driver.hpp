@@ -345,7 +345,7 @@ private:
   void take_turn(procedures::waiting_call call);
   void follow_log();
   void run(procedures::waiting_call call);
-  void propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said);
+  void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_answer said);
   void postpone(procedures::waiting_call call, log_index until);
   bool hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
                  const principal& by);

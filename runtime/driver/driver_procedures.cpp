@@ -80,7 +80,7 @@ void driver::run(procedures::waiting_call call) {
   const auto caller = replica_->state.judge_of(call.by);
   procedures::turn turn{replica_->state.store(), calls.ahead, caller, call.request.content.input};
   auto said = procedures_.run(call.request, turn);
-  auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
+  const auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
   auto until = turn.waits_for();
   if (!calls.waiting.empty())
     until = std::max(until, calls.waiting.wanted_until(procedures::writes_of(writes)));
@@ -94,10 +94,11 @@ void driver::run(procedures::waiting_call call) {
     const kv::procedure_reply reply{errc::none, replica_->state.store().current(), said};
     return answer(call.token, kv::store_reply{reply});
   }
-  propose(std::move(call), std::move(writes), std::move(said));
+  propose(std::move(call), writes, std::move(said));
 }
 
-void driver::propose(procedures::waiting_call call, kv::txn writes, kv::procedure_answer said) {
+void driver::propose(procedures::waiting_call call, const kv::txn& writes,
+                     kv::procedure_answer said) {
   const auto& asked = call.request;
   const auto at = append(
     call.token, name_of_call(asked),

@@ -39,7 +39,7 @@ void footprint::add(const kv::key_range& more) {
 std::size_t footprint::bytes() const noexcept {
   auto out = leases.size() * sizeof(lease_id);
   for (const auto& each : keys)
-    out += sizeof each + each.size();
+    out += sizeof(std::string) + each.size();
   for (const auto& each : ranges)
     out += sizeof each + each.from.size() + each.to.size();
   return out;
