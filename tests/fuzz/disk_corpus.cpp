@@ -1,6 +1,7 @@
 // What nodes write to a disk.
 #include "quorate/testing/storage_writer.hpp"
 #include "runtime/base/codec.hpp"
+#include "runtime/kv/commands.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/storage/records.hpp"
 #include "storage/rocksdb/durable_mark.hpp"
@@ -82,8 +83,12 @@ std::vector<std::string> image_corpus() {
 
 std::vector<std::string> payload_corpus() {
   std::vector<std::string> out;
-  for (const auto& x : lived_entries())
+  const principal who{proof::password, "web", 7};
+  for (const auto& x : lived_entries()) {
     out.emplace_back(x.payload.view());
+    if (x.kind == raft::entry_kind::command)
+      out.emplace_back(kv::with_principal(who, x.payload).view());
+  }
   return out;
 }
 

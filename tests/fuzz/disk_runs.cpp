@@ -125,8 +125,11 @@ void run_image(std::string_view bytes) {
 
 void run_payload(std::string_view bytes) {
   const shared_bytes payload{std::string{bytes}};
-  if (const auto command = kv::read_command(payload))
-    QUORATE_CHECK(base::encode(*command) == bytes);
+  principal who;
+  if (const auto command = kv::read_command(payload, who)) {
+    const shared_bytes plain{base::encode(*command)};
+    QUORATE_CHECK(plain == payload || kv::with_principal(who, plain) == payload);
+  }
   if (const auto change = base::decode<membership::delta>(bytes))
     QUORATE_CHECK(base::encode(*change) == bytes);
 }
