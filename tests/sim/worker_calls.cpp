@@ -152,8 +152,9 @@ void worker_calls::handle(const calls::inbound_calls::begun& x) {
       });
     });
   // Those that ask in a circle wait for each other, so that happens only while anything may fail.
+  // So does a move that gives up on a handler.
   const auto key = draw_.below(std::size(called_keys));
-  const bool may_ask = !calm_ || x.what.key < called_keys[key];
+  const bool may_ask = !calm_ || (how_.outwaits_inner_calls && x.what.key < called_keys[key]);
   const bool asks = draw_.chance(how_.asks_percent) && may_ask;
   world_.time().after(ms(lasts_ms), [this, id = x.id, number, asks, key, shard = x.what.number] {
     arrive([this, id, number, asks, key, shard] {

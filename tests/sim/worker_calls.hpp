@@ -27,6 +27,8 @@ struct calling_habits {
   std::uint64_t long_ms_max = 0;
   std::uint64_t asks_percent = 0; ///< Handlers that ask for another key.
   std::uint64_t lets_next_percent = 0;
+  /// A shard that moves waits longer for its handlers than these wait for their own calls.
+  bool outwaits_inner_calls = false;
 };
 
 class worker_calls final : public call_party {

@@ -59,6 +59,7 @@ worker_options draw_habits(base::random& draw) {
   if (draw.chance(30))
     out.fail_percent = draw.between(1, 5);
   out.calls = draw_calling_habits(draw, out.process.ttl_ms);
+  out.calls.outwaits_inner_calls = out.shards.patience_ms >= 1'500;
   out.jobs = draw_job_habits(draw.fork(6));
   return out;
 }
