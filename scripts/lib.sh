@@ -33,7 +33,7 @@ step() {
   processor=$(processor_seconds_of_steps)
   shift
   say "$what ..."
-  "$@" || {
+  noting_last_words "$@" || {
     [[ ${may_fail:-} ]] || fail "$what failed; the reason is above."
     outcome="FAILED, for the reason above,"
     failed+="${failed:+, }$what"
@@ -48,7 +48,18 @@ test_step() {
   local may_fail=yes # The commands themselves don't see it.
   step "$@"
 }
-all_passed() { [[ -z $failed ]] || fail "failed: $failed"; }
+all_passed() { [[ -z $failed ]] || fail "${last_words:-}failed: $failed"; }
+
+# A CI shows the end of a long output only. So there `all_passed` repeats the last lines of what has failed.
+noting_last_words() { # command...
+  [[ ${CI:-} && ${may_fail:-} ]] || { "$@"; return; }
+  local log status=0
+  log=$(mktemp)
+  "$@" > >(tee "$log") 2>&1 || status=$?
+  ((status == 0)) || { sleep 1 && last_words+=$(tail -n 40 "$log" | cut -c 1-300)$'\n'; } # tee may be behind.
+  rm -f "$log"
+  return "$status"
+}
 
 # beside "what" command...: begins a step that takes what the next ones leave of the processors. There
 # is one at a time, and what is next must be `test_step`s until `join` waits for its end.
