@@ -22,9 +22,11 @@ constexpr std::size_t said_ahead_max = std::size_t{1} << 20;
 /// can't ask for more.
 constexpr std::size_t unread_calls_max = std::size_t{16} << 20;
 
-/// What is read or written at once. Behind a whole piece, which is part of something long, whoever
-/// waits for the processor has it first: it may be consensus.
+/// What is encrypted, written or read at once. Behind a whole piece, which is part of something
+/// long, whoever waits for the processor has it first: it may be consensus.
 constexpr std::size_t call_piece_bytes = std::size_t{64} << 10;
+/// More than TLS adds to a piece.
+constexpr std::size_t seals_bytes = 256;
 /// Reads, and writes, in one turn: other connections want theirs, too, and so does whatever has
 /// come meanwhile.
 constexpr int call_reads_max = 4;
@@ -202,7 +204,7 @@ void call_socket::write_all() {
 bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   if (written_ == output_.size()) {
     fill_link();
-    output_ = link_.take_output();
+    output_ = link_.take_output(call_piece_bytes - seals_bytes);
     written_ = 0;
     if (output_.empty())
       return false;
@@ -212,7 +214,7 @@ bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   lock.unlock();
   const auto sent = ::send(socket_.get(), from, size, MSG_NOSIGNAL | MSG_DONTWAIT);
   const auto problem = sent < 0 ? errno : 0;
-  if (sent == static_cast<ssize_t>(call_piece_bytes))
+  if (sent >= static_cast<ssize_t>(call_piece_bytes - seals_bytes))
     std::this_thread::yield();
   lock.lock();
   if (sent >= 0) {
@@ -263,7 +265,7 @@ void call_socket::read_some() {
       const write_scope together;
       deliver(std::move(all));
     }
-    if (static_cast<std::size_t>(got) < buffer.size())
+    if (static_cast<std::size_t>(got) < buffer.size() - seals_bytes)
       break;
     std::this_thread::yield();
   }

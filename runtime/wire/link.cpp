@@ -114,6 +114,7 @@ void link::lost() {
   if (phase_ == link_phase::ended)
     return;
   output_.clear();
+  unsealed_from_ = 0;
   sealed_.clear();
   end(
     link_end::cut_off,
@@ -339,12 +340,22 @@ std::vector<message> link::take_messages() {
   return std::exchange(messages_, {});
 }
 
-std::string link::take_output() {
+/// What is sealed is dropped once it is half of all, so no byte is moved often.
+void link::seal(std::size_t bytes_max) {
+  const auto next = std::string_view{output_}.substr(unsealed_from_, bytes_max);
+  // A failure here is that of a session that has ended, and with it the link.
+  static_cast<void>(tls_->write(next));
+  unsealed_from_ += next.size();
+  if (unsealed_from_ >= output_.size() / 2)
+    output_.substr(std::exchange(unsealed_from_, 0)).swap(output_);
+}
+
+std::string link::take_output(std::size_t sealed_max) {
   if (tls_) {
-    // A failure here is that of a session that has ended, and with it the link.
+    const bool has_ended = phase_ == link_phase::ended;
     if (tls_->established() && !output_.empty())
-      static_cast<void>(tls_->write(std::exchange(output_, {})));
-    if (phase_ == link_phase::ended && tls_->established())
+      seal(has_ended ? output_.size() : sealed_max);
+    if (has_ended && tls_->established())
       tls_->close();
     tls_->take_output(sealed_);
   }

@@ -96,7 +96,8 @@ public:
     return !sealed_.empty() || (!output_.empty() && (!tls_ || tls_->established()));
   }
   /// Bytes for the socket; they count as under way until they are `written`.
-  std::string take_output();
+  /// With TLS, no more than `sealed_max` bytes are encrypted by one call.
+  std::string take_output(std::size_t sealed_max = std::string::npos);
 
   // -- observers ----------------------------------------------------------------------------------
 
@@ -124,7 +125,7 @@ public:
   }
   /// Bytes that are said and not yet written.
   std::size_t under_way() const noexcept {
-    return output_.size() + sealed_.size() + taken_;
+    return output_.size() - unsealed_from_ + sealed_.size() + taken_;
   }
   /// Frames of kinds that only later minor versions know.
   std::uint64_t skipped() const noexcept {
@@ -137,6 +138,7 @@ public:
   }
 
 private:
+  void seal(std::size_t bytes_max);
   void take_in(std::string_view plain);
   void take_in_sealed(std::string_view bytes);
   error refusal_of_greeting(const hello& theirs) const;
@@ -162,6 +164,7 @@ private:
   std::vector<message> messages_;
   std::optional<tls::session> tls_; ///< None: plain.
   std::string output_;              ///< In plain.
+  std::size_t unsealed_from_ = 0;   ///< TLS has what `output_` has before that.
   std::string sealed_;              ///< What TLS has to say.
   std::size_t taken_ = 0;           ///< Of the output, not yet written.
   std::uint64_t unauthorised_ = 0;

@@ -66,6 +66,27 @@ TEST(a_private_link, carries_what_is_longer_than_a_record) {
   EXPECT_EQ(x.dialer.take_messages().size(), 5u);
 }
 
+TEST(a_private_link, encrypts_no_more_at_once_than_is_asked_for) {
+  connection x{private_end("a", true), private_end("b", false)};
+  x.settle();
+  constexpr std::size_t piece_bytes = 10'000;
+  const call<kv::reply> big{call_id{1},
+                            kv::read_result{shared_bytes{std::string(100'000, 'v')}, {}}};
+  int to_come = 3;
+  ASSERT_TRUE(x.answerer.send(big));
+  while (x.answerer.has_output()) {
+    const auto piece = x.answerer.take_output(piece_bytes);
+    EXPECT_LT(piece.size(), piece_bytes + 100);
+    x.answerer.written(piece.size());
+    x.dialer.received(piece, 0);
+    if (to_come-- > 0) {
+      ASSERT_TRUE(x.answerer.send(big));
+    }
+  }
+  EXPECT_EQ(x.dialer.take_messages().size(), 4u);
+  EXPECT_EQ(x.answerer.under_way(), 0u);
+}
+
 TEST(a_private_link, says_nothing_in_plain) {
   connection x{private_end("a", true), private_end("b", false)};
   x.settle();
