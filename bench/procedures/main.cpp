@@ -77,6 +77,11 @@ void raise_by_comparing(load_client& by, const step_done& then) {
   });
 }
 
+/// No write is cheaper, so no call of a procedure can be.
+void overwrite(load_client& by, const step_done& then) {
+  by.store.put("overwritten", std::to_string(by.done), {}, telling<revision>(then));
+}
+
 void transfer_by_procedure(load_client& by, const step_done& then) {
   const auto from = (by.number + by.done) % accounts;
   const auto to = (from + 1 + by.done % (accounts - 1)) % accounts;
@@ -148,6 +153,7 @@ nlohmann::ordered_json compare(std::size_t clients, double seconds) {
     throw std::runtime_error{"there is no cluster"};
   const auto raised = measure(*cluster, clients, seconds, raise_by_procedure);
   const auto compared = measure(*cluster, clients, seconds, raise_by_comparing);
+  const auto put = measure(*cluster, clients, seconds, overwrite);
   const auto moved = measure(*cluster, clients, seconds, transfer_by_procedure);
   const auto apart = measure(*cluster, clients, seconds, write_own_keys);
   auto store = cluster->client();
@@ -160,6 +166,8 @@ nlohmann::ordered_json compare(std::size_t clients, double seconds) {
   return {{"counter_by_procedure_per_second", raised.per_second},
           {"counter_by_comparing_per_second", compared.per_second},
           {"counter_ratio", raised.per_second / compared.per_second},
+          {"puts_of_one_key_per_second", put.per_second},
+          {"put_ratio", put.per_second / compared.per_second},
           {"transfers_per_second", moved.per_second},
           {"transactions_apart_per_second", apart.per_second},
           {"transfer_ratio", moved.per_second / apart.per_second}};
@@ -170,7 +178,7 @@ int run(int argc, char** argv) {
   po::options_description known{"procedures [OPTIONS]"};
   auto add = known.add_options();
   add("clients", po::value<std::size_t>()->default_value(64), "1 to 10,000");
-  add("seconds", po::value<double>()->default_value(3), "for each of the four loads, up to 3,600");
+  add("seconds", po::value<double>()->default_value(3), "for each of the five loads, up to 3,600");
   add("help", "this text");
   po::variables_map given;
   po::store(po::parse_command_line(argc, argv, known), given);
