@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -24,7 +25,8 @@ public:
                                             ready_callback on_ready, bool needs_leader) {
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
-    of.admit(shown, admission::stream,
+    constexpr bool is_snapshot = std::is_same_v<Request, pb::SnapshotRequest>;
+    of.admit(shown, is_snapshot ? admission::root_or_operator : admission::stream,
              [out, make, needs_leader](const outcome& verdict, calls& as) {
                const std::lock_guard guard{out->mutex_};
                if (!out->on_ready_)

@@ -78,13 +78,4 @@ void dispatch(calls& to, const credentials& shown, const Request& request, Respo
              });
 }
 
-/// Of a call that is always refused: with `refusal()`, if root or an operator asks.
-inline void dispatch_refused(calls& to, const credentials& shown, outcome (*refusal)(),
-                             done_callback on_done) {
-  to.admit(shown, admission::root_or_operator,
-           [refusal, on_done = std::move(on_done)](const outcome& verdict, calls&) {
-             on_done(verdict ? refusal() : verdict);
-           });
-}
-
 } // namespace quorate::etcd

@@ -73,6 +73,8 @@ void visit_streams(Visitor& to) {
                 response_count::one);
   to.add_stream("/v3electionpb.Election/Observe", "/election/observe", &calls::observe,
                 response_count::many);
+  to.add_stream("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", &calls::snapshot,
+                response_count::many);
 }
 
 /// Whether such a stream lasts for as long as its client likes, so that the server limits their
@@ -80,13 +82,5 @@ void visit_streams(Visitor& to) {
 /// only.
 template <class Request>
 inline constexpr bool is_long_lived = !std::is_same_v<Request, pb::LeaseKeepAliveRequest>;
-
-/// Calls `to.add_refused_call(name, path, refusal)` for each call that is always
-/// refused.
-template <class Visitor>
-void visit_refused(Visitor& to) {
-  to.add_refused_call("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot",
-                      calls::no_snapshot);
-}
 
 } // namespace quorate::etcd

@@ -27,7 +27,7 @@ struct image_request {
 struct image_facts {
   std::string cluster_name;
   fingerprint cluster;
-  std::uint16_t feature_level = 0;
+  std::uint16_t feature_level = 0; ///< That a build has to know to read it.
   log_index applied{};
   std::uint64_t state_hash = 0; ///< Of all of it there.
   revision store{};

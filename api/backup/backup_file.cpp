@@ -1,6 +1,7 @@
 #include "api/backup/backup_file.hpp"
 
 #include "platform/descriptor.hpp"
+#include "runtime/backup/etcd/bolt_format.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -20,10 +21,6 @@ std::string last_reason() {
   return std::generic_category().message(errno);
 }
 
-error about(const std::string& file, const error& why) {
-  return make_error(why.code, file + ": " + why.message);
-}
-
 /// Returns the number of bytes read; 0: that was all; below 0: it failed.
 ssize_t read_some(const platform::descriptor& file, std::string& into) {
   for (;;) {
@@ -35,10 +32,15 @@ ssize_t read_some(const platform::descriptor& file, std::string& into) {
 
 } // namespace
 
+error about_file(const std::string& file, const error& why) {
+  return make_error(why.code, file + ": " + why.message);
+}
+
 contents contents_of(const head& from) {
   contents out;
+  out.format = from.is_of_etcd ? file_format::etcd : file_format::quorate;
   out.made_ms = from.made_ms;
-  out.cluster_name = from.facts.cluster_name;
+  out.cluster_name = from.is_of_etcd ? "" : from.facts.cluster_name;
   out.cluster = from.facts.cluster;
   out.feature_level = from.facts.feature_level;
   out.store = from.facts.store;
@@ -63,21 +65,25 @@ result<head> read_backup(const std::string& file, std::function<void(std::string
     return unreadable();
   part_reader in{std::move(image)};
   std::string bytes(read_bytes, '\0');
-  for (;;) {
+  for (bool is_first = true;;) {
     const auto got = read_some(from, bytes);
     if (got < 0)
       return unreadable();
     if (got == 0)
       break;
     const std::string_view next{bytes.data(), static_cast<std::size_t>(got)};
+    if (std::exchange(is_first, false) && bolt::begins_database(next))
+      return make_error(errc::malformed, file
+                                           + " is a snapshot of etcd, which can't be read from a "
+                                           + "pipe: write it to a file first.");
     const auto taken = in.add(next);
     if (head_only && in.about())
       return *in.about(); // Whatever is wrong behind it.
     if (!taken)
-      return about(file, taken.error());
+      return about_file(file, taken.error());
   }
   if (auto whole = in.finish(); !whole)
-    return about(file, whole.error());
+    return about_file(file, whole.error());
   return *in.about();
 }
 

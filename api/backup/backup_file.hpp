@@ -11,6 +11,9 @@
 
 namespace quorate::backup {
 
+/// The same error, with the file's name in front.
+error about_file(const std::string& file, const error& why);
+
 /// What it has in front, for users.
 contents contents_of(const head& x);
 

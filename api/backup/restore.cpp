@@ -1,6 +1,7 @@
 // From a file to the data directory of a new cluster's first node.
 #include "quorate/backup.hpp"
 #include "api/backup/backup_file.hpp"
+#include "api/backup/etcd_snapshot.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/backup/restored.hpp"
 #include "runtime/base/limits.hpp"
@@ -10,6 +11,7 @@
 #endif
 
 #include <chrono>
+#include <optional>
 #include <utility>
 
 namespace quorate::backup {
@@ -21,9 +23,16 @@ namespace {
 struct loaded_file {
   head about;
   std::string image;
+  std::optional<machine::machine> state; ///< In its place, of a snapshot of etcd.
 };
 
-result<loaded_file> load(const std::string& file) {
+result<loaded_file> load(const std::string& file, const restore_options& how) {
+  if (is_etcd_snapshot(file)) {
+    auto found = read_etcd_snapshot(file, how);
+    if (!found)
+      return found.error();
+    return loaded_file{std::move(found->about), {}, std::move(found->state)};
+  }
   loaded_file out;
   auto about = read_backup(
     file, [&out](std::string_view part) { out.image += part; }, false);
@@ -104,7 +113,7 @@ result<void> write_all(storage::rocksdb_store& to, storage::write_batch batch) {
 
 result<outcome> restore(const std::string& file, const std::string& directory,
                         const restore_options& as) {
-  auto from = load(file);
+  auto from = load(file, as);
   if (!from)
     return from.error();
   storage::rocksdb_store::options options;
@@ -119,7 +128,8 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   if (!may_be_replaced(*disk, as.name))
     return left_alone(*from, directory, as, *disk);
   const auto first = first_node_of(as, from->about, *disk);
-  auto batch = restored(from->about, std::move(from->image), first);
+  auto batch = from->state ? restored(from->about, std::move(*from->state), first)
+                           : restored(from->about, std::move(from->image), first);
   if (!batch)
     return batch.error();
   if (auto done = write_all(store, std::move(*batch)); !done)
@@ -128,7 +138,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   out.changed = true;
   out.what = contents_of(from->about);
   out.cluster = first.cluster;
-  out.cluster_name = as.cluster_name.empty() ? out.what.cluster_name : as.cluster_name;
+  out.cluster_name = as.cluster_name.empty() ? from->about.facts.cluster_name : as.cluster_name;
   out.store = first_revision(from->about, first);
   return out;
 }

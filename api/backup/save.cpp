@@ -2,10 +2,12 @@
 #include "quorate/backup.hpp"
 #include "api/answers.hpp"
 #include "api/backup/backup_file.hpp"
+#include "api/backup/etcd_snapshot.hpp"
 #include "api/backup/output_file.hpp"
 #include "api/facade.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/backup/file_format.hpp"
+#include "runtime/base/limits.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -17,6 +19,7 @@
 #include <system_error>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace quorate::backup {
 
@@ -146,14 +149,61 @@ bool may_pass(errc why) noexcept {
   return why == errc::deadline_exceeded || why == errc::unreachable || why == errc::no_leader;
 }
 
+/// The parts of an image as one. Those of a replica in this process are one already.
+class whole_image {
+public:
+  void add(const kv::image_part& next) {
+    const auto bytes = next.content.view();
+    if (parts_.empty() || (copy_.empty() && bytes.data() == all_.data() + all_.size())) {
+      all_ = {parts_.empty() ? bytes.data() : all_.data(), all_.size() + bytes.size()};
+      parts_.push_back(next.content);
+      return;
+    }
+    if (copy_.empty()) {
+      copy_.reserve(std::min<std::uint64_t>(next.image_bytes, limits::snapshot_bytes_max));
+      copy_ += all_;
+    }
+    all_ = copy_ += bytes;
+  }
+
+  std::string_view view() const noexcept {
+    return all_;
+  }
+
+private:
+  std::vector<shared_bytes> parts_; ///< As long as they lie behind each other.
+  std::string copy_;
+  std::string_view all_;
+};
+
+/// The replica may give its next image while this one is written.
+result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::image_part> part,
+                               const sink& to, const save_options& options) {
+  head about;
+  about.is_of_etcd = true;
+  about.facts = *part->facts;
+  whole_image image;
+  for (; part && !part->content.empty(); part = from->next())
+    image.add(*part);
+  from.reset();
+  const auto bytes = part ? write_etcd_snapshot(image.view(), about.facts.applied, to, options)
+                          : part.error();
+  if (!bytes)
+    return bytes.error();
+  about.image_bytes = *bytes;
+  return contents_of(about);
+}
+
 /// One attempt. `has_begun`: a replica has answered, so that another one may do better.
 result<contents> save_once(const client& from, const sink& to, const save_options& options,
                            clock::time_point end, bool& has_begun) {
-  image_reader image{from, options, end};
-  auto part = image.begin();
-  has_begun = image.has_begun();
+  std::optional<image_reader> image{std::in_place, from, options, end};
+  auto part = image->begin();
+  has_begun = image->has_begun();
   if (!part)
     return part.error();
+  if (options.format == file_format::etcd)
+    return save_for_etcd(image, std::move(part), to, options);
   head about;
   about.made_ms = now_ms();
   about.image_bytes = part->image_bytes;
@@ -165,7 +215,7 @@ result<contents> save_once(const client& from, const sink& to, const save_option
     done += part->content.size();
     if (options.progress)
       options.progress(done, about.image_bytes);
-    part = image.next();
+    part = image->next();
     if (!part)
       return part.error();
   }
@@ -181,10 +231,23 @@ std::optional<contents> newer_one(const std::string& file, const contents& than)
     return found && found->cluster == than.cluster && found->store > than.store;
   };
   std::error_code problem; // A pipe would be read empty.
-  if (!std::filesystem::is_regular_file(file, problem) || !is_newer(describe(file)))
+  if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
+      || !is_newer(describe(file)))
     return std::nullopt;
   const auto whole = verify(file);
   return is_newer(whole) ? std::optional{*whole} : std::nullopt;
+}
+
+result<contents> read_contents(const std::string& file, bool head_only) {
+  if (!is_etcd_snapshot(file)) {
+    const auto found = read_backup(file, {}, head_only);
+    return found ? result<contents>{contents_of(*found)} : found.error();
+  }
+  restore_options how;
+  how.nothing_followed = true; // With the history that would come along.
+  how.without_checksum = head_only;
+  const auto found = read_etcd_snapshot(file, how);
+  return found ? result<contents>{contents_of(found->about)} : found.error();
 }
 
 } // namespace
@@ -224,13 +287,11 @@ result<contents> save(const client& from, const std::string& file, const save_op
 }
 
 result<contents> describe(const std::string& file) {
-  const auto found = read_backup(file, {}, true);
-  return found ? result<contents>{contents_of(*found)} : found.error();
+  return read_contents(file, true);
 }
 
 result<contents> verify(const std::string& file) {
-  const auto found = read_backup(file, {}, false);
-  return found ? result<contents>{contents_of(*found)} : found.error();
+  return read_contents(file, false);
 }
 
 } // namespace quorate::backup

@@ -87,6 +87,7 @@ void call_context::stop() {
   timers.stop();
   blocking_tasks.stop();
   logins.stop();
+  snapshots.stop();
 }
 
 } // namespace quorate::etcd

@@ -78,6 +78,7 @@ public:
   platform::task_thread timers;         ///< Runs delayed tasks.
   platform::task_thread blocking_tasks; ///< Runs tasks that wait for answers.
   platform::task_thread logins;         ///< Checks passwords, which is slow on purpose.
+  platform::task_thread snapshots;      ///< Makes them, as fast as their clients read.
   std::atomic<std::size_t> logins_waiting{0};
   const access_control rights{backend_.clients.front()}; ///< With the node's own.
   const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(rights, backend_);

@@ -29,6 +29,7 @@ using keep_alive_stream = stream<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveRe
 using lock_stream = stream<locks::LockRequest, locks::LockResponse>;
 using campaign_stream = stream<elections::CampaignRequest, elections::CampaignResponse>;
 using observe_stream = stream<elections::LeaderRequest, elections::LeaderResponse>;
+using snapshot_stream = stream<pb::SnapshotRequest, pb::SnapshotResponse>;
 
 /// What a request has beside its message.
 struct credentials {
@@ -121,8 +122,8 @@ public:
               done_callback on_done);
   void answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
               done_callback on_done);
-  /// The answer to requests for a snapshot in etcd's format, which there is none of.
-  static outcome no_snapshot();
+  /// One is made at a time, and others wait for it.
+  std::shared_ptr<snapshot_stream> snapshot(ready_callback on_ready, bool needs_leader = false);
 
   // -- Auth ---------------------------------------------------------------------------------------
   void answer(const pb::AuthStatusRequest& request, pb::AuthStatusResponse& response,

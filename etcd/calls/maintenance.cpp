@@ -1,4 +1,4 @@
-// The service Maintenance, but for the change of the leader.
+// The service Maintenance, but for snapshots and the change of the leader.
 #include "etcd/calls/state.hpp"
 
 #include <algorithm>
@@ -110,11 +110,6 @@ void calls::answer(const pb::HashKVRequest& request, pb::HashKVResponse& respons
     response.set_hash_revision(now);
     return outcome{};
   });
-}
-
-outcome calls::no_snapshot() {
-  return {status_code::unimplemented,
-          "etcdserver: quorate has no snapshot in etcd's form: use `quorate backup save`"};
 }
 
 } // namespace quorate::etcd

@@ -99,7 +99,6 @@ gateway::gateway(calls& of, open_streams& streams, platform::task_thread& tasks,
     tasks_(tasks),
     pending_calls_(pending) {
   visit_calls(*this);
-  visit_refused(*this);
   visit_streams(*this);
   // The first versions of the protocol had these calls at other paths.
   for (const char* path : {"/lease/revoke", "/lease/timetolive", "/lease/leases"})
@@ -142,13 +141,6 @@ void gateway::add_call(const char*, const char* path) {
                  refuse(exchange, result);
                pending_calls_.remove();
              });
-  };
-}
-
-void gateway::add_refused_call(const char*, const char* path, outcome (*refusal)()) {
-  paths_[path] = [this, refusal](const web::exchange_ptr& exchange) {
-    dispatch_refused(calls_, credentials_of(*exchange), refusal,
-                     [exchange](const outcome& why) { refuse(exchange, why); });
   };
 }
 

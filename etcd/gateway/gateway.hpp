@@ -26,10 +26,9 @@ public:
   /// False: the path isn't one of the gateway's.
   bool answer(const web::exchange_ptr& exchange);
 
-  // -- for `visit_calls`, `visit_refused` and `visit_streams`
+  // -- for `visit_calls` and `visit_streams`
   template <class Request, class Response>
   void add_call(const char* name, const char* path);
-  void add_refused_call(const char* name, const char* path, outcome (*refusal)());
   template <class Request, class Response>
   void add_stream(const char* name, const char* path,
                   stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),

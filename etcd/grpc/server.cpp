@@ -159,7 +159,6 @@ grpc_server::grpc_server(calls& of, open_streams& streams, platform::task_thread
     tasks_(tasks),
     pending_calls_(pending) {
   visit_calls(*this);
-  visit_refused(*this);
   visit_streams(*this);
 }
 
@@ -173,14 +172,6 @@ void grpc_server::add_call(const char* name, const char*) {
   methods_[name] = [this](const grpc_exchange_ptr& exchange) {
     return std::make_shared<unary_call<Request, Response>>(calls_, pending_calls_, messages_,
                                                            exchange);
-  };
-}
-
-void grpc_server::add_refused_call(const char* name, const char*, outcome (*refusal)()) {
-  methods_[name] = [this, refusal](const grpc_exchange_ptr& exchange) {
-    dispatch_refused(calls_, credentials_of(*exchange), refusal,
-                     [exchange](outcome why) { exchange->end(std::move(why)); });
-    return std::make_shared<ignoring_listener>();
   };
 }
 

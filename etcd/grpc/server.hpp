@@ -27,10 +27,9 @@ public:
   /// Null: there is no such method.
   std::shared_ptr<grpc_listener> answer(const grpc_exchange_ptr& exchange) const;
 
-  // -- for `visit_calls`, `visit_refused` and `visit_streams`
+  // -- for `visit_calls` and `visit_streams`
   template <class Request, class Response>
   void add_call(const char* name, const char* path);
-  void add_refused_call(const char* name, const char* path, outcome (*refusal)());
   template <class Request, class Response>
   void add_stream(const char* name, const char* path,
                   stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),

@@ -32,6 +32,7 @@ struct head {
                              ///< clock.
   std::uint64_t image_bytes = 0;
   kv::image_facts facts;
+  bool is_of_etcd = false; ///< In no file: this describes a snapshot of etcd.
 };
 
 /// A longer part is damage.

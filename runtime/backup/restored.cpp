@@ -20,6 +20,10 @@ namespace {
 /// More revisions than any cluster makes in the long run.
 constexpr std::uint64_t writes_per_ms_max = 1'000;
 
+/// A snapshot of etcd doesn't say when it was saved. All count from the same moment, 2026-01-01, so
+/// a later restoration begins above an earlier one.
+constexpr std::uint64_t etcd_saved_ms = 1'767'225'600'000;
+
 /// A number that tells this backup from all others.
 std::uint64_t hash_of(const head& from) {
   base::hasher sum;
@@ -63,16 +67,17 @@ result<membership::nodes_config> nodes_for(const head& from, const machine::mach
   auto& told = table.history.back();
   told.log_time_ms = table.log_time_ms;
   told.op = base::restoration_of(hash_of(from));
-  told.why = "restored from a backup of cluster " + from.facts.cluster_name + " ("
-             + to_string(from.facts.cluster) + ") at revision "
-             + std::to_string(from.facts.store.value);
+  const auto source = from.is_of_etcd ? "a snapshot of etcd"
+                                      : "a backup of cluster " + from.facts.cluster_name + " ("
+                                          + to_string(from.facts.cluster) + ')';
+  told.why = "restored from " + source + " at revision " + std::to_string(from.facts.store.value);
   return membership::nodes_config::load(table);
 }
 
 } // namespace
 
 std::uint64_t skipped(const head& from, std::uint64_t now_ms) noexcept {
-  const auto age_ms = now_ms - std::min(now_ms, from.made_ms);
+  const auto age_ms = now_ms - std::min(now_ms, from.is_of_etcd ? etcd_saved_ms : from.made_ms);
   return machine::revisions_skipped + age_ms * writes_per_ms_max;
 }
 
@@ -90,7 +95,12 @@ result<storage::write_batch> restored(const head& from, std::string image, const
   if (!state)
     return state.error();
   std::string{}.swap(image); // Frees its memory before the next one is made.
-  auto nodes = nodes_for(from, *state, as);
+  return restored(from, std::move(*state), as);
+}
+
+result<storage::write_batch> restored(const head& from, machine::machine state,
+                                      const first_node& as) {
+  auto nodes = nodes_for(from, state, as);
   if (!nodes)
     return nodes.error();
   nodes->check_all();
@@ -98,9 +108,9 @@ result<storage::write_batch> restored(const head& from, std::string image, const
   auto snapshot = std::make_shared<raft::snapshot>();
   snapshot->last = {log_index{from.facts.applied.value + skips}, term{1}};
   snapshot->config = nodes->configuration();
-  state->begin_cluster(std::move(*nodes), snapshot->last,
-                       first_revision(from, as).value - from.facts.store.value);
-  snapshot->image = shared_bytes{state->image()};
+  state.begin_cluster(std::move(*nodes), snapshot->last,
+                      first_revision(from, as).value - from.facts.store.value);
+  snapshot->image = shared_bytes{state.image()};
 
   storage::write_batch out;
   out.sequence = storage::write_sequence{1};

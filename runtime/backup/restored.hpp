@@ -9,6 +9,7 @@
 #include "quorate/result.hpp"
 #include "quorate/storage.hpp"
 #include "runtime/backup/file_format.hpp"
+#include "runtime/machine/machine.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -45,6 +46,9 @@ fingerprint new_cluster(const head& from, std::uint64_t drawn);
 /// Errors: `malformed` if the image isn't what the replica had; `feature_level_too_low` if this
 /// build is older than the cluster was; `invalid_argument` for a name that can't be one.
 result<storage::write_batch> restored(const head& from, std::string image, const first_node& as);
+/// Likewise from a state that was read already.
+result<storage::write_batch> restored(const head& from, machine::machine state,
+                                      const first_node& as);
 
 /// What became of a backup that was restored to a disk before.
 struct earlier_restoration {

@@ -34,7 +34,7 @@ error driver::refusal_to_enable() const {
 }
 
 bool driver::may_use_session(const principal& by, kv::session_id session) const {
-  const auto* owner = replica_->state.judge_of(by).session_owner();
+  const auto* owner = rights::session_owner(replica_->state.rights(), by);
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 

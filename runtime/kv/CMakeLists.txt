@@ -3,6 +3,7 @@ quorate_runtime_sources(
   awaited_watches.cpp
   commands.cpp
   history.cpp
+  image_index.cpp
   leases.cpp
   sessions.cpp
   sessions_snapshot.cpp
@@ -10,6 +11,7 @@ quorate_runtime_sources(
   store_history.cpp
   store_image.cpp
   store_ranges.cpp
+  store_replay.cpp
   store_txn.cpp
   txn_rules.cpp
   validation.cpp

@@ -124,6 +124,11 @@ public:
   /// The sessions from all of `in`, or `malformed`.
   static result<sessions> load(std::string_view in);
 
+  /// Procedures or rights have left something here that release 0.2.0 doesn't read.
+  bool has_third_format() const noexcept {
+    return newest_kind_ == answer_kind::procedure;
+  }
+
 private:
   /// What an answer answers. Snapshots have these numbers.
   enum class answer_kind : std::uint8_t { write = 0, change = 1, procedure = 2 };

@@ -128,6 +128,16 @@ public:
   /// another. Changes nothing. O(keys).
   void expect(const std::vector<std::string_view>& keys, bool with_values) const;
 
+  // -- from another store's records (store_replay.cpp) ------------------------------------------------
+
+  /// The key has that at that revision, which is the present one or later; `has` may be none.
+  void replay(std::string_view key, content has, revision at);
+  /// As `begin_history`, at that revision.
+  void begin_history_at(revision at);
+  /// When all is replayed, and the leases are granted: hangs the keys on them. Returns how many
+  /// name one that isn't there; they have none now. O(n).
+  std::size_t end_replay();
+
   // -- observers --------------------------------------------------------------------------------------
 
   /// Of the last write that changed something. O(1).

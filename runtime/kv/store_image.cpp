@@ -4,6 +4,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/kv/image_format.hpp"
 #include "runtime/kv/store.hpp"
 
 #include <algorithm>
@@ -14,11 +15,7 @@ namespace quorate::kv {
 
 namespace {
 
-constexpr std::uint16_t plain_format = 1;
-constexpr std::uint16_t format_with_history = 2;
-
-/// In front of each key and event of format 2.
-enum class part : std::uint8_t { end = 0, value = 1, erased = 2 };
+using image_format::part;
 
 void write_part(base::encoder& out, part what) {
   out.value(static_cast<std::uint8_t>(what));
@@ -75,13 +72,13 @@ store::image_writer store::writer() const {
   out.from = out.with_history ? first_event_ : out.to;
   base::encoder head{out.head};
   if (!out.with_history) {
-    head.value(plain_format);
+    head.value(image_format::plain);
     head.value(current_);
     // Not as one list or string: their bounds are meant for messages, and a store may be larger.
     head.value(static_cast<std::uint64_t>(live_.size()));
     return out;
   }
-  head.value(format_with_history);
+  head.value(image_format::with_history);
   head.value(current_);
   head.value(compacted_);
   head.value(events_from_);
@@ -187,9 +184,9 @@ bool store::load(base::decoder& in) {
   std::uint16_t format = 0;
   if (!in.value(format))
     return false;
-  if (format != plain_format && format != format_with_history)
+  if (format != image_format::plain && format != image_format::with_history)
     return in.fail("a store of the unknown format " + std::to_string(format));
-  if (!(format == plain_format ? loaded.load_plain(in) : loaded.load_with_history(in)))
+  if (!(format == image_format::plain ? loaded.load_plain(in) : loaded.load_with_history(in)))
     return false;
   *this = std::move(loaded);
   return true;

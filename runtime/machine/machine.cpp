@@ -20,7 +20,33 @@ constexpr std::uint16_t image_format = 1;
 /// From the first change of rights on, which stand behind all that.
 constexpr std::uint16_t format_with_rights = 2;
 
+template <class Store>
+result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Store& store,
+                        kv::sessions& sessions, membership::nodes_table& table,
+                        rights::registry& users) {
+  base::decoder f{image};
+  std::uint16_t format = 0;
+  if (f.value(format) && format != image_format && format != format_with_rights)
+    return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
+                                         + ", and this build knows formats up to "
+                                         + std::to_string(format_with_rights));
+  // The decoder notes a failure, and `finish` returns it.
+  static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
+                    && (format == image_format || users.load(f)));
+  return f.finish();
+}
+
 } // namespace
+
+result<outline> outline_of(std::string_view image) {
+  outline out;
+  std::uint64_t log_time_ms = 0;
+  kv::sessions sessions;
+  membership::nodes_table table;
+  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, out.rights); !whole)
+    return whole.error();
+  return out;
+}
 
 void machine::write_head(base::encoder& f) const {
   f.value(rights_.revision() != 0 ? format_with_rights : image_format);
@@ -75,18 +101,11 @@ std::optional<std::pair<log_index, std::string>> machine::continue_image(std::si
 }
 
 result<machine> machine::load(std::string_view image, raft::log_position at) {
-  base::decoder f{image};
-  std::uint16_t format = 0;
-  if (f.value(format) && format != image_format && format != format_with_rights)
-    return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
-                                         + ", and this build knows formats up to "
-                                         + std::to_string(format_with_rights));
   machine out;
   membership::nodes_table table;
-  // The decoder notes a failure, and `finish` returns it.
-  static_cast<void>(f.value(out.log_time_ms_) && f.value(out.store_) && f.value(out.sessions_)
-                    && f.value(table) && (format == image_format || out.rights_.load(f)));
-  if (auto whole = f.finish(); !whole)
+  if (auto whole = read_image(image, out.log_time_ms_, out.store_, out.sessions_, table,
+                              out.rights_);
+      !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
   if (!nodes)
@@ -140,10 +159,8 @@ outcome machine::apply_command(const raft::entry& next) {
     return kv::session_opened{id};
   }
   kv::admission as;
-  if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only)) {
-    const auto judge = judge_of(who);
-    as = {judge.session_owner(), judge.command(*command).error().code};
-  }
+  if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only))
+    as = {rights::session_owner(rights_, who), judge_of(who).command(*command).error().code};
   if (auto* write = std::get_if<kv::session_write>(&command->content))
     return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
@@ -218,7 +235,9 @@ kv::image_facts machine::facts() const {
   kv::image_facts out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
-  out.feature_level = nodes_.feature_level();
+  const bool has_more_than_store = rights_.revision() != 0 || sessions_.has_third_format();
+  out.feature_level = has_more_than_store ? nodes_.feature_level()
+                                          : std::min(nodes_.feature_level(), store_feature_level);
   out.applied = applied_.index;
   out.state_hash = state_hash();
   out.store = store_.current();

@@ -12,6 +12,7 @@
 #include "messages/raft.hpp"
 #include "messages/store.hpp"
 #include "runtime/base/encoder.hpp"
+#include "runtime/kv/image_index.hpp"
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/membership/nodes_config.hpp"
@@ -52,10 +53,24 @@ inline constexpr std::uint16_t store_feature_level = 3;
 /// could have been written since.
 inline constexpr std::uint64_t revisions_skipped = 1'000'000'000;
 
+/// What users have put into an image, which outlives it.
+struct outline {
+  kv::image_index store;
+  rights::registry rights;
+};
+
+result<outline> outline_of(std::string_view image);
+
 class machine {
 public:
   /// The state before the first entry.
   machine() = default;
+  /// The same with what comes from elsewhere. `begin_cluster` follows.
+  machine(kv::store keys, rights::registry users)
+    : store_(std::move(keys)),
+      rights_(std::move(users)) {
+    // nop
+  }
 
   /// Returns the state that an image describes, as of `at`.
   static result<machine> load(std::string_view image, raft::log_position at);

@@ -126,9 +126,16 @@ constexpr std::uint64_t history_share = 8;
 
 } // namespace
 
+std::uint64_t memory_bytes(const kv::store& of) noexcept {
+  return bytes_taken(of.size(), of.bytes());
+}
+
 std::uint64_t memory_bytes(const machine& of) noexcept {
-  const auto& store = of.store();
-  return bytes_taken(store.size(), store.bytes()) + of.sessions().memory_bytes();
+  return memory_bytes(of.store()) + of.sessions().memory_bytes();
+}
+
+std::uint64_t history_bytes_within(std::uint64_t limit, std::uint64_t wanted) noexcept {
+  return limit == 0 ? wanted : std::min(wanted, limit / history_share);
 }
 
 std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool watched) noexcept {
@@ -141,7 +148,7 @@ std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool wa
     return wanted;
   const auto with_history = store.memory_bytes() + of.sessions().memory_bytes();
   const bool scarce = with_history >= limit / 4 * 3;
-  return scarce ? 0 : std::min(wanted, limit / history_share);
+  return scarce ? 0 : history_bytes_within(limit, wanted);
 }
 
 error lack_of_memory(const machine& of, const shared_bytes& command, std::uint64_t limit) {

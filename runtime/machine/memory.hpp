@@ -13,6 +13,7 @@ namespace quorate::machine {
 /// Keys, values and sessions, about, with the snapshot that is beside them at times. History isn't
 /// in it: when memory is scarce, it goes, all but the last change. O(1).
 std::uint64_t memory_bytes(const machine& of) noexcept;
+std::uint64_t memory_bytes(const kv::store& of) noexcept;
 
 /// Why a client's command isn't proposed while `memory_bytes` is `limit` or more; `none`: it may
 /// be. What is in the log is applied by everybody, whatever they have, so it is for the leader to
@@ -37,6 +38,9 @@ std::uint64_t own_keys_reserve(std::uint64_t limit) noexcept;
 /// an eighth of `limit` at most. Where nobody watches and nobody has set a limit, it is a quarter
 /// of the data, or a little where there is little: snapshots and the log are longer by it. O(1).
 std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool watched) noexcept;
+
+/// So much of the history that is wanted as the limit allows at best.
+std::uint64_t history_bytes_within(std::uint64_t limit, std::uint64_t wanted) noexcept;
 
 /// The limit where the operator sets none, in a process that may have so much memory: three
 /// quarters of what the program and its log leave, and a quarter of all at least; never more than

@@ -41,6 +41,10 @@ const std::string& owner_for(const principal& who) noexcept {
   return who.by == proof::connection ? who.user : trusted;
 }
 
+const std::string* session_owner(const registry& rules, const principal& who) noexcept {
+  return is_trusted(who) || !rules.enabled() ? nullptr : &owner_for(who);
+}
+
 judge::judge(const registry& rules, const kv::leases& leases, const principal& who)
   : rules_(rules),
     leases_(leases),
@@ -57,7 +61,7 @@ judge::judge(const registry& rules, const kv::leases& leases, const principal& w
   user_ = rules.find_user(who.user);
   if (user_ == nullptr)
     refusal_ = errc::not_authorised;
-  else if (std::binary_search(user_->roles.begin(), user_->roles.end(), std::string_view{root}))
+  else if (user_->is_root)
     user_ = nullptr;
 }
 
@@ -77,17 +81,10 @@ result<void> judge::root_only() const {
                     "The user " + quoted_key(who_.user) + " hasn't the role root.");
 }
 
-const std::string* judge::session_owner() const noexcept {
-  return is_trusted(who_) || !rules_.enabled() ? nullptr : &owner_for(who_);
-}
-
 /// Of the user's permissions that have the key, the one that reaches furthest; null: there is none.
 const kv::key_range* judge::permitted_from(mode wanted, std::string_view key) const {
   const kv::key_range* out = nullptr;
-  for (const auto& name : user_->roles) {
-    const auto* of_role = rules_.find_role(name);
-    if (of_role == nullptr)
-      continue;
+  for (const auto* of_role : user_->known_roles) {
     const auto& all = wanted == mode::read ? of_role->readable : of_role->writable;
     const auto behind = std::upper_bound(
       all.begin(), all.end(), key, [](std::string_view a, const auto& b) { return a < b.from; });

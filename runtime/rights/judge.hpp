@@ -42,9 +42,6 @@ public:
   /// One that changes nothing. Of a keep-alive, the user only: each lease has a verdict of its own.
   result<void> request(const kv::store_request& what) const;
 
-  /// Whose sessions the principal may use; null: anybody's.
-  const std::string* session_owner() const noexcept;
-
 private:
   const kv::key_range* permitted_from(mode wanted, std::string_view key) const;
   error denial(mode wanted, std::string_view what) const;
@@ -65,5 +62,7 @@ private:
 
 /// Whose a session is that the principal opens. Empty: a node's or an operator's.
 const std::string& owner_for(const principal& who) noexcept;
+/// Whose sessions the principal may use; null: anybody's.
+const std::string* session_owner(const registry& rules, const principal& who) noexcept;
 
 } // namespace quorate::rights

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <type_traits>
 
 namespace quorate::rights {
 
@@ -195,11 +196,28 @@ bool registry::replace(std::map<std::string, Record>& all, const std::string& na
     return false;
   bytes_ = bytes_ - before.size() + after.size();
   sum_ += hash_of_record(after) - hash_of_record(before);
+  [[maybe_unused]] const bool comes_or_goes = known == all.end() || !by;
   if (by)
     all.insert_or_assign(name, std::move(*by));
   else
     all.erase(name);
+  if constexpr (std::is_same_v<Record, user>) {
+    if (const auto changed = all.find(name); changed != all.end())
+      link_roles(changed->second);
+  } else if (comes_or_goes) {
+    for (auto& each : users_)
+      if (has_role(each.second, name))
+        link_roles(each.second);
+  }
   return true;
+}
+
+void registry::link_roles(user& of) const {
+  of.is_root = has_role(of, root);
+  of.known_roles.clear();
+  for (const auto& name : of.roles)
+    if (const auto* found = find_role(name))
+      of.known_roles.push_back(found);
 }
 
 template bool registry::replace(std::map<std::string, user>&, const std::string&,

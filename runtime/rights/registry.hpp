@@ -1,14 +1,15 @@
 // Users, roles and simple tokens, and whether rights are switched on. Replicated like the store:
 // changed by committed entries only, and part of snapshots and of the state's hash.
 //
-// Thread safety: none. Complexity: O(log users) and the size of what changes; to remove a role,
-// O(users).
+// Thread safety: none. Complexity: O(log users) and the size of what changes; to add or remove
+// a role, O(users).
 #pragma once
 
 #include "messages/rights.hpp"
 #include "runtime/base/decoder.hpp"
 #include "runtime/base/encoder.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -23,17 +24,20 @@ namespace quorate::rights {
 /// The name of the user that has to be there, and of the role that allows everything.
 inline constexpr const char* root = "root";
 
-struct user {
-  std::string hash;               ///< Of its password; empty: it has none.
-  std::uint64_t since = 0;        ///< The revision of the rights that gave it that.
-  std::vector<std::string> roles; ///< Ascending.
-};
-
 struct role {
   std::vector<grant> permissions; ///< Ascending by their keys.
   /// What follows from them: ascending, and no two touch each other.
   std::vector<kv::key_range> readable;
   std::vector<kv::key_range> writable;
+};
+
+struct user {
+  std::string hash;               ///< Of its password; empty: it has none.
+  std::uint64_t since = 0;        ///< The revision of the rights that gave it that.
+  std::vector<std::string> roles; ///< Ascending.
+  /// What follows from them, so that a verdict compares no names.
+  std::vector<const role*> known_roles{};
+  bool is_root = false;
 };
 
 struct token {
@@ -44,12 +48,23 @@ struct token {
 
 class registry {
 public:
+  registry() = default;
+  registry(const registry&) = delete; ///< Users point to its roles.
+  registry(registry&&) = default;
+  registry& operator=(const registry&) = delete;
+  registry& operator=(registry&&) = default;
+  ~registry() = default;
+
   /// `none`, or why nothing has changed. The change has passed `kv::check_rights_change`.
   errc apply(const change& what, std::uint64_t log_time_ms);
   /// Why rights can't be switched on now; `none`: they can.
   errc refusal_to_enable() const;
   /// Another cluster begins with these users.
   void end_tokens();
+  /// Tokens that somebody else has signed below that revision don't count.
+  void skip_revisions_to(std::uint64_t revision) noexcept {
+    revision_ = std::max(revision_, revision);
+  }
 
   bool enabled() const noexcept {
     return enabled_;
@@ -65,6 +80,12 @@ public:
   /// Null: there is none.
   const user* find_user(const std::string& name) const;
   const role* find_role(const std::string& name) const;
+  const std::map<std::string, user>& users() const noexcept {
+    return users_;
+  }
+  const std::map<std::string, role>& roles() const noexcept {
+    return roles_;
+  }
   /// The answer, whoever asks.
   result<report> answer(const question& asked, std::uint64_t log_time_ms) const;
 
@@ -85,6 +106,7 @@ private:
   template <class Record>
   bool replace(std::map<std::string, Record>& all, const std::string& name,
                std::optional<Record> by);
+  void link_roles(user& of) const;
   void set_token(const std::string& hash, std::optional<token> to);
   static role role_with(std::vector<grant> permissions);
 

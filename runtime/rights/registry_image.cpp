@@ -54,8 +54,8 @@ void registry::save(base::encoder& out) const {
   out.value(enabled_);
   out.value(revision_);
   out.value(enabled_at_);
-  save_records(out, users_);
   save_records(out, roles_);
+  save_records(out, users_);
   save_records(out, tokens_);
 }
 
@@ -76,8 +76,8 @@ bool registry::load(base::decoder& in) {
   };
   return in.value(enabled_) && in.value(revision_) && in.value(enabled_at_)
          && (revision_ != 0 || in.fail("rights that were never changed aren't saved"))
-         && load_records<user>(in, limits::users_max, take_user)
          && load_records<role>(in, limits::users_max, take_role)
+         && load_records<user>(in, limits::users_max, take_user)
          && load_records<token>(in, limits::tokens_max, take_token);
 }
 

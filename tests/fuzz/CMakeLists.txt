@@ -5,10 +5,10 @@ if(NOT QUORATE_BUILD_ROCKSDB)
 endif()
 
 # The targets alone, and what their inputs are made of.
-set(fuzz_runs disk_runs.cpp entity_runs.cpp peer_runs.cpp tls_runs.cpp web_runs.cpp
+set(fuzz_runs disk_runs.cpp entity_runs.cpp etcd_runs.cpp peer_runs.cpp tls_runs.cpp web_runs.cpp
               "${PROJECT_SOURCE_DIR}/web/body_reader.cpp" "${PROJECT_SOURCE_DIR}/web/http1.cpp" "${PROJECT_SOURCE_DIR}/tests/tls/connected.cpp"
               "${PROJECT_SOURCE_DIR}/tests/wire/examples.cpp")
-set(fuzz_inputs corpora.cpp disk_corpus.cpp entity_corpus.cpp peer_corpus.cpp tls_corpus.cpp web_corpus.cpp
+set(fuzz_inputs corpora.cpp disk_corpus.cpp entity_corpus.cpp etcd_corpus.cpp peer_corpus.cpp tls_corpus.cpp web_corpus.cpp
                 "${PROJECT_SOURCE_DIR}/tests/driver/cluster.cpp")
 
 quorate_test(
@@ -31,7 +31,7 @@ if(QUORATE_BUILD_FUZZERS)
   target_link_libraries(fuzz_inputs PRIVATE quorate_fuzz_runs quorate_sim_parts quorate_runtime_checked GTest::gtest)
   target_link_options(fuzz_inputs PRIVATE -fsanitize=fuzzer-no-link)
   add_custom_target(fuzzers DEPENDS fuzz_inputs)
-  foreach(target IN ITEMS records mark image payload recovery frames messages link options
+  foreach(target IN ITEMS records mark image payload recovery etcd frames messages link options
                         identity certificate dialer acceptor established request fields)
     set(main libfuzzer.cpp)
     if(target MATCHES "^(dialer|established)$" AND NOT QUORATE_SANITIZE)

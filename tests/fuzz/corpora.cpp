@@ -14,6 +14,7 @@ const std::vector<target>& targets() {
     {"image", run_image, image_corpus},
     {"payload", run_payload, payload_corpus},
     {"recovery", run_recovery, recovery_corpus},
+    {"etcd", run_etcd, etcd_corpus, 50'000},
     {"frames", run_frames, frames_corpus},
     {"messages", run_messages, messages_corpus},
     {"link", run_link, link_corpus, 50'000},

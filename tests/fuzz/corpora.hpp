@@ -27,6 +27,7 @@ std::vector<std::string> mark_corpus();
 std::vector<std::string> image_corpus();
 std::vector<std::string> payload_corpus();
 std::vector<std::string> recovery_corpus();
+std::vector<std::string> etcd_corpus();
 std::vector<std::string> frames_corpus();
 std::vector<std::string> messages_corpus();
 std::vector<std::string> link_corpus();

@@ -18,6 +18,7 @@ void run_mark(std::string_view bytes);
 void run_image(std::string_view bytes);
 void run_payload(std::string_view bytes);
 void run_recovery(std::string_view bytes);
+void run_etcd(std::string_view bytes);
 void run_frames(std::string_view bytes);
 void run_messages(std::string_view bytes);
 void run_link(std::string_view bytes);

@@ -86,7 +86,7 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"wire", {"base", "tls"}},
   {"machine", {"base", "kv", "rights", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
-  {"backup", {"base", "membership", "storage", "machine"}},
+  {"backup", {"base", "kv", "rights", "membership", "storage", "machine"}},
   {"client", {"base", "kv"}},
   {"work", {"base", "kv", "client"}},
   {"jobs", {"base", "kv", "client", "work"}},

@@ -34,13 +34,16 @@ json_object object_of_backup(const backup::contents& x) {
           {"bytes", x.bytes},
           {"history_events", x.history_events},
           {"leases", x.leases},
-          {"data_bytes", x.data_bytes}};
+          {"data_bytes", x.data_bytes},
+          {"format", x.format == backup::file_format::etcd ? "etcd" : "quorate"}};
 }
 
 std::string text_of_backup(const backup::contents& x) {
   const auto number = [](std::uint64_t value) { return std::to_string(value); };
-  return table_text({{"saved", time_text(x.made_ms), ""},
-                     {"cluster", printable(x.cluster_name), to_string(x.cluster)},
+  const bool is_own = x.format == backup::file_format::quorate;
+  return table_text({{"saved", is_own ? time_text(x.made_ms) : "-", ""},
+                     {"cluster", is_own ? printable(x.cluster_name) : "-",
+                      is_own ? to_string(x.cluster) : "a snapshot of etcd"},
                      {"revision", number(x.store.value), "of the last write"},
                      {"keys", number(x.keys), ""},
                      {"bytes", number(x.bytes), "of keys and values"},
@@ -124,8 +127,8 @@ int show_backup(call& in) {
 
 // -- restore --------------------------------------------------------------------------------------
 
-constexpr std::array<std::string_view, 5> node_options_taken{"name", "data-dir", "cluster-name",
-                                                             "listen", "advertise"};
+constexpr std::array<std::string_view, 6> node_options_taken{"name",   "data-dir",  "cluster-name",
+                                                             "listen", "advertise", "memory-limit"};
 
 /// As `quorate serve` finds them.
 result<option_list<node_options>> node_from(call& in) {
@@ -153,6 +156,7 @@ backup::restore_options first_node_from(const option_list<node_options>& list) {
   backup::restore_options out;
   out.name = node.name;
   out.address = node.advertise.empty() ? node.listen : node.advertise;
+  out.memory_limit_bytes = node.memory_limit_bytes;
   if (list.source("cluster-name") != option_source::preset)
     out.cluster_name = node.cluster_name;
   return out;
@@ -175,6 +179,18 @@ std::string text_of_restored(const backup::outcome& x, const std::string& direct
                         : "Start " + name + " there.\n");
 }
 
+/// A line every second: so a short run says nothing, and a log isn't flooded.
+auto progress_lines(std::ostream& to) {
+  using clock = std::chrono::steady_clock;
+  constexpr std::chrono::seconds pause{1};
+  return [&to, pause, next = clock::now() + pause](std::uint64_t done, std::uint64_t all) mutable {
+    if (const auto now = clock::now(); now >= next) {
+      next = now + pause;
+      to << "quorate backup restore: " << done * 100 / all << " % read" << std::endl;
+    }
+  };
+}
+
 int restore_backup(call& in) {
   const auto& given = in.given();
   const auto node = node_from(in);
@@ -185,6 +201,11 @@ int restore_backup(call& in) {
     return in.misuse("restore needs --data-dir, or --config with a file that has it.");
   auto as = first_node_from(*node);
   as.nothing_followed = given.has("nothing-followed");
+  as.without_checksum = given.has("without-checksum");
+  as.progress = progress_lines(in.around().err);
+  as.warning = [&in](const std::string& sentence) {
+    in.around().err << "quorate backup restore: warning: " << printable(sentence) << '\n';
+  };
   const auto done = backup::restore(given.operands[0], directory, as);
   if (!done)
     return in.fail(done.error());
@@ -212,6 +233,8 @@ std::vector<option> restore_options() {
     with_value("nothing-followed", "",
                "nobody wrote after the backup: revisions go on with the next one, and "
                "history stays"),
+    with_value("memory-limit", "SIZE", "the node's; a snapshot of etcd with more data is refused"),
+    with_value("without-checksum", "", "take the file member/snap/db of a stopped etcd"),
     with_value("json", "", "one object on standard output, as docs/schemas describes it")};
 }
 
@@ -250,7 +273,7 @@ void add_backup_verbs(verb_table& to) {
                 1,
                 1,
                 "say what is in a backup",
-                "It reads the beginning only.",
+                "It reads the beginning only; of a snapshot of etcd, all.",
                 {{"backup show monday.backup", "of which cluster, when, and how much"}},
                 {json_option()},
                 show_backup});
@@ -259,11 +282,13 @@ void add_backup_verbs(verb_table& to) {
      "FILE",
      1,
      1,
-     "make the first node of a new cluster from a backup",
+     "make the first node of a new cluster from a backup, or a snapshot of etcd",
      "Offline: it writes the data directory of a node that isn't running yet. Doing it twice changes "
      "nothing. The node doesn't begin beside a living cluster: stop that one first.",
      {{"backup restore monday.backup --config /etc/quorate/node.conf", "then start that node"},
-      {"backup restore monday.backup --name n1 --data-dir data/n1", "without a file of options"}},
+      {"backup restore monday.backup --name n1 --data-dir data/n1", "without a file of options"},
+      {"backup restore etcd.db --name n1 --data-dir data/n1 --nothing-followed",
+       "move over from etcd, with the same revisions"}},
      restore_options(),
      restore_backup});
 }

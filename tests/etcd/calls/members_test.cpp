@@ -74,7 +74,6 @@ TEST_F(etcd_cluster, says_how_quorate_does_what_etcds_operators_do) {
   promote.set_id(id_of("n1"));
   EXPECT_EQ(call<pb::MemberPromoteResponse>(promote).status.message,
             "etcdserver: can only promote a learner member");
-  EXPECT_THAT(calls::no_snapshot().message, HasSubstr("quorate backup save"));
 }
 
 TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {

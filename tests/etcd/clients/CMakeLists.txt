@@ -22,6 +22,7 @@ endforeach()
 # `scripts/test --long` installs what they need.
 set_tests_properties(
   etcd_clients.etcd_moves_over_by_a_mirror etcd_clients.node_client etcd_clients.patroni_fails_over
+  etcd_clients.etcd_moves_over_and_back_by_snapshots etcd_clients.patroni_moves_over_and_back
   etcd_clients.node_client_with_rights etcd_clients.patroni_fails_over_with_rights
   etcd_clients.restate_runs_on_three_nodes PROPERTIES TIMEOUT 600 LABELS long)
 

@@ -1,7 +1,7 @@
 # Shared by the scripts beside it, in each of which a real client of etcd uses a cluster: CASE PROGRAM.
 # PROGRAM is `quorate`. With `etcd` it is three of its servers, which shows that the case is right.
 # See tests/cases/lib.sh for the rest.
-beside=$(realpath "${0%/*}")
+beside=$(realpath "${BASH_SOURCE[0]%/*}")
 . "$beside/../../cases/lib.sh"
 python=/usr/bin/python3 # Debian's, which has the packages.
 
@@ -58,6 +58,27 @@ three_nodes() {
     [[ ${etcd_tls:-off} == off ]] || export ETCDCTL_CACERT=$PWD/ca/ca.pem
   fi
   within 20 etcdctl endpoint health || wrong "not every endpoint is healthy"
+}
+
+# real_etcd DIRECTORY option...: one member at the fourth endpoint, which `of_etcd` asks.
+real_etcd() {
+  local client peer
+  client=http://$(endpoint 4) peer=http://$(address 4)
+  command -v etcd >/dev/null || wrong "there is no etcd; scripts/install-packages etcd-server brings it"
+  etcd --data-dir "$@" --listen-client-urls "$client" --advertise-client-urls "$client" --listen-peer-urls "$peer" \
+    --initial-advertise-peer-urls "$peer" --initial-cluster "default=$peer" --logger zap --log-level error 2>>etcd.log &
+  process[etcd]=$!
+  within 60 of_etcd endpoint health || wrong "etcd doesn't start"
+}
+of_etcd() { ETCDCTL_ENDPOINTS=$(endpoint 4) "$(type -P etcdctl)" "$@"; }
+
+# all_of command: the revision, keys and leases that `etcdctl` or `of_etcd` finds, in a form that can be compared.
+all_of() {
+  local lease
+  "$@" get '' --prefix -w json | jq -cS '.header.revision, .kvs[]?'
+  for lease in $("$@" lease list | tail -n +2 | sort); do
+    "$@" lease timetolive "$lease" --keys | sed 's/ remaining([0-9]*s),//'
+  done
 }
 
 # The number of the node that leads, as etcd's clients see it.

@@ -1,0 +1,213 @@
+#include "api/backup/etcd_snapshot.hpp"
+
+#include "quorate/access_control.hpp"
+#include "quorate/node_options.hpp"
+#include "api/backup/backup_file.hpp"
+#include "platform/descriptor.hpp"
+#include "platform/process_memory.hpp"
+#include "runtime/backup/etcd/records.hpp"
+#include "runtime/backup/etcd/snapshot_export.hpp"
+#include "runtime/backup/etcd/snapshot_import.hpp"
+#include "runtime/machine/memory.hpp"
+
+#include <fcntl.h>
+#include <openssl/evp.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+namespace quorate::backup {
+
+namespace {
+
+class sha256 {
+public:
+  static constexpr std::size_t bytes = 32;
+
+  sha256() : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+    is_right_ = state_ != nullptr && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
+  }
+
+  void add(std::string_view x) {
+    is_right_ = is_right_ && EVP_DigestUpdate(state_.get(), x.data(), x.size()) == 1;
+  }
+
+  result<std::string> finish() {
+    std::string out(bytes, '\0');
+    auto* const into = reinterpret_cast<unsigned char*>(out.data());
+    if (!is_right_ || EVP_DigestFinal_ex(state_.get(), into, nullptr) != 1)
+      return make_error(errc::tls_unusable, "OpenSSL has no SHA-256.");
+    return out;
+  }
+
+private:
+  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state_;
+  bool is_right_ = false;
+};
+
+/// A regular file, read in any order.
+class snapshot_file {
+public:
+  explicit snapshot_file(const std::string& name)
+    : file_(::open(name.c_str(), O_RDONLY | O_CLOEXEC)) {
+    // nop
+  }
+
+  /// As `bolt::source`.
+  result<void> read(std::uint64_t offset, std::size_t count, std::string& to) const {
+    to.resize(to.size() + count);
+    while (count > 0) {
+      const auto got = ::pread(file_.get(), &to[to.size() - count], count,
+                               static_cast<off_t>(offset));
+      if (got == 0)
+        return make_error(errc::malformed, "It has become shorter meanwhile.");
+      if (got < 0 && errno != EINTR)
+        return make_error(errc::storage_unreadable,
+                          "It can't be read: " + std::generic_category().message(errno) + '.');
+      offset += static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+      count -= static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+    }
+    return {};
+  }
+
+private:
+  platform::descriptor file_;
+};
+
+/// Returns the SHA-256 of the database, if that is what stands behind it.
+result<std::string> check_sum(const bolt::source& from, std::uint64_t database_bytes,
+                              bool has_sum) {
+  constexpr std::uint64_t piece_bytes = std::uint64_t{1} << 20;
+  sha256 sum;
+  std::string piece;
+  for (std::uint64_t done = 0; done < database_bytes; done += piece_bytes) {
+    if (auto read = from(done, std::min(piece_bytes, database_bytes - done), piece); !read)
+      return read.error();
+    sum.add(piece);
+    piece.clear();
+  }
+  auto found = sum.finish();
+  if (!found || !has_sum)
+    return found;
+  if (auto read = from(database_bytes, sha256::bytes, piece); !read)
+    return read.error();
+  if (piece != *found)
+    return make_error(errc::malformed, "It is damaged: its checksum isn't that of its content.");
+  return found;
+}
+
+head head_of(const machine::machine& state, std::string_view sum, std::uint64_t file_bytes) {
+  const auto part = [sum](std::size_t i) { return *etcd::read_number(sum.substr(8 * i, 8)); };
+  head out;
+  out.is_of_etcd = true;
+  out.image_bytes = file_bytes;
+  out.facts = state.facts();
+  out.facts.cluster_name = node_options{}.cluster_name;
+  out.facts.cluster = fingerprint{part(0), part(1)};
+  out.facts.state_hash = part(2);
+  out.facts.feature_level = state.rights().revision() != 0 ? rights::feature_level
+                                                           : machine::store_feature_level;
+  return out;
+}
+
+void tell_differences(const etcd::imported& x, const std::function<void(const std::string&)>& to) {
+  if (x.keys_without_their_lease != 0)
+    to(std::to_string(x.keys_without_their_lease)
+       + " keys name a lease that the snapshot doesn't have. They stay, without one.");
+  for (const auto& [name, user] : x.state.rights().users())
+    if (!user.hash.empty() && !password_hash::parse(user.hash))
+      to("The user " + name + " needs a new password: its hash isn't bcrypt's with a cost of 4 to "
+         + "15.");
+  if (x.state.rights().enabled())
+    to("Rights are switched on, so start the nodes with TLS: docs/security.md.");
+}
+
+result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file_bytes,
+                                   const restore_options& how) {
+  constexpr std::uint64_t sector_bytes = 512; // Pages are made of them.
+  const bool has_sum = file_bytes % sector_bytes == sha256::bytes;
+  const auto database_bytes = file_bytes - (has_sum ? sha256::bytes : 0);
+  std::uint64_t done = 0;
+  const bolt::source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
+    done += count;
+    if (how.progress)
+      how.progress(std::min(done, 2 * file_bytes), 2 * file_bytes);
+    return file.read(offset, count, to);
+  };
+  const auto layout = bolt::reader::layout_of(from, database_bytes);
+  if (!layout)
+    return layout.error();
+  if (!has_sum && (!how.without_checksum || file_bytes % sector_bytes != 0))
+    return make_error(errc::malformed,
+                      "It doesn't end with a checksum, so it is cut off, or more was added. If it "
+                      "is the file db of a stopped etcd, restore it with --without-checksum.");
+  const auto sum = check_sum(from, database_bytes, has_sum);
+  auto database = sum ? bolt::reader::open(from, *layout) : sum.error();
+  if (!database)
+    return database.error();
+  const auto limit = how.memory_limit_bytes != 0
+                       ? how.memory_limit_bytes
+                       : machine::default_memory_limit(platform::process_memory_bytes());
+  auto found = etcd::import_snapshot(*database, {limit, how.nothing_followed});
+  if (!found)
+    return found.error();
+  if (how.progress)
+    how.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
+  if (how.warning)
+    tell_differences(*found, how.warning);
+  return etcd_snapshot{head_of(found->state, *sum, file_bytes), std::move(found->state)};
+}
+
+} // namespace
+
+bool is_etcd_snapshot(const std::string& file) {
+  std::error_code problem; // A pipe would lose what is read of it.
+  std::string front;
+  return std::filesystem::is_regular_file(file, problem)
+         && snapshot_file{file}.read(0, bolt::page_head_bytes + sizeof bolt::magic, front)
+         && bolt::begins_database(front);
+}
+
+result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& how) {
+  std::error_code problem;
+  const auto bytes = std::filesystem::file_size(file, problem);
+  auto out = problem ? make_error(errc::storage_unreadable, problem.message() + '.')
+                     : read_checked(snapshot_file{file}, bytes, how);
+  if (!out)
+    return about_file(file, out.error());
+  return out;
+}
+
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, log_index applied, const sink& to,
+                                          const save_options& how) {
+  const auto outline = machine::outline_of(image);
+  if (!outline)
+    return outline.error();
+  const auto buckets = etcd::buckets_of(*outline, applied);
+  const auto layout = bolt::measure(buckets);
+  const auto all = layout.bytes() + sha256::bytes;
+  std::uint64_t done = 0;
+  sha256 sum;
+  const auto hand_on = [&](std::string_view bytes) {
+    auto taken = to(bytes);
+    if (taken && how.progress)
+      how.progress(done += bytes.size(), all);
+    return taken;
+  };
+  if (how.progress)
+    how.progress(0, all);
+  auto written = bolt::write(buckets, layout, [&](std::string_view pages) {
+    sum.add(pages);
+    return hand_on(pages);
+  });
+  const auto behind = written ? sum.finish() : written.error();
+  written = behind ? hand_on(*behind) : behind.error();
+  return written ? result<std::uint64_t>{all} : written.error();
+}
+
+} // namespace quorate::backup

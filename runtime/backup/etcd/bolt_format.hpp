@@ -1,0 +1,73 @@
+// The pages of a bbolt database, version 2, as machines with the lowest byte first write them
+// (docs/storage_format.md#snapshots-of-etcd).
+//
+// Thread safety: pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace quorate::backup::bolt {
+
+using page_id = std::uint64_t;
+
+inline constexpr std::uint32_t magic = 0xED0CDAED;
+inline constexpr std::uint32_t version = 2;
+
+enum class page_kind : std::uint16_t { branch = 1, leaf = 2, meta = 4, free_list = 16 };
+
+/// Id, kind, the number of its elements, and how many pages it takes behind its first.
+inline constexpr std::size_t page_head_bytes = 16;
+/// Of a branch: where its key is, the key's length, and a page. Of a leaf: flags, where its key is,
+/// and the lengths of key and value.
+inline constexpr std::size_t element_bytes = 16;
+/// The flag of an element whose value is a bucket: its root and a counter, and with root 0 its
+/// leaf.
+inline constexpr std::uint32_t is_bucket = 1;
+inline constexpr std::size_t bucket_head_bytes = 16;
+/// Of pages 0 and 1, behind their heads. The checksum follows.
+inline constexpr std::size_t meta_bytes = 56;
+
+/// What pages 0 and 1 say of all others.
+struct layout {
+  std::size_t page_bytes = 0;
+  page_id root = 0; ///< Of the tree that has the buckets.
+  std::uint64_t pages = 0;
+
+  std::uint64_t bytes() const noexcept {
+    return pages * page_bytes;
+  }
+};
+
+/// `bytes` has all of it.
+template <class Number>
+Number number_at(std::string_view bytes, std::size_t offset) noexcept {
+  std::uint64_t out = 0;
+  for (std::size_t i = 0; i < sizeof(Number); ++i)
+    out |= std::uint64_t{static_cast<unsigned char>(bytes[offset + i])} << (8 * i);
+  return static_cast<Number>(out);
+}
+
+template <class Number>
+void append_number(std::string& to, std::uint64_t x) {
+  for (std::size_t i = 0; i < sizeof(Number); ++i)
+    to += static_cast<char>(x >> (8 * i));
+}
+
+/// FNV-1a with 64 bits.
+inline std::uint64_t checksum_of(std::string_view meta) noexcept {
+  std::uint64_t out = 0xcbf29ce484222325;
+  for (const auto each : meta)
+    out = (out ^ static_cast<unsigned char>(each)) * 0x100000001b3;
+  return out;
+}
+
+/// Whether a file that begins so is meant to be one.
+inline bool begins_database(std::string_view bytes) noexcept {
+  return bytes.size() >= page_head_bytes + sizeof magic
+         && number_at<std::uint32_t>(bytes, page_head_bytes) == magic;
+}
+
+} // namespace quorate::backup::bolt

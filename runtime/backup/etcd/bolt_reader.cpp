@@ -1,0 +1,198 @@
+#include "runtime/backup/etcd/bolt_reader.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace quorate::backup::bolt {
+
+namespace {
+
+constexpr std::size_t meta_page_bytes = page_head_bytes + meta_bytes + sizeof(std::uint64_t);
+/// The system's own, so 4 to 64 KiB in fact.
+constexpr std::size_t page_bytes_max = std::size_t{1} << 20;
+/// Of a page with its overflow: it has a few values, of which the store takes 2 MiB each.
+constexpr std::uint64_t node_bytes_max = std::uint64_t{256} << 20;
+
+error damaged_page(page_id id, const char* what) {
+  return make_error(errc::malformed, "Page " + std::to_string(id) + " is damaged: " + what + '.');
+}
+
+error cut_off(std::uint64_t has, std::uint64_t needs) {
+  return make_error(errc::malformed, "It is cut off: it has " + std::to_string(has) + " of "
+                                       + std::to_string(needs) + " bytes.");
+}
+
+struct meta_page {
+  layout of;
+  std::uint64_t transaction = 0;
+};
+
+/// None: its checksum is wrong.
+std::optional<meta_page> read_meta(std::string_view page) {
+  const auto meta = page.substr(page_head_bytes);
+  if (!begins_database(page)
+      || number_at<std::uint64_t>(meta, meta_bytes) != checksum_of(meta.substr(0, meta_bytes)))
+    return std::nullopt;
+  return meta_page{{number_at<std::uint32_t>(meta, 8), number_at<page_id>(meta, 16),
+                    number_at<std::uint64_t>(meta, 40)},
+                   number_at<std::uint64_t>(meta, 48)};
+}
+
+page_kind kind_of_page(std::string_view page) {
+  return number_at<page_kind>(page, sizeof(page_id));
+}
+
+/// None: they don't fit into the page.
+std::optional<std::size_t> count_elements(std::string_view page) {
+  const std::size_t count = number_at<std::uint16_t>(page, 10);
+  return page_head_bytes + count * element_bytes <= page.size() ? std::optional{count}
+                                                                : std::nullopt;
+}
+
+} // namespace
+
+// -- the whole ------------------------------------------------------------------------------------
+
+/// The later of the two counts. The second may be torn, in the database of a member that died.
+result<layout> reader::layout_of(const source& from, std::uint64_t file_bytes) {
+  std::string pages;
+  if (file_bytes < meta_page_bytes)
+    return cut_off(file_bytes, meta_page_bytes);
+  if (auto read = from(0, meta_page_bytes, pages); !read)
+    return read.error();
+  auto meta = read_meta(pages);
+  if (!meta || meta->of.page_bytes < meta_page_bytes || meta->of.page_bytes > page_bytes_max)
+    return damaged_page(0, "it isn't the head of a database");
+  if (const auto its = number_at<std::uint32_t>(pages, page_head_bytes + 4); its != version)
+    return make_error(errc::storage_format_newer, "It is a bbolt database of version "
+                                                    + std::to_string(its)
+                                                    + ", and this build reads version 2.");
+  const auto page_bytes = meta->of.page_bytes;
+  if (file_bytes >= 2 * page_bytes) {
+    if (auto read = from(page_bytes, meta_page_bytes, pages); !read)
+      return read.error();
+    const auto second = read_meta(std::string_view{pages}.substr(meta_page_bytes));
+    if (second && second->transaction > meta->transaction && second->of.page_bytes == page_bytes)
+      meta = second;
+  }
+  if (meta->of.pages > file_bytes / page_bytes)
+    return cut_off(file_bytes, meta->of.bytes());
+  return meta->of;
+}
+
+reader::reader(source from, const layout& as)
+  : from_(std::move(from)),
+    layout_(as),
+    claimed_(as.pages) {
+  // nop
+}
+
+result<reader> reader::open(source from, const layout& as) {
+  constexpr std::size_t buckets_max = 100; // etcd has ten.
+  reader out{std::move(from), as};
+  const visitor note = [&out](std::string_view name, std::string_view bucket) -> result<void> {
+    const bool is_one = bucket.size() >= bucket_head_bytes && name.size() <= out.layout_.page_bytes
+                        && bucket.size() <= out.layout_.page_bytes;
+    if (!is_one || out.buckets_.size() == buckets_max)
+      return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+    out.buckets_.emplace(name, bucket);
+    return {};
+  };
+  if (auto read = out.read_tree(as.root, {note, is_bucket}); !read)
+    return read.error();
+  return out;
+}
+
+result<void> reader::for_each(std::string_view bucket, const visitor& visit) {
+  const auto found = buckets_.find(bucket);
+  if (found == buckets_.end())
+    return {};
+  walk in{visit};
+  if (const auto root = number_at<page_id>(found->second, 0); root != 0)
+    return read_tree(root, std::move(in));
+  const auto leaf = std::string_view{found->second}.substr(bucket_head_bytes);
+  if (leaf.size() < page_head_bytes)
+    return damaged_page(layout_.root, "a bucket in it is too short");
+  return take_leaf(layout_.root, leaf, in);
+}
+
+// -- pages ----------------------------------------------------------------------------------------
+
+result<void> reader::read_tree(page_id root, walk in) {
+  if (!claim(root))
+    return damaged_page(root, "it isn't there, or belongs to two trees");
+  in.ahead.push_back(root);
+  for (std::string page; !in.ahead.empty();) {
+    const auto id = in.ahead.back();
+    in.ahead.pop_back();
+    auto taken = read_page(id, page);
+    if (taken)
+      taken = kind_of_page(page) == page_kind::branch ? take_branch(id, page, in)
+                                                      : take_leaf(id, page, in);
+    if (!taken)
+      return taken;
+  }
+  return {};
+}
+
+bool reader::claim(page_id id) {
+  if (id < 2 || id >= layout_.pages || claimed_[id])
+    return false;
+  claimed_[id] = true;
+  return true;
+}
+
+result<void> reader::read_page(page_id id, std::string& to) {
+  const auto page_bytes = layout_.page_bytes;
+  to.clear();
+  if (auto read = from_(id * page_bytes, page_bytes, to); !read)
+    return read;
+  if (number_at<page_id>(to, 0) != id)
+    return damaged_page(id, "it has another one's number");
+  const std::uint64_t overflow = number_at<std::uint32_t>(to, 12);
+  if (overflow * page_bytes >= node_bytes_max)
+    return damaged_page(id, "it is longer than 256 MiB");
+  for (std::uint64_t i = 1; i <= overflow; ++i)
+    if (!claim(id + i))
+      return damaged_page(id, "it reaches into another page, or behind the last");
+  return overflow == 0 ? result<void>{} : from_((id + 1) * page_bytes, overflow * page_bytes, to);
+}
+
+result<void> reader::take_branch(page_id id, std::string_view page, walk& in) {
+  const auto count = count_elements(page).value_or(0);
+  if (count == 0)
+    return damaged_page(id, "it has no children, or more than fit");
+  for (auto i = count; i-- > 0;) {
+    in.ahead.push_back(number_at<page_id>(page, page_head_bytes + i * element_bytes + 8));
+    if (!claim(in.ahead.back()))
+      return damaged_page(id, "it names a page that isn't there, or that another one names");
+  }
+  return {};
+}
+
+result<void> reader::take_leaf(page_id id, std::string_view page, walk& in) {
+  const auto count = count_elements(page);
+  if (kind_of_page(page) != page_kind::leaf || !count)
+    return damaged_page(id, "it is neither a branch nor a leaf");
+  std::uint64_t end = page_head_bytes + *count * element_bytes; // Records follow each other.
+  for (std::size_t i = 0; i < *count; ++i) {
+    const auto element = page_head_bytes + i * element_bytes;
+    const auto field = [&](std::size_t which) -> std::uint64_t {
+      return number_at<std::uint32_t>(page, element + 4 * which);
+    };
+    const auto from = element + field(1);
+    if (from < std::exchange(end, from + field(2) + field(3)) || end > page.size())
+      return damaged_page(id, "a record lies outside of its place");
+    if (field(0) != in.flags)
+      return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+    const auto key = page.substr(from, field(2));
+    if (key <= in.last_key)
+      return damaged_page(id, "its keys don't ascend");
+    in.last_key = key;
+    if (auto taken = in.visit(key, page.substr(from + key.size(), field(3))); !taken)
+      return taken;
+  }
+  return {};
+}
+
+} // namespace quorate::backup::bolt

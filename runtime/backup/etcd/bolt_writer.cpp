@@ -1,0 +1,181 @@
+#include "runtime/backup/etcd/bolt_writer.hpp"
+
+#include "runtime/base/check.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace quorate::backup::bolt {
+
+namespace {
+
+constexpr page_id free_list_page = 2;
+/// What the sink gets at once, about.
+constexpr std::size_t output_bytes = std::size_t{256} << 10;
+
+/// Numbers the pages, and hands them on.
+class page_output {
+public:
+  /// `to` null: they are only counted.
+  page_output(std::size_t page_bytes, const sink* to) : page_bytes_(page_bytes), to_(to) {
+    // nop
+  }
+
+  /// What a page of so many bytes takes.
+  std::size_t rounded(std::size_t bytes) const noexcept {
+    return (bytes + page_bytes_ - 1) / page_bytes_ * page_bytes_;
+  }
+
+  page_id add(page_kind kind, std::size_t count, std::string_view front, std::string_view back) {
+    const auto bytes = rounded(page_head_bytes + front.size() + back.size());
+    const auto id = std::exchange(next_, next_ + bytes / page_bytes_);
+    if (to_ == nullptr || !outcome_)
+      return id;
+    const auto end = waiting_.size() + bytes;
+    append_number<page_id>(waiting_, id);
+    append_number<std::uint16_t>(waiting_, static_cast<std::uint16_t>(kind));
+    append_number<std::uint16_t>(waiting_, count);
+    append_number<std::uint32_t>(waiting_, next_ - id - 1);
+    waiting_.append(front).append(back).resize(end);
+    if (waiting_.size() >= output_bytes)
+      static_cast<void>(flush());
+    return id;
+  }
+
+  result<void> flush() {
+    if (outcome_ && !waiting_.empty())
+      outcome_ = (*to_)(waiting_);
+    waiting_.clear();
+    return outcome_;
+  }
+
+  std::uint64_t pages() const noexcept {
+    return next_;
+  }
+
+private:
+  const std::size_t page_bytes_;
+  const sink* const to_;
+  page_id next_ = 0;
+  std::string waiting_;
+  result<void> outcome_;
+};
+
+struct written_page {
+  std::string first_key;
+  page_id id = 0;
+};
+
+/// Fills the pages of one level of a tree, from the left.
+class level_writer {
+public:
+  level_writer(page_output& out, page_kind kind) : out_(out), kind_(kind) {
+    // nop
+  }
+
+  /// `tag`: a leaf's flags, or a branch's page. `stays`: it doesn't begin a page.
+  void add(std::string_view key, std::string_view value, std::uint64_t tag, bool stays = false) {
+    const auto taken = page_head_bytes + elements_.size() * element_bytes + data_.size();
+    const bool fits = taken + element_bytes + key.size() + value.size() <= out_.rounded(taken);
+    if (!fits && !stays && elements_.size() >= 2)
+      end_page();
+    elements_.push_back({data_.size(), key.size(), value.size(), tag});
+    data_.append(key).append(value);
+  }
+
+  /// One page at least.
+  std::vector<written_page> finish() {
+    end_page();
+    return std::move(written_);
+  }
+
+private:
+  struct element {
+    std::size_t offset = 0; ///< In `data_`.
+    std::size_t key_bytes = 0;
+    std::size_t value_bytes = 0;
+    std::uint64_t tag = 0;
+  };
+
+  void end_page() {
+    std::string table;
+    for (const auto& each : elements_) {
+      if (kind_ == page_kind::leaf)
+        append_number<std::uint32_t>(table, each.tag);
+      const auto own_offset = table.size() / element_bytes * element_bytes;
+      append_number<std::uint32_t>(table,
+                                   elements_.size() * element_bytes + each.offset - own_offset);
+      append_number<std::uint32_t>(table, each.key_bytes);
+      if (kind_ == page_kind::leaf)
+        append_number<std::uint32_t>(table, each.value_bytes);
+      else
+        append_number<page_id>(table, each.tag);
+    }
+    written_.push_back({data_.substr(0, elements_.empty() ? 0 : elements_.front().key_bytes),
+                        out_.add(kind_, elements_.size(), table, data_)});
+    elements_.clear();
+    data_.clear();
+  }
+
+  page_output& out_;
+  const page_kind kind_;
+  std::vector<element> elements_;
+  std::string data_;
+  std::vector<written_page> written_;
+};
+
+/// Returns the root. No branch has one child only: bbolt aborts when it erases below such a one.
+page_id write_branches(page_output& out, std::vector<written_page> below) {
+  while (below.size() > 1) {
+    level_writer branches{out, page_kind::branch};
+    for (const auto& each : below)
+      branches.add(each.first_key, {}, each.id, &each == &below.back());
+    below = branches.finish();
+  }
+  return below.front().id;
+}
+
+void write_meta(page_output& out, const layout& plan, std::uint64_t transaction) {
+  std::string meta;
+  for (const std::uint64_t each :
+       {std::size_t{magic}, std::size_t{version}, plan.page_bytes, std::size_t{0}})
+    append_number<std::uint32_t>(meta, each);
+  for (const auto each : {plan.root, std::uint64_t{0}, free_list_page, plan.pages, transaction})
+    append_number<std::uint64_t>(meta, each);
+  append_number<std::uint64_t>(meta, checksum_of(meta));
+  out.add(page_kind::meta, 0, meta, {});
+}
+
+/// Returns the root.
+page_id write_pages(page_output& out, const buckets& all, const layout& plan) {
+  write_meta(out, plan, 2); // The next transaction takes the place of the lower number.
+  write_meta(out, plan, 1);
+  out.add(page_kind::free_list, 0, {}, {});
+  level_writer names{out, page_kind::leaf};
+  for (const auto& [name, records] : all) {
+    level_writer leaves{out, page_kind::leaf};
+    records([&leaves](std::string_view key, std::string_view value) { leaves.add(key, value, 0); });
+    std::string bucket;
+    append_number<page_id>(bucket, write_branches(out, leaves.finish()));
+    bucket.resize(bucket_head_bytes);
+    names.add(name, bucket, is_bucket);
+  }
+  return write_branches(out, names.finish());
+}
+
+} // namespace
+
+layout measure(const buckets& all, std::size_t page_bytes) {
+  page_output counted{page_bytes, nullptr};
+  const auto root = write_pages(counted, all, {page_bytes, 0, 0});
+  return {page_bytes, root, counted.pages()};
+}
+
+result<void> write(const buckets& all, const layout& plan, const sink& to) {
+  page_output out{plan.page_bytes, &to};
+  const auto root = write_pages(out, all, plan);
+  QUORATE_CHECK(root == plan.root && out.pages() == plan.pages, "pages", out.pages());
+  return out.flush();
+}
+
+} // namespace quorate::backup::bolt

@@ -1,0 +1,79 @@
+// As much of protobuf's encoding as etcd's five records have. The library would be loaded by each
+// program that links quorate, for these few lines.
+//
+// Thread safety: pure functions. Complexity: linear.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::backup::protobuf {
+
+enum wire_type : std::uint8_t { varint = 0, fixed64 = 1, with_length = 2, fixed32 = 5 };
+
+inline void append_varint(std::string& to, std::uint64_t x) {
+  for (; x >= 0x80; x >>= 7)
+    to += static_cast<char>(x | 0x80);
+  to += static_cast<char>(x);
+}
+
+/// Zero is left out.
+inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x) {
+  if (x == 0)
+    return;
+  append_varint(to, field << 3 | varint);
+  append_varint(to, x);
+}
+
+/// Also a message within another one, which counts even if it is empty.
+inline void append_message(std::string& to, std::uint64_t field, std::string_view x) {
+  append_varint(to, field << 3 | with_length);
+  append_varint(to, x.size());
+  to += x;
+}
+
+/// None are left out.
+inline void append_bytes(std::string& to, std::uint64_t field, std::string_view x) {
+  if (!x.empty())
+    append_message(to, field, x);
+}
+
+inline std::optional<std::uint64_t> take_varint(std::string_view& from) {
+  std::uint64_t out = 0;
+  for (unsigned shift = 0; shift < 64 && !from.empty(); shift += 7) {
+    const std::uint64_t byte = static_cast<unsigned char>(from.front());
+    from.remove_prefix(1);
+    out |= (byte & 0x7f) << shift;
+    if (byte < 0x80)
+      return out;
+  }
+  return std::nullopt;
+}
+
+/// Calls `visit(field, number, bytes)` for each field; what it doesn't have is zero or empty.
+/// False: that is no message.
+template <class Visit>
+bool read_fields(std::string_view from, Visit visit) {
+  while (!from.empty()) {
+    const auto tag = take_varint(from);
+    if (!tag)
+      return false;
+    const auto type = *tag & 7;
+    std::optional<std::uint64_t> number;
+    if (type == varint || type == with_length)
+      number = take_varint(from);
+    else if (type == fixed64 || type == fixed32)
+      number = type == fixed64 ? 8 : 4;
+    const std::uint64_t length = type == varint ? 0 : number.value_or(0);
+    if (!number || length > from.size())
+      return false;
+    visit(*tag >> 3, type == varint ? *number : 0, from.substr(0, length));
+    from.remove_prefix(length);
+  }
+  return true;
+}
+
+} // namespace quorate::backup::protobuf

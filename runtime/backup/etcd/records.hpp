@@ -1,0 +1,86 @@
+// What etcd keeps in the buckets of its database, as bytes and back
+// (docs/storage_format.md#snapshots-of-etcd).
+//
+// Thread safety: pure functions. What reads takes any bytes; views are parts of them.
+#pragma once
+
+#include "quorate/types.hpp"
+#include "messages/rights.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::backup::etcd {
+
+namespace names {
+
+inline constexpr const char* keys = "key";
+inline constexpr const char* leases = "lease";
+inline constexpr const char* users = "authUsers";
+inline constexpr const char* roles = "authRoles";
+
+inline constexpr const char* auth = "auth";
+inline constexpr const char* auth_enabled = "authEnabled";
+inline constexpr const char* auth_revision = "authRevision";
+
+inline constexpr const char* meta = "meta";
+inline constexpr const char* consistent_index = "consistent_index";
+inline constexpr const char* finished_compaction = "finishedCompactRev";
+inline constexpr const char* scheduled_compaction = "scheduledCompactRev";
+inline constexpr const char* storage_version = "storageVersion";
+
+} // namespace names
+
+/// Eight bytes, the highest first.
+std::string number_bytes(std::uint64_t x);
+std::optional<std::uint64_t> read_number(std::string_view bytes);
+
+/// What a change stands under in the bucket of keys.
+struct position {
+  revision at{};
+  std::uint64_t step = 0; ///< Within its transaction.
+  bool erases = false;
+};
+
+struct key_value {
+  std::string_view key{};
+  revision created{};
+  revision modified{};
+  std::uint64_t version = 0;
+  std::string_view value{};
+  lease_id lease{};
+};
+
+struct lease {
+  lease_id id{};
+  std::uint64_t ttl_s = 0;
+};
+
+struct user {
+  std::string name{};
+  std::string hash{}; ///< Empty: it has no password.
+  std::vector<std::string> roles{};
+};
+
+struct role {
+  std::string name{};
+  std::vector<rights::grant> permissions{}; ///< Some may have no key in their range.
+};
+
+std::string bytes_of(const position& x);
+std::string bytes_of(const key_value& x);
+std::string bytes_of(const lease& x);
+std::string bytes_of(const user& x);
+std::string bytes_of(const role& x);
+
+/// None: the bytes aren't one.
+std::optional<position> read_position(std::string_view bytes);
+std::optional<key_value> read_key_value(std::string_view bytes);
+std::optional<lease> read_lease(std::string_view bytes);
+std::optional<user> read_user(std::string_view bytes);
+std::optional<role> read_role(std::string_view bytes);
+
+} // namespace quorate::backup::etcd

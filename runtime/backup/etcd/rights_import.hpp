@@ -1,0 +1,17 @@
+// The users and roles of etcd's database. Each is added as an operator would add it, so the same
+// limits hold.
+//
+// Thread safety: a pure function. Complexity: that of the changes.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "runtime/backup/etcd/bolt_reader.hpp"
+#include "runtime/rights/registry.hpp"
+
+namespace quorate::backup::etcd {
+
+/// Switched on if they were. Their revision is above etcd's, so no token of that one counts.
+/// Errors: the reader's; `malformed`; `too_many_rights`.
+result<rights::registry> import_rights(bolt::reader& from);
+
+} // namespace quorate::backup::etcd

@@ -1,0 +1,149 @@
+#include "runtime/backup/etcd/snapshot_import.hpp"
+
+#include "runtime/backup/etcd/records.hpp"
+#include "runtime/backup/etcd/rights_import.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/validation.hpp"
+#include "runtime/machine/memory.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+namespace quorate::backup::etcd {
+
+namespace {
+
+/// Half of what etcd's numbers hold: revisions are skipped and added from there.
+constexpr revision revision_max{std::uint64_t{1} << 62};
+
+error about_revision(errc code, revision at, const std::string& what) {
+  return make_error(code, "Revision " + std::to_string(at.value) + ": " + what);
+}
+
+/// Up to which revision it is compacted. etcd completes one that was under way, too.
+result<revision> read_compaction(bolt::reader& from) {
+  revision out;
+  auto read = from.for_each(names::meta, [&out](auto name, auto value) -> result<void> {
+    if (name == names::storage_version && !value.empty() && value.substr(0, 2) != "3.")
+      return make_error(errc::storage_format_newer, "It is of an etcd that is newer than 3.");
+    if (name != names::finished_compaction && name != names::scheduled_compaction)
+      return {};
+    const auto to = read_position(value);
+    if (!to || to->at > revision_max)
+      return make_error(errc::malformed, "The revision of its compaction is damaged.");
+    out = std::max(out, to->at);
+    return {};
+  });
+  return read ? result<revision>{out} : read.error();
+}
+
+/// Plays the changes of keys into a store, the oldest first.
+class key_replay {
+public:
+  key_replay(revision compacted, const import_options& how)
+    : compacted_(compacted),
+      how_(how),
+      history_bytes_(
+        machine::history_bytes_within(how.memory_limit_bytes, limits::history_bytes_default)) {
+    // nop
+  }
+
+  result<void> take(std::string_view name, std::string_view record) {
+    const auto where = read_position(name);
+    if (!where || !where->at || where->at > revision_max)
+      return about_revision(errc::malformed, store_.current(), "The next revision is damaged.");
+    const auto at = where->at;
+    if (record.empty() && at <= compacted_) // Left by `etcdutl snapshot restore --bump-revision`.
+      return {};
+    const auto x = read_key_value(record);
+    if (!x || x->key.empty() || (!where->erases && !is_put_at(at, *x)))
+      return about_revision(errc::malformed, at, "A key is damaged.");
+    kv::content has;
+    if (!where->erases)
+      has = {shared_bytes::copy_of(x->value), at, x->created, x->version, x->lease, 0};
+    auto fits = kv::check_key(x->key);
+    if (fits)
+      fits = kv::check_value(has.value);
+    if (!fits)
+      return about_revision(fits.error().code, at, fits.error().message + remedy);
+    if (how_.with_history && at > compacted_)
+      store_.begin_history_at(compacted_);
+    store_.replay(x->key, std::move(has), at);
+    return keep_within_limits();
+  }
+
+  kv::store finish() {
+    store_.begin_history_at(std::max(compacted_, store_.current()));
+    return std::move(store_);
+  }
+
+private:
+  static constexpr const char* remedy = " If etcd has less by now, compact it and save again.";
+
+  static bool is_put_at(revision at, const key_value& x) {
+    return x.modified == at && x.created && x.created <= at && x.version != 0;
+  }
+
+  result<void> keep_within_limits() {
+    if (store_.has_history() && store_.history_bytes() > history_bytes_) {
+      kv::housekeeping oldest;
+      oldest.compact_to = store_.surplus(history_bytes_ / 8 * 7); // Not anew for each record.
+      store_.execute(oldest);
+      store_.tidy(std::numeric_limits<std::size_t>::max());
+    }
+    const auto limit = how_.memory_limit_bytes;
+    if (limit == 0 || machine::memory_bytes(store_) <= limit)
+      return {};
+    return about_revision(errc::memory_full, store_.current(),
+                          "Its " + std::to_string(store_.size())
+                            + " keys take more memory than the limit of " + std::to_string(limit)
+                            + " bytes." + remedy);
+  }
+
+  const revision compacted_;
+  const import_options& how_;
+  const std::uint64_t history_bytes_;
+  kv::store store_;
+};
+
+result<void> grant_lease(kv::store& in, std::string_view record) {
+  const auto x = read_lease(record);
+  if (!x || !x->id)
+    return make_error(errc::malformed, "A lease is damaged.");
+  kv::lease_grant grant;
+  grant.lease = x->id;
+  grant.ttl_ms = std::min(x->ttl_s, limits::lease_ttl_ms_max / 1'000) * 1'000;
+  const auto outcome = in.execute(kv::change{grant}).outcome;
+  if (outcome == errc::lease_exists)
+    return make_error(errc::malformed, "It has a lease twice.");
+  return outcome == errc::none ? result<void>{} : make_error(outcome);
+}
+
+} // namespace
+
+result<imported> import_snapshot(bolt::reader& from, const import_options& how) {
+  if (!from.has(names::keys) || !from.has(names::meta))
+    return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+  const auto compacted = read_compaction(from);
+  if (!compacted)
+    return compacted.error();
+  auto users = import_rights(from);
+  if (!users)
+    return users.error();
+  key_replay keys{*compacted, how};
+  auto read = from.for_each(names::keys,
+                            [&keys](auto name, auto record) { return keys.take(name, record); });
+  if (!read)
+    return read.error();
+  auto store = keys.finish();
+  read = from.for_each(names::leases,
+                       [&store](auto, auto record) { return grant_lease(store, record); });
+  if (!read)
+    return read.error();
+  const auto without_lease = store.end_replay();
+  return imported{machine::machine{std::move(store), std::move(*users)}, without_lease};
+}
+
+} // namespace quorate::backup::etcd

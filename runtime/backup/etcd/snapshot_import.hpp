@@ -1,0 +1,32 @@
+// From etcd's database to the state with which a cluster begins (docs/adr/0031).
+//
+// Thread safety: a pure function. Complexity: O(records * log keys). Memory: that of the state.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "runtime/backup/etcd/bolt_reader.hpp"
+#include "runtime/machine/machine.hpp"
+
+#include <cstddef>
+#include <cstdint>
+
+namespace quorate::backup::etcd {
+
+struct import_options {
+  /// What the data may take, at each revision that the file has; 0: any.
+  std::uint64_t memory_limit_bytes = 0;
+  /// The newest of it, as much as a store keeps by default. Else all is compacted.
+  bool with_history = false;
+};
+
+struct imported {
+  machine::machine state; ///< Without nodes.
+  /// Named a lease that the file hasn't, and have none now. etcd keeps them for good, too.
+  std::size_t keys_without_their_lease = 0;
+};
+
+/// Errors: the reader's; `malformed`; `storage_format_newer`; `memory_full`; and for what is beyond
+/// a limit of the store `key_too_large`, `value_too_large`, `too_many_leases`, `too_many_rights`.
+result<imported> import_snapshot(bolt::reader& from, const import_options& how);
+
+} // namespace quorate::backup::etcd

@@ -1,0 +1,98 @@
+#include "runtime/kv/image_index.hpp"
+
+#include "runtime/kv/image_format.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+
+namespace quorate::kv {
+
+namespace {
+
+bool is_earlier_change(const image_index::change& a, const image_index::change& b) {
+  return std::tie(a.at.value, a.key) < std::tie(b.at.value, b.key);
+}
+
+/// `end` after an error, too.
+image_format::part next_part(base::decoder& in) {
+  std::uint8_t out = 0;
+  const bool is_one = in.value(out)
+                      && (out <= static_cast<std::uint8_t>(image_format::part::erased)
+                          || in.fail("there is no such part of a store"));
+  return is_one ? static_cast<image_format::part>(out) : image_format::part::end;
+}
+
+} // namespace
+
+bool image_index::load(base::decoder& in) {
+  std::uint16_t format = 0;
+  std::optional<std::uint64_t> history_limit;
+  if (in.value(format) && format != image_format::with_history)
+    return in.fail("a store of the format " + std::to_string(format));
+  if (!in.value(current_) || !in.value(readable_from_) || !in.value(events_from_)
+      || !in.value(history_limit) || !load_leases(in) || !load_keys(in) || !load_events(in))
+    return false;
+  std::sort(values_.begin(), values_.end(), is_earlier_change);
+  const auto is_whole = [this](const event& x) { return x.erased || value_of(x) != nullptr; };
+  return std::all_of(events_.begin(), events_.end(), is_whole)
+         || in.fail("a key lacks what an event gave it");
+}
+
+bool image_index::load_leases(base::decoder& in) {
+  std::uint64_t count = 0;
+  in.value(count);
+  for (lease_id id; count > 0 && in.value(id); --count)
+    in.value(leases_[id]);
+  return !in.failed();
+}
+
+bool image_index::load_value(base::decoder& in, std::string_view key) {
+  change x{key};
+  if (!in.value(x.at) || !x.at)
+    return !in.failed();
+  if (in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease))
+    values_.push_back(x);
+  return !in.failed();
+}
+
+bool image_index::load_keys(base::decoder& in) {
+  for (std::string_view key; next_part(in) != image_format::part::end;)
+    if (!in.view(key) || !load_value(in, key))
+      return false;
+  return !in.failed();
+}
+
+bool image_index::load_events(base::decoder& in) {
+  auto newest = events_from_;
+  for (auto kind = next_part(in); kind != image_format::part::end; kind = next_part(in)) {
+    event x{{}, {}, kind == image_format::part::erased};
+    if (!in.view(x.key) || !in.value(x.at) || !load_value(in, x.key))
+      return false;
+    if (x.at < newest)
+      return in.fail("an event doesn't fit those before it");
+    newest = x.at;
+    events_.push_back(x);
+  }
+  return !in.failed();
+}
+
+const image_index::change* image_index::value_of(const event& put) const {
+  const change wanted{put.key, put.at};
+  const auto found = std::lower_bound(values_.begin(), values_.end(), wanted, is_earlier_change);
+  return found != values_.end() && !is_earlier_change(wanted, *found) ? &*found : nullptr;
+}
+
+void image_index::for_each(const std::function<void(const change&)>& visit) const {
+  for (auto next = values_.begin(); next != values_.end() && next->at < events_from_; ++next)
+    visit(*next);
+  for (const auto& each : events_)
+    visit(each.erased ? change{each.key, each.at} : *value_of(each));
+}
+
+revision image_index::newest_change() const noexcept {
+  return std::max(values_.empty() ? revision{} : values_.back().at,
+                  events_.empty() ? revision{} : events_.back().at);
+}
+
+} // namespace quorate::kv

@@ -1,0 +1,111 @@
+// The pages of a bbolt database. That etcd reads them, and writes what is read here, is in
+// tests/etcd/clients.
+#include "runtime/base/random.hpp"
+#include "tests/backup/etcd_files.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::backup {
+namespace {
+
+constexpr std::size_t small_page = 128;
+
+database numbered_records(std::uint64_t count, std::uint64_t value_bytes_max) {
+  base::random draw{count};
+  database out{{"empty", {}}, {"many", {}}};
+  for (std::uint64_t i = 0; i < count; ++i)
+    out["many"][std::to_string(i)] = std::string(draw.below(value_bytes_max + 1), 'v');
+  return out;
+}
+
+result<database> records_in(std::string_view file) {
+  auto from = reader_of(file);
+  if (!from)
+    return from.error();
+  database out{{"empty", {}}, {"many", {}}};
+  for (auto& bucket : out) {
+    const auto read = from->for_each(bucket.first, [&bucket](auto key, auto value) {
+      bucket.second.emplace(key, value);
+      return result<void>{};
+    });
+    if (!read)
+      return read.error();
+  }
+  return out;
+}
+
+/// Calls `visit(offset, kind, count)` for each page that has a head.
+template <class Visit>
+void for_each_page(std::string_view file, Visit visit) {
+  for (std::size_t at = 0; at < file.size();
+       at += small_page * (1 + bolt::number_at<std::uint32_t>(file, at + 12)))
+    visit(at, bolt::number_at<bolt::page_kind>(file, at + 8),
+          bolt::number_at<std::uint16_t>(file, at + 10));
+}
+
+std::size_t last_page_of(std::string_view file, bolt::page_kind wanted) {
+  std::size_t out = 0;
+  for_each_page(file, [&](auto at, auto kind, auto) { out = kind == wanted ? at : out; });
+  return out;
+}
+
+TEST(a_bolt_database, gives_back_its_records_however_deep_and_long_they_are) {
+  for (const std::uint64_t count : {0, 1, 2, 50, 3'000})
+    for (const std::size_t page_bytes : {small_page, std::size_t{4'096}}) {
+      const auto records = numbered_records(count, count < 100 ? 20'000 : 40);
+      EXPECT_TRUE(records_in(file_of(records, page_bytes)).value() == records) << count;
+    }
+}
+
+TEST(a_bolt_database, has_no_branch_with_one_child) {
+  int branches = 0;
+  for (std::uint64_t records = 1; records < 300; ++records)
+    for_each_page(file_of(numbered_records(records, 10), small_page),
+                  [&](auto, auto kind, auto count) {
+                    branches += kind == bolt::page_kind::branch ? 1 : 0;
+                    EXPECT_TRUE(kind != bolt::page_kind::branch || count >= 2) << records;
+                  });
+  EXPECT_GT(branches, 1'000);
+}
+
+TEST(a_bolt_database, is_refused_wherever_it_is_cut_off) {
+  const auto file = file_of(numbered_records(20, 10), small_page);
+  for (std::size_t size = 0; size < file.size(); ++size)
+    EXPECT_THAT(records_in(file.substr(0, size)).error().message, testing::HasSubstr("cut off"));
+}
+
+TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {
+  auto file = file_of(numbered_records(20, 10), small_page);
+  const auto branch = last_page_of(file, bolt::page_kind::branch);
+  file.replace(branch + bolt::page_head_bytes + 8, 8, file.substr(branch, 8));
+  EXPECT_THAT(records_in(file).error().message,
+              testing::HasSubstr("Page " + std::to_string(branch / small_page) + " is damaged"));
+}
+
+TEST(a_bolt_database, counts_by_its_first_page_if_the_second_is_torn) {
+  const auto records = numbered_records(20, 10);
+  auto file = file_of(records, small_page);
+  file[small_page + bolt::page_head_bytes + 48] = 9; // A later transaction.
+  file[small_page + bolt::page_head_bytes + 16] = 3; // Another root.
+  EXPECT_TRUE(records_in(file).value() == records);
+}
+
+TEST(a_bolt_database, is_not_written_on_when_its_sink_has_failed) {
+  const bolt::buckets all{{"long", [](const bolt::put& put) {
+                             for (char key = 'a'; key < 'z'; ++key)
+                               put({&key, 1}, std::string(200'000, 'v'));
+                           }}};
+  int calls = 0;
+  const auto written = bolt::write(all, bolt::measure(all), [&calls](auto) -> result<void> {
+    ++calls;
+    return make_error(errc::storage_full);
+  });
+  EXPECT_EQ(written.error().code, errc::storage_full);
+  EXPECT_EQ(calls, 1);
+}
+
+} // namespace
+} // namespace quorate::backup

@@ -1,0 +1,64 @@
+// Databases of etcd in memory, for tests and for the fuzzer.
+#pragma once
+
+#include "runtime/backup/etcd/bolt_reader.hpp"
+#include "runtime/backup/etcd/bolt_writer.hpp"
+#include "runtime/backup/etcd/snapshot_export.hpp"
+#include "runtime/backup/etcd/snapshot_import.hpp"
+#include "runtime/base/check.hpp"
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace quorate::backup {
+
+/// Records by their buckets and keys.
+using database = std::map<std::string, std::map<std::string, std::string>>;
+
+inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
+  std::string out;
+  const auto written = bolt::write(all, bolt::measure(all, page_bytes), [&out](auto bytes) {
+    out += bytes;
+    return result<void>{};
+  });
+  QUORATE_CHECK(written);
+  return out;
+}
+
+inline std::string file_of(const database& from, std::size_t page_bytes = 4'096) {
+  bolt::buckets all;
+  for (const auto& bucket : from)
+    all[bucket.first] = [&bucket](const bolt::put& put) {
+      for (const auto& [key, value] : bucket.second)
+        put(key, value);
+    };
+  return file_of(all, page_bytes);
+}
+
+inline std::string exported(const machine::machine& from, std::size_t page_bytes = 4'096) {
+  const auto image = from.image();
+  const auto outline = machine::outline_of(image);
+  QUORATE_CHECK(outline, "error", to_string(outline.error()));
+  return file_of(etcd::buckets_of(*outline, log_index{9}), page_bytes);
+}
+
+/// `file` outlives it.
+inline result<bolt::reader> reader_of(std::string_view file) {
+  const bolt::source from = [file](std::uint64_t offset, std::size_t count, std::string& to) {
+    QUORATE_CHECK(offset <= file.size() && count <= file.size() - offset, "offset", offset);
+    to += file.substr(offset, count);
+    return result<void>{};
+  };
+  const auto layout = bolt::reader::layout_of(from, file.size());
+  return layout ? bolt::reader::open(from, *layout) : layout.error();
+}
+
+inline result<etcd::imported> imported_from(std::string_view file,
+                                            const etcd::import_options& how = {0, true}) {
+  auto from = reader_of(file);
+  return from ? etcd::import_snapshot(*from, how) : from.error();
+}
+
+} // namespace quorate::backup

@@ -1,0 +1,206 @@
+// A store as etcd's database, and back.
+#include "runtime/backup/etcd/records.hpp"
+#include "runtime/backup/restored.hpp"
+#include "runtime/base/codec.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "tests/backup/etcd_files.hpp"
+#include "tests/backup/saved_store.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+namespace quorate::backup {
+namespace {
+
+namespace names = etcd::names;
+
+/// All keys as they were at that revision; 0: now.
+std::string keys_at(const kv::store& in, std::uint64_t at = 0) {
+  kv::range_query what;
+  what.at = revision{at};
+  const auto found = in.range(what);
+  return found ? base::encode(found->records) : to_string(found.error());
+}
+
+kv::change draw_change(base::random& draw, const kv::store& of) {
+  const lease_id lease{draw.between(1, 3)};
+  if (draw.chance(10))
+    return kv::lease_grant{lease, 1'000 * draw.between(1, 9)};
+  if (draw.chance(4))
+    return kv::lease_revocation{lease};
+  if (draw.chance(3))
+    return kv::compaction{revision{draw.between(1, of.current().value)}};
+  kv::txn out;
+  auto& steps = out.blocks.emplace_back().then;
+  for (char key = 'h'; key >= 'a'; --key) // Not in the order of keys.
+    if (draw.chance(15))
+      steps.emplace_back(kv::put_step{std::string(1, key), std::string(draw.below(300), key),
+                                      draw.chance(30) ? lease : lease_id{}, false, false, false});
+    else if (draw.chance(8))
+      steps.emplace_back(kv::erase_step{kv::only(std::string(1, key)), false});
+  return out;
+}
+
+machine::machine drawn_state(std::uint64_t seed) {
+  base::random draw{seed};
+  kv::store out;
+  out.begin_history();
+  for (auto left = draw.below(150); left > 0; --left) {
+    out.execute(draw_change(draw, out));
+    if (draw.chance(1))
+      out.skip_revisions(1'000);
+  }
+  return {std::move(out), {}};
+}
+
+/// The keys of the events from that revision on, in their order.
+std::string events_from(const kv::store& in, revision first) {
+  std::string out;
+  for (auto i = in.events().from(first); i != in.events().end(); ++i)
+    out += in.events().at(i).key->first + (in.events().at(i).erased ? "-" : "+");
+  return out;
+}
+
+/// What etcd would have written.
+struct etcd_data {
+  void put(std::uint64_t at, const std::string& key, const std::string& value,
+           std::uint64_t lease = 0) {
+    records[names::keys][etcd::bytes_of(etcd::position{revision{at}})] = etcd::bytes_of(
+      etcd::key_value{key, revision{at}, revision{at}, 1, value, lease_id{lease}});
+  }
+  void compact(const char* how, std::uint64_t to) {
+    records[names::meta][how] = etcd::bytes_of(etcd::position{revision{to}});
+  }
+  void add(const etcd::user& x) {
+    records[names::users][x.name] = etcd::bytes_of(x);
+  }
+  result<etcd::imported> import(const etcd::import_options& how = {0, true}) const {
+    return imported_from(file_of(records), how);
+  }
+
+  database records{{names::keys, {}}, {names::meta, {}}};
+};
+
+TEST(an_etcd_snapshot, has_each_readable_revision_of_the_store_that_it_was_made_of) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    SCOPED_TRACE(seed);
+    const auto state = drawn_state(seed);
+    const auto back = imported_from(exported(state, 256));
+    ASSERT_TRUE(back) << to_string(back.error());
+    const auto& was = state.store();
+    const auto& is = back->state.store();
+    ASSERT_EQ(is.current(), was.current());
+    ASSERT_EQ(is.readable_from(), was.readable_from());
+    for (auto at = was.readable_from().value; at <= was.current().value; ++at)
+      ASSERT_EQ(keys_at(is, at), keys_at(was, at)) << at;
+    const revision behind_compaction{was.readable_from().value + 1};
+    EXPECT_EQ(events_from(is, behind_compaction), events_from(was, behind_compaction));
+    EXPECT_EQ(is.leases().hash(), was.leases().hash());
+    EXPECT_EQ(base::decode<kv::store>(base::encode(is)).value().state_hash(), is.state_hash());
+  }
+}
+
+TEST(an_etcd_snapshot, gives_the_same_keys_without_its_history) {
+  const saved_store from;
+  const auto back = imported_from(exported(from.state), {0, false}).value();
+  EXPECT_EQ(keys_at(back.state.store()), keys_at(from.state.store()));
+  EXPECT_EQ(back.state.store().readable_from(), from.state.store().current());
+  EXPECT_EQ(back.state.store().leases().find(lease_id{7})->keys.size(), 1U);
+}
+
+TEST(an_etcd_snapshot, keeps_its_revision_where_only_a_compaction_tells_of_it) {
+  for (const auto* how : {names::finished_compaction, names::scheduled_compaction}) {
+    etcd_data etcd;
+    etcd.put(2, "a", "1");
+    etcd.compact(how, 40);
+    EXPECT_EQ(etcd.import()->state.store().current(), revision{40}) << how;
+  }
+}
+
+TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
+  etcd_data etcd;
+  etcd.put(2, "a", "1");
+  etcd.records[names::keys][etcd::bytes_of(etcd::position{revision{1'002}})] = "";
+  etcd.compact(names::scheduled_compaction, 1'002);
+  etcd.put(1'003, "b", "2");
+  const auto found = etcd.import().value();
+  EXPECT_EQ(found.state.store().size(), 2U);
+  EXPECT_EQ(found.state.store().readable_from(), revision{1'002});
+}
+
+TEST(an_etcd_snapshot, leaves_a_key_whose_lease_is_missing) {
+  etcd_data etcd;
+  etcd.put(2, "a", "1", 77);
+  const auto found = etcd.import().value();
+  EXPECT_EQ(found.keys_without_their_lease, 1U);
+  const auto& store = found.state.store();
+  EXPECT_EQ(base::decode<kv::store>(base::encode(store)).value().state_hash(), store.state_hash());
+}
+
+TEST(an_etcd_snapshot, brings_as_much_of_a_long_history_as_memory_allows) {
+  etcd_data etcd;
+  for (std::uint64_t at = 2; at <= 2'000; ++at)
+    etcd.put(at, "a", std::string(1'000, 'v'));
+  const auto found = etcd.import({800'000, true}).value();
+  const auto& store = found.state.store();
+  EXPECT_LT(store.memory_bytes(), 300'000U);
+  EXPECT_THAT(store.readable_from().value, testing::AllOf(testing::Gt(1'900), testing::Lt(1'950)));
+  EXPECT_TRUE(base::decode<kv::store>(base::encode(store)));
+}
+
+TEST(an_etcd_snapshot, is_refused_beyond_a_limit_with_the_revision) {
+  etcd_data etcd;
+  etcd.put(2, "a", std::string(10'000, 'v'));
+  etcd.put(3, "b", std::string(10'000, 'v'));
+  EXPECT_EQ(etcd.import({30'000, false}).error().code, errc::memory_full);
+  etcd.put(4, "c", std::string(limits::value_bytes_max + 1, 'v'));
+  const auto refusal = etcd.import().error();
+  EXPECT_EQ(refusal.code, errc::value_too_large);
+  EXPECT_THAT(refusal.message, testing::HasSubstr("Revision 4"));
+}
+
+TEST(an_etcd_snapshot, is_not_any_bolt_database) {
+  const auto refusal = imported_from(file_of(database{{"logs", {{"1", "entry"}}}})).error();
+  EXPECT_THAT(refusal.message, testing::HasSubstr("not one of etcd"));
+}
+
+TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
+  using rights::mode;
+  etcd_data etcd;
+  etcd.records[names::auth] = {{names::auth_enabled, "\1"},
+                               {names::auth_revision, etcd::number_bytes(500)}};
+  etcd.add({"app", "hash", {"gone", "shop"}});
+  etcd.records[names::roles]["shop"] = etcd::bytes_of(etcd::role{"shop",
+                                                                 {{mode::read, kv::only("a")},
+                                                                  {mode::write, kv::only("a")},
+                                                                  {mode::read, {"z", "b"}},
+                                                                  {mode::read, {"x", ""}}}});
+  EXPECT_THAT(etcd.import().error().message, testing::HasSubstr("no user root"));
+  etcd.add({"root", "", {"root"}});
+  const auto back = imported_from(exported(etcd.import()->state)).value();
+  const principal app{proof::certificate, "app", 0};
+  EXPECT_TRUE(back.state.judge_of(app).key(mode::read, "a"));
+  EXPECT_TRUE(back.state.judge_of(app).key(mode::write, "a"));
+  EXPECT_TRUE(back.state.judge_of(app).keys(mode::read, {"y", ""}));
+  EXPECT_FALSE(back.state.judge_of(app).key(mode::write, "y"));
+  EXPECT_FALSE(back.state.judge_of(app).key(mode::read, "b"));
+  EXPECT_EQ(back.state.rights().find_user("app")->hash, "hash");
+  const principal of_old_token{proof::jwt, "app", 500};
+  EXPECT_EQ(back.state.judge_of(of_old_token).any_user().error().code, errc::outdated_token);
+}
+
+TEST(an_etcd_snapshot, begins_higher_the_later_it_is_restored) {
+  head about;
+  about.is_of_etcd = true;
+  constexpr std::uint64_t in_2027_ms = 1'800'000'000'000;
+  EXPECT_EQ(skipped(about, in_2027_ms + 1'000) - skipped(about, in_2027_ms), 1'000'000U);
+  EXPECT_LT(skipped(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in JavaScript, too.
+}
+
+} // namespace
+} // namespace quorate::backup
