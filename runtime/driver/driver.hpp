@@ -300,9 +300,8 @@ private:
   void propose(const membership::propose_change& x);
 
   // -- clients and operators (driver_requests.cpp) ------------------------------------------------
-  void propose(request_token token, shared_bytes command, const principal& by);
   void propose(request_token token, const std::optional<kv::write_name>& name, shared_bytes command,
-               const principal& by);
+               const principal& by, const kv::command& read);
   result<log_index> append(request_token token, const std::optional<kv::write_name>& name,
                            shared_bytes command, const principal& by);
   error lack_of_space() const;
@@ -362,7 +361,7 @@ private:
   void change_rights(request_token token, rights::session_change what, const principal& by);
   error refusal_to_enable() const;
   bool may_use_session(const principal& by, kv::session_id session) const;
-  result<void> judge_write(const std::optional<kv::write_name>& name, const shared_bytes& command,
+  result<void> judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
                            const principal& by);
   result<void> judge_watch(const kv::watch_begin& what) const;
   void follow_rights();

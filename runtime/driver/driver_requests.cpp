@@ -20,24 +20,23 @@ void driver::request(request_token token, kv::request content, const principal& 
   if (!takes_part())
     return answer(token, kv::reply{make_error(errc::node_halted)});
   const auto most = replica_ == nullptr || has_history() ? kv::sizes{} : kv::sizes_before_history;
-  if (auto fits = kv::check_request(content, most); !fits)
+  kv::command judged; // Stays the opening of a session unless it is a user's write.
+  if (auto fits = kv::check_request(content, most, is_trusted(by) ? nullptr : &judged); !fits)
     return answer(token, kv::reply{fits.error()});
   if (replica_ == nullptr || departed())
     return answer(token, kv::reply{not_leader()});
   if (auto* asked = std::get_if<kv::read_request>(&content))
     return read(token, std::move(*asked), by);
-  if (auto* asked = std::get_if<kv::write_request>(&content))
-    return propose(token, std::move(asked->command), by);
-  propose(token, kv::make_open_session(), by);
+  auto* write = std::get_if<kv::write_request>(&content);
+  if (write == nullptr)
+    return propose(token, std::nullopt, kv::make_open_session(), by, judged);
+  const auto name = kv::name_of(write->command);
+  propose(token, name, std::move(write->command), by, judged);
 }
 
-void driver::propose(request_token token, shared_bytes command, const principal& by) {
-  const auto name = kv::name_of(command);
-  propose(token, name, std::move(command), by);
-}
-
+/// `read` is the same command, unless `by` is trusted.
 void driver::propose(request_token token, const std::optional<kv::write_name>& name,
-                     shared_bytes command, const principal& by) {
+                     shared_bytes command, const principal& by, const kv::command& read) {
   // Until it has applied an entry of its own term, a leader doesn't know whether there are rights.
   const bool is_judged = !is_trusted(by);
   if (replica_->core.current().role != raft::role_kind::leader || (is_judged && !leads()))
@@ -47,7 +46,7 @@ void driver::propose(request_token token, const std::optional<kv::write_name>& n
   if (is_named && replica_->writes.join(*name, token))
     return;
   if (is_judged)
-    if (const auto may = judge_write(name, command, by); !may)
+    if (const auto may = judge_write(name, read, by); !may)
       return answer(token, kv::reply{may.error()});
   if (is_named && hold_back(token, *name, command, by))
     return;

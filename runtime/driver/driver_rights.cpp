@@ -17,7 +17,9 @@ void driver::change_rights(request_token token, rights::session_change what, con
                        && !replica_->state.rights().enabled();
   if (auto why = enables ? refusal_to_enable() : error{}; why.code != errc::none)
     return answer(token, kv::reply{std::move(why)});
-  propose(token, name, kv::make_rights_entry(std::move(what)), by);
+  kv::command judged;
+  judged.content = what;
+  propose(token, name, kv::make_rights_entry(std::move(what)), by, judged);
 }
 
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
@@ -41,12 +43,12 @@ bool driver::may_use_session(const principal& by, kv::session_id session) const 
 /// Before the log. A repetition passes, because its session has the answer, whatever has become of
 /// the rights since.
 result<void> driver::judge_write(const std::optional<kv::write_name>& name,
-                                 const shared_bytes& command, const principal& by) {
+                                 const kv::command& what, const principal& by) {
   const auto& state = replica_->state;
-  const bool is_of_store = !name || kv::name_of(command);
+  const bool is_of_store = !std::holds_alternative<rights::session_change>(what.content);
   if (!state.rights().enabled() && is_of_store && !by.needs_rights)
     return {};
-  auto may = state.judge_of(by).command(kv::read_command(command).value());
+  auto may = state.judge_of(by).command(what);
   if (may
       || (name && state.sessions().belongs_to(name->session, rights::owner_for(by))
           && !state.sessions().would_execute(name->session, name->sequence)))

@@ -1,6 +1,7 @@
 // Requests that need a store with history: ranges, transactions, leases and images.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
+#include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/validation.hpp"
 #include "runtime/membership/feature_levels.hpp"
@@ -28,7 +29,8 @@ kv::store_reply refusal_of(const error& why) {
 void driver::request(request_token token, kv::store_request content, const principal& by) {
   if (!takes_part())
     return answer(token, kv::reply{make_error(errc::node_halted)});
-  if (auto fits = kv::check_request(content); !fits)
+  kv::command judged;
+  if (auto fits = kv::check_request(content, is_trusted(by) ? nullptr : &judged); !fits)
     return answer(token, refusal_of(fits.error()));
   if (replica_ == nullptr || departed())
     return answer(token, kv::reply{not_leader()});
@@ -39,8 +41,10 @@ void driver::request(request_token token, kv::store_request content, const princ
   auto* change = std::get_if<kv::change_request>(&content);
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
     return answer(token, kv::reply{without_history()});
-  if (change != nullptr)
-    return propose(token, std::move(change->command), by);
+  if (change != nullptr) {
+    const auto name = kv::name_of(change->command);
+    return propose(token, name, std::move(change->command), by, judged);
+  }
   if (const auto* image = std::get_if<kv::image_request>(&content)) {
     const auto may = replica_->state.judge_of(by).request(content);
     return may ? copy_image(token, *image) : answer(token, refusal_of(may.error()));

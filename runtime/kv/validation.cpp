@@ -66,12 +66,16 @@ result<void> check(const open_session_request&, const sizes&) {
   return {};
 }
 
-result<void> check(const write_request& x, const sizes& most) {
-  const auto content = read_write_request(x);
+result<void> check(const write_request& x, const sizes& most, command* read = nullptr) {
+  auto content = read_write_request(x);
   if (!content)
     return content.error();
-  auto numbers = check_numbers(content->sequence, content->ack_below);
-  return numbers ? check_write(content->content, most) : numbers;
+  auto fits = check_numbers(content->sequence, content->ack_below);
+  if (fits)
+    fits = check_write(content->content, most);
+  if (read != nullptr)
+    read->content = std::move(*content);
+  return fits;
 }
 
 result<void> check(const read_request& x, const sizes& most) {
@@ -129,12 +133,16 @@ result<void> check(const txn_read_request& x) {
   return check_txn(x.what);
 }
 
-result<void> check(const change_request& x) {
-  const auto content = read_change_request(x);
+result<void> check(const change_request& x, command* read = nullptr) {
+  auto content = read_change_request(x);
   if (!content)
     return content.error();
-  auto numbers = check_numbers(content->sequence, content->ack_below);
-  return numbers ? check_change(content->content) : numbers;
+  auto fits = check_numbers(content->sequence, content->ack_below);
+  if (fits)
+    fits = check_change(content->content);
+  if (read != nullptr)
+    read->content = std::move(*content);
+  return fits;
 }
 
 result<void> check(const keep_alive_request& x) {
@@ -192,7 +200,9 @@ result<void> check_write(const write& what, const sizes& most) {
   return std::visit([&](const auto& content) { return check(content, most); }, what);
 }
 
-result<void> check_request(const request& what, const sizes& most) {
+result<void> check_request(const request& what, const sizes& most, command* read) {
+  if (const auto* write = std::get_if<write_request>(&what))
+    return check(*write, most, read);
   return std::visit([&](const auto& content) { return check(content, most); }, what);
 }
 
@@ -240,7 +250,9 @@ consistency level_of(const store_request& what) noexcept {
   return status != nullptr ? status->level : consistency::linearizable;
 }
 
-result<void> check_request(const store_request& what) {
+result<void> check_request(const store_request& what, command* read) {
+  if (const auto* change = std::get_if<change_request>(&what))
+    return check(*change, read);
   return std::visit([](const auto& content) { return check(content); }, what);
 }
 

@@ -33,15 +33,15 @@ result<void> check_value(const shared_bytes& value, const sizes& most = {});
 result<void> check_write(const write& what, const sizes& most = {});
 
 /// The same for any request, and `invalid_argument` for sequence numbers that no client counts.
-/// O(1).
-result<void> check_request(const request& what, const sizes& most = {});
+/// O(1). `read` gets the command of a write, so that nobody has to read it again.
+result<void> check_request(const request& what, const sizes& most = {}, command* read = nullptr);
 
 /// How new the answer has to be: `linearizable` where nobody chooses.
 consistency level_of(const store_request& what) noexcept;
 
 /// `malformed`, or what is wrong with a transaction (runtime/kv/txn_rules.hpp), a range, a time or
 /// a level. O(steps²).
-result<void> check_request(const store_request& what);
+result<void> check_request(const store_request& what, command* read = nullptr);
 result<void> check_change(const change& what);
 /// `invalid_argument` for a name that no procedure can have, `value_too_large`. O(1).
 result<void> check_invocation(const invocation& what);
