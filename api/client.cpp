@@ -68,7 +68,11 @@ client::client(std::shared_ptr<state> from) : state_(std::move(from)) {
 }
 
 client client::on_behalf_of(principal who) const {
-  return client{std::make_shared<state>(state_, std::move(who))};
+  return client{std::make_shared<state>(state_, std::move(who), state_->handle().limits())};
+}
+
+client client::within(call_limits limits) const {
+  return client{std::make_shared<state>(state_, state_->handle().who(), std::move(limits))};
 }
 
 // -- put ------------------------------------------------------------------------------------------

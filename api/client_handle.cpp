@@ -20,16 +20,18 @@ client_handle::client_handle(caf::actor clients, actors::client_id id,
   line_->deadline = std::move(deadline);
 }
 
-client_handle::client_handle(const client_handle& first, principal who)
+client_handle::client_handle(const client_handle& first, principal who, call_limits limits)
   : line_(first.line_),
     who_(std::move(who)),
+    limits_(std::move(limits)),
     owns_line_(false) {
   // nop
 }
 
-/// The time until the common deadline.
+/// How long a call may take that begins now.
 std::uint64_t client_handle::left_ms() const {
-  return static_cast<std::uint64_t>(line_->deadline->left().count());
+  const auto left = std::min({line_->deadline->left(), time_until(limits_.until), limits_.each});
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 0));
 }
 
 /// Answers on another thread, as the actor would, so that no callback runs within the call.
@@ -48,7 +50,8 @@ void client_handle::submit(client_side::call what, std::function<void(client_sid
     if (line_->clients)
       return actors::anon_send(line_->clients,
                                actors::client_call{line_->id, std::move(what), std::move(done),
-                                                   std::min(left_ms(), at_most_ms), who_});
+                                                   std::min(left_ms(), at_most_ms), who_,
+                                                   limits_.abandoned});
   }
   refuse(std::move(done));
 }

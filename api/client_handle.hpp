@@ -1,6 +1,7 @@
 // A client's connection to its `clients_actor`. It may outlive the actor system.
 #pragma once
 
+#include "quorate/client.hpp"
 #include "actors/lease_signals.hpp"
 #include "actors/signals.hpp"
 #include "api/callbacks/call_queue.hpp"
@@ -29,8 +30,8 @@ class client_handle {
 public:
   client_handle(caf::actor clients, actors::client_id id, std::shared_ptr<user_threads> users,
                 std::shared_ptr<const common_deadline> deadline);
-  /// By the same line, on behalf of somebody else. It is closed with `first`, and only so.
-  client_handle(const client_handle& first, principal who);
+  /// By the same line, on other terms. It is closed with `first`, and only so.
+  client_handle(const client_handle& first, principal who, call_limits limits);
 
   client_handle(const client_handle&) = delete;
   client_handle& operator=(const client_handle&) = delete;
@@ -64,6 +65,12 @@ public:
   void close();
 
   bool closed() const;
+  const principal& who() const noexcept {
+    return who_;
+  }
+  const call_limits& limits() const noexcept {
+    return limits_;
+  }
 
 private:
   template <class Callback>
@@ -80,6 +87,7 @@ private:
 
   const std::shared_ptr<line> line_;
   const principal who_;
+  const call_limits limits_;
   const bool owns_line_ = true;
 };
 

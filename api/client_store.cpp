@@ -198,8 +198,8 @@ result<erase_result> client::erase(erase_request what) {
 void client::run(txn what, callback<txn_result> done) {
   auto all = api::to_message(what);
   auto call = kv::writes(all) ? client_side::call{kv::change{std::move(all)}}
-                              : client_side::call{kv::store_request{kv::txn_read_request{
-                                std::move(all), kv::consistency::linearizable}}};
+                              : client_side::call{kv::store_request{
+                                kv::txn_read_request{std::move(all), api::to_message(what.level)}}};
   state_->handle().submit(std::move(call), api::answer_callback(std::move(done), to_txn_result));
 }
 

@@ -9,6 +9,15 @@
 
 namespace quorate::api {
 
+/// Zero if it has passed. The maximum stays that.
+inline std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point end) noexcept {
+  using std::chrono::milliseconds;
+  if (end == std::chrono::steady_clock::time_point::max())
+    return milliseconds::max();
+  const auto now = std::chrono::steady_clock::now();
+  return std::chrono::ceil<milliseconds>(std::max(end, now) - now);
+}
+
 class common_deadline {
 public:
   using clock = std::chrono::steady_clock;
@@ -20,11 +29,7 @@ public:
 
   /// How long a call may take that begins now; the maximum if there is no common deadline.
   std::chrono::milliseconds left() const noexcept {
-    using std::chrono::milliseconds;
-    const auto end = end_.load();
-    if (end == clock::time_point::max())
-      return milliseconds::max();
-    return std::max(std::chrono::ceil<milliseconds>(end - clock::now()), milliseconds{0});
+    return time_until(end_.load());
   }
 
 private:

@@ -55,9 +55,9 @@ public:
   }
 
   /// Shares the session of `first`, and keeps that open.
-  state(std::shared_ptr<state> first, principal who)
+  state(std::shared_ptr<state> first, principal who, call_limits limits)
     : api::client_handle_owner(
-      std::make_shared<api::client_handle>(first->handle(), std::move(who))),
+      std::make_shared<api::client_handle>(first->handle(), std::move(who), std::move(limits))),
       work_(first->work_),
       first_(std::move(first)) {
     // nop

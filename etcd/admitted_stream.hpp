@@ -23,6 +23,8 @@ public:
 
   static stream_ptr<Request, Response> open(calls& of, method make, const credentials& shown,
                                             ready_callback on_ready, bool needs_leader) {
+    if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // It is for everybody.
+      return (of.*make)(std::move(on_ready), needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
     constexpr bool is_snapshot = std::is_same_v<Request, pb::SnapshotRequest>;

@@ -4,6 +4,7 @@
 
 #include "etcd/calls/calls.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -60,22 +61,28 @@ admission admission_for([[maybe_unused]] const Request& request) {
     return admission::root_or_operator;
 }
 
+/// A member that is cut off says so in time for a client with the usual 8 s to ask another one.
+inline constexpr std::chrono::milliseconds answer_time_max{6'500};
+
+/// `client`: when it gives up.
 template <class Request, class Response>
-void dispatch(calls& to, const credentials& shown, const Request& request, Response& response,
-              done_callback on_done) {
+void dispatch(calls& to, const credentials& shown, call_limits client, const Request& request,
+              Response& response, done_callback on_done) {
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
     return on_done(request_too_long(bytes));
-  if constexpr (std::is_same_v<Request, pb::AuthenticateRequest>)
+  if constexpr (is_among<Request, pb::AuthenticateRequest, health::HealthCheckRequest>) {
     to.answer(request, response, std::move(on_done));
-  else
+  } else {
+    client.each = answer_time_max;
     to.admit(shown, admission_for(request),
-             [&request, &response, on_done = std::move(on_done)](const outcome& verdict,
-                                                                 calls& as) mutable {
-               if (verdict)
-                 as.answer(request, response, std::move(on_done));
-               else
-                 on_done(verdict);
+             [&request, &response, client = std::move(client),
+              on_done = std::move(on_done)](const outcome& verdict, calls& as) mutable {
+               if (!verdict)
+                 return on_done(verdict);
+               as.limit(std::move(client));
+               as.answer(request, response, std::move(on_done));
              });
+  }
 }
 
 } // namespace quorate::etcd

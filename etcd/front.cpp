@@ -74,6 +74,8 @@ result<void> front_options::validate() const {
     return invalid_option("tls", "it takes all three files, or none of them.");
   if (tokens.ttl < std::chrono::seconds{1} || tokens.ttl > std::chrono::hours{24 * 7})
     return invalid_option("tokens.ttl", "it is 1 s to 7 days.");
+  if (progress_interval < milliseconds{100} || progress_interval > std::chrono::hours{24})
+    return invalid_option("progress_interval", "it is 100 ms to a day.");
   return {};
 }
 
@@ -104,15 +106,16 @@ public:
     url_ = url_of(options_, server_->port());
     auto backend = cluster_of(node_, url_);
     backend.token_ttl = options_.tokens.ttl;
+    backend.progress_interval = options_.progress_interval;
     backend.signer = std::move(*signer);
     status_pages::sources pages{[&of = node_] { return of.status(); }, options_.metrics, nullptr};
     if (backend.may_have_rights)
       pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
     calls_.emplace(std::move(backend));
     tasks_.emplace();
-    status_pages_.emplace(*calls_, *tasks_, std::move(pages));
     gateway_.emplace(*calls_, streams_, *tasks_, pending_calls_);
     grpc_.emplace(*calls_, streams_, *tasks_, pending_calls_);
+    status_pages_.emplace(*calls_, *tasks_, std::move(pages), grpc_->counts(), pending_calls_);
     opened_.set_value();
     return {};
   }

@@ -47,6 +47,9 @@ struct front_options {
   /// allowed.
   bool certificate_optional = false;
   token_options tokens{};
+  /// How often a watch without events reports its progress, if its client has asked for that;
+  /// 100 ms to a day.
+  std::chrono::milliseconds progress_interval{5'000};
 
   /// `invalid_argument`, naming the option and what is allowed.
   result<void> validate() const;

@@ -22,6 +22,11 @@ public:
       none_.notify_all();
   }
 
+  std::size_t count() const {
+    const std::lock_guard guard{mutex_};
+    return count_;
+  }
+
   /// Returns when there are none, or at the deadline.
   void wait_until(std::chrono::steady_clock::time_point deadline) {
     std::unique_lock guard{mutex_};
@@ -29,7 +34,7 @@ public:
   }
 
 private:
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable none_;
   std::size_t count_ = 0;
 };

@@ -1,4 +1,4 @@
-// Every call of the protocol, by its name in gRPC and its path in the gateway.
+// Every call of the protocol, by its name in gRPC and its path in the gateway, if it has one.
 #pragma once
 
 #include "etcd/calls/calls.hpp"
@@ -58,6 +58,8 @@ void visit_calls(Visitor& to) {
   to.template add_call<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>("/etcdserverpb.Auth/RoleDelete", "/auth/role/delete");
   to.template add_call<pb::AuthRoleGrantPermissionRequest, pb::AuthRoleGrantPermissionResponse>("/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant");
   to.template add_call<pb::AuthRoleRevokePermissionRequest, pb::AuthRoleRevokePermissionResponse>("/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke");
+
+  to.template add_call<health::HealthCheckRequest, health::HealthCheckResponse>("/grpc.health.v1.Health/Check", nullptr);
   // clang-format on
 }
 
@@ -74,6 +76,8 @@ void visit_streams(Visitor& to) {
   to.add_stream("/v3electionpb.Election/Observe", "/election/observe", &calls::observe,
                 response_count::many);
   to.add_stream("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", &calls::snapshot,
+                response_count::many);
+  to.add_stream("/grpc.health.v1.Health/Watch", nullptr, &calls::watch_health,
                 response_count::many);
 }
 

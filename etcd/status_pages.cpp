@@ -1,8 +1,7 @@
 #include "etcd/status_pages.hpp"
 
-#include <unistd.h>
+#include "etcd/metrics.hpp"
 
-#include <fstream>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -14,34 +13,20 @@ namespace {
 constexpr auto text = "text/plain; charset=utf-8";
 constexpr auto prometheus_text = "text/plain; version=0.0.4; charset=utf-8";
 
-std::string metric(std::string_view name, std::string_view help, std::uint64_t value) {
-  return "# HELP " + std::string{name} + ' ' + std::string{help} + "\n# TYPE " + std::string{name}
-         + " gauge\n" + std::string{name} + ' ' + std::to_string(value) + '\n';
-}
-
-std::uint64_t resident_bytes() {
-  std::uint64_t whole = 0;
-  std::uint64_t resident = 0;
-  std::ifstream{"/proc/self/statm"} >> whole >> resident;
-  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-}
-
-web::response health(bool healthy, bool as_text) {
-  if (as_text)
-    return {healthy ? 200 : 503, text, healthy ? "ok" : "no answer from the cluster", {}};
-  return {healthy ? 200 : 503,
-          "application/json",
-          healthy ? R"({"health":"true","reason":""})"
-                  : R"({"health":"false","reason":"NO LEADER"})",
-          {}};
+/// Whether the query has `name=value` among its parts.
+bool says(const web::request& asked, const std::string& part) {
+  return ('&' + asked.query + '&').find('&' + part + '&') != std::string::npos;
 }
 
 } // namespace
 
-status_pages::status_pages(calls& of, platform::task_thread& tasks, sources from)
+status_pages::status_pages(calls& of, platform::task_thread& tasks, sources from,
+                           const call_counts& counts, const pending_calls& pending)
   : calls_(of),
     tasks_(tasks),
-    sources_(std::move(from)) {
+    sources_(std::move(from)),
+    counts_(counts),
+    pending_calls_(pending) {
   // nop
 }
 
@@ -50,7 +35,7 @@ bool status_pages::answer(const web::exchange_ptr& exchange) {
   if (path == "/version")
     send_version(exchange);
   else if (path == "/health" || path == "/readyz")
-    tasks_.run([this, exchange, as_text = path == "/readyz"] { send_health(exchange, as_text); });
+    check_health(exchange);
   else if (path == "/livez")
     exchange->answer({200, text, "ok", {}});
   else if (path == "/metrics")
@@ -58,11 +43,6 @@ bool status_pages::answer(const web::exchange_ptr& exchange) {
   else
     return false;
   return true;
-}
-
-bool status_pages::has_leader() const {
-  const auto status = sources_.status();
-  return status && status->leader;
 }
 
 void status_pages::send_version(const web::exchange_ptr& exchange) {
@@ -74,9 +54,15 @@ void status_pages::send_version(const web::exchange_ptr& exchange) {
                     {}});
 }
 
-void status_pages::send_health(const web::exchange_ptr& exchange, bool as_text) {
-  if (!has_leader())
-    return exchange->answer(health(false, as_text));
+void status_pages::check_health(const web::exchange_ptr& exchange) {
+  const auto& asked = exchange->request();
+  const auto known = calls_.known_state();
+  const bool is_local = says(asked, "serializable=true")
+                        || says(asked, "exclude=linearizable_read");
+  if (known.is_full && asked.path == "/health" && !says(asked, "exclude=NOSPACE"))
+    return send_health(exchange, "ALARM NOSPACE");
+  if (!known.has_leader && !is_local)
+    return send_health(exchange, "NO LEADER");
   struct messages {
     pb::RangeRequest request;
     pb::RangeResponse response;
@@ -84,9 +70,23 @@ void status_pages::send_health(const web::exchange_ptr& exchange, bool as_text) 
   const auto kept = std::make_shared<messages>(); // Until the call is answered.
   kept->request.set_key("health");
   kept->request.set_keys_only(true);
-  calls_.answer(kept->request, kept->response, [exchange, kept, as_text](const outcome& result) {
-    exchange->answer(health(result.code == status_code::ok, as_text));
+  kept->request.set_serializable(is_local);
+  calls_.answer(kept->request, kept->response, [this, exchange, kept](const outcome& result) {
+    send_health(exchange, result ? "" : "NO LEADER");
   });
+}
+
+void status_pages::send_health(const web::exchange_ptr& exchange, std::string_view failure) {
+  ++(failure.empty() ? health_successes_ : health_failures_);
+  const auto status = failure.empty() ? 200 : 503;
+  if (exchange->request().path != "/health")
+    return exchange->answer(
+      {status, text, failure.empty() ? "ok" : "no answer from the cluster", {}});
+  const std::string verdict = failure.empty() ? "true" : "false";
+  exchange->answer({status,
+                    "application/json",
+                    R"({"health":")" + verdict + R"(","reason":")" + std::string{failure} + "\"}",
+                    {}});
 }
 
 void status_pages::send_metrics(const web::exchange_ptr& exchange) {
@@ -94,10 +94,9 @@ void status_pages::send_metrics(const web::exchange_ptr& exchange) {
                        ? sources_.guard->refusal(exchange->request(), clearance::any_user)
                        : std::nullopt)
     return exchange->answer(std::move(*refused));
-  auto all = metric("process_resident_memory_bytes", "Resident memory size in bytes.",
-                    resident_bytes())
-             + metric("etcd_server_has_leader", "Whether there is a leader: 1, or 0.",
-                      has_leader() ? 1 : 0);
+  auto all = metrics_text(sources_.status().value_or(node_status{}),
+                          {counts_, pending_calls_.count(), calls_.known_state().leader_changes,
+                           health_successes_, health_failures_});
   if (sources_.metrics)
     all += sources_.metrics();
   exchange->answer({200, prometheus_text, std::move(all), {}});

@@ -3,12 +3,16 @@
 // | path | answer |
 // |---|---|
 // | /version | that of the protocol; some clients decide by it which calls they send |
-// | /health, /readyz | 200 while the cluster answers reads, else 503 |
+// | /health | 200 while the cluster answers reads and has room, else 503 |
+// | /health?serializable=true&exclude=NOSPACE | the node's own answer will do; room doesn't count |
+// | /readyz | 200 while the cluster answers reads; with `?exclude=linearizable_read`, the node |
 // | /livez | 200 |
 // | /metrics | for Prometheus |
 #pragma once
 
 #include "etcd/calls/calls.hpp"
+#include "etcd/grpc/call_counts.hpp"
+#include "etcd/pending_calls.hpp"
 #include "platform/task_thread.hpp"
 #include "web/page_guard.hpp"
 #include "web/server.hpp"
@@ -16,9 +20,12 @@
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace quorate::etcd {
 
@@ -31,23 +38,27 @@ public:
     std::shared_ptr<web::page_guard> guard; ///< Of `/metrics`; null: it is for everybody.
   };
 
-  /// `of` and `tasks` have to outlive it. The sources may block.
-  status_pages(calls& of, platform::task_thread& tasks, sources from);
+  /// All have to outlive it. The sources may block.
+  status_pages(calls& of, platform::task_thread& tasks, sources from, const call_counts& counts,
+               const pending_calls& pending);
 
   /// False: there is no such page.
   bool answer(const web::exchange_ptr& exchange);
 
 private:
-  /// Whether the node knows a leader. Blocks.
-  bool has_leader() const;
   static void send_version(const web::exchange_ptr& exchange);
-  /// `as_text`: one word, instead of the JSON of etcd's `/health`.
-  void send_health(const web::exchange_ptr& exchange, bool as_text);
+  void check_health(const web::exchange_ptr& exchange);
+  /// `failure` empty: there is none.
+  void send_health(const web::exchange_ptr& exchange, std::string_view failure);
   void send_metrics(const web::exchange_ptr& exchange);
 
   calls& calls_;
   platform::task_thread& tasks_;
   const sources sources_;
+  const call_counts& counts_;
+  const pending_calls& pending_calls_;
+  std::atomic<std::uint64_t> health_successes_{0};
+  std::atomic<std::uint64_t> health_failures_{0};
 };
 
 } // namespace quorate::etcd

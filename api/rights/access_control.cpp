@@ -230,7 +230,7 @@ void access_control::admit(principal who, clearance needed, read_level level,
   constexpr std::uint64_t local_ms_max = 1'000;
   const rights::question asked{
     needed == clearance::root ? topic::root : topic::any_user, {}, api::to_message(level)};
-  api::client_handle as{client::state::handle_of(state_->by), who};
+  api::client_handle as{client::state::handle_of(state_->by), who, {}};
   const auto to_verdict = [self = state_, who = std::move(who), level](client_side::answer from) {
     return self->verdict(api::reply_in<rights::report>(std::move(from)), who, level);
   };

@@ -6,10 +6,12 @@
 #include "quorate/node_options_description.hpp"
 #include "service/node_process.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
+#include "apps/quorate/dev.hpp"
 
 #include <iostream>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -57,11 +59,11 @@ result<void> check_etcd(const serve_options& x) {
         "--tls-cert and --tls-key, or listen on 127.0.0.1, or say --insecure.");
 }
 
-result<serve_options> options_from(const po::variables_map& line) {
-  auto node = read_options<node_options>(line);
+result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
+  auto node = read_options(line, is_dev ? dev::node_presets() : node_options{});
   if (!node)
     return node.error();
-  auto process = read_options<process_options>(line, presets_beside(*node));
+  auto process = read_options(line, is_dev ? dev::process_presets(*node) : presets_beside(*node));
   if (!process)
     return process.error();
   serve_options out{std::move(*node), std::move(*process)};
@@ -70,14 +72,14 @@ result<serve_options> options_from(const po::variables_map& line) {
   return out;
 }
 
-int say(const error& why) {
-  std::cerr << "quorate serve: " << why.message << '\n';
+int say_failure(const std::string& verb, const error& why) {
+  std::cerr << "quorate " << verb << ": " << why.message << '\n';
   if (const auto next = advice_for(why.code); !next.empty() && why.code != errc::invalid_argument)
     std::cerr << next << '\n';
   return why.code == errc::invalid_argument ? exit_usage : exit_code_of(why.code);
 }
 
-int run(const serve_options& with, const etcd_starter& etcd) {
+int run(const std::string& verb, const serve_options& with, const etcd_starter& etcd) {
   service::process_end end; // Before there are other threads, which inherit what it does to
                             // signals.
   service::node_process what;
@@ -85,35 +87,42 @@ int run(const serve_options& with, const etcd_starter& etcd) {
   what.process = with.process;
   what.version = QUORATE_VERSION;
   what.exit_code = exit_code_of;
-  if (etcd && with.process.etcd != "off")
-    what.start_beside = [&](node& of, service::node_service& beside) {
-      return etcd(of, with, beside);
-    };
+  what.start_beside = [&](node& of, service::node_service& beside) {
+    result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
+    if (with.process.etcd != "off")
+      front = etcd(of, with, beside);
+    if (front && verb == "dev")
+      if (auto begun = dev::begin(of, with.node, std::cout); !begun)
+        front = begun.error();
+    return front;
+  };
   const auto outcome = service::run(what, end);
   using kind = service::node_process_outcome::kind;
   if (outcome.what == kind::not_started)
-    return say(outcome.why);
+    return say_failure(verb, outcome.why);
   return outcome.what == kind::done ? exit_ok : exit_code_of(outcome.why.code);
 }
 
 } // namespace
 
 int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
+  const std::string verb = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
+  const auto say = [&verb](const error& why) { return say_failure(verb, why); };
   const auto known = all_options();
   const std::vector<std::string> words(argv + 1, argv + argc);
   const auto line = parse_command_line(words, known);
   if (!line)
     return say(line.error());
   if (line->count("help") > 0) {
-    std::cout << usage << known;
+    std::cout << (verb == "dev" ? dev::usage : usage) << known;
     return exit_ok;
   }
-  const auto options = options_from(*line);
+  const auto options = options_from(*line, verb == "dev");
   if (!options)
     return say(options.error());
   if (!etcd && options->process.etcd != "off")
     return say(exec_etcd_program(argc, argv));
-  return run(*options, etcd);
+  return run(verb, *options, etcd);
 }
 
 } // namespace quorate::app

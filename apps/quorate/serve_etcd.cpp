@@ -41,6 +41,7 @@ quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,
   options.certificate_optional = with.process.etcd_tls == "server";
   options.tokens = {with.process.etcd_token_ttl, with.process.etcd_jwt_key,
                     with.process.etcd_jwt_public_key, with.process.etcd_jwt_method};
+  options.progress_interval = with.process.etcd_progress_interval;
   options.metrics = [&beside] { return beside.metrics(); };
   auto made = quorate::etcd::front::start(of, std::move(options));
   if (!made)

@@ -1,5 +1,6 @@
 #include "etcd/calls/call_context.hpp"
 
+#include "etcd/calls/node_figures.hpp"
 #include "etcd/calls/texts.hpp"
 
 #include <algorithm>
@@ -13,7 +14,9 @@ using std::chrono::milliseconds;
 
 /// How old the cluster's state in a response's header may be.
 constexpr milliseconds refresh_interval{1'000};
-/// Until the node has an id in the cluster, and knows its term.
+/// A quarter of the time that it takes to miss a leader.
+constexpr milliseconds attentive_interval{250};
+/// Until the node has an id in the cluster, and knows its term and a leader.
 constexpr milliseconds first_refresh_interval{50};
 /// A node without a term is likely about to join; after that long it is a spare, maybe for months.
 constexpr milliseconds joining_max{10'000};
@@ -32,21 +35,28 @@ call_context::call_context(cluster of)
 void call_context::refresh_status() {
   const auto now = std::chrono::steady_clock::now();
   const auto status = backend_.status();
-  if (status)
+  if (status) {
     headers.update(*status);
+    is_full = etcd::is_full(*status);
+  }
+  has_leader = status && (status->leader || !status->has_log); // One without a log isn't told.
   bool leaderless = false;
   {
     const std::lock_guard guard{mutex_};
-    if (status && (status->leader || !status->has_log)) // A node without a log isn't told who
-                                                        // leads.
+    if (has_leader)
       last_led_ = now;
+    if (status && status->leader && status->current_term != led_term_) {
+      led_term_ = status->current_term;
+      ++leader_changes;
+    }
     leaderless = now - last_led_ > leaderless_max;
   }
   if (leaderless)
     close_streams(refusal(status_code::unavailable, texts::no_leader), false);
   const bool is_spare = headers.member() != 0 && now - started_ > joining_max;
-  timers.run_in(headers.complete() || is_spare ? refresh_interval : first_refresh_interval,
-                [this] { refresh_status(); });
+  const bool is_settled = has_leader && (headers.complete() || is_spare);
+  const auto pause = is_leader_needed ? attentive_interval : refresh_interval;
+  timers.run_in(is_settled ? pause : first_refresh_interval, [this] { refresh_status(); });
 }
 
 void call_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {

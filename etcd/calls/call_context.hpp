@@ -54,6 +54,12 @@ public:
   void stop();
 
   etcd::headers headers;
+  // As of the last look at the node.
+  std::atomic<bool> has_leader{false};
+  std::atomic<bool> is_full{false};
+  std::atomic<std::uint64_t> leader_changes{0};
+  /// Clients count on `has_leader`, so the node is looked at more often.
+  std::atomic<bool> is_leader_needed{false};
   member_list members{backend_};
 
 private:
@@ -71,6 +77,7 @@ private:
   std::vector<open_stream> streams_; ///< With some that have gone, until there are too many.
   std::size_t cleanup_size_ = 64;    ///< With so many, those that have gone are removed.
   bool stopped_ = false;
+  term led_term_{}; ///< The last one that is known to have had a leader.
   const std::chrono::steady_clock::time_point started_;
   std::chrono::steady_clock::time_point last_led_; ///< When there was last known to be a leader.
 

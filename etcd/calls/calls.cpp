@@ -18,7 +18,13 @@ calls::calls(std::shared_ptr<state> of, principal who)
 
 client calls::store() const {
   auto& next = state_->context->next_client();
-  return who_.by == proof::trusted ? next : next.on_behalf_of(who_);
+  auto out = who_.by == proof::trusted ? next : next.on_behalf_of(who_);
+  return limits_ ? out.within(*limits_) : out;
+}
+
+cluster_state calls::known_state() const {
+  const auto& context = *state_->context;
+  return {context.has_leader, context.is_full, context.leader_changes};
 }
 
 calls::~calls() {

@@ -6,20 +6,25 @@
 #include "etcd/calls/outcome.hpp"
 #include "etcd/calls/stream.hpp"
 #include "etcd/proto/election.pb.h"
+#include "etcd/proto/health.pb.h"
 #include "etcd/proto/lock.pb.h"
 #include "etcd/proto/rpc.pb.h"
 #include "web/identity.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace quorate::etcd {
 
 namespace pb = ::etcdserverpb;
 namespace locks = ::v3lockpb;
 namespace elections = ::v3electionpb;
+namespace health = ::quorate_health;
 
 /// The version of etcd whose calls there are. Clients decide by it which calls they may send.
 inline constexpr std::string_view version = "3.5.13";
@@ -30,11 +35,20 @@ using lock_stream = stream<locks::LockRequest, locks::LockResponse>;
 using campaign_stream = stream<elections::CampaignRequest, elections::CampaignResponse>;
 using observe_stream = stream<elections::LeaderRequest, elections::LeaderResponse>;
 using snapshot_stream = stream<pb::SnapshotRequest, pb::SnapshotResponse>;
+using health_stream = stream<health::HealthCheckRequest, health::HealthCheckResponse>;
 
 /// What a request has beside its message.
 struct credentials {
   web::peer from;
-  std::string token; ///< Empty: none. It goes before the certificate.
+  std::string token;         ///< Empty: none. It goes before the certificate.
+  bool needs_leader = false; ///< It is refused at once while there is none.
+};
+
+/// What the endpoint knows of its cluster without asking. At most a second old.
+struct cluster_state {
+  bool has_leader = false;
+  bool is_full = false; ///< Writes are refused because disk or memory is.
+  std::uint64_t leader_changes = 0;
 };
 
 /// What has to be true of a client before its request is looked at.
@@ -61,6 +75,13 @@ public:
   /// This object itself answers as the node.
   using admitted_callback = std::function<void(const outcome&, calls& as)>;
   void admit(const credentials& shown, admission needed, admitted_callback on_admitted);
+
+  /// For what `admit` has made: its single calls end so.
+  void limit(call_limits to) {
+    limits_ = std::move(to);
+  }
+
+  cluster_state known_state() const;
 
   // -- KV -------------------------------------------------------------------------------------------
   void answer(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);
@@ -125,6 +146,12 @@ public:
   /// One is made at a time, and others wait for it.
   std::shared_ptr<snapshot_stream> snapshot(ready_callback on_ready, bool needs_leader = false);
 
+  // -- gRPC's own Health ----------------------------------------------------------------------------
+  /// As etcd's, it says whether this process serves, and nothing of the cluster.
+  static void answer(const health::HealthCheckRequest& request,
+                     health::HealthCheckResponse& response, const done_callback& on_done);
+  std::shared_ptr<health_stream> watch_health(ready_callback on_ready, bool needs_leader = false);
+
   // -- Auth ---------------------------------------------------------------------------------------
   void answer(const pb::AuthStatusRequest& request, pb::AuthStatusResponse& response,
               done_callback on_done);
@@ -169,12 +196,15 @@ private:
   client store() const;
   template <class Fill>
   void answer_by_status(done_callback on_done, Fill fill);
+  template <class Response>
+  void answer_by_hash(revision at, Response& response, done_callback on_done);
   template <class Response, class Ask>
   void answer_by_rights(Response& response, done_callback on_done, Ask ask);
   void clear(principal who, admission needed, bool is_operator, admitted_callback on_admitted);
 
   std::shared_ptr<state> state_;
   const principal who_;
+  std::optional<call_limits> limits_;
   const bool is_first_ = true; ///< Else it is one that `admit` has made.
 };
 

@@ -34,7 +34,7 @@ struct cluster {
   /// Where etcd's clients reach this endpoint: `http://host:port`, or `https`.
   std::string url;
   /// How often a watch without events reports its progress, if its client has asked for that.
-  std::chrono::milliseconds progress_interval{600'000};
+  std::chrono::milliseconds progress_interval{5'000};
   /// Asks another node where clients reach its endpoint; empty: it has none.
   std::function<result<std::string>(const node_record&)> url_of;
   /// False: the node has no TLS, so nobody asks for rights where the store doesn't by itself.

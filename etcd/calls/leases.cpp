@@ -72,8 +72,10 @@ void calls::answer(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiv
 void calls::answer(const pb::LeaseLeasesRequest&, pb::LeaseLeasesResponse& response,
                    done_callback on_done) {
   store().leases(respond<std::vector<lease_state>>(
-    state_, std::move(on_done), [&response](auto& context, const auto& all) {
+    state_, std::move(on_done), [&response](auto& context, std::vector<lease_state> all) {
       context.headers.fill(*response.mutable_header());
+      std::stable_sort(all.begin(), all.end(),
+                       [](const auto& a, const auto& b) { return a.left < b.left; });
       for (const auto& each : all)
         response.add_leases()->set_id(id_of(each.id));
     }));

@@ -1,7 +1,7 @@
-// The service Maintenance, but for snapshots and the change of the leader.
+// The service Maintenance, but for hashes, snapshots and the change of the leader.
+#include "etcd/calls/node_figures.hpp"
 #include "etcd/calls/state.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -10,33 +10,16 @@ namespace quorate::etcd {
 
 namespace {
 
-/// Clients compare 32 bits: replicas with equal content have equal hashes.
-std::uint32_t short_hash(std::uint64_t x) {
-  return static_cast<std::uint32_t>(x ^ (x >> 32U));
-}
-
-/// Whether writes are refused because disk or memory is full.
-bool is_full(const node_status& status) {
-  return status.room != disk_room::enough || memory_taken(status) >= 1;
-}
-
-std::uint64_t value_of(const node_status& status, std::string_view name) {
-  const auto found = std::find_if(status.counters.begin(), status.counters.end(),
-                                  [&](const counter& each) { return each.name == name; });
-  return found != status.counters.end() ? found->value : 0;
-}
-
 void fill(pb::StatusResponse& response, const node_status& status) {
   response.set_version(std::string{version});
-  // Clients take zero for an answer that lacks it.
-  const auto bytes = std::max<std::uint64_t>(value_of(status, "memory_bytes"), 1);
+  const auto bytes = database_bytes(status);
   response.set_dbsize(static_cast<std::int64_t>(bytes));
   response.set_dbsizeinuse(static_cast<std::int64_t>(bytes));
   response.set_leader(member_number(status.leader));
   response.set_raftindex(status.commit.value);
   response.set_raftappliedindex(status.applied.value);
   response.set_raftterm(status.current_term.value);
-  response.set_islearner(status.position.find("voter") == std::string::npos);
+  response.set_islearner(is_learner(status));
   if (!status.leader)
     response.add_errors(std::string{texts::no_leader});
   if (is_full(status))
@@ -85,31 +68,6 @@ void calls::answer(const pb::AlarmRequest& request, pb::AlarmResponse& response,
 void calls::answer(const pb::DefragmentRequest&, pb::DefragmentResponse&,
                    const done_callback& on_done) {
   on_done({});
-}
-
-void calls::answer(const pb::HashRequest&, pb::HashResponse& response, done_callback on_done) {
-  answer_by_status(std::move(on_done), [&response](auto& context, const node_status& status) {
-    context.headers.fill(*response.mutable_header(), status.store);
-    response.set_hash(short_hash(status.state_hash));
-    return outcome{};
-  });
-}
-
-void calls::answer(const pb::HashKVRequest& request, pb::HashKVResponse& response,
-                   done_callback on_done) {
-  answer_by_status(std::move(on_done), [&](auto& context, const node_status& status) {
-    const auto now = static_cast<std::int64_t>(status.store.value);
-    if (request.revision() > now)
-      return refusal(status_code::out_of_range, texts::future);
-    if (request.revision() > 0 && request.revision() < now)
-      return outcome{
-        status_code::unimplemented,
-        "etcdserver: there is a hash of the present revision only: ask for revision 0"};
-    context.headers.fill(*response.mutable_header(), status.store);
-    response.set_hash(short_hash(status.state_hash));
-    response.set_hash_revision(now);
-    return outcome{};
-  });
 }
 
 } // namespace quorate::etcd

@@ -47,7 +47,7 @@ std::vector<pb::Member> member_list::fetch() {
     fetch_nodes(*self);
   const auto own = self ? self->id : node_id{};
   fetch_urls(own);
-  known_urls urls{own, cluster_.url, {}};
+  known_urls urls{own, cluster_.url, {}, cluster_.may_have_rights ? "https://" : "http://"};
   for (const auto& [id, known] : urls_)
     if (!known.url.empty())
       urls.others.emplace(id, known.url);

@@ -15,7 +15,7 @@ std::vector<pb::Member> members_of(const nodes_view& nodes, const known_urls& ur
     pb::Member next;
     next.set_id(member_number(id));
     next.set_name(row.record.name);
-    next.add_peerurls("quorate://" + row.record.address);
+    next.add_peerurls(urls.peer_scheme + row.record.address);
     next.add_clienturls(other != urls.others.end() ? other->second : urls.own_url);
     next.set_islearner(row.role == node_role::outsider || row.role == node_role::learner);
     out.push_back(std::move(next));

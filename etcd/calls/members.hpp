@@ -19,6 +19,7 @@ struct known_urls {
   node_id own{};
   std::string own_url;
   std::map<node_id, std::string> others;
+  std::string peer_scheme = "http://"; ///< Programs take no other ones than etcd's.
 };
 
 /// The nodes that take part in consensus, and the spares that serve clients of etcd. Clients

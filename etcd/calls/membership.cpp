@@ -61,7 +61,7 @@ void calls::answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& r
       });
       if (found == rows.end() || !context.backend().membership)
         return on_done(refusal_with_advice(
-          "nodes join by themselves: start the new one with `quorate serve --seed` "
+          "nodes join by themselves: start the new one with `quorate serve --seeds` "
           "and the address of a member"));
       if (found->record.state != node_state::standby)
         return on_done(
@@ -90,7 +90,8 @@ void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveRespo
       if (!id || !context.backend().membership)
         return on_done(refusal(status_code::not_found, texts::member_unknown));
       auto membership = *context.backend().membership;
-      if (const auto removed = membership.remove(id); !removed)
+      // Below `min_members`, too: etcd's way to replace a member begins so. A majority has to live.
+      if (const auto removed = membership.remove(id, true); !removed)
         return on_done(outcome_of_change(removed.error()));
       context.members.invalidate();
       context.headers.fill(*response.mutable_header());
@@ -128,6 +129,8 @@ void calls::answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse&
   state_->context->blocking_tasks.run(
     [self = state_, &request, &response, on_done = std::move(on_done)] {
       auto& context = *self->context;
+      if (const auto own = context.backend().status(); own && own->leader != own->id)
+        return on_done(refusal(status_code::failed_precondition, "etcdserver: not leader"));
       const auto id = node_of(request.targetid());
       if (!id || !context.backend().membership)
         return on_done(

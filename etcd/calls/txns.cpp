@@ -231,6 +231,13 @@ erase_request to_store(const pb::DeleteRangeRequest& request) {
 
 txn to_store(const pb::TxnRequest& request) {
   txn out;
+  const auto are_local_reads = [](const auto& all) {
+    return std::all_of(all.begin(), all.end(),
+                       [](const pb::RequestOp& x) { return x.request_range().serializable(); });
+  };
+  if (request.success_size() + request.failure_size() > 0 && are_local_reads(request.success())
+      && are_local_reads(request.failure()))
+    out.level = read_level::local;
   std::deque<std::pair<const pb::TxnRequest*, txn*>> waiting{{&request, &out}};
   const auto step_of = [&waiting](const pb::RequestOp& from) -> txn_step {
     switch (from.request_case()) {

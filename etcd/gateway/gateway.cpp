@@ -7,6 +7,8 @@
 #include "etcd/registered_stream.hpp"
 
 #include <array>
+#include <atomic>
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -16,6 +18,9 @@ namespace {
 
 /// Today's name of the protocol, and the older ones that clients still use.
 constexpr std::array<std::string_view, 3> versions{"/v3", "/v3beta", "/v3alpha"};
+
+/// A client that only sends nothing more looks like one that has gone, and still wants its answer.
+constexpr std::chrono::milliseconds half_closed_grace{500};
 
 web::response plain(int status, std::string text) {
   return {status, "text/plain; charset=utf-8", std::move(text), {}};
@@ -124,16 +129,27 @@ bool gateway::answer(const web::exchange_ptr& exchange) {
 
 template <class Request, class Response>
 void gateway::add_call(const char*, const char* path) {
+  if (path == nullptr)
+    return;
   paths_[path] = [this](const web::exchange_ptr& exchange) {
     struct messages {
       Request request;
       Response response;
+      std::atomic<bool> is_abandoned{false};
     };
     const auto kept = std::make_shared<messages>(); // Until the call is answered.
     if (const auto read = read_json(exchange->request().body, kept->request); !read)
       return refuse(exchange, read);
     pending_calls_.add();
-    dispatch(calls_, credentials_of(*exchange), kept->request, kept->response,
+    call_limits client;
+    client.abandoned = {kept, &kept->is_abandoned};
+    exchange->on_disconnect([this, call = std::weak_ptr{kept}] {
+      tasks_.run_in(half_closed_grace, [call] {
+        if (const auto waiting = call.lock())
+          waiting->is_abandoned = true;
+      });
+    });
+    dispatch(calls_, credentials_of(*exchange), std::move(client), kept->request, kept->response,
              [this, exchange, kept](const outcome& result) {
                if (result)
                  exchange->answer({200, "application/json", json_of(kept->response), {}});
@@ -148,6 +164,8 @@ template <class Request, class Response>
 void gateway::add_stream(const char*, const char* path,
                          stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
                          response_count responses) {
+  if (path == nullptr)
+    return;
   paths_[path] = [this, method, responses](const web::exchange_ptr& exchange) {
     Request request;
     if (const auto read = read_json(exchange->request().body, request); !read)

@@ -5,6 +5,7 @@
 #include "web/identity.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -26,6 +27,8 @@ struct grpc_request {
   bool needs_leader = false; ///< The client has sent the metadata `hasleader`.
   web::peer from;
   std::string token{};
+  /// When the client gives up, by `grpc-timeout`.
+  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
 };
 
 /// Sends the responses of a call. Destroyed before `end` or `answer`, it resets the call, so that

@@ -5,6 +5,7 @@
 #include "etcd/grpc/messages.hpp"
 #include "etcd/registered_stream.hpp"
 
+#include <atomic>
 #include <string_view>
 #include <utility>
 
@@ -13,7 +14,7 @@ namespace quorate::etcd {
 namespace {
 
 credentials credentials_of(const grpc_exchange& call) {
-  return {call.request().from, call.request().token};
+  return {call.request().from, call.request().token, call.request().needs_leader};
 }
 
 outcome unreadable() {
@@ -27,9 +28,10 @@ class unary_call final : public grpc_listener,
                          public std::enable_shared_from_this<unary_call<Request, Response>> {
 public:
   unary_call(calls& of, pending_calls& pending, std::shared_ptr<incomplete_messages> total,
-             grpc_exchange_ptr exchange)
+             grpc_exchange_ptr exchange, method_counts& counts)
     : calls_(of),
       pending_calls_(pending),
+      counts_(counts),
       exchange_(std::move(exchange)),
       reader_(std::move(total)) {
     // nop
@@ -55,13 +57,18 @@ public:
   }
 
   void on_closed() override {
-    // The request takes effect all the same.
+    is_abandoned_ = true;
   }
 
 private:
   void dispatch() {
-    etcd::dispatch(calls_, credentials_of(*exchange_), request_, response_,
+    call_limits client;
+    client.until = exchange_->request().deadline;
+    client.abandoned = {this->shared_from_this(), &is_abandoned_};
+    counts_.begin();
+    etcd::dispatch(calls_, credentials_of(*exchange_), std::move(client), request_, response_,
                    [self = this->shared_from_this()](outcome result) {
+                     self->counts_.end(result.code);
                      if (result)
                        self->exchange_->answer(framed(self->response_));
                      else
@@ -77,6 +84,8 @@ private:
 
   calls& calls_;
   pending_calls& pending_calls_;
+  method_counts& counts_;
+  std::atomic<bool> is_abandoned_{false};
   const grpc_exchange_ptr exchange_;
   message_reader reader_;
   bool is_complete_ = false;
@@ -89,11 +98,13 @@ template <class Request, class Response>
 class streaming_call final : public registered_stream<Request, Response>, public grpc_listener {
 public:
   streaming_call(open_streams& streams, platform::task_thread& tasks,
-                 std::shared_ptr<incomplete_messages> total, grpc_exchange_ptr exchange)
+                 std::shared_ptr<incomplete_messages> total, grpc_exchange_ptr exchange,
+                 method_counts& counts)
     : registered_stream<Request, Response>(streams, tasks),
+      counts_(counts),
       exchange_(std::move(exchange)),
       reader_(std::move(total)) {
-    // nop
+    counts_.begin();
   }
 
   void on_data(std::string_view bytes) override {
@@ -129,9 +140,11 @@ private:
   }
 
   void send_end(const outcome& result) override {
+    counts_.end(result.code);
     exchange_->end(result);
   }
 
+  method_counts& counts_;
   const grpc_exchange_ptr exchange_;
   message_reader reader_;
   bool refused_ = false;
@@ -169,24 +182,29 @@ std::shared_ptr<grpc_listener> grpc_server::answer(const grpc_exchange_ptr& exch
 
 template <class Request, class Response>
 void grpc_server::add_call(const char* name, const char*) {
-  methods_[name] = [this](const grpc_exchange_ptr& exchange) {
-    return std::make_shared<unary_call<Request, Response>>(calls_, pending_calls_, messages_,
-                                                           exchange);
-  };
+  methods_[name] =
+    [this, &counts = counts_.emplace_back(name, "unary")](const grpc_exchange_ptr& exchange) {
+      return std::make_shared<unary_call<Request, Response>>(calls_, pending_calls_, messages_,
+                                                             exchange, counts);
+    };
 }
 
 /// For clients of gRPC, a stream with one response is like any other.
 template <class Request, class Response>
 void grpc_server::add_stream(const char* name, const char*,
                              stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
-                             response_count) {
-  methods_[name] = [this, method](const grpc_exchange_ptr& exchange) {
+                             response_count responses) {
+  const auto* type = is_among<Request, pb::WatchRequest, pb::LeaseKeepAliveRequest> ? "bidi_stream"
+                     : responses == response_count::one                             ? "unary"
+                                                        : "server_stream";
+  methods_[name] = [this, method,
+                    &counts = counts_.emplace_back(name, type)](const grpc_exchange_ptr& exchange) {
     if (is_long_lived<Request> && !exchange->try_keep_open()) {
       exchange->end(too_many_streams());
       return std::shared_ptr<grpc_listener>{std::make_shared<ignoring_listener>()};
     }
-    const auto call = std::make_shared<streaming_call<Request, Response>>(streams_, tasks_,
-                                                                          messages_, exchange);
+    const auto call = std::make_shared<streaming_call<Request, Response>>(
+      streams_, tasks_, messages_, exchange, counts);
     call->begin([&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
                                                       std::move(on_ready),

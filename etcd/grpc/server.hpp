@@ -3,6 +3,7 @@
 #pragma once
 
 #include "etcd/calls/calls.hpp"
+#include "etcd/grpc/call_counts.hpp"
 #include "etcd/grpc/exchange.hpp"
 #include "etcd/grpc/messages.hpp"
 #include "etcd/open_streams.hpp"
@@ -27,6 +28,10 @@ public:
   /// Null: there is no such method.
   std::shared_ptr<grpc_listener> answer(const grpc_exchange_ptr& exchange) const;
 
+  const call_counts& counts() const noexcept {
+    return counts_;
+  }
+
   // -- for `visit_calls` and `visit_streams`
   template <class Request, class Response>
   void add_call(const char* name, const char* path);
@@ -41,6 +46,7 @@ private:
   platform::task_thread& tasks_;
   pending_calls& pending_calls_;
   const std::shared_ptr<incomplete_messages> messages_ = std::make_shared<incomplete_messages>();
+  call_counts counts_;
   std::unordered_map<std::string, grpc_handler> methods_;
 };
 

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <chrono>
 #include <cstring>
 #include <deque>
 #include <optional>
@@ -18,6 +20,9 @@ namespace {
 
 /// Of one connection: many services watch thousands of prefixes by a single one.
 constexpr std::uint32_t calls_max = 100'000;
+/// A client may cancel all its calls at once, and then as many as it could have had answered. By
+/// default, nghttp2 ends the connection after a thousand.
+[[maybe_unused]] constexpr std::uint64_t resets_per_second_max = 100'000;
 /// How much a client may send before the server has read it, by one call and by all: the longest
 /// request has to fit.
 constexpr std::uint32_t call_window = 2U << 20;
@@ -59,6 +64,22 @@ outcome unknown_method(const std::string& path) {
           "unknown method " + path.substr(slash + 1) + " for service " + path.substr(1, slash - 1)};
 }
 
+/// Up to eight digits, and a letter for their unit. What isn't that, or a day and more, is no
+/// limit.
+std::chrono::steady_clock::time_point deadline_in(std::string_view timeout) {
+  constexpr std::string_view units = "numSMH";
+  constexpr double seconds_of[] = {1e-9, 1e-6, 1e-3, 1, 60, 3'600};
+  std::uint32_t count = 0;
+  const auto* const end = timeout.data() + timeout.size();
+  const auto read = std::from_chars(timeout.data(), end, count);
+  const auto unit = read.ec == std::errc{} && read.ptr + 1 == end ? units.find(*read.ptr)
+                                                                  : std::string_view::npos;
+  const std::chrono::duration<double> left{unit < units.size() ? count * seconds_of[unit] : 1e9};
+  return left < std::chrono::hours{24}
+           ? std::chrono::steady_clock::now() + std::chrono::ceil<std::chrono::nanoseconds>(left)
+           : std::chrono::steady_clock::time_point::max();
+}
+
 struct queued_message {
   std::string bytes;
   std::function<void(bool arrived)> on_sent;
@@ -95,6 +116,9 @@ public:
     nghttp2_option_set_no_closed_streams(options, 1); // They would be kept for priorities only.
     // Some clients send a whole URL as `:authority`, which nghttp2 would refuse.
     nghttp2_option_set_no_http_messaging(options, 1);
+#ifdef QUORATE_NGHTTP2_LIMITS_RESETS
+    nghttp2_option_set_stream_reset_rate_limit(options, calls_max, resets_per_second_max);
+#endif
     nghttp2_session_server_new2(&session_, callbacks, this, options);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
@@ -285,6 +309,8 @@ private:
       found->is_grpc = field_value.substr(0, 16) == "application/grpc";
     else if (field_name == "hasleader")
       found->request.needs_leader = field_value == "true";
+    else if (field_name == "grpc-timeout")
+      found->request.deadline = deadline_in(field_value);
     else if (field_name == "token"
              || (field_name == "authorization" && found->request.token.empty()))
       found->request.token = token_in(field_value);

@@ -12,6 +12,7 @@
 #include <quorate/types.hpp>
 #include <quorate/watch.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -66,6 +67,15 @@ inline constexpr condition absent = condition::require_absent();
 constexpr condition matches(revision at) {
   return condition::require(at);
 }
+
+/// When calls are given up before the client's own deadline. What was sent by then may still take
+/// effect; nothing is sent or repeated later.
+struct call_limits {
+  std::chrono::milliseconds each = std::chrono::milliseconds::max(); ///< From its beginning.
+  std::chrono::steady_clock::time_point until = std::chrono::steady_clock::time_point::max();
+  /// Set by any thread, once nobody waits for them any more. May be null.
+  std::shared_ptr<const std::atomic<bool>> abandoned{};
+};
 
 /// Finds the leader, follows it, and retries until the deadline; each write takes effect at most
 /// once, however often it is retried, because it belongs to a session (Ongaro's thesis,
@@ -205,7 +215,8 @@ public:
   std::future<result<lease_state>> async_time_left(lease_id which);
   void time_left(lease_id which, callback<lease_state> done);
 
-  /// All there are, in the order of their ids, without keys and without what is left of their time.
+  /// All there are, in the order of their ids, without keys. A leader of 0.2.0 doesn't say what is
+  /// left of their time.
   result<std::vector<lease_state>> leases();
   std::future<result<std::vector<lease_state>>> async_leases();
   void leases(callback<std::vector<lease_state>> done);
@@ -216,6 +227,10 @@ public:
   /// certificate: with a client's, they are refused while rights are on. Shards and queues are
   /// joined by the process, whichever copy asks.
   client on_behalf_of(principal who) const;
+
+  /// A copy whose single calls end as these limits say, as if their deadline had come: for a server
+  /// whose own caller may give up. Watches, and leases that are kept alive, go on.
+  client within(call_limits limits) const;
 
 private:
   std::shared_ptr<state> state_;

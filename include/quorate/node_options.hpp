@@ -153,6 +153,8 @@ struct process_options {
   std::string etcd_jwt_key{};
   std::string etcd_jwt_public_key{};
   std::string etcd_jwt_method = "RS256";
+  /// How often a watch of etcd without events reports its progress, if its client asks for that.
+  std::chrono::milliseconds etcd_progress_interval{5'000};
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

@@ -76,6 +76,8 @@ struct txn {
   std::vector<comparison> when{}; ///< All have to hold.
   std::vector<txn_step> then{};
   std::vector<txn_step> otherwise{};
+  /// Of the outermost one, if no step writes.
+  read_level level = read_level::linearizable;
 };
 
 // -- what came of it ------------------------------------------------------------------------------

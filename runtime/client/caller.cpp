@@ -28,21 +28,22 @@ caller::caller(caller_options from, base::random rng) : options_(std::move(from)
 
 // -- calls ----------------------------------------------------------------------------------------
 
-void caller::submit(call_id id, call request, std::uint64_t now_ms, std::uint64_t at_most_ms,
-                    const principal& as) {
+void caller::submit(call_id id, call request, std::uint64_t now_ms, call_terms terms) {
   QUORATE_CHECK(id != session_call && id != probe_call && calls_.count(id) == 0, "call", id.value);
   if (auto fits = check_call(request); !fits)
     return finish(id, fits.error());
   if (calls_.size() >= options_.calls_waiting_max)
     return finish(id, make_error(errc::overloaded));
-  if (at_most_ms == 0) // Sent now, a write would only be one that nobody knows the outcome of.
+  if (terms.at_most_ms == 0) // Sent now, a write would only be one that nobody knows the outcome
+                             // of.
     return finish(id, make_error(errc::deadline_exceeded));
   auto& pending = calls_[id];
   pending.what = std::move(request);
-  if (!is_trusted(as))
-    pending.as = as;
+  if (!is_trusted(terms.as))
+    pending.as = std::move(terms.as);
+  pending.abandoned = std::move(terms.abandoned);
   pending.began_ms = now_ms;
-  pending.deadline_ms = now_ms + std::min(options_.deadline_ms, at_most_ms);
+  pending.deadline_ms = now_ms + std::min(options_.deadline_ms, terms.at_most_ms);
   pending.backoff_ms = options_.backoff_ms_min;
   if (is_write(pending.what)) {
     waiting_writes_.push_back(id);
@@ -81,6 +82,10 @@ std::uint64_t caller::lowest_unanswered() const {
 }
 
 void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
+  if (pending.abandoned != nullptr && *pending.abandoned) { // The next tick ends it.
+    pending.deadline_ms = pending.retry_ms = std::max<std::uint64_t>(now_ms, 1);
+    return schedule(id, pending);
+  }
   auto to = target_of(pending, now_ms);
   if (to.empty()) {
     pending.retry_ms = now_ms + options_.backoff_ms_max;

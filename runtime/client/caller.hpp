@@ -26,10 +26,12 @@
 #include "runtime/base/random.hpp"
 #include "runtime/client/detours.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -74,6 +76,16 @@ using reply_content = std::variant<error, kv::reply, kv::store_reply, membership
                                    base::boxed<ops::question_reply>, base::boxed<ops::nodes_reply>,
                                    ops::transfer_reply, base::boxed<node_status>>;
 
+/// Its user sets it when it waits no more. It is looked at before each attempt; may be null.
+using abandonment = std::shared_ptr<const std::atomic<bool>>;
+
+struct call_terms {
+  /// Until its deadline, if that of the options is later.
+  std::uint64_t at_most_ms = std::numeric_limits<std::uint64_t>::max();
+  principal as{};
+  abandonment abandoned{};
+};
+
 struct finished_call {
   call_id id{};
   answer content;
@@ -109,10 +121,7 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// `at_most_ms`: until its deadline, if that of the options is later.
-  void submit(call_id id, call what, std::uint64_t now_ms,
-              std::uint64_t at_most_ms = std::numeric_limits<std::uint64_t>::max(),
-              const principal& as = {});
+  void submit(call_id id, call what, std::uint64_t now_ms, call_terms terms = {});
   void received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
   /// The node there is gone: what was asked of it is asked elsewhere.
   void node_gone(const std::string& address, std::uint64_t now_ms);
@@ -135,6 +144,7 @@ private:
   struct pending_call {
     call what;
     principal as;
+    abandonment abandoned;
     std::uint64_t began_ms = 0;
     std::uint64_t deadline_ms = 0;
     std::uint64_t sequence = 0;         ///< Of a write that was given one.

@@ -17,7 +17,7 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
       return;
     added.ttl_ms = lease->ttl_ms;
     added.left_ms = leadership_ ? leadership_->leases().left_ms(id, lease->ttl_ms, awake_ms_) : 0;
-    if (request.keys)
+    if (request.keys && request.lease)
       for (const auto* key : lease->keys)
         added.keys.push_back(*key);
   };
@@ -25,7 +25,7 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
     add(request.lease, all.find(request.lease));
   else
     for (const auto& [id, lease] : all.all())
-      out.leases.push_back({id, lease.ttl_ms, 0, {}});
+      add(id, &lease);
   return out;
 }
 

@@ -42,8 +42,8 @@ bool driver::may_use_session(const principal& by, kv::session_id session) const 
 
 /// Before the log. A repetition passes, because its session has the answer, whatever has become of
 /// the rights since.
-result<void> driver::judge_write(const std::optional<kv::write_name>& name,
-                                 const kv::command& what, const principal& by) {
+result<void> driver::judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
+                                 const principal& by) {
   const auto& state = replica_->state;
   const bool is_of_store = !std::holds_alternative<rights::session_change>(what.content);
   if (!state.rights().enabled() && is_of_store && !by.needs_rights)

@@ -57,6 +57,10 @@ std::vector<row<process_options>> all_process_rows() {
       option<&process_options::etcd_jwt_method>(
         {"etcd-jwt-method", "etcd_jwt_method", "How JWTs are signed."},
         word(text_form::jwt_method)),
+      option<&process_options::etcd_progress_interval>(
+        {"etcd-progress-interval", "etcd_progress_interval",
+         "How often a watch without events reports its progress, if its client asks for that."},
+        duration_between(std::chrono::milliseconds{100}, std::chrono::hours{24})),
     });
   return out;
 }

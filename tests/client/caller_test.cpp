@@ -94,6 +94,21 @@ TEST_F(caller_of_three_nodes, opens_a_session_before_its_first_write_and_numbers
   EXPECT_EQ(write_in(effects.requests[1]).sequence, 2U);
 }
 
+TEST_F(caller_of_three_nodes, repeats_nothing_that_its_user_has_abandoned) {
+  const auto abandoned = std::make_shared<std::atomic<bool>>(false);
+  call_terms terms;
+  terms.abandoned = abandoned;
+  subject_.submit(call_id{1}, put_of("x"), now_ms_, terms);
+  open_session();
+  reply(only_request(), kv::reply{hint("b")});
+  *abandoned = true;
+  wait();
+  const auto effects = subject_.take_effects();
+  EXPECT_TRUE(effects.requests.empty());
+  ASSERT_EQ(effects.finished.size(), 1U);
+  EXPECT_EQ(std::get<error>(effects.finished[0].content).code, errc::deadline_exceeded);
+}
+
 TEST_F(caller_of_three_nodes, repeats_a_write_with_the_same_number_after_an_unknown_outcome) {
   subject_.submit(call_id{1}, put_of("x"), now_ms_);
   open_session();

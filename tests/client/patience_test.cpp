@@ -108,7 +108,7 @@ TEST_F(a_patient_caller, sends_a_write_once_to_a_leader_that_is_slow) {
 }
 
 TEST_F(a_patient_caller, ends_a_call_when_the_time_for_several_is_over) {
-  subject_.submit(call_id{1}, kv::read_request{"k", kv::consistency::linearizable}, now_ms_, 300);
+  subject_.submit(call_id{1}, kv::read_request{"k", kv::consistency::linearizable}, now_ms_, {300});
   sent_until(now_ms_ + 299);
   EXPECT_EQ(subject_.next_due_ms(), now_ms_ + 1);
   subject_.tick(now_ms_ + 1);
@@ -118,7 +118,7 @@ TEST_F(a_patient_caller, ends_a_call_when_the_time_for_several_is_over) {
 }
 
 TEST_F(a_patient_caller, sends_nothing_for_a_call_without_any_time) {
-  subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_, 0);
+  subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_, {0});
   const auto effects = subject_.take_effects();
   EXPECT_TRUE(effects.requests.empty());
   ASSERT_EQ(effects.finished.size(), 1u);

@@ -39,7 +39,10 @@ void call_checks::ends(call_number which, const result<std::string>& answer, mic
   sim::require_in_time(now <= std::max(x.until, still_until) + rounding,
                        "a call ends by its deadline", "call", which, "until", x.until, "now", now);
   const auto outcome = answer ? errc::none : answer.error().code;
-  if (x.has_to_succeed && expects_success_) {
+  // It went to a process that had given its shards back, and has ended without reading it.
+  const bool met_an_end = outcome == errc::outcome_unknown && x.is == phase::waits
+                          && x.made <= last_end_ + ms(100);
+  if (x.has_to_succeed && expects_success_ && !met_an_end) {
     require(outcome == errc::none, "calls succeed in a healed cluster", "call", which, "outcome",
             to_string(answer ? error{} : answer.error()));
     sim::require_in_time(now <= x.made + success_at_most, "calls succeed soon in a healed cluster",
@@ -122,7 +125,8 @@ void call_checks::require_none_runs(worker_number by, std::uint32_t shard) const
             "at", by, "call", each->second);
 }
 
-void call_checks::died(worker_number which) {
+void call_checks::died(worker_number which, micros now) {
+  last_end_ = now;
   running_.erase(running_.lower_bound({which, 0}), running_.lower_bound({which + 1, 0}));
   forget(which);
 }

@@ -55,7 +55,7 @@ public:
   void answers(call_number which, micros now);
   /// The user is told to end the shard.
   void require_none_runs(worker_number at, std::uint32_t shard) const;
-  void died(worker_number which);
+  void died(worker_number which, micros now);
 
   /// How many calls were made.
   std::size_t count() const noexcept {
@@ -89,6 +89,7 @@ private:
   shard_checks& shards_;
   coverage& situations_;
   bool expects_success_ = false;
+  micros last_end_ = 0; ///< Of a process.
   std::vector<call> calls_;
   std::map<std::pair<worker_number, std::string>, call_number> last_begun_; ///< By caller and key.
   std::set<std::pair<worker_number, call_number>> running_;                 ///< By holder.

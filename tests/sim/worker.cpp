@@ -168,7 +168,7 @@ void worker::submit(work::request what, hears_store then) {
   const auto at_most_ms = what.until_ms - std::min(what.until_ms, now_ms());
   std::visit(
     [&](auto&& content) {
-      caller_.submit(call, std::forward<decltype(content)>(content), now_ms(), at_most_ms);
+      caller_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
     },
     std::move(what.content));
 }

@@ -42,7 +42,7 @@ void worker_calls::calm_down() noexcept {
 }
 
 void worker_calls::die() {
-  checks_.died(by_.number);
+  checks_.died(by_.number, world_.now());
   lines_.leave(*this);
 }
 

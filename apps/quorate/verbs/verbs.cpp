@@ -38,6 +38,16 @@ void add_recover(verb_table& to, own_main reads) {
           {{"recover inspect /var/lib/n1 /var/lib/n2", "what is there, and which is the newest"}});
 }
 
+void add_dev(verb_table& to, own_main reads) {
+  add_own(
+    to, "dev", reads, "a cluster of one node at once, for first steps and for tests",
+    "Clients of etcd find it at 127.0.0.1:2379, and it says where its page is. Its data is in "
+    "memory unless --data-dir names a place. It takes the options of 'quorate serve'.",
+    {{"dev", "until Ctrl-C"},
+     {"dev --listen 127.0.0.1:0 --http off --etcd 127.0.0.1:0",
+      "at free ports, which it names when it serves"}});
+}
+
 void add_serve(verb_table& to, own_main reads) {
   add_own(to, "serve", reads, "a node in this process, until it is told to end",
           "'quorate serve --help' has its options, docs/options.md what they mean, and "
@@ -51,6 +61,7 @@ void add_serve(verb_table& to, own_main reads) {
 
 verb_table all_verbs(const own_verbs& own) {
   verb_table table;
+  add_dev(table, own.serve);
   add_serve(table, own.serve);
   add_provision(table);
   add_status(table);

@@ -41,6 +41,10 @@ outcome not_leader() {
   return {status_code::unknown, "election: not leader"};
 }
 
+outcome no_leader_key() {
+  return {status_code::unknown, R"("leader" field must be provided)"};
+}
+
 struct election_result {
   std::optional<key_value> leader;
   revision at{}; ///< Of the store.
@@ -199,6 +203,8 @@ std::shared_ptr<observe_stream> calls::observe(ready_callback on_ready, bool nee
 
 void calls::answer(const elections::ProclaimRequest& request, elections::ProclaimResponse& response,
                    done_callback on_done) {
+  if (!request.has_leader())
+    return on_done(no_leader_key());
   txn change;
   change.when = {still_leads(request.leader())};
   put_request proclaimed{request.leader().key(), request.value()};
@@ -230,6 +236,8 @@ void calls::answer(const elections::LeaderRequest& request, elections::LeaderRes
 
 void calls::answer(const elections::ResignRequest& request, elections::ResignResponse& response,
                    done_callback on_done) {
+  if (!request.has_leader())
+    return on_done(no_leader_key());
   txn change;
   change.when = {still_leads(request.leader())};
   change.then = {erase_request{only(request.leader().key())}};

@@ -14,6 +14,17 @@ namespace {
 constexpr std::size_t queued_bytes_max = std::size_t{4} << 20;
 /// As long as etcd's requests, which every client can receive.
 constexpr std::size_t fragment_bytes = std::size_t{1536} << 10;
+/// Most clients take no longer message than 4 MiB, with its header.
+constexpr std::size_t response_bytes_max = (std::size_t{4} << 20) - 256;
+
+std::size_t bytes_at_most(const std::vector<key_event>& all) {
+  constexpr std::size_t numbers_bytes = 64;
+  const auto of = [](const key_value& x) { return numbers_bytes + x.key.size() + x.value.size(); };
+  std::size_t out = 0;
+  for (const auto& each : all)
+    out += of(each.now) + (each.before ? of(*each.before) : 0);
+  return out;
+}
 
 } // namespace
 
@@ -215,8 +226,9 @@ void watch_multiplexer::on_batch(const watch_source& source,
   acknowledge(source.id, *found);
 }
 
-/// Events of one revision go into one response, and so do those of one batch.
+/// Events of one revision go into one response, and so do those of one batch as far as they fit.
 void watch_multiplexer::add_events(std::int64_t id, entry& of, std::vector<watch_update> updates) {
+  std::size_t pending_bytes = of.pending.ByteSizeLong();
   for (auto& update : updates) {
     if (update.events.empty()) { // It only reports progress.
       of.sent_up_to = std::max(of.sent_up_to, update.at);
@@ -224,8 +236,12 @@ void watch_multiplexer::add_events(std::int64_t id, entry& of, std::vector<watch
     }
     const bool begins = !of.is_partial;
     of.is_partial = !update.complete;
-    if (of.is_partial && begins)
+    const auto bytes = bytes_at_most(update.events);
+    if (begins && (of.is_partial || pending_bytes + bytes > response_bytes_max)) {
       send_pending(id, of);
+      pending_bytes = 0;
+    }
+    pending_bytes += bytes;
     for (auto& each : update.events)
       fill(*of.pending.add_events(), std::move(each));
     if (update.complete)

@@ -57,19 +57,53 @@ TEST_F(etcd_cluster, says_who_leads) {
 }
 
 TEST_F(etcd_cluster, has_another_one_lead) {
-  const auto to = id_of("n1") == leader() ? id_of("n2") : id_of("n1");
+  ASSERT_EQ(leader(), id_of("n1"));
   pb::MoveLeaderRequest x;
-  x.set_targetid(to);
-  EXPECT_TRUE(call<pb::MoveLeaderResponse>(x).status);
-  EXPECT_EQ(leader(), to);
   x.set_targetid(member_number(node_id{99}));
   EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: bad leader transferee");
+  x.set_targetid(id_of("n2"));
+  EXPECT_TRUE(call<pb::MoveLeaderResponse>(x).status);
+  EXPECT_EQ(leader(), id_of("n2"));
+  EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: not leader");
+}
+
+TEST_F(etcd_cluster, lets_one_of_three_members_go) {
+  pb::MemberRemoveRequest x;
+  x.set_id(id_of("n3"));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(x)->members_size(), 2);
+}
+
+TEST_F(etcd_cluster, has_one_hash_for_each_revision_whatever_else_happens) {
+  const auto hash_at = [this](std::int64_t at) {
+    pb::HashKVRequest x;
+    x.set_revision(at);
+    return call<pb::HashKVResponse>(x)->hash();
+  };
+  for (int i = 0; i < 300; ++i) // More than a page.
+    put(std::to_string(i), "first");
+  const auto at = put("last", "first")->header().revision();
+  const auto first = hash_at(0);
+  ASSERT_TRUE(nodes.client().grant(std::chrono::seconds{60}));
+  EXPECT_EQ(hash_at(0), first);
+  put("last", "second");
+  EXPECT_NE(hash_at(0), first);
+  EXPECT_EQ(hash_at(at), first);
+}
+
+TEST_F(etcd_cluster, lists_first_the_lease_that_ends_first) {
+  for (const std::uint64_t id : {1, 2, 3})
+    ASSERT_TRUE(nodes.client().grant(std::chrono::minutes{id == 2 ? 1 : 9 - id}, lease_id{id}));
+  const auto all = call<pb::LeaseLeasesResponse>(pb::LeaseLeasesRequest{});
+  std::string ids;
+  for (const auto& each : all->leases())
+    ids += std::to_string(each.id());
+  EXPECT_EQ(ids, "231");
 }
 
 TEST_F(etcd_cluster, says_how_quorate_does_what_etcds_operators_do) {
   pb::MemberAddRequest add;
   add.add_peerurls("http://n9:2380");
-  EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("quorate serve --seed"));
+  EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("quorate serve --seeds"));
   pb::MemberPromoteRequest promote;
   promote.set_id(id_of("n1"));
   EXPECT_EQ(call<pb::MemberPromoteResponse>(promote).status.message,

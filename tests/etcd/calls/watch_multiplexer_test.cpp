@@ -128,6 +128,16 @@ protected:
   std::map<std::int64_t, watch_source> sources; ///< The newest opening of each watch.
 };
 
+TEST_F(watches_of_one_client, get_responses_below_four_mib_that_are_cut_between_revisions) {
+  open(1, 5);
+  std::vector<watch_update> batch{events(5, 1), events(6, 3), events(7, 1), events(8, 1)};
+  for (auto& each : batch)
+    for (auto& event : each.events)
+      event.now.value.resize(std::size_t{1'200} << 10);
+  update(1, std::move(batch));
+  EXPECT_THAT(responses(), ElementsAre("1 1 events at 5", "1 3 events at 6", "1 2 events at 8"));
+}
+
 TEST_F(watches_of_one_client, are_created_in_the_order_of_the_requests) {
   create(1);
   create(2, 5);

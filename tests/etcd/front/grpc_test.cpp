@@ -156,6 +156,13 @@ private:
   std::vector<std::unique_ptr<std::string>> bodies_;
 };
 
+TEST_F(grpc_sessions, outlive_thousands_of_cancelled_calls) {
+  for (int i = 0; i < 3'000; ++i)
+    cancel(ask("/a.B/C", "question"));
+  ask("/a.B/C", "one more");
+  EXPECT_EQ(called.back()->received, "one more.");
+}
+
 TEST_F(grpc_sessions, carry_a_question_and_its_answer) {
   const auto call = ask("/a.B/C", "question");
   ASSERT_EQ(called.size(), 1U);

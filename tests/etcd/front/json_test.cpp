@@ -74,6 +74,11 @@ TEST(json, may_say_nothing_and_what_is_unknown) {
     EXPECT_EQ(read<pb::PutRequest>(text).ByteSizeLong(), 0U) << text;
 }
 
+TEST(json, may_have_line_breaks_in_base64) {
+  EXPECT_EQ(read<pb::PutRequest>(R"({"key":"aGVs\r\nbG8=\n"})").key(), "hello");
+  EXPECT_EQ(read<pb::AuthUserAddRequest>(R"({"password":"a\nb"})").password(), "a\nb");
+}
+
 TEST(json, that_cannot_be_read_is_an_invalid_argument) {
   for (const char* text :
        {"{bad", R"({"key":"a*"})", R"({"lease":"x"})", "[1]", R"({"key":"aGs="}{)"}) {

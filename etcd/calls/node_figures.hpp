@@ -1,0 +1,34 @@
+// What etcd says of a member, from the status of a node.
+#pragma once
+
+#include <quorate/status.hpp>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace quorate::etcd {
+
+/// 0: it has no such counter.
+inline std::uint64_t value_of(const node_status& status, std::string_view name) {
+  const auto found = std::find_if(status.counters.begin(), status.counters.end(),
+                                  [&](const counter& each) { return each.name == name; });
+  return found != status.counters.end() ? found->value : 0;
+}
+
+/// Whether writes are refused because disk or memory is full: the alarm NOSPACE.
+inline bool is_full(const node_status& status) {
+  return status.room != disk_room::enough || memory_taken(status) >= 1;
+}
+
+/// Never zero, which clients take for an answer that lacks it.
+inline std::uint64_t database_bytes(const node_status& status) {
+  return std::max<std::uint64_t>(value_of(status, "memory_bytes"), 1);
+}
+
+inline bool is_learner(const node_status& status) {
+  return status.position.find("voter") == std::string::npos;
+}
+
+} // namespace quorate::etcd

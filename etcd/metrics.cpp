@@ -1,0 +1,162 @@
+#include "etcd/metrics.hpp"
+
+#include "etcd/calls/calls.hpp"
+#include "etcd/calls/node_figures.hpp"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <locale>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+
+namespace quorate::etcd {
+
+namespace {
+
+class metrics_page {
+public:
+  metrics_page() {
+    text_.imbue(std::locale::classic());
+    text_.precision(15);
+  }
+
+  void begin(std::string_view name, std::string_view type, std::string_view help) {
+    name_ = name;
+    text_ << "# HELP " << name << ' ' << help << "\n# TYPE " << name << ' ' << type << '\n';
+  }
+  /// `rest`: what stands behind the name.
+  template <class Number>
+  void sample(const std::string& rest, Number value) {
+    text_ << name_ << rest << ' ' << value << '\n';
+  }
+
+  void gauge(std::string_view name, std::uint64_t value, std::string_view help) {
+    begin(name, "gauge", help);
+    sample({}, value);
+  }
+  void total(std::string_view name, std::uint64_t value, std::string_view help) {
+    begin(name, "counter", help);
+    sample({}, value);
+  }
+
+  std::string text() const {
+    return text_.str();
+  }
+
+private:
+  std::ostringstream text_;
+  std::string_view name_;
+};
+
+void add_process(metrics_page& to) {
+  std::uint64_t whole = 0;
+  std::uint64_t resident = 0;
+  std::ifstream{"/proc/self/statm"} >> whole >> resident;
+  to.gauge("process_resident_memory_bytes",
+           resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
+           "Resident memory size in bytes.");
+  std::uint64_t files = 0;
+  std::error_code problem;
+  for (std::filesystem::directory_iterator next{"/proc/self/fd", problem};
+       !problem && next != std::filesystem::directory_iterator{}; next.increment(problem))
+    ++files;
+  rlimit most{};
+  ::getrlimit(RLIMIT_NOFILE, &most);
+  to.gauge("process_open_fds", problem ? most.rlim_cur : files, "Files that the process has open.");
+  to.gauge("process_max_fds", most.rlim_cur, "Files that it may have open.");
+  to.begin("process_cpu_seconds_total", "counter", "Processor time of the process.");
+  to.sample({}, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+}
+
+void add_server(metrics_page& to, const node_status& node, const endpoint_figures& endpoint) {
+  to.begin("etcd_server_version", "gauge", "The version of etcd whose calls there are.");
+  to.sample("{server_version=\"" + std::string{version} + "\"}", 1);
+  to.begin("etcd_cluster_version", "gauge", "The same, without its last number.");
+  to.sample("{cluster_version=\"" + std::string{version.substr(0, version.rfind('.'))} + "\"}", 1);
+  to.gauge("etcd_server_has_leader", node.leader ? 1 : 0, "Whether there is a leader: 1, or 0.");
+  to.gauge("etcd_server_is_leader", node.leads ? 1 : 0, "Whether this node leads.");
+  to.gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "Whether it has no vote.");
+  to.total("etcd_server_leader_changes_seen_total", endpoint.leader_changes,
+           "Terms with a leader that this endpoint has seen.");
+  to.gauge("etcd_server_proposals_committed_total", node.commit.value, "The committed index.");
+  to.gauge("etcd_server_proposals_applied_total", node.applied.value, "The applied index.");
+  to.gauge("etcd_server_proposals_pending", endpoint.pending_calls,
+           "Single calls that this endpoint hasn't answered yet.");
+  to.total("etcd_server_proposals_failed_total", value_of(node, "proposals_refused_total"),
+           "Entries that the leader had no room for.");
+  to.total("etcd_server_health_success", endpoint.health_successes, "Checks of health that held.");
+  to.total("etcd_server_health_failures", endpoint.health_failures, "Those that didn't.");
+}
+
+void add_store(metrics_page& to, const node_status& node) {
+  for (const auto* name :
+       {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
+        "etcd_debugging_mvcc_db_total_size_in_bytes"})
+    to.gauge(name, database_bytes(node), "What the data takes in memory.");
+  to.gauge("etcd_server_quota_backend_bytes", value_of(node, "memory_limit_bytes"),
+           "What it may take.");
+  to.gauge("etcd_debugging_mvcc_keys_total", node.keys, "Keys.");
+  to.gauge("etcd_debugging_mvcc_watcher_total", value_of(node, "kv_watches"),
+           "Watches that the node serves.");
+  to.gauge("etcd_debugging_mvcc_current_revision", node.store.value, "The store's revision.");
+  to.gauge("etcd_debugging_mvcc_compact_revision", value_of(node, "kv_readable_revision"),
+           "The first revision that can be read.");
+}
+
+/// A node has one kind of sync, where etcd has those of its log and of its database.
+void add_syncs(metrics_page& to, const node_status& node, std::string_view name) {
+  to.begin(name, "histogram", "How long the disk took to make writes durable.");
+  for (const auto& each : node.counters) {
+    if (each.name != "storage_sync_us_bucket")
+      continue;
+    const auto at_most = each.label == "inf" ? "+Inf" : each.label + "e-6";
+    to.sample("_bucket{le=\"" + at_most + "\"}", each.value);
+  }
+  to.sample("_sum", static_cast<double>(value_of(node, "storage_sync_us_total")) / 1e6);
+  to.sample("_count", value_of(node, "storage_syncs_total"));
+}
+
+std::string labels_of(const method_counts& x) {
+  const auto slash = x.name.rfind('/');
+  return "grpc_method=\"" + std::string{x.name.substr(slash + 1)} + "\",grpc_service=\""
+         + std::string{x.name.substr(1, slash - 1)} + "\",grpc_type=\"" + std::string{x.type}
+         + "\"}";
+}
+
+void add_calls(metrics_page& to, const call_counts& all) {
+  constexpr const char* codes[] = {
+    "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+    "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+    "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+    "DataLoss", "Unauthenticated"};
+  static_assert(std::size(codes) == method_counts::codes);
+  to.begin("grpc_server_started_total", "counter", "Calls by gRPC that have begun.");
+  for (const auto& each : all)
+    to.sample('{' + labels_of(each), each.begun.load());
+  to.begin("grpc_server_handled_total", "counter", "Those that have ended, by their code.");
+  for (const auto& each : all)
+    for (std::size_t code = 0; code < std::size(codes); ++code)
+      if (const auto count = each.ended[code].load(); count != 0 || code == 0)
+        to.sample("{grpc_code=\"" + std::string{codes[code]} + "\"," + labels_of(each), count);
+}
+
+} // namespace
+
+std::string metrics_text(const node_status& node, const endpoint_figures& endpoint) {
+  metrics_page out;
+  add_process(out);
+  add_server(out, node, endpoint);
+  add_store(out, node);
+  add_syncs(out, node, "etcd_disk_wal_fsync_duration_seconds");
+  add_syncs(out, node, "etcd_disk_backend_commit_duration_seconds");
+  add_calls(out, endpoint.calls);
+  return out.text();
+}
+
+} // namespace quorate::etcd
