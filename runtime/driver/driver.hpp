@@ -361,8 +361,9 @@ private:
   void change_rights(request_token token, rights::session_change what, const principal& by);
   error refusal_to_enable() const;
   bool may_use_session(const principal& by, kv::session_id session) const;
-  result<void> judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
-                           const principal& by);
+  enum class allowance : std::uint8_t { for_now, for_good };
+  result<allowance> judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
+                                const principal& by);
   result<void> judge_watch(const kv::watch_begin& what) const;
   void follow_rights();
 

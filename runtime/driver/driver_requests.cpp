@@ -45,12 +45,19 @@ void driver::propose(request_token token, const std::optional<kv::write_name>& n
   const bool is_named = name && (!is_judged || may_use_session(by, name->session));
   if (is_named && replica_->writes.join(*name, token))
     return;
-  if (is_judged)
-    if (const auto may = judge_write(name, read, by); !may)
-      return answer(token, kv::reply{may.error()});
+  bool is_final = false;
+  if (is_judged) {
+    const auto verdict = judge_write(name, read, by);
+    if (!verdict)
+      return answer(token, kv::reply{verdict.error()});
+    is_final = is_named && *verdict == allowance::for_good;
+  }
   if (is_named && hold_back(token, *name, command, by))
     return;
-  if (const auto at = append(token, is_named ? name : std::nullopt, std::move(command), by); !at)
+  static const principal nobody_to_judge;
+  const auto at = append(token, is_named ? name : std::nullopt, std::move(command),
+                         is_final ? nobody_to_judge : by);
+  if (!at)
     answer(token, kv::reply{at.error()});
 }
 
@@ -64,11 +71,14 @@ result<log_index> driver::append(request_token token, const std::optional<kv::wr
     counters_.count(lack.code);
     return lack;
   }
+  const bool changes_rights = kv::changes_rights(command);
   if (!is_trusted(by) && replica_->state.rights().revision() != 0)
     command = kv::with_principal(by, command);
   auto at = replica_->core.propose({std::move(command)}, log_time_ms());
   if (!at)
     return at.error();
+  if (changes_rights)
+    replica_->last_rights_change = at->index;
   replica_->writes.add(*at, name, token);
   return at->index;
 }

@@ -42,19 +42,28 @@ bool driver::may_use_session(const principal& by, kv::session_id session) const 
 
 /// Before the log. A repetition passes, because its session has the answer, whatever has become of
 /// the rights since.
-result<void> driver::judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
-                                 const principal& by) {
+///
+/// An entry is applied behind exactly what the log has before it now. So where no change of rights
+/// is among that, the verdict on a write of one key is already that of every replica. Others also
+/// depend on what hangs on leases by then.
+result<driver::allowance> driver::judge_write(const std::optional<kv::write_name>& name,
+                                              const kv::command& what, const principal& by) {
   const auto& state = replica_->state;
+  const auto allowed = std::holds_alternative<kv::session_write>(what.content)
+                           && replica_->last_rights_change <= state.applied().index
+                         ? allowance::for_good
+                         : allowance::for_now;
   const bool is_of_store = !std::holds_alternative<rights::session_change>(what.content);
   if (!state.rights().enabled() && is_of_store && !by.needs_rights)
-    return {};
-  auto may = state.judge_of(by).command(what);
-  if (may
-      || (name && state.sessions().belongs_to(name->session, rights::owner_for(by))
-          && !state.sessions().would_execute(name->session, name->sequence)))
-    return {};
+    return allowed;
+  const auto may = state.judge_of(by).command(what);
+  if (may)
+    return allowed;
+  if (name && state.sessions().belongs_to(name->session, rights::owner_for(by))
+      && !state.sessions().would_execute(name->session, name->sequence))
+    return allowance::for_now;
   counters_.count(may.error().code);
-  return may;
+  return may.error();
 }
 
 result<void> driver::judge_watch(const kv::watch_begin& what) const {

@@ -122,6 +122,7 @@ struct replica {
   std::optional<pending_transfer> transfer;
   image_copy copy;
   std::uint64_t judged_rights = 0; ///< The revision of the rights by which watches were judged.
+  log_index last_rights_change{};  ///< The last one that this node has proposed.
 
   // -- how much there is of the log ---------------------------------------------------------------
 

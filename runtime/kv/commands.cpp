@@ -79,6 +79,7 @@ constexpr std::uint8_t index_in() {
 constexpr auto session_write_index = index_in<session_write, decltype(command::content)>();
 constexpr auto session_change_index = index_in<session_change, decltype(command::content)>();
 constexpr auto session_procedure_index = index_in<session_procedure, decltype(command::content)>();
+constexpr auto rights_change_index = index_in<rights::session_change, decltype(command::content)>();
 constexpr auto txn_index = index_in<txn, change>();
 constexpr auto put_step_index = index_in<put_step, txn_step>();
 
@@ -179,6 +180,12 @@ std::optional<write_name> name_of(const shared_bytes& command) {
   if (named && in.value(out.session) && in.value(out.sequence))
     return out;
   return std::nullopt;
+}
+
+bool changes_rights(const shared_bytes& command) {
+  const auto bytes = command.view();
+  return bytes.size() >= 2 && bytes[0] == char{third_format}
+         && bytes[1] == char{rights_change_index};
 }
 
 std::string_view key_of(const shared_bytes& command) {

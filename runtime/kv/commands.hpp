@@ -55,6 +55,9 @@ result<command> read_command(const shared_bytes& from, principal& who);
 /// Reads no more of it than that: O(1). None: it isn't a write.
 std::optional<write_name> name_of(const shared_bytes& command);
 
+/// Of a command without a principal. O(1).
+bool changes_rights(const shared_bytes& command);
+
 /// The key that it writes, or the first one; a part of `command`. Empty: it isn't a write, or one
 /// whose key stands further behind. Reads no more than that.
 std::string_view key_of(const shared_bytes& command);

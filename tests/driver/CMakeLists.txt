@@ -30,6 +30,7 @@ quorate_test(
           pace_test.cpp
           pending_requests_test.cpp
           procedures_test.cpp
+          rights_test.cpp
           rare_situations_test.cpp
           reads_test.cpp
           recovered_test.cpp

@@ -229,7 +229,7 @@ std::optional<std::size_t> world::leader() const {
 
 // -- callers ------------------------------------------------------------------------------------------------------
 
-void world::ask(std::size_t i, question what, answer_handler then) {
+void world::ask(std::size_t i, question what, answer_handler then, const principal& by) {
   if (i >= size())
     return; // Nobody is at that address any more.
   auto& p = at(i);
@@ -240,8 +240,11 @@ void world::ask(std::size_t i, question what, answer_handler then) {
   const driver::request_token token{next_token_++};
   callers_[token] = {i, p.life, {now(), p.awake_at(now())}, std::move(then)};
   lines_.line(now(), i, "is asked", '#', token.value, ' ', [&] { return describe(what); });
-  run_on(i, p.life, [this, token, what = std::move(what)](process& asked) {
-    std::visit([&](const auto& x) { asked.node->request(token, x); }, what);
+  run_on(i, p.life, [this, token, what = std::move(what), by](process& asked) {
+    if (const auto* of_key = std::get_if<kv::request>(&what))
+      asked.node->request(token, *of_key, by);
+    else
+      std::visit([&](const auto& x) { asked.node->request(token, x); }, what);
     touch(asked);
   });
 }

@@ -103,7 +103,7 @@ public:
   // -- callers ------------------------------------------------------------------------------------------------------
 
   /// Asks the node now. Without an answer if it isn't running or dies first.
-  void ask(std::size_t i, question what, answer_handler then);
+  void ask(std::size_t i, question what, answer_handler then, const principal& by = {});
   /// Whoever still waits doesn't care any more.
   void forget_callers();
   /// Fails if a caller of a running node has waited for longer than that.
