@@ -12,16 +12,21 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// How old the cluster's state in a response's header may be.
-constexpr milliseconds refresh_interval{1'000};
-/// A quarter of the time that it takes to miss a leader.
-constexpr milliseconds attentive_interval{250};
+/// How late a client that needs a leader hears that there is none: a tenth of an election timeout.
+constexpr milliseconds refresh_interval{100};
 /// Until the node has an id in the cluster, and knows its term and a leader.
 constexpr milliseconds first_refresh_interval{50};
 /// A node without a term is likely about to join; after that long it is a spare, maybe for months.
 constexpr milliseconds joining_max{10'000};
 /// As etcd's.
 constexpr milliseconds leaderless_max{3'000};
+
+/// A node without a log isn't told who leads, but it says when it finds nobody.
+bool knows_of_leader(const node_status& x) {
+  return x.leader
+         || (!x.has_log && x.cluster && x.halted.code == errc::none
+             && waits_for(x).code == errc::none);
+}
 
 } // namespace
 
@@ -39,11 +44,11 @@ void call_context::refresh_status() {
     headers.update(*status);
     is_full = etcd::is_full(*status);
   }
-  has_leader = status && (status->leader || !status->has_log); // One without a log isn't told.
+  has_leader = status && knows_of_leader(*status);
   bool leaderless = false;
   {
     const std::lock_guard guard{mutex_};
-    if (has_leader)
+    if (has_leader || (status && !status->has_log))
       last_led_ = now;
     if (status && status->leader && status->current_term != led_term_) {
       led_term_ = status->current_term;
@@ -55,8 +60,8 @@ void call_context::refresh_status() {
     close_streams(refusal(status_code::unavailable, texts::no_leader), false);
   const bool is_spare = headers.member() != 0 && now - started_ > joining_max;
   const bool is_settled = has_leader && (headers.complete() || is_spare);
-  const auto pause = is_leader_needed ? attentive_interval : refresh_interval;
-  timers.run_in(is_settled ? pause : first_refresh_interval, [this] { refresh_status(); });
+  timers.run_in(is_settled ? refresh_interval : first_refresh_interval,
+                [this] { refresh_status(); });
 }
 
 void call_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {

@@ -58,8 +58,6 @@ public:
   std::atomic<bool> has_leader{false};
   std::atomic<bool> is_full{false};
   std::atomic<std::uint64_t> leader_changes{0};
-  /// Clients count on `has_leader`, so the node is looked at more often.
-  std::atomic<bool> is_leader_needed{false};
   member_list members{backend_};
 
 private:

@@ -44,7 +44,7 @@ struct credentials {
   bool needs_leader = false; ///< It is refused at once while there is none.
 };
 
-/// What the endpoint knows of its cluster without asking. At most a second old.
+/// What the endpoint knows of its cluster without asking. At most 100 ms old.
 struct cluster_state {
   bool has_leader = false;
   bool is_full = false; ///< Writes are refused because disk or memory is.

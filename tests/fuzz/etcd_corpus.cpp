@@ -8,11 +8,12 @@ namespace quorate::fuzz {
 std::vector<std::string> etcd_corpus() {
   using namespace backup::etcd;
   constexpr std::size_t page_bytes = 80;
-  backup::database keys{{names::meta, {{names::finished_compaction, bytes_of(position{{3}})}}}};
+  backup::database keys{
+    {names::meta, {{names::finished_compaction, bytes_of(position{revision{3}})}}}};
   for (std::uint64_t at = 2; at < 8; ++at)
-    keys[names::keys][bytes_of(position{{at}, 0, at == 5})] = bytes_of(
-      key_value{at % 2 == 0 ? "a" : "b", {2}, {at}, at, "value", {at / 6}});
-  keys[names::leases][number_bytes(1)] = bytes_of(lease{{1}, 60});
+    keys[names::keys][bytes_of(position{revision{at}, 0, at == 5})] = bytes_of(
+      key_value{at % 2 == 0 ? "a" : "b", revision{2}, revision{at}, at, "value", lease_id{at / 6}});
+  keys[names::leases][number_bytes(1)] = bytes_of(lease{lease_id{1}, 60});
   const backup::database users{
     {names::keys, {}},
     {names::meta, {}},

@@ -6,11 +6,8 @@
 namespace quorate::etcd {
 
 void calls::admit(const credentials& shown, admission needed, admitted_callback on_admitted) {
-  if (shown.needs_leader) {
-    state_->context->is_leader_needed = true;
-    if (!state_->context->has_leader)
-      return on_admitted(refusal(status_code::unavailable, texts::no_leader), *this);
-  }
+  if (shown.needs_leader && !state_->context->has_leader)
+    return on_admitted(refusal(status_code::unavailable, texts::no_leader), *this);
   auto who = web::principal_of(shown.from);
   const bool is_operator = web::may_operate(shown.from);
   auto& tokens = *state_->context->tokens;
