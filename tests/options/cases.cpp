@@ -72,6 +72,7 @@ const std::vector<range_case>& process_ranges() {
     {"etcd-jwt-key", "", longest_path, "", too_long_path},
     {"etcd-jwt-public-key", "", longest_path, "", too_long_path},
     {"etcd-jwt-method", "RS256", "HS512", "none", "PS256"},
+    {"etcd-progress-interval", "100ms", "1d", "99ms", "25h"},
   };
   return cases;
 }
