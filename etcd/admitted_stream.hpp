@@ -22,14 +22,14 @@ public:
   using method = stream_ptr<Request, Response> (calls::*)(ready_callback, bool);
 
   static stream_ptr<Request, Response> open(calls& of, method make, const credentials& shown,
-                                            ready_callback on_ready, bool needs_leader) {
+                                            ready_callback on_ready) {
     if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // It is for everybody.
-      return (of.*make)(std::move(on_ready), needs_leader);
+      return (of.*make)(std::move(on_ready), shown.needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
     constexpr bool is_snapshot = std::is_same_v<Request, pb::SnapshotRequest>;
     of.admit(shown, is_snapshot ? admission::root_or_operator : admission::stream,
-             [out, make, needs_leader](const outcome& verdict, calls& as) {
+             [out, make, needs_leader = shown.needs_leader](const outcome& verdict, calls& as) {
                const std::lock_guard guard{out->mutex_};
                if (!out->on_ready_)
                  return;

@@ -78,7 +78,7 @@ void add_server(metrics_page& to, const node_status& node, const endpoint_figure
   to.begin("etcd_server_version", "gauge", "The version of etcd whose calls there are.");
   to.sample("{server_version=\"" + std::string{version} + "\"}", 1);
   to.begin("etcd_cluster_version", "gauge", "The same, without its last number.");
-  to.sample("{cluster_version=\"" + std::string{version.substr(0, version.rfind('.'))} + "\"}", 1);
+  to.sample("{cluster_version=\"" + std::string{minor_version} + "\"}", 1);
   to.gauge("etcd_server_has_leader", node.leader ? 1 : 0, "Whether there is a leader: 1, or 0.");
   to.gauge("etcd_server_is_leader", node.leads ? 1 : 0, "Whether this node leads.");
   to.gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "Whether it has no vote.");

@@ -46,11 +46,10 @@ bool status_pages::answer(const web::exchange_ptr& exchange) {
 }
 
 void status_pages::send_version(const web::exchange_ptr& exchange) {
-  const std::string first_of_minor{version.substr(0, version.rfind('.'))};
   exchange->answer({200,
                     "application/json",
                     R"({"etcdserver":")" + std::string{version} + R"(","etcdcluster":")"
-                      + first_of_minor + ".0\"}",
+                      + std::string{minor_version} + ".0\"}",
                     {}});
 }
 

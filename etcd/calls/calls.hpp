@@ -28,6 +28,8 @@ namespace health = ::quorate_health;
 
 /// The version of etcd whose calls there are. Clients decide by it which calls they may send.
 inline constexpr std::string_view version = "3.5.13";
+/// The same, without its last number.
+inline constexpr std::string_view minor_version = version.substr(0, version.rfind('.'));
 
 using watch_stream = stream<pb::WatchRequest, pb::WatchResponse>;
 using keep_alive_stream = stream<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse>;

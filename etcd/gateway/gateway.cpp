@@ -174,7 +174,7 @@ void gateway::add_stream(const char*, const char* path,
       return refuse(exchange, too_many_streams());
     const auto make = [&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
-                                                      std::move(on_ready), false);
+                                                      std::move(on_ready));
     };
     std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, tasks_)
       ->begin(make, request);

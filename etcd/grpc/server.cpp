@@ -207,8 +207,7 @@ void grpc_server::add_stream(const char* name, const char*,
       streams_, tasks_, messages_, exchange, counts);
     call->begin([&](ready_callback on_ready) {
       return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
-                                                      std::move(on_ready),
-                                                      exchange->request().needs_leader);
+                                                      std::move(on_ready));
     });
     return std::shared_ptr<grpc_listener>{call};
   };

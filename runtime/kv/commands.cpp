@@ -99,14 +99,6 @@ std::string_view behind_principal(std::string_view command, principal& who) {
   return in.value(who) ? command.substr(command.size() - in.left()) : std::string_view{};
 }
 
-/// With the format in front of it. Copies nothing.
-bool skip_principal(base::decoder& in) {
-  std::uint8_t byte = 0;
-  std::string_view user;
-  std::uint64_t revision = 0;
-  return in.value(byte) && in.value(byte) && in.view(user) && in.value(revision) && in.value(byte);
-}
-
 result<command> read_plain_command(const shared_bytes& from) {
   auto found = base::decode_sharing<command>(from);
   if (found && found->format != format_for(*found))
@@ -189,9 +181,10 @@ bool changes_rights(const shared_bytes& command) {
 }
 
 std::string_view key_of(const shared_bytes& command) {
-  base::decoder in{command.view()};
-  if (has_principal(command.view()) && !skip_principal(in))
-    return {};
+  auto plain = command.view();
+  if (principal who; has_principal(plain))
+    plain = behind_principal(plain, who);
+  base::decoder in{plain};
   auto format = kv::command{}.format;
   std::uint8_t index = 0;
   write_name name;

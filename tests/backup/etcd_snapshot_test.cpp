@@ -73,8 +73,8 @@ struct etcd_data {
     records[names::keys][etcd::bytes_of(etcd::position{revision{at}})] = etcd::bytes_of(
       etcd::key_value{key, revision{at}, revision{at}, 1, value, lease_id{lease}});
   }
-  void compact(const char* how, std::uint64_t to) {
-    records[names::meta][how] = etcd::bytes_of(etcd::position{revision{to}});
+  void compact(const char* meta_key, std::uint64_t to) {
+    records[names::meta][meta_key] = etcd::bytes_of(etcd::position{revision{to}});
   }
   void add(const etcd::user& x) {
     records[names::users][x.name] = etcd::bytes_of(x);
@@ -114,11 +114,11 @@ TEST(an_etcd_snapshot, gives_the_same_keys_without_its_history) {
 }
 
 TEST(an_etcd_snapshot, keeps_its_revision_where_only_a_compaction_tells_of_it) {
-  for (const auto* how : {names::finished_compaction, names::scheduled_compaction}) {
+  for (const auto* meta_key : {names::finished_compaction, names::scheduled_compaction}) {
     etcd_data etcd;
     etcd.put(2, "a", "1");
-    etcd.compact(how, 40);
-    EXPECT_EQ(etcd.import()->state.store().current(), revision{40}) << how;
+    etcd.compact(meta_key, 40);
+    EXPECT_EQ(etcd.import()->state.store().current(), revision{40}) << meta_key;
   }
 }
 

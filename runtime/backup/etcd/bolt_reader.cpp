@@ -13,8 +13,9 @@ constexpr std::size_t page_bytes_max = std::size_t{1} << 20;
 /// Of a page with its overflow: it has a few values, of which the store takes 2 MiB each.
 constexpr std::uint64_t node_bytes_max = std::uint64_t{256} << 20;
 
-error damaged_page(page_id id, const char* what) {
-  return make_error(errc::malformed, "Page " + std::to_string(id) + " is damaged: " + what + '.');
+error damaged_page(page_id id, const char* problem) {
+  return make_error(errc::malformed,
+                    "Page " + std::to_string(id) + " is damaged: " + problem + '.');
 }
 
 error cut_off(std::uint64_t has, std::uint64_t needs) {
@@ -50,6 +51,10 @@ std::optional<std::size_t> count_elements(std::string_view page) {
 }
 
 } // namespace
+
+error not_of_etcd() {
+  return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+}
 
 // -- the whole ------------------------------------------------------------------------------------
 
@@ -94,7 +99,7 @@ result<reader> reader::open(source from, const layout& as) {
     const bool is_one = bucket.size() >= bucket_head_bytes && name.size() <= out.layout_.page_bytes
                         && bucket.size() <= out.layout_.page_bytes;
     if (!is_one || out.buckets_.size() == buckets_max)
-      return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+      return not_of_etcd();
     out.buckets_.emplace(name, bucket);
     return {};
   };
@@ -184,7 +189,7 @@ result<void> reader::take_leaf(page_id id, std::string_view page, walk& in) {
     if (from < std::exchange(end, from + field(2) + field(3)) || end > page.size())
       return damaged_page(id, "a record lies outside of its place");
     if (field(0) != in.flags)
-      return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+      return not_of_etcd();
     const auto key = page.substr(from, field(2));
     if (key <= in.last_key)
       return damaged_page(id, "its keys don't ascend");

@@ -1,6 +1,7 @@
 // Reads the buckets of a bbolt database, a page at a time. The bytes may be anything.
 //
-//   auto file = bolt::reader::open(source, bytes);
+//   auto layout = bolt::reader::layout_of(source, bytes);
+//   auto file = bolt::reader::open(source, *layout);
 //   auto read = file->for_each("key", [](auto key, auto value) -> result<void> { … });
 //
 // Errors: `malformed`, with the page; the source's. Thread safety: none. Complexity: linear, as no
@@ -23,6 +24,9 @@ namespace quorate::backup::bolt {
 /// Appends exactly so many bytes of the file, which has them.
 using source = std::function<result<void>(std::uint64_t offset, std::size_t count,
                                           std::string& to)>;
+
+/// The refusal of a database that is whole, but has other buckets than etcd makes.
+error not_of_etcd();
 
 class reader {
 public:

@@ -50,8 +50,8 @@ result<void> change_rights(rights::registry& in, const rights::change& what) {
   if (outcome != errc::too_many_rights)
     return damaged_rights();
   constexpr std::size_t shown_max = 100;
-  const auto whose = what.user.empty() ? "role " + what.role : "user " + what.user;
-  return make_error(outcome, "The " + whose.substr(0, shown_max)
+  const auto subject = what.user.empty() ? "role " + what.role : "user " + what.user;
+  return make_error(outcome, "The " + subject.substr(0, shown_max)
                                + " is beyond the limits of users and roles. "
                                + fits.error().message);
 }

@@ -18,8 +18,8 @@ namespace {
 /// Half of what etcd's numbers hold: revisions are skipped and added from there.
 constexpr revision revision_max{std::uint64_t{1} << 62};
 
-error about_revision(errc code, revision at, const std::string& what) {
-  return make_error(code, "Revision " + std::to_string(at.value) + ": " + what);
+error about_revision(errc code, revision at, const std::string& problem) {
+  return make_error(code, "Revision " + std::to_string(at.value) + ": " + problem);
 }
 
 /// Up to which revision it is compacted. etcd completes one that was under way, too.
@@ -125,7 +125,7 @@ result<void> grant_lease(kv::store& in, std::string_view record) {
 
 result<imported> import_snapshot(bolt::reader& from, const import_options& how) {
   if (!from.has(names::keys) || !from.has(names::meta))
-    return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+    return bolt::not_of_etcd();
   const auto compacted = read_compaction(from);
   if (!compacted)
     return compacted.error();

@@ -3,7 +3,6 @@
     without_leader.py HOST:PORT
 """
 import sys
-import time
 
 import grpc
 from etcd.proto import rpc_pb2 as rpc
@@ -39,4 +38,5 @@ assert refusal(lambda: kv("Range")(rpc.RangeRequest(key=b"kept"), timeout=9)) ==
 cancelled = kv("Put").future(rpc.PutRequest(key=b"late/cancelled"))
 refusal(lambda: kv("Put")(rpc.PutRequest(key=b"late/timed-out"), timeout=0.5))
 cancelled.cancel()
-time.sleep(0.1)
+# Its answer comes behind the cancellation, so the member has that before the connection ends.
+assert b"words" in kv("Txn")(rpc.TxnRequest(success=[local]), timeout=5)
