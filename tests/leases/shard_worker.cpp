@@ -105,7 +105,9 @@ int work(const quorate::client& store, const std::string& name, const po::variab
   how.patience = std::chrono::milliseconds{line["patience-ms"].as<std::uint32_t>()};
   const bool dies = line.count("dies") > 0;
   const bool hangs = line.count("hangs") > 0;
+  std::mutex dying; // Shards begin on several threads, and each life is to leave one line.
   const auto begin = [&](const quorate::shard& x) {
+    const auto alone = dies ? std::unique_lock{dying} : std::unique_lock<std::mutex>{};
     has.begin(x);
     if (dies)
       std::_Exit(1);
