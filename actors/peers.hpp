@@ -165,6 +165,11 @@ public:
       places_[protocol] = where;
   }
 
+  bool has(const std::string& protocol) const {
+    const std::lock_guard guard{mutex_};
+    return places_.count(protocol) != 0;
+  }
+
   std::vector<served_protocol> get() const {
     const std::lock_guard guard{mutex_};
     std::vector<served_protocol> out;

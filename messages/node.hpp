@@ -2,6 +2,7 @@
 // between hosts.
 #pragma once
 
+#include "messages/archive.hpp"
 #include "messages/founding.hpp"
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"
@@ -48,15 +49,17 @@ struct procedure_list {
   std::vector<std::string> names;
 };
 
-using node_message = std::variant<
-  raft::envelope, membership::register_request, membership::register_reply,
-  membership::join_request, membership::join_reply, discover_request, discover_reply,
-  storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list>;
+using node_message = std::variant<raft::envelope, membership::register_request,
+                                  membership::register_reply, membership::join_request,
+                                  membership::join_reply, discover_request, discover_reply,
+                                  storage_in_use, goodbye, membership::founder_word,
+                                  membership::first_entry, procedure_list, kv::archive_message>;
 
 /// What a build has to know to read the message.
 constexpr std::uint16_t feature_level_of(const node_message& x) noexcept {
   constexpr std::size_t of_first_level = 9;
-  return x.index() < of_first_level ? 1 : std::holds_alternative<procedure_list>(x) ? 4 : 3;
+  constexpr std::size_t of_third_level = 11;
+  return x.index() < of_first_level ? 1 : x.index() < of_third_level ? 3 : 4;
 }
 
 /// A message on its way from one address to another.

@@ -67,12 +67,19 @@ struct housekeeping {
   std::vector<lease_id> lease_ends; ///< Their time is over.
 };
 
+/// Likewise, from feature level 4 on: whether what `housekeeping` compacts stays on the members'
+/// disks.
+struct archiving {
+  bool goes_on = true;
+  revision compact_to{}; ///< What was before goes from there, too. Zero: nothing.
+};
+
 /// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 the next two,
 /// and format 3 the others.
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
-               rights::session_change>
+               rights::session_change, archiving>
     content;
 };
 
@@ -200,6 +207,11 @@ template <class Inspector>
 inspected<Inspector, housekeeping> inspect(Inspector& f, housekeeping& x) {
   return f.object(x).fields(f.field("compact_to", x.compact_to),
                             f.field("lease_ends", x.lease_ends));
+}
+
+template <class Inspector>
+inspected<Inspector, archiving> inspect(Inspector& f, archiving& x) {
+  return f.object(x).fields(f.field("goes_on", x.goes_on), f.field("compact_to", x.compact_to));
 }
 
 template <class Inspector>

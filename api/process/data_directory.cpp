@@ -2,6 +2,7 @@
 
 #include "platform/descriptor.hpp"
 #ifdef QUORATE_ROCKSDB
+#include "api/process/archive_files.hpp"
 #include "platform/held_signals.hpp"
 #include "storage/rocksdb/store.hpp"
 
@@ -150,7 +151,8 @@ result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve
   how.engine.directory = directory;
   how.engine.threads = std::move(*threads);
   how.reserve_bytes = reserve_bytes;
-  return actors::disk{std::make_shared<storage::rocksdb_store>(std::move(how))};
+  return actors::disk{std::make_shared<storage::rocksdb_store>(std::move(how)),
+                      std::make_shared<archive_files>(directory)};
 }
 
 #else

@@ -58,7 +58,7 @@ enum class errc : std::uint16_t {
                           ///< branches did.
   key_absent = 61,        ///< The key has no value that could be kept.
   duplicate_key = 62,     ///< A transaction changes a key once at most.
-  too_many_keys = 63,     ///< One write erases, and one lease takes, `limits::keys_per_change_max`.
+  too_many_keys = 63,     ///< More than one lease takes, or one transaction erases in one go.
   lease_unknown = 64,     ///< There is no such lease, or it has ended.
   lease_exists = 65,      ///< Another lease has this id.
   too_many_leases = 66,   ///< There are as many leases as the store takes.

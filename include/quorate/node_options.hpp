@@ -121,6 +121,10 @@ struct node_options {
   /// What `client::call` runs while this node leads. All nodes that may lead have the same names.
   procedure_table procedures{};
 
+  /// While a member serves etcd's clients, history that leaves the memory stays in `data_dir` for
+  /// so long, in a tenth of the file system at most; 0 to 24 h, 0: not at all.
+  std::chrono::milliseconds history_on_disk{900'000};
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;

@@ -19,7 +19,8 @@ inline constexpr std::size_t request_bytes_max = std::size_t{4} << 20;
 // -- ranges, transactions and history -------------------------------------------------------------
 /// Comparisons, or steps of a branch, of one transaction: as many as etcd takes.
 inline constexpr std::size_t txn_steps_max = 128;
-/// Keys that one write erases, or that hang on one lease: some ten milliseconds of each replica.
+/// Keys that hang on one lease, or that a transaction erases in one go: some ten milliseconds of
+/// each replica. One that does nothing else erases any number, in steps.
 inline constexpr std::size_t keys_per_change_max = 100'000;
 /// Records in one answer, beyond which a range goes on in the next. A single one may be longer.
 inline constexpr std::size_t range_page_bytes = std::size_t{1} << 20;
@@ -33,6 +34,12 @@ inline constexpr std::uint64_t history_bytes_default = std::uint64_t{64} << 20;
 /// snapshots have it, too, and the log that lies between them is longer by it.
 inline constexpr std::uint64_t history_share_unwatched = 4;
 inline constexpr std::uint64_t history_bytes_unwatched_min = std::uint64_t{1} << 20;
+
+/// History on a node's disk takes this part of the file system at most, which is there for the log
+/// and the snapshots first.
+inline constexpr std::uint64_t archive_disk_share = 10;
+/// Ranges that a node reads from there at a time: each has a page in memory.
+inline constexpr std::size_t past_ranges_max = 256;
 
 /// Watches of one node: ten times what large services have.
 inline constexpr std::size_t watches_max = 100'000;

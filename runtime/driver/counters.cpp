@@ -78,6 +78,10 @@ struct sizes {
       sum += name.size();
     return sum;
   }
+  std::uint64_t operator()(const kv::archive_message& m) const {
+    const auto* reply = std::get_if<kv::chunk_reply>(&m.content);
+    return small_bytes + (reply != nullptr ? reply->content.size() : 0);
+  }
   std::uint64_t operator()(const membership::founder_word& m) const {
     auto sum = row_bytes + m.self.name.size() + m.self.address.size();
     for (const auto& node : m.wants.nodes)

@@ -36,6 +36,8 @@ result<void> validate(const options& from) {
     return bad("election_ticks is at least 3, and more than heartbeat_ticks.");
   if (from.snapshot_entries == 0 || from.snapshot_step_bytes == 0)
     return bad("snapshot_entries and snapshot_step_bytes are at least 1.");
+  if (from.keys_per_turn == 0 || from.archive.chunk_bytes == 0)
+    return bad("keys_per_turn and the bytes of a chunk are at least 1.");
   return {};
 }
 
@@ -55,7 +57,8 @@ std::string cluster_name_in(const machine::machine& state,
 } // namespace
 
 result<std::unique_ptr<driver>> driver::start(options from, storage::recovered disk,
-                                              base::random rng, std::uint64_t now_ms) {
+                                              base::random rng, std::uint64_t now_ms,
+                                              kv::archive_contents archive) {
   if (auto valid = validate(from); !valid)
     return valid.error();
   const auto owner = disk.identity ? base::read_marker_name(disk.identity->name)
@@ -65,6 +68,7 @@ result<std::unique_ptr<driver>> driver::start(options from, storage::recovered d
                                                   + disk.identity->name + ", not to " + from.name
                                                   + ". Start that one here, or use empty storage.");
   std::unique_ptr<driver> out{new driver(std::move(from), disk, rng, now_ms)};
+  out->archive_.open(std::move(archive));
   out->restore(std::move(disk));
   return result<std::unique_ptr<driver>>{std::move(out)};
 }
@@ -79,7 +83,9 @@ driver::driver(options from, const storage::recovered& disk, base::random rng, s
     leader_heard_{{}, {}, now_ms},
     seeds_asked_ms_(now_ms),
     founders_(membership::charter{}, membership::founder{}, storage::recovered{}, rng, now_ms),
-    procedures_(options_.procedures, election_timeout_ms() * 1'000) {
+    procedures_(options_.procedures, election_timeout_ms() * 1'000),
+    watches_(options_.keys_per_turn),
+    archive_(options_.archive) {
   if (disk.identity) {
     marker_ = *disk.identity;
   } else {
@@ -175,6 +181,7 @@ void driver::tick(std::uint64_t now_ms) {
     replica_->tick(now_ms_);
     end_isolated_watches();
     tell_procedures();
+    tend_archive();
   }
   follow_restoration();
   founders_.tick(now_ms_);
@@ -237,7 +244,9 @@ void driver::persisted(const storage::persisted& done) {
 
 bool driver::has_effects() const noexcept {
   return !effects_.empty() || verdict_due_ || (stopping_ && !departed()) || has_more_to_do()
-         || (speaks() && replica_ != nullptr && replica_->core.has_ready());
+         || archive_.has_orders()
+         || (speaks() && replica_ != nullptr
+             && (replica_->core.has_ready() || !archive_work_->search.is_idle()));
 }
 
 effects driver::take_effects() {
@@ -251,6 +260,11 @@ effects driver::take_effects() {
   write_verdict();
   answer_joined();
   notify_watchers();
+  if (speaks() && replica_ != nullptr) {
+    cut_chunks();
+    search_chunks();
+  }
+  effects_.archive = archive_.take_orders();
   effects out;
   std::swap(out, effects_);
   for (const auto& batch : out.writes)

@@ -34,6 +34,7 @@
 #include "messages/watch.hpp"
 #include "messages/wire.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/driver/archive_work.hpp"
 #include "runtime/driver/counters.hpp"
 #include "runtime/driver/disk_space.hpp"
 #include "runtime/driver/disk_writes.hpp"
@@ -65,7 +66,8 @@ public:
   /// A node with what its storage remembers. Refused: a storage of another name
   /// (`storage_id_differs`), an option out of range (`invalid_argument`).
   static result<std::unique_ptr<driver>> start(options from, storage::recovered disk,
-                                               base::random rng, std::uint64_t now_ms);
+                                               base::random rng, std::uint64_t now_ms,
+                                               kv::archive_contents archive = {});
 
   // -- events -------------------------------------------------------------------------------------
 
@@ -74,6 +76,12 @@ public:
   void tick(std::uint64_t now_ms);
   void receive(node_mail mail);
   void persisted(const storage::persisted& done);
+  void chunk_read(kv::chunk_read found);
+  /// Whether this node has clients that expect minutes of history, as those of etcd do. While any
+  /// member has, what leaves the memory stays on the members' disks.
+  void wish_for_archive(bool has_such_clients) noexcept {
+    wishes_for_archive_ = has_such_clients;
+  }
   /// The storage has room for more or for less than it said last. At first it has enough.
   void room_changed(disk_room now);
   /// The connection to that address closed: its process died.
@@ -126,8 +134,8 @@ public:
   /// Whether `take_effects` would return anything.
   bool has_effects() const noexcept;
   /// Whether it left work for the next turn, which is to come at once: old events of watches, calls
-  /// of procedures, and a snapshot that somebody waits for. What comes meanwhile has its turn
-  /// between.
+  /// of procedures, a long erasure, chunks of the archive, and a snapshot that somebody waits for.
+  /// What comes meanwhile has its turn between.
   bool has_more_to_do() const noexcept;
 
   /// When `tick` next has something to do, if nothing else happens until then: a log wants every
@@ -245,6 +253,9 @@ private:
   void handle(raft::ready& r);
   void install(const raft::snapshot& image);
   void apply(const raft::entry& e);
+  void applied(raft::log_position e, machine::outcome& outcome);
+  void resume_applying();
+  void serve_confirmed();
   void apply_change(const machine::config_changed& change);
   bool admitted_since(const membership::join_reply& confirmed) const;
   void drop_log(const membership::join_reply& confirmed);
@@ -324,6 +335,8 @@ private:
   error without_history() const;
   error below_level(std::uint16_t needed, const char* what) const;
   kv::store_reply look_up(const kv::store_request& content, const principal& by) const;
+  kv::store_reply reply_to(result<kv::range_result> found) const;
+  void read_store(const store_read& read, std::uint64_t not_after_ms = 0);
   void serve(const store_read& what);
   void copy_image(request_token token, const kv::image_request& what);
   kv::store_reply part_of_image(const kv::image_request& what);
@@ -338,6 +351,17 @@ private:
   bool take_history_needed() noexcept;
   bool history_waits(bool watched) const;
   std::uint64_t history_limit_bytes() const noexcept;
+
+  // -- history on disks (driver_archive.cpp) ------------------------------------------------------
+  void begin_archive();
+  void tend_archive();
+  void propose_archiving();
+  void on(const std::string& from, kv::archive_message& m);
+  bool has_chunk_to_cut() const noexcept;
+  void cut_chunks();
+  void search_chunks();
+  void read_past(request_token token, kv::range_query what);
+  void follow_past_reads(const kv::chunk_search::results& news);
 
   // -- procedures (driver_procedures.cpp) ---------------------------------------------------------
   void call(request_token token, kv::procedure_request what, const principal& by);
@@ -437,6 +461,12 @@ private:
   std::uint64_t led_ms_ = 0;    ///< When it was the leader last.
   std::uint64_t marked_ms_ = 0; ///< When watchers were told last how far they have come.
   bool history_needed_ = false; ///< By somebody who may watch soon; the leader doesn't know yet.
+
+  // -- history on disks ---------------------------------------------------------------------------
+  kv::archive archive_;
+  std::optional<archive_work> archive_work_; ///< While it has a log.
+  bool wishes_for_archive_ = false;
+
   effects effects_;
   counters counters_;
 };

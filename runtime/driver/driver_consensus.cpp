@@ -53,6 +53,8 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   replica_ = std::make_unique<replica>(options_, std::move(from), std::move(state),
                                        rng_.fork(rng_.next()), now_ms_);
   update_core_on_space();
+  archive_work_.emplace(kv::chunk_search{archive_, marker_.cluster, election_timeout_ms()});
+  begin_archive();
 }
 
 void driver::on(const std::string& from, raft::envelope& m) {
@@ -147,6 +149,8 @@ void driver::watch_disk() {
 
 void driver::process_ready() {
   if (replica_ != nullptr) {
+    if (replica_->state.is_applying() && takes_part())
+      resume_applying();
     counters_.count_encoded(replica_->continue_snapshot(now_ms_));
     if (replica_->copy.is_wanted()) // Another one was under way, and there may be nothing to apply.
       replica_->begin_snapshot_if_due(now_ms_);
@@ -164,13 +168,19 @@ void driver::process_ready() {
 
 bool driver::has_more_to_do() const noexcept {
   return watches_.has_work() || has_calls_due()
-         || (speaks() && replica_ != nullptr && replica_->snapshot_step(now_ms_) != 0);
+         || (speaks() && replica_ != nullptr
+             && (replica_->snapshot_step(now_ms_) != 0 || replica_->state.is_applying()
+                 || has_chunk_to_cut()));
 }
 
 void driver::handle(raft::ready& r) {
   if (r.install != nullptr)
     install(*r.install);
   for (std::size_t i = 0; i < r.committed.size() && takes_part(); ++i) {
+    if (replica_->state.is_applying()) {
+      replica_->unapplied.push_back(std::move(r.committed[i]));
+      continue;
+    }
     if (i % machine::machine::expected_max == 0)
       replica_->state.expect(r.committed, i);
     apply(r.committed[i]);
@@ -185,6 +195,13 @@ void driver::handle(raft::ready& r) {
     replica_->reads.confirm(read.token, read.index);
   for (auto token : r.failed_reads)
     fail(replica_->reads.take(token), not_leader());
+  serve_confirmed();
+  replica_->snapshot_wanted |= r.image_wanted;
+}
+
+void driver::serve_confirmed() {
+  if (replica_->state.is_applying())
+    return;
   const auto applied = mutated(mutant::read_before_applied)
                          ? log_index{std::numeric_limits<std::uint64_t>::max()}
                          : replica_->state.applied().index;
@@ -192,12 +209,29 @@ void driver::handle(raft::ready& r) {
   for (auto due = replica_->reads.take_next(applied, at_once); !due.empty();
        due = replica_->reads.take_next(applied, at_once))
     serve(due);
-  replica_->snapshot_wanted |= r.image_wanted;
+}
+
+/// The next step of a long erasure, and with the last one all that has waited behind it.
+void driver::resume_applying() {
+  auto& state = replica_->state;
+  auto outcome = state.resume(options_.keys_per_turn);
+  if (state.is_applying())
+    return;
+  applied(state.applied(), outcome);
+  for (auto& waiting = replica_->unapplied;
+       !waiting.empty() && !state.is_applying() && takes_part(); waiting.pop_front())
+    apply(waiting.front());
+  serve_confirmed();
+  follow_leadership();
+  leave_joint();
 }
 
 void driver::install(const raft::snapshot& image) {
+  while (watches_.is_scanning())
+    watches_.scan(replica_->state.store());
   if (auto installed = replica_->install(image); !installed)
     return halt(installed.error());
+  begin_archive();
   follow_rights();
   outsider_.set_view(
     membership::make_view(replica_->state.nodes(), marker_.id, outsider_.view().leader));
@@ -215,8 +249,16 @@ void driver::apply(const raft::entry& e) {
   const auto bytes = raft::cost_of(e);
   replica_->log_bytes += bytes;
   replica_->tail.add(e.index, bytes);
-  auto outcome = replica_->state.apply(e);
+  archive_work_->log_bytes += bytes;
+  auto outcome = replica_->state.apply(e, options_.keys_per_turn);
+  if (!replica_->state.is_applying())
+    applied({e.index, e.entry_term}, outcome);
+}
+
+void driver::applied(raft::log_position e, machine::outcome& outcome) {
   follow_rights();
+  if (replica_->state.store().has_archive() != archive_work_->store_has_archive)
+    begin_archive();
   if (auto* change = std::get_if<machine::config_changed>(&outcome))
     apply_change(*change);
   if (const auto* granted = std::get_if<kv::change_result>(&outcome);
@@ -305,6 +347,8 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   kept_read_requests_ = core.read_requests();
   floor_ = {confirmed.current.version, confirmed.applied};
   replica_.reset();
+  archive_work_.reset();
+  archive_.end();
   watches_.end_all(make_error(errc::no_leader, "This node has no log any more."));
   auto batch = next_write();
   batch.drop_log = floor_;

@@ -28,8 +28,11 @@ constexpr std::uint64_t ticks_unseen_max = 2;
 void driver::propose_housekeeping() {
   if (!leads() || !has_history() || !leadership_->housekeeping_due(now_ms_))
     return;
+  if (replica_->state.is_applying())
+    return; // Keep-alives wait for it.
   if (lack_of_space().code != errc::none)
     return; // Nobody could write the keys that a lease frees.
+  propose_archiving();
   const auto& store = replica_->state.store();
   kv::housekeeping todo;
   auto& clock = leadership_->leases();

@@ -65,6 +65,9 @@ void driver::follow_leadership() {
 
 void driver::establish_leadership() {
   call_unregistered();
+  archive_work_->proposed = {};
+  if (replica_->state.store().has_archive()) // The last leader has heard a wish.
+    archive_work_->wish_heard_ms = now_ms_;
   // What earlier leaders stamped is applied only now.
   leadership_->establish(log_time_ms(), now_ms_);
   const auto away_ms = mutated(mutant::lease_end_outlives_leadership)

@@ -55,7 +55,9 @@ void driver::take_turn(procedures::waiting_call call) {
     auto said = procedures::failure_of(unknown_procedure(name));
     return propose(std::move(call), {}, std::move(said));
   }
-  const auto until = std::max(call.until, leadership_->calls().waiting.wanted_until(call.reads));
+  const log_index readable{applied.value + (replica_->state.is_applying() ? 1 : 0)};
+  const auto until = std::max(
+    {call.until, leadership_->calls().waiting.wanted_until(call.reads), readable});
   if (until > applied || !procedures_.has_time(name))
     return postpone(std::move(call), std::max(until, applied));
   run(std::move(call));

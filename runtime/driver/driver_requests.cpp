@@ -97,6 +97,8 @@ error driver::lack_of_space() const {
 }
 
 void driver::read(request_token token, kv::read_request what, const principal& by) {
+  if (what.level == kv::consistency::local && replica_->state.is_applying())
+    return replica_->reads.postpone(client_read{token, std::move(what.key), by});
   if (what.level == kv::consistency::local)
     return answer(token, look_up(what.key, by));
   if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms) {
@@ -195,6 +197,8 @@ void driver::fail_callers(errc writes, errc reads) {
     answer(moving->token, ops::transfer_reply{not_leader(), {}});
   if (reads == errc::none)
     return;
+  for (const auto& waiting : std::exchange(archive_work_->reads, {}))
+    answer(waiting.token, kv::reply{make_error(reads)});
   for (const auto& waiting : replica_->reads.take_unconfirmed())
     fail(waiting, make_error(reads));
   for (const auto& waiting : replica_->reads.take_confirmed())
@@ -342,10 +346,11 @@ ops::node_status driver::status() const {
   add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
   if (state.store().has_history()) {
     add(out.counters, metric::kv_history_bytes, state.store().history_bytes());
+    add(out.counters, metric::kv_history_disk_bytes, archive_.bytes());
     add(out.counters, metric::kv_history_events,
         state.store().events().end() - state.store().events().first());
     add(out.counters, metric::kv_history_limit_bytes, history_limit_bytes());
-    const auto readable = std::max<std::uint64_t>(state.store().readable_from().value, 1);
+    const auto readable = std::max<std::uint64_t>(state.store().kept_from().value, 1);
     add(out.counters, metric::kv_readable_revision, readable);
     add(out.counters, metric::kv_leases, state.store().leases().size());
     add(out.counters, metric::kv_watches, watches_.size());

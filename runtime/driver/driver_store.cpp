@@ -57,12 +57,28 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (auto* kept = std::get_if<kv::keep_alive_request>(&content))
     return keep_alive(token, std::move(kept->leases), by);
   if (kv::level_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
-    return answer(token, look_up(content, by));
-  if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms) {
-    send_reply({token, look_up(content, by), until_ms});
-    return;
-  }
+    return read_store({token, std::move(content), by});
+  if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms)
+    return read_store({token, std::move(content), by}, until_ms);
   await_read(token, store_read{token, std::move(content), by});
+}
+
+/// The replica has applied as much as the caller has to see.
+void driver::read_store(const store_read& read, std::uint64_t not_after_ms) {
+  const auto& state = replica_->state;
+  if (state.is_applying())
+    return replica_->reads.postpone(read);
+  const auto* range = std::get_if<kv::range_request>(&read.what);
+  if (range != nullptr && kv::past_range::is_needed(range->what, state.store())
+      && (is_trusted(read.by) || state.judge_of(read.by).request(read.what)))
+    return read_past(read.token, range->what);
+  send_reply({read.token, look_up(read.what, read.by), not_after_ms});
+}
+
+kv::store_reply driver::reply_to(result<kv::range_result> found) const {
+  if (!found)
+    return refusal_of(found.error());
+  return kv::range_reply{std::move(found).value(), replica_->state.store().current()};
 }
 
 bool driver::has_history() const noexcept {
@@ -98,12 +114,8 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
     return found ? kv::store_reply{std::move(found).value()} : refusal_of(found.error());
   }
   const auto& store = replica_->state.store();
-  if (const auto* range = std::get_if<kv::range_request>(&content)) {
-    auto found = store.range(range->what);
-    if (!found)
-      return refusal_of(found.error());
-    return kv::range_reply{std::move(found).value(), store.current()};
-  }
+  if (const auto* range = std::get_if<kv::range_request>(&content))
+    return reply_to(store.range(range->what));
   if (const auto* read = std::get_if<kv::txn_read_request>(&content)) {
     auto found = store.read(read->what);
     if (!found)
@@ -114,7 +126,7 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
     return look_up(*leases);
   kv::store_state out;
   out.current = store.current();
-  out.readable = store.readable_from();
+  out.readable = store.kept_from();
   out.keys = store.size();
   out.bytes = store.bytes();
   out.history_events = store.events().end() - store.events().first();
@@ -128,7 +140,7 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
 void driver::serve(const store_read& what) {
   const auto* image = std::get_if<kv::image_request>(&what.what);
   if (image == nullptr)
-    return answer(what.token, look_up(what.what, what.by));
+    return read_store(what);
   const auto begun = replica_->copy.begin(image->id, now_ms_);
   answer(what.token, begun ? part_of_image(*image) : refusal_of(begun.error()));
 }

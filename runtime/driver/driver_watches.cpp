@@ -38,6 +38,7 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     return refuse(without_history());
   if (kv::is_empty(begun.keys))
     return refuse(make_error(errc::invalid_argument, "The watched range is empty."));
+  history_needed_ = true; // Also if it pauses before the leader is told next.
   const auto& store = replica_->state.store();
   const revision next{store.current().value + 1};
   if (begun.from >= next && judge_watch(begun)) // Else the right may be newer than this replica.
@@ -74,7 +75,8 @@ void driver::forget(kv::watcher_id who) {
 void driver::notify_watchers() {
   if (has_history()) {
     watches_.scan(replica_->state.store());
-    replica_->state.hold_events(watches_.size() > 0);
+    if (!watches_.is_scanning())
+      replica_->state.hold_events(watches_.size() > 0);
   }
   auto news = watches_.take_news();
   std::move(news.begin(), news.end(), std::back_inserter(effects_.news));

@@ -1,6 +1,7 @@
 // What a driver wants done, taken after any number of events.
 #pragma once
 
+#include "messages/archive.hpp"
 #include "messages/controller.hpp"
 #include "messages/kv.hpp"
 #include "messages/node.hpp"
@@ -55,10 +56,12 @@ struct effects {
   std::vector<kv::watcher_news> news;
   /// The log is told what the controller refuses.
   std::vector<membership::refused> refusals;
+  /// For the history on its disk.
+  std::vector<kv::archive_order> archive;
 
   bool empty() const noexcept {
     return writes.empty() && mail.empty() && replies.empty() && controller.empty()
-           && transitions.empty() && refusals.empty() && news.empty();
+           && transitions.empty() && refusals.empty() && news.empty() && archive.empty();
   }
 };
 

@@ -3,6 +3,7 @@
 
 #include "messages/founding.hpp"
 #include "messages/membership.hpp"
+#include "runtime/kv/archive/archive.hpp"
 #include "runtime/procedures/catalog.hpp"
 #include "runtime/raft/settings.hpp"
 
@@ -67,6 +68,10 @@ struct options {
   std::shared_ptr<const procedures::table> procedures;
   /// Its port takes anybody for an operator, so rights aren't switched on while it leads.
   bool has_plain_port = false;
+  kv::archive_settings archive;
+  /// Keys that are erased, and events that watches read, with one turn of the node: some
+  /// milliseconds.
+  std::size_t keys_per_turn = 10'000;
 };
 
 } // namespace quorate::driver

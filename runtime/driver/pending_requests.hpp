@@ -149,6 +149,10 @@ public:
   void confirm(raft::read_token which, log_index needs) {
     confirmed_.emplace(needs, take(which));
   }
+  /// One that needs no quorum, but can't be served at the moment.
+  void postpone(pending_read what) {
+    confirmed_.emplace(log_index{}, std::move(what));
+  }
   /// The core has given the read up.
   pending_read take(raft::read_token which) {
     const auto found = unconfirmed_.find(which);

@@ -64,7 +64,8 @@ void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   const auto applied = state.applied().index;
   const bool due = applied.value >= snapshot_at.value + settings.snapshot_entries
                    && log_bytes >= settings.snapshot_log_ratio * state.image_bytes();
-  if (state.image_under_way() || (!due && !snapshot_wanted && !copy.is_wanted()))
+  if (state.image_under_way() || state.is_applying()
+      || (!due && !snapshot_wanted && !copy.is_wanted()))
     return;
   snapshot_at = applied;
   log_bytes = 0;
@@ -112,6 +113,7 @@ result<void> replica::install(const raft::snapshot& image) {
   if (!loaded)
     return loaded.error();
   state = std::move(loaded).value();
+  unapplied.clear();
   copy.lost();
   snapshot_at = image.last.index;
   snapshot_bytes = image.image.size();

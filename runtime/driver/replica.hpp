@@ -113,6 +113,7 @@ struct replica {
 
   raft::core core;
   machine::machine state;
+  std::deque<raft::entry> unapplied;        ///< Committed behind one that is applied in steps.
   std::map<node_id, std::string> addresses; ///< Where messages of other cores came from.
 
   // -- callers ------------------------------------------------------------------------------------

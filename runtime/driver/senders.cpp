@@ -37,6 +37,9 @@ struct claim_in {
   claimed_sender operator()(const procedure_list& m) const {
     return {m.cluster, m.from, {}};
   }
+  claimed_sender operator()(const kv::archive_message& m) const {
+    return {m.cluster, m.from, {}};
+  }
   template <class Other>
   claimed_sender operator()(const Other&) const {
     return {};

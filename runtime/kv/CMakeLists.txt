@@ -4,6 +4,7 @@ quorate_runtime_sources(
   commands.cpp
   history.cpp
   image_index.cpp
+  late_watches.cpp
   leases.cpp
   sessions.cpp
   sessions_snapshot.cpp
@@ -16,3 +17,6 @@ quorate_runtime_sources(
   txn_rules.cpp
   validation.cpp
   watches.cpp)
+# The history that has left the memory.
+quorate_runtime_sources(archive/archive.cpp archive/chunk.cpp archive/chunk_search.cpp
+                        archive/past_range.cpp)

@@ -129,6 +129,10 @@ shared_bytes make_rights_entry(rights::session_change what) {
   return base::encode(command{third_format, std::move(what)});
 }
 
+shared_bytes make_archiving(archiving what) {
+  return base::encode(command{third_format, what});
+}
+
 shared_bytes with_principal(const principal& who, const shared_bytes& command) {
   constexpr std::size_t numbers_bytes = 16;
   std::string out;

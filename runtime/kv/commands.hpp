@@ -34,6 +34,7 @@ shared_bytes make_housekeeping(housekeeping what);
 /// Likewise for what needs feature level 4.
 shared_bytes make_procedure_entry(session_procedure what);
 shared_bytes make_rights_entry(rights::session_change what);
+shared_bytes make_archiving(archiving what);
 
 /// The same command with the principal in front, so that it is judged again when it is applied.
 /// What follows reads it as the command itself.

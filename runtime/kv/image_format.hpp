@@ -7,8 +7,9 @@ namespace quorate::kv::image_format {
 
 inline constexpr std::uint16_t plain = 1;
 inline constexpr std::uint16_t with_history = 2;
+inline constexpr std::uint16_t with_archive = 3;
 
-/// In front of each key and event of format 2.
+/// In front of each key and event from format 2 on.
 enum class part : std::uint8_t { end = 0, value = 1, erased = 2 };
 
 } // namespace quorate::kv::image_format

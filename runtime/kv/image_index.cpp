@@ -23,15 +23,23 @@ image_format::part next_part(base::decoder& in) {
   return is_one ? static_cast<image_format::part>(out) : image_format::part::end;
 }
 
+/// What is on disks isn't part of an image.
+bool skip_archive(base::decoder& in, std::uint16_t format) {
+  revision unused;
+  return format != image_format::with_archive || (in.value(unused) && in.value(unused));
+}
+
 } // namespace
 
 bool image_index::load(base::decoder& in) {
   std::uint16_t format = 0;
   std::optional<std::uint64_t> history_limit;
-  if (in.value(format) && format != image_format::with_history)
+  if (in.value(format) && format != image_format::with_history
+      && format != image_format::with_archive)
     return in.fail("a store of the format " + std::to_string(format));
   if (!in.value(current_) || !in.value(readable_from_) || !in.value(events_from_)
-      || !in.value(history_limit) || !load_leases(in) || !load_keys(in) || !load_events(in))
+      || !in.value(history_limit) || !skip_archive(in, format) || !load_leases(in) || !load_keys(in)
+      || !load_events(in))
     return false;
   std::sort(values_.begin(), values_.end(), is_earlier_change);
   const auto is_whole = [this](const event& x) { return x.erased || value_of(x) != nullptr; };

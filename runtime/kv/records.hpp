@@ -1,10 +1,12 @@
-// What is told of a key.
+// What is told of a key, and whether and where a range tells it.
 #pragma once
 
+#include "quorate/result.hpp"
 #include "messages/txn.hpp"
 #include "runtime/kv/history.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace quorate::kv {
@@ -20,6 +22,28 @@ inline std::size_t record_bytes(std::size_t key, std::size_t value) {
 }
 inline std::size_t size_of(const record& x) {
   return record_bytes(x.key.size(), x.value.size());
+}
+
+/// `Content` is whatever has a key's revisions and version.
+template <class Content>
+bool passes_filters(const range_query& query, const Content& x) {
+  const auto within = [](revision at, revision min, revision max) {
+    return at >= min && (!max || at <= max);
+  };
+  return within(x.created, query.created_min, query.created_max)
+         && within(x.modified, query.modified_min, query.modified_max);
+}
+
+/// What it is sorted by, where that is a number.
+template <class Content>
+std::uint64_t number_of(ordering by, const Content& x) {
+  return by == ordering::version ? x.version
+                                 : (by == ordering::created ? x.created : x.modified).value;
+}
+
+inline error too_long_to_sort() {
+  return make_error(errc::answer_too_long, "a range in an order other than that of its keys has to "
+                                           "fit into one answer: set a limit.");
 }
 
 } // namespace quorate::kv

@@ -118,12 +118,23 @@ change_result sessions::execute_change(const numbered& command, std::uint64_t lo
 }
 
 change_result sessions::execute(session_change change, std::uint64_t log_time_ms, store& target,
-                                const admission& as) {
+                                const admission& as, std::size_t erased_at_once) {
   return execute_change(
     {change.session, change.sequence, change.ack_below, as.owner}, log_time_ms, [&] {
-      return as.refusal == errc::none ? target.execute(std::move(change.content))
+      return as.refusal == errc::none ? target.execute(std::move(change.content), erased_at_once)
                                       : refused_change(as.refusal);
     });
+}
+
+/// The true answer is no shorter, so the same ones are forgotten as if it had been known at once.
+void sessions::complete(session_id id, std::uint64_t sequence, const change_result& with) {
+  auto& state = open_.at(id);
+  sum_ -= hash_of(id, state);
+  answer_bytes_ -= state.answer_bytes;
+  remember(state, sequence, answer_of(with));
+  keep_bounds(state);
+  sum_ += hash_of(id, state);
+  answer_bytes_ += state.answer_bytes;
 }
 
 change_result sessions::execute(const rights::session_change& what, std::uint64_t log_time_ms,
@@ -234,7 +245,7 @@ void sessions::remember(session& where, std::uint64_t sequence, answer what) {
   where.answer_bytes += what.current.size();
   where.answers_sum += what.hash;
   auto [place, added] = where.answers.try_emplace(sequence);
-  if (!added) { // Only the mutant executes twice.
+  if (!added) {
     where.answer_bytes -= place->second.current.size();
     where.answers_sum -= place->second.hash;
   }

@@ -61,8 +61,11 @@ public:
   write_result execute(session_write what, std::uint64_t log_time_ms, store& target,
                        const admission& as = {});
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
+  /// `erased_at_once` is that of `store::execute`.
   change_result execute(session_change change, std::uint64_t log_time_ms, store& target,
-                        const admission& as = {});
+                        const admission& as = {}, std::size_t erased_at_once = 0);
+  /// The change that was executed last was only begun, and this is its true answer. O(log n).
+  void complete(session_id id, std::uint64_t sequence, const change_result& with);
   /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused,
   /// so it has done nothing and left no answer, and the call has to run again.
   std::optional<procedure_reply> execute(session_procedure call, log_index index,

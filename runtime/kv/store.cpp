@@ -143,7 +143,7 @@ void store::take_away(key_map::iterator found) {
   bytes_ -= found->first.size();
   index_.erase(found);
   if (records())
-    gone_.insert(live_.extract(found));
+    gone_.insert(gone_.end(), live_.extract(found)); // A range goes in the order of its keys.
   else
     live_.erase(found);
 }
@@ -198,6 +198,10 @@ std::uint64_t store::state_hash() const {
   result.add(std::uint64_t{kept_bytes_.has_value()});
   result.add(kept_bytes_.value_or(0));
   result.add(leases_.hash());
+  if (archive_) { // Else it is the hash of 0.2.0.
+    result.add(archive_->readable_from.value);
+    result.add(archive_->events_from.value);
+  }
   return result.value();
 }
 

@@ -69,8 +69,20 @@ public:
   void skip_revisions(std::uint64_t count);
 
   /// Executes it as a whole or not at all. O(size of the change + keys that it touches).
-  change_result execute(change what);
+  ///
+  /// Unless `erased_at_once` is 0, a transaction whose only step erases a range, and doesn't ask
+  /// what was there, may erase any number of keys. Beyond so many, it is only begun.
+  change_result execute(change what, std::size_t erased_at_once = 0);
   void execute(const housekeeping& what);
+  void execute(const archiving& what);
+
+  /// An erasure is begun. Until it is done nothing else is executed, and no key is read; events up
+  /// to `current` and an image that is under way are right.
+  bool is_erasing() const noexcept {
+    return erasing_.has_value();
+  }
+  /// Erases so many more. With the last of them: what the transaction did. O(keys * log n).
+  std::optional<change_result> erase_some(std::size_t keys);
 
   /// One consistent state, now or at an earlier revision; no more of it than about `bytes_max`, but
   /// one record at least. Errors, with the revision `at`: `compacted`, `future_revision`,
@@ -87,15 +99,30 @@ public:
   /// its execution.
   std::vector<const txn_step*> steps_taken(const txn& what) const;
 
-  /// The first revision that can be read, and the first whose events are all there.
+  /// The first revision that can be read from memory, and the first whose events are all there.
   revision readable_from() const noexcept {
     return compacted_;
   }
   revision events_from() const noexcept {
     return events_from_;
   }
+  /// What leaves the memory goes to the members' disks (archive/archive.hpp).
+  bool has_archive() const noexcept {
+    return archive_.has_value();
+  }
+  /// The same two revisions with what is there.
+  revision kept_from() const noexcept {
+    return archive_ ? archive_->readable_from : compacted_;
+  }
+  revision events_kept_from() const noexcept {
+    return archive_ ? archive_->events_from : events_from_;
+  }
   const history& events() const noexcept {
     return history_;
+  }
+  /// Behind the last event of the revision `current`.
+  event_number events_end() const {
+    return erasing_ ? erasing_->first_event : history_.end();
   }
   const kv::leases& leases() const noexcept {
     return leases_;
@@ -117,7 +144,14 @@ public:
   /// From now on, events stay until they have been looked at, also compacted ones: whoever is up to
   /// date misses nothing. False: nobody looks.
   void hold_events(bool hold) noexcept {
-    held_from_ = hold ? history_.end() : no_event;
+    held_from_ = hold ? events_end() : no_event;
+  }
+  bool holds_event(event_number which) const noexcept {
+    return held_from_ <= which;
+  }
+  /// Likewise for those that aren't archived yet. None: all may go.
+  void hold_for_archive(std::optional<event_number> from) noexcept {
+    unarchived_from_ = from.value_or(no_event);
   }
   /// The key, if it has a value or an event tells of it; else null.
   const keyed* find_keyed(const std::string& key) const;
@@ -214,6 +248,19 @@ private:
     bool keys_done = false;
   };
 
+  /// A range that is being erased (store_txn.cpp).
+  struct erasure {
+    key_range keys;
+    event_number first_event = 0;
+    change_result result; ///< Right but for the count.
+  };
+
+  /// Where the history on disks begins.
+  struct archive_bounds {
+    revision readable_from{};
+    revision events_from{};
+  };
+
   // -- writing (store.cpp)
   static bool holds(const precondition& pre, revision found);
   static std::uint64_t hash_of(std::string_view key, const content& x);
@@ -234,12 +281,13 @@ private:
   key_map::iterator find(std::string_view key);
 
   // -- history and leases (store_history.cpp)
-  change_result run(txn& transaction);
+  change_result run(txn& transaction, std::size_t erased_at_once);
   change_result run(compaction& what);
   change_result run(history_limit& what);
   change_result run(lease_grant& what);
   change_result run(lease_revocation& what);
   void compact(revision to);
+  void compact_archive(revision to);
   void tidy_since(event_number newest);
   void end_lease(lease_id which);
 
@@ -254,7 +302,8 @@ private:
   bool write_some(image_writer& state, std::string& out, std::size_t until) const;
   bool write_keys(image_writer& state, std::string& out, std::size_t until) const;
   bool load_plain(base::decoder& in);
-  bool load_with_history(base::decoder& in);
+  bool load_with_history(base::decoder& in, bool with_archive);
+  bool load_archive(base::decoder& in);
   bool load_leases(base::decoder& in);
   bool load_keys(base::decoder& in);
   bool load_events(base::decoder& in);
@@ -274,9 +323,12 @@ private:
   revision events_from_{};       ///< None: there is no history.
   event_number first_event_ = 1; ///< The first that can be read.
   event_number held_from_ = no_event;
+  event_number unarchived_from_ = no_event;
+  std::optional<archive_bounds> archive_;
   std::optional<std::uint64_t> kept_bytes_; ///< Of history, if somebody has set it.
   kv::leases leases_;
   std::optional<image_writer> saving_;
+  std::optional<erasure> erasing_;
 };
 
 } // namespace quorate::kv

@@ -4,6 +4,7 @@
 #include "runtime/kv/store.hpp"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 namespace quorate::kv {
@@ -39,6 +40,7 @@ void store::begin_history() {
 void store::skip_revisions(std::uint64_t count) {
   QUORATE_CHECK(has_history() && !saving_, "current", current_.value);
   current_.value += count;
+  archive_.reset();
   compacted_ = current_;
   events_from_ = revision{current_.value + 1};
   first_event_ = history_.end();
@@ -74,12 +76,29 @@ void store::compact(revision to) {
     ++first_event_;
 }
 
+/// No further than the history in memory.
+void store::compact_archive(revision to) {
+  to = std::min(to, compacted_);
+  if (archive_ && to > archive_->readable_from)
+    archive_ = archive_bounds{to, std::max(archive_->events_from, to)};
+}
+
+void store::execute(const archiving& what) {
+  if (!what.goes_on)
+    archive_.reset();
+  else if (!archive_)
+    archive_ = archive_bounds{compacted_, events_from_};
+  compact_archive(what.compact_to);
+}
+
 change_result store::run(compaction& what) {
   if (what.to > current_)
     return answer(errc::future_revision, current_);
-  if (what.to <= compacted_)
-    return answer(errc::compacted, compacted_);
-  compact(what.to);
+  if (what.to <= kept_from())
+    return answer(errc::compacted, kept_from());
+  if (what.to > compacted_)
+    compact(what.to);
+  compact_archive(what.to);
   return answer(errc::none, current_);
 }
 
@@ -90,7 +109,8 @@ change_result store::run(history_limit& what) {
 
 bool store::tidy(std::size_t steps) {
   const auto readable = has_history() ? first_event_ : history_.end();
-  const auto until = std::min({readable, held_from_, saving_ ? saving_->from : no_event});
+  const auto until = std::min(
+    {readable, held_from_, unarchived_from_, saving_ ? saving_->from : no_event});
   for (std::size_t i = 0; i < steps && history_.first() < until; ++i) {
     if (i % freed_at_once == 0) // A value's owners are counted in front of it.
       history_.expect(history_.first(), std::min(steps - i, freed_at_once), 1);
@@ -160,10 +180,17 @@ void store::execute(const housekeeping& what) {
     compact(what.compact_to);
 }
 
-change_result store::execute(change what) {
-  QUORATE_CHECK(has_history(), "index", what.index());
+change_result store::execute(change what, std::size_t erased_at_once) {
+  QUORATE_CHECK(has_history() && !erasing_, "index", what.index());
   const auto newest = history_.end();
-  auto out = std::visit([this](auto& each) { return run(each); }, what);
+  auto out = std::visit(
+    [this, erased_at_once](auto& each) {
+      if constexpr (std::is_same_v<decltype(each), txn&>)
+        return run(each, erased_at_once);
+      else
+        return run(each);
+    },
+    what);
   tidy_since(newest);
   return out;
 }

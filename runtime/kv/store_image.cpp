@@ -1,6 +1,7 @@
 // How the store stands in a snapshot. Format 1 is that of 0.1.0: the keys. Format 2 has the events
 // that can be read, too, as they stand in memory: each with what its key had before. So whoever
-// writes it goes through the events in their order, and never from one to the next of a key.
+// writes it goes through the events in their order, and never from one to the next of a key. Format
+// 3 also says where the history on disks begins.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
@@ -39,7 +40,7 @@ bool read_content(base::decoder& in, content& x) {
              || in.fail("a value has revisions that don't fit"));
 }
 
-constexpr std::size_t head_max = 64;
+constexpr std::size_t head_max = 96;
 constexpr std::size_t lease_max = 20;
 constexpr std::size_t each_max = 1 + 3 + 4 + 5 * 10; // Lengths of key and value, and numbers.
 constexpr std::size_t left_out_max = 1'000; ///< Keys that came since: looked at in one step.
@@ -78,11 +79,15 @@ store::image_writer store::writer() const {
     head.value(static_cast<std::uint64_t>(live_.size()));
     return out;
   }
-  head.value(image_format::with_history);
+  head.value(archive_ ? image_format::with_archive : image_format::with_history);
   head.value(current_);
   head.value(compacted_);
   head.value(events_from_);
   head.value(kept_bytes_);
+  if (archive_) {
+    head.value(archive_->readable_from);
+    head.value(archive_->events_from);
+  }
   if (mutated(mutant::lease_not_in_snapshot)) {
     head.value(std::uint64_t{0});
     return out;
@@ -184,9 +189,11 @@ bool store::load(base::decoder& in) {
   std::uint16_t format = 0;
   if (!in.value(format))
     return false;
-  if (format != image_format::plain && format != image_format::with_history)
+  if (format < image_format::plain || format > image_format::with_archive)
     return in.fail("a store of the unknown format " + std::to_string(format));
-  if (!(format == image_format::plain ? loaded.load_plain(in) : loaded.load_with_history(in)))
+  if (!(format == image_format::plain
+          ? loaded.load_plain(in)
+          : loaded.load_with_history(in, format == image_format::with_archive)))
     return false;
   *this = std::move(loaded);
   return true;
@@ -228,9 +235,19 @@ bool store::take_loaded(base::decoder& in, std::string&& key, content&& fresh) {
   return true;
 }
 
-bool store::load_with_history(base::decoder& in) {
+bool store::load_archive(base::decoder& in) {
+  auto& first = archive_.emplace(archive_bounds{});
+  if (!in.value(first.readable_from) || !in.value(first.events_from))
+    return false;
+  return (first.events_from && first.readable_from <= first.events_from
+          && first.readable_from <= compacted_ && first.events_from <= events_from_)
+         || in.fail("the history on disks doesn't begin before that in memory");
+}
+
+bool store::load_with_history(base::decoder& in, bool with_archive) {
   if (!in.value(current_) || !in.value(compacted_) || !in.value(events_from_)
-      || !in.value(kept_bytes_) || !load_leases(in) || !load_keys(in))
+      || !in.value(kept_bytes_) || (with_archive && !load_archive(in)) || !load_leases(in)
+      || !load_keys(in))
     return false;
   if (!events_from_ || compacted_ > events_from_ || events_from_.value > current_.value + 1)
     return in.fail("history begins where the store has never been");

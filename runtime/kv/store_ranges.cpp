@@ -56,15 +56,6 @@ private:
   bool descending_;
 };
 
-bool within(revision x, revision min, revision max) {
-  return x >= min && (!max || x <= max);
-}
-
-bool passes(const range_query& query, const content& x) {
-  return within(x.created, query.created_min, query.created_max)
-         && within(x.modified, query.modified_min, query.modified_max);
-}
-
 struct found_key {
   const std::string* key;
   const content* has;
@@ -145,19 +136,8 @@ private:
 
 /// Whether `a` stands before `b`. By anything but the key.
 bool stands_before(ordering by, const found_key& a, const found_key& b) {
-  switch (by) {
-  case ordering::version:
-    return a.has->version < b.has->version;
-  case ordering::created:
-    return a.has->created < b.has->created;
-  case ordering::modified:
-    return a.has->modified < b.has->modified;
-  case ordering::value:
-    return a.has->value.view() < b.has->value.view();
-  case ordering::key:
-    break;
-  }
-  return *a.key < *b.key;
+  return by == ordering::value ? a.has->value.view() < b.has->value.view()
+                               : number_of(by, *a.has) < number_of(by, *b.has);
 }
 
 } // namespace
@@ -166,13 +146,14 @@ result<void> store::check_revision(revision at) const {
   if (!at || (at >= compacted_ && at <= current_))
     return {};
   const bool gone = at < compacted_;
+  const auto first = at < kept_from() ? kept_from() : compacted_;
   auto reason = make_error(
     gone ? errc::compacted : errc::future_revision,
-    gone ? "history begins with revision " + std::to_string(compacted_.value) + ", and revision "
+    gone ? "history begins with revision " + std::to_string(first.value) + ", and revision "
              + std::to_string(at.value) + " was asked for."
          : "the store is at revision " + std::to_string(current_.value) + ", and revision "
              + std::to_string(at.value) + " was asked for.");
-  reason.at = gone ? compacted_ : current_;
+  reason.at = gone ? first : current_;
   return reason;
 }
 
@@ -219,7 +200,7 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
   record_list found{!query.keys_only};
   walk(query.keys, query.at, query.descending, [&](const std::string& key, const content& has) {
     ++out.count;
-    if (query.count_only || out.more || !passes(query, has))
+    if (query.count_only || out.more || !passes_filters(query, has))
       return true;
     out.more = found.bytes() >= bytes_max || (query.limit != 0 && found.size() == query.limit);
     if (out.more)
@@ -239,7 +220,7 @@ result<range_result> store::sorted(const range_query& query, std::size_t bytes_m
   std::vector<found_key> all;
   walk(query.keys, query.at, false, [&](const std::string& key, const content& has) {
     ++out.count;
-    if (passes(query, has))
+    if (passes_filters(query, has))
       all.push_back({&key, &has});
     return out.count <= limits::keys_per_change_max;
   });
@@ -257,8 +238,7 @@ result<range_result> store::sorted(const range_query& query, std::size_t bytes_m
     out.records.push_back(record_of(*each.key, *each.has, !query.keys_only));
     bytes += size_of(out.records.back());
     if (bytes > std::max(bytes_max, limits::txn_answer_bytes_max))
-      return make_error(errc::answer_too_long, "a range in an order other than that of its keys "
-                                               "has to fit into one answer: set a limit.");
+      return too_long_to_sort();
   }
   return out;
 }

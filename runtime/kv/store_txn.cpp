@@ -21,6 +21,14 @@ public:
     choose();
   }
 
+  /// If all that it does is to erase a range: that may have any size, and `run` erases so many of
+  /// its keys.
+  void allow_long_erasure(std::size_t erased_at_once);
+  /// After `run`: the range, if some of it is left.
+  const key_range* unfinished() const noexcept {
+    return unfinished_;
+  }
+
   /// Whether all steps that it will take can be taken.
   result<void> check();
 
@@ -50,7 +58,7 @@ private:
   result<void> check_leases() const;
 
   step_done take(const put_step& x, store* to) const;
-  step_done take(const erase_step& x, store* to) const;
+  step_done take(const erase_step& x, store* to);
   step_done take(const range_query& x, store* to) const;
 
   const store& on_;
@@ -59,6 +67,8 @@ private:
   std::uint64_t erased_ = 0;       ///< Keys, at most.
   std::uint64_t answer_bytes_ = 0; ///< Likewise.
   std::map<lease_id, std::size_t> attached_;
+  std::size_t erased_at_once_ = 0; ///< 0: all, within the limit.
+  const key_range* unfinished_ = nullptr;
 };
 
 /// Before any step, also those of inner blocks: a block names only later ones.
@@ -99,6 +109,20 @@ bool txn_run::holds(const comparison& condition) const {
 }
 
 // -- what it will do ------------------------------------------------------------------------------
+
+void txn_run::allow_long_erasure(std::size_t erased_at_once) {
+  std::size_t erasures = 0;
+  for (const auto& each : branches_)
+    if (each.steps != nullptr)
+      for (const auto& step : *each.steps) {
+        const auto* erasure = std::get_if<erase_step>(&step);
+        if (erasure != nullptr && !erasure->previous)
+          ++erasures;
+        else if (!std::holds_alternative<block_step>(step))
+          return;
+      }
+  erased_at_once_ = erasures == 1 ? erased_at_once : 0;
+}
 
 result<void> txn_run::check() {
   for (const auto& each : branches_)
@@ -148,6 +172,8 @@ result<void> txn_run::check_leases() const {
 }
 
 result<void> txn_run::check(const erase_step& step) {
+  if (erased_at_once_ != 0)
+    return {};
   for (auto [next, end] = part_of(on_.live_, step.keys);
        next != end && erased_ <= limits::keys_per_change_max; ++next) {
     ++erased_;
@@ -229,13 +255,17 @@ step_done txn_run::take(const put_step& step, store* to) const {
   return out;
 }
 
-step_done txn_run::take(const erase_step& step, store* to) const {
+step_done txn_run::take(const erase_step& step, store* to) {
   QUORATE_CHECK(to != nullptr, "from", step.keys.from);
   erase_done out;
   for (auto [next, end] = part_of(to->live_, step.keys); next != end;) {
     const auto found = next++;
     if (mutated(mutant::range_erasure_leaves_one) && next == end && out.count > 0)
       break;
+    if (erased_at_once_ != 0 && out.count == erased_at_once_) {
+      unfinished_ = &step.keys;
+      break;
+    }
     if (step.previous)
       out.previous.push_back(record_of(found->first, found->second.now));
     to->unset(found);
@@ -252,9 +282,10 @@ step_done txn_run::take(const range_query& x, store*) const {
 
 // -- the store's part -----------------------------------------------------------------------------
 
-change_result store::run(txn& transaction) {
+change_result store::run(txn& transaction, std::size_t erased_at_once) {
   change_result out;
   txn_run todo{*this, transaction};
+  todo.allow_long_erasure(erased_at_once);
   if (auto fits = todo.check(); !fits) {
     out.outcome = fits.error().code;
     out.at = fits.error().at ? fits.error().at : current_;
@@ -262,9 +293,28 @@ change_result store::run(txn& transaction) {
   }
   const auto before = history_.end();
   out.done = todo.run(this);
-  if (history_.end() != before)
-    ++current_.value;
-  out.at = current_;
+  out.at = history_.end() != before ? written() : current_;
+  if (const auto* rest = todo.unfinished())
+    erasing_ = erasure{*rest, before, out};
+  else
+    current_ = out.at;
+  return out;
+}
+
+std::optional<change_result> store::erase_some(std::size_t keys) {
+  QUORATE_CHECK(erasing_ && keys > 0, "keys", keys);
+  auto [next, end] = part_of(live_, erasing_->keys);
+  for (; next != end && keys > 0; --keys)
+    unset(next++);
+  if (next != end)
+    return std::nullopt;
+  auto out = std::move(erasing_->result);
+  for (auto& block : out.done.blocks)
+    for (auto& step : block.steps)
+      if (auto* done = std::get_if<erase_done>(&step))
+        done->count = history_.end() - erasing_->first_event;
+  erasing_.reset();
+  current_ = out.at;
   return out;
 }
 

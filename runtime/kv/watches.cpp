@@ -25,7 +25,7 @@ watch_event event_for_watch(const store& at, event_number number, bool previous)
   } else {
     out.now = record_of(event.key->first, has);
   }
-  if (previous && event.before && event.at > at.readable_from())
+  if (previous && event.before && event.at > at.kept_from())
     out.before = record_of(event.key->first, event.before);
   return out;
 }
@@ -48,17 +48,17 @@ void watches::begin(watcher_id watcher, watch_begin request, const store& at) {
   if (count_ >= limits::watches_max)
     return refuse(watcher, id,
                   make_error(errc::overloaded, "The node has as many watches as it takes."));
-  if (request.from < at.events_from())
-    return refuse(watcher, id, make_error(errc::compacted), at.events_from());
+  if (request.from < at.events_kept_from())
+    return refuse(watcher, id, make_error(errc::compacted), at.events_kept_from());
   auto& watched = holder.all[id];
   watched.who = &holder;
   watched.what = std::move(request);
   ++count_;
   index_.add(watched.what.keys, watched);
   send_news(watched, watch_begun{id, watched.what.from});
-  if (watched.what.from > scanned_)
+  if (watched.what.from > at.current())
     return;
-  fall_behind(watched, watched.what.from);
+  fall_behind(watched, {watched.what.from, 0});
   wait_for_turn(watched);
 }
 
@@ -99,8 +99,12 @@ void watches::acknowledge(watcher_id watcher, watch_id id) {
     wait_for_turn(*watched);
   else
     report_progress(*watched);
+  release_held_back(holder);
+}
+
+void watches::release_held_back(watcher& holder) {
   for (const auto other : std::exchange(holder.held_back, {}))
-    late_.emplace_back(watcher, other);
+    late_.emplace_back(holder.id, other);
 }
 
 void watches::end(watcher_id watcher, watch_id id) {
@@ -125,7 +129,7 @@ void watches::request_progress(watcher_id watcher, watch_id id, revision reached
 bool watches::report_progress(watch& watched) {
   if (!watched.progress_wanted)
     return true;
-  if (watched.busy || watched.late || watched.progress_wanted > scanned_)
+  if (watched.busy || watched.late || !watched.batch.empty() || watched.progress_wanted > scanned_)
     return false;
   send(watched, std::max(revision{scanned_.value + 1}, watched.what.from));
   return true;
@@ -135,9 +139,10 @@ void watches::remove(watch& watched) {
   index_.remove(watched.what.keys, watched);
   filled_.erase(std::remove(filled_.begin(), filled_.end(), &watched), filled_.end());
   auto& holder = *watched.who;
-  if (watched.busy)
-    holder.bytes_under_way -= watched.batch_bytes;
+  holder.bytes_under_way -= watched.batch_bytes;
   holder.late -= watched.late ? 1 : 0;
+  if (watched.batch_bytes != 0) // No acknowledgement will make that room.
+    release_held_back(holder);
   --count_;
   const auto id = watched.what.id;
   holder.all.erase(id);
@@ -160,6 +165,9 @@ void watches::end_all(const error& why) {
       refuse(id, which, why);
   }
   late_.clear(); // Without a log, nobody scans any more, and this would be work for ever.
+  scanning_at_ = 0;
+  waiting_.clear();
+  wanted_.clear();
 }
 
 void watches::end_refused(const std::function<result<void>(const watch_begin&)>& judge) {
@@ -186,27 +194,46 @@ std::vector<watcher_news> watches::take_news() {
 
 // -- what is new ----------------------------------------------------------------------------------
 
-void watches::scan(const store& at) {
+/// False: some are left.
+bool watches::scan_new(const store& at) {
   // After a node has dropped its log, its store begins anew.
   scanned_ = std::min(scanned_, at.current());
-  if (at.current() > scanned_) {
-    const auto& events = at.events();
-    const revision unseen{scanned_.value + 1};
-    const auto first = events.from(unseen);
-    const bool complete = first != events.end() && events.at(first).at == unseen;
-    for (auto next = first; complete && count_ > 0 && next != events.end(); ++next)
-      dispatch(at, next);
-    if (!complete)
+  if (at.current() == scanned_)
+    return true;
+  const auto& events = at.events();
+  const auto end = at.events_end();
+  const revision unseen{scanned_.value + 1};
+  auto next = std::exchange(scanning_at_, 0);
+  if (next == 0) {
+    next = events.from(unseen);
+    const bool complete = next != end && events.at(next).at == unseen
+                          && (unseen >= at.events_from() || at.holds_event(next));
+    if (!complete) {
       turn_to_history(unseen);
-    scanned_ = at.current();
+      next = end;
+    }
   }
+  for (auto budget = events_per_scan_; count_ > 0 && next != end; ++next, --budget) {
+    if (budget == 0) {
+      scanning_at_ = next;
+      return false;
+    }
+    dispatch(at, next);
+  }
+  scanned_ = at.current();
+  return true;
+}
+
+void watches::scan(const store& at) {
+  if (!scan_new(at))
+    return;
   for (auto* watched : std::exchange(filled_, {}))
-    send(*watched, watched->late ? watched->next : revision{scanned_.value + 1});
+    send(*watched, watched->late ? watched->next.at : revision{scanned_.value + 1});
   for (const auto& [watcher, id] : std::exchange(progress_wanted_, {}))
     if (auto* watched = find(watcher, id);
         watched != nullptr && !report_progress(*watched) && watched->progress_wanted > scanned_)
       progress_wanted_.emplace_back(watcher, id);
-  auto budget = events_per_scan;
+  auto budget = events_per_scan_;
   for (auto turns = late_.size(); turns > 0 && budget > 0; --turns) {
     const auto [watcher, id] = late_.front();
     late_.pop_front();
@@ -215,29 +242,19 @@ void watches::scan(const store& at) {
   }
 }
 
-/// A snapshot has replaced the store: what happened in between is only in its history.
-void watches::turn_to_history(revision unseen) {
-  for (auto& [id, holder] : watchers_)
-    for (auto& [which, x] : holder.all)
-      if (!x.late) {
-        fall_behind(x, std::max(unseen, x.what.from));
-        wait_for_turn(x);
-      }
-}
-
-bool watches::wants(const watch& watched, const event& what) {
-  return what.at >= watched.what.from && (what.erased ? watched.what.erasures : watched.what.puts);
+bool watches::wants(const watch& watched, revision at, bool erased) {
+  return at >= watched.what.from && (erased ? watched.what.erasures : watched.what.puts);
 }
 
 void watches::dispatch(const store& at, event_number number) {
   const auto& event = at.events().at(number);
   index_.find(event.key->first, [&](watch& watched) {
-    if (watched.late || !wants(watched, event))
+    if (watched.late || !wants(watched, event.at, event.erased))
       return;
     if (watched.busy || is_full(watched)) {
       if (mutated(mutant::watch_misses_while_busy))
         return;
-      fall_behind(watched, event.at);
+      fall_behind(watched, position_of(at, number));
       if (!watched.busy && watched.batch.empty())
         watched.who->held_back.push_back(watched.what.id);
       return;
@@ -249,11 +266,13 @@ void watches::dispatch(const store& at, event_number number) {
 }
 
 void watches::add(watch& watched, const store& at, event_number which) {
-  auto next = event_for_watch(at, which, watched.what.previous);
+  add(watched, event_for_watch(at, which, watched.what.previous));
+}
+
+void watches::add(watch& watched, watch_event next) {
   const auto bytes = size_of(next);
   watched.batch_bytes += bytes;
   watched.who->bytes_under_way += bytes;
-  watched.of_last = next.now.modified == watched.last ? watched.of_last + 1 : 1;
   watched.last = next.now.modified;
   watched.batch.push_back(std::move(next));
 }
@@ -264,14 +283,15 @@ bool watches::is_full(const watch& watched) {
          || watched.who->bytes_under_way >= limits::watcher_bytes_max;
 }
 
-/// The watch will go on at that revision, after the events of it that it has had.
-void watches::fall_behind(watch& watched, revision at) {
+history_position watches::position_of(const store& at, event_number which) {
+  const auto in = at.events().at(which).at;
+  return {in, mutated(mutant::watch_repeats_a_batch) ? 0 : which - at.events().from(in)};
+}
+
+void watches::fall_behind(watch& watched, history_position next) {
   watched.who->late += watched.late ? 0 : 1;
   watched.late = true;
-  watched.next = at;
-  watched.sent_of_next = at == watched.last && !mutated(mutant::watch_repeats_a_batch)
-                           ? watched.of_last
-                           : 0;
+  watched.next = next;
 }
 
 void watches::send(watch& watched, revision next) {
@@ -279,78 +299,11 @@ void watches::send(watch& watched, revision next) {
   out.id = watched.what.id;
   out.events = std::exchange(watched.batch, {});
   out.next = next;
-  out.whole = !watched.late || watched.sent_of_next == 0;
+  out.whole = watched.last != next;
   watched.busy = true;
   if (next > watched.progress_wanted)
     watched.progress_wanted = revision{};
   send_news(watched, std::move(out));
-}
-
-// -- what was -------------------------------------------------------------------------------------
-
-void watches::wait_for_turn(watch& watched) {
-  if (!watched.busy)
-    late_.emplace_back(watched.who->id, watched.what.id);
-}
-
-/// Events from `next` on that it may want, up to the end of a revision. Those of one key are found
-/// from the newest backwards.
-std::vector<event_number> watches::candidates(const watch& watched, const store& at,
-                                              std::size_t most) {
-  const auto& events = at.events();
-  const auto first = events.from(watched.next);
-  std::vector<event_number> out;
-  if (is_one_key(watched.what.keys)) {
-    const auto* key = at.find_keyed(watched.what.keys.from);
-    for (auto number = key != nullptr ? key->second.newest : 0;
-         number >= first && events.has(number); number = events.previous(number))
-      out.push_back(number);
-    std::reverse(out.begin(), out.end());
-    return out;
-  }
-  for (auto number = first; number != events.end(); ++number) {
-    if (out.size() >= most && events.at(number).at != events.at(number - 1).at)
-      break;
-    out.push_back(number);
-  }
-  return out;
-}
-
-void watches::catch_up(watch& watched, const store& at, std::size_t& budget) {
-  if (watched.next < at.events_from())
-    return finish(watched, make_error(errc::compacted), at.events_from());
-  const auto& events = at.events();
-  const auto all = candidates(watched, at, budget);
-  budget -= std::min(budget, all.size());
-  const auto goes_on_with = watched.next;
-  auto sent_before = watched.sent_of_next;
-  for (const auto number : all) {
-    const auto& event = events.at(number);
-    if (!wants(watched, event) || !in(watched.what.keys, event.key->first))
-      continue;
-    if (event.at == goes_on_with && sent_before > 0) {
-      --sent_before;
-      continue;
-    }
-    if (is_full(watched)) {
-      fall_behind(watched, event.at);
-      if (!watched.batch.empty())
-        return send(watched, watched.next);
-      watched.who->held_back.push_back(watched.what.id); // Its watcher has too much under way.
-      return;
-    }
-    add(watched, at, number);
-  }
-  watched.late = false;
-  --watched.who->late;
-  if (!is_one_key(watched.what.keys) && !all.empty() && all.back() + 1 != events.end())
-    fall_behind(watched, events.at(all.back() + 1).at);
-  if (!watched.batch.empty())
-    return send(watched, watched.late ? watched.next : revision{scanned_.value + 1});
-  if (watched.late)
-    wait_for_turn(watched);
-  else
-    report_progress(watched);
 }
 
 void watches::mark() {

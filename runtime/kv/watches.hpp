@@ -3,6 +3,7 @@
 
 #include "quorate/result.hpp"
 #include "messages/watch.hpp"
+#include "runtime/kv/archive/chunk.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/kv/watch_index.hpp"
 
@@ -11,6 +12,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -34,16 +36,20 @@ struct awaited_watch {
 
 /// All watches that are up to date share one position, the replica's own, and cost nothing until
 /// their keys change. One whose last batch isn't acknowledged by then falls behind: it remembers
-/// the revision to go on with, and reads the history from there later.
+/// the position to go on with, and reads the history from there later: from memory, or from chunks
+/// of the archive.
 ///
 /// Bounds: `limits::watches_max`; one batch of about `limits::range_page_bytes` under way to each,
-/// and `limits::watcher_bytes_max` to each watcher; one `scan` reads `events_per_scan` old events.
+/// and `limits::watcher_bytes_max` to each watcher; one `scan` reads `events_per_scan` old events,
+/// and as many new ones.
 ///
 /// Thread safety: none. Complexity: an event costs what it takes to find its watches
 /// (watch_index.hpp).
 class watches {
 public:
-  static constexpr std::size_t events_per_scan = 10'000;
+  explicit watches(std::size_t events_per_scan = 10'000) : events_per_scan_(events_per_scan) {
+    // nop
+  }
 
   /// `what.from` is set. `at` is the store that all calls get; it may be another one after a
   /// snapshot. Answered by `watch_begun`, or `watch_ended`: `compacted`, `overloaded` beyond the
@@ -76,13 +82,24 @@ public:
   /// Reads the store's new events, and fills the batches of the watches that they concern. To be
   /// called before any client is answered.
   void scan(const store& at);
+  /// There were more new events than one `scan` reads. Until the last one has, the store keeps
+  /// them, and isn't replaced.
+  bool is_scanning() const noexcept {
+    return scanning_at_ != 0;
+  }
   /// Sends each watcher how far its watches have come, if that has changed.
   void mark();
+
+  /// The events of the archive that watches have begun to wait for. Each is answered by `offer` or
+  /// `lack`.
+  std::vector<history_position> take_wanted();
+  void offer(const std::shared_ptr<const chunk>& found);
+  void lack(const history_position& which, const store& at);
 
   std::vector<watcher_news> take_news();
   /// Whether `scan` has more to do without anything new.
   bool has_work() const noexcept {
-    return !late_.empty() || !news_.empty();
+    return !late_.empty() || !news_.empty() || is_scanning();
   }
 
   std::size_t size() const noexcept {
@@ -96,14 +113,14 @@ private:
     watcher* who = nullptr;
     std::size_t place = 0; ///< In the index.
     bool busy = false;     ///< A batch is under way.
-    bool late = false;     ///< Behind: it goes on at `next`, after `sent_of_next` events of that.
-    revision next{};
-    std::size_t sent_of_next = 0;
-    std::vector<watch_event> batch; ///< Being filled.
-    std::size_t batch_bytes = 0;    ///< Of the batch that is being filled or under way.
-    std::size_t of_last = 0;        ///< Events of the last revision that is in a batch.
-    revision last{};
-    revision progress_wanted{}; ///< Zero: none was requested.
+    bool late = false;     ///< Behind: it goes on at `next`.
+    bool wants_chunk = false;
+    history_position next;
+    std::shared_ptr<const chunk> offered; ///< For its next turn.
+    std::vector<watch_event> batch;       ///< Being filled.
+    std::size_t batch_bytes = 0;          ///< Of the batch that is being filled or under way.
+    revision last{};                      ///< Of the last event that is in a batch.
+    revision progress_wanted{};           ///< Zero: none was requested.
   };
   struct request {
     watch_begin what;
@@ -126,30 +143,45 @@ private:
   std::optional<request> take_awaited(const awaited_watch& which);
   void request_awaited_progress(watcher_id who, watch_id which, revision reached);
   void remove(watch& watched);
+  void release_held_back(watcher& holder);
   void send_news(const watch& watched, watch_news what);
   void finish(watch& watched, const error& why, revision at);
 
+  bool scan_new(const store& at);
   void dispatch(const store& at, event_number number);
-  static bool wants(const watch& watched, const event& what);
-  void add(watch& watched, const store& at, event_number which);
+  static bool wants(const watch& watched, revision at, bool erased);
+  static void add(watch& watched, const store& at, event_number which);
+  static void add(watch& watched, watch_event next);
   static bool is_full(const watch& watched);
-  void fall_behind(watch& watched, revision at);
+  static history_position position_of(const store& at, event_number which);
+  static void fall_behind(watch& watched, history_position next);
   void send(watch& watched, revision next);
   bool report_progress(watch& watched);
+
+  // -- those that are behind (late_watches.cpp)
   void turn_to_history(revision unseen);
+  void wait_for_turn(watch& watched);
   void catch_up(watch& watched, const store& at, std::size_t& budget);
   static std::vector<event_number> candidates(const watch& watched, const store& at,
                                               std::size_t most);
-  void wait_for_turn(watch& watched);
+  void read_memory(watch& watched, const store& at, std::size_t& budget);
+  void read_archive(watch& watched, const store& at, std::size_t& budget);
+  void stop_full(watch& watched, history_position next);
+  void stop_for_now(watch& watched, history_position next);
+  std::vector<watch*> take_waiting(const history_position& from, const history_position& to);
 
+  std::size_t events_per_scan_;
   std::map<watcher_id, watcher> watchers_;
   watch_index<watch> index_;
   std::size_t count_ = 0;
   std::uint64_t last_awaited_ = 0;
-  revision scanned_{};         ///< Watches that aren't late have had all up to this one.
-  std::vector<watch*> filled_; ///< With a batch that isn't sent yet.
+  revision scanned_{};           ///< Watches that aren't late have had all up to this one.
+  event_number scanning_at_ = 0; ///< Or all before this one, which is further.
+  std::vector<watch*> filled_;   ///< With a batch that isn't sent yet.
   std::list<std::pair<watcher_id, watch_id>> late_; ///< Ready for their next batch, in order.
   std::vector<std::pair<watcher_id, watch_id>> progress_wanted_; ///< Up to revisions to come.
+  std::multimap<history_position, std::pair<watcher_id, watch_id>> waiting_; ///< For chunks.
+  std::vector<history_position> wanted_;
   std::vector<watcher_news> news_;
 };
 

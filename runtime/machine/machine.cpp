@@ -6,6 +6,8 @@
 #include "runtime/base/large_pages.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/txn_rules.hpp"
 #include "runtime/membership/answers/explain.hpp"
 
 #include <algorithm>
@@ -34,6 +36,14 @@ result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Stor
   static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
                     && (format == image_format || users.load(f)));
   return f.finish();
+}
+
+bool erases_a_range(const kv::change& what) {
+  const auto* transaction = std::get_if<kv::txn>(&what);
+  return transaction != nullptr && kv::has_step(*transaction, [](const kv::txn_step& x) {
+           const auto* erasure = std::get_if<kv::erase_step>(&x);
+           return erasure != nullptr && !kv::is_one_key(erasure->keys);
+         });
 }
 
 } // namespace
@@ -71,6 +81,7 @@ std::string machine::image() const {
 
 void machine::begin_image() {
   constexpr std::size_t head_max = 32;
+  QUORATE_CHECK(!applying_, "applied", applied_.index.value);
   image_.emplace();
   image_->at = applied_.index;
   base::encoder tail{image_->tail};
@@ -128,7 +139,7 @@ void machine::expect(const std::vector<raft::entry>& all, std::size_t first) con
     store_.expect(keys, false);
 }
 
-outcome machine::apply(const raft::entry& next) {
+outcome machine::apply(const raft::entry& next, std::size_t erased_at_once) {
   QUORATE_CHECK(next.index.value == applied_.index.value + 1, "next", next.index.value, "applied",
                 applied_.index.value);
   QUORATE_CHECK(next.entry_term >= applied_.entry_term, "index", next.index.value);
@@ -137,17 +148,19 @@ outcome machine::apply(const raft::entry& next) {
   case raft::entry_kind::noop:
     break;
   case raft::entry_kind::command:
-    out = apply_command(next);
+    out = apply_command(next, erased_at_once);
     break;
   case raft::entry_kind::membership:
     out = apply_membership(next);
     break;
   }
-  applied_ = {next.index, next.entry_term};
+  if (!applying_)
+    applied_ = {next.index, next.entry_term};
   return out;
 }
 
-outcome machine::apply_command(const raft::entry& next) {
+outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_once) {
+  const auto time_before_ms = log_time_ms_;
   principal who;
   auto command = kv::read_command(next.payload, who);
   QUORATE_CHECK(command, "index", next.index.value, to_string(command.error()));
@@ -164,8 +177,15 @@ outcome machine::apply_command(const raft::entry& next) {
   if (auto* write = std::get_if<kv::session_write>(&command->content))
     return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
-  if (auto* change = std::get_if<kv::session_change>(&command->content))
-    return sessions_.execute(std::move(*change), log_time_ms_, store_, as);
+  if (auto* change = std::get_if<kv::session_change>(&command->content)) {
+    if (!erases_a_range(change->content) || nodes_.feature_level() < archive_feature_level)
+      return sessions_.execute(std::move(*change), log_time_ms_, store_, as);
+    const entry_in_steps entry{{next.index, next.entry_term},
+                               change->session,
+                               change->sequence,
+                               state_hash_at(time_before_ms)};
+    return apply_erasure(entry, std::move(*change), as, erased_at_once);
+  }
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
     auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_, as);
     return done ? outcome{std::move(*done)} : procedure_outdated{};
@@ -173,8 +193,31 @@ outcome machine::apply_command(const raft::entry& next) {
   if (const auto* asked = std::get_if<rights::session_change>(&command->content))
     return sessions_.execute(
       *asked, log_time_ms_, [&] { return change_rights(asked->content, next.index); }, as);
-  store_.execute(std::get<kv::housekeeping>(command->content));
+  if (const auto* archive = std::get_if<kv::archiving>(&command->content))
+    store_.execute(*archive);
+  else
+    store_.execute(std::get<kv::housekeeping>(command->content));
   return {};
+}
+
+outcome machine::apply_erasure(entry_in_steps entry, kv::session_change change,
+                               const kv::admission& as, std::size_t erased_at_once) {
+  auto done = sessions_.execute(std::move(change), log_time_ms_, store_, as, erased_at_once);
+  if (!store_.is_erasing())
+    return done;
+  applying_ = entry;
+  return under_way{};
+}
+
+outcome machine::resume(std::size_t erased_at_once) {
+  QUORATE_CHECK(applying_.has_value(), "applied", applied_.index.value);
+  auto done = store_.erase_some(erased_at_once);
+  if (!done)
+    return under_way{};
+  sessions_.complete(applying_->session, applying_->sequence, *done);
+  applied_ = applying_->at;
+  applying_.reset();
+  return std::move(*done);
 }
 
 /// What a procedure has read was judged when it ran, so runs that are under way don't count.
@@ -226,6 +269,7 @@ void machine::begin_cluster(membership::nodes_config nodes, raft::log_position a
   nodes_ = std::move(nodes);
   sessions_ = {};
   rights_.end_tokens();
+  store_.execute(kv::archiving{false, {}}); // That was on other disks.
   applied_ = at;
   if (skips != 0 && store_.has_history())
     store_.skip_revisions(skips);
@@ -235,7 +279,8 @@ kv::image_facts machine::facts() const {
   kv::image_facts out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
-  const bool has_more_than_store = rights_.revision() != 0 || sessions_.has_third_format();
+  const bool has_more_than_store = rights_.revision() != 0 || sessions_.has_third_format()
+                                   || store_.has_archive();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
                                           : std::min(nodes_.feature_level(), store_feature_level);
   out.applied = applied_.index;
@@ -250,9 +295,13 @@ kv::image_facts machine::facts() const {
 }
 
 std::uint64_t machine::state_hash() const {
+  return applying_ ? applying_->hash_before : state_hash_at(log_time_ms_);
+}
+
+std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
   base::hasher sum;
   sum.add(applied_.index.value);
-  sum.add(log_time_ms_);
+  sum.add(log_time_ms);
   sum.add(store_.state_hash());
   sum.add(sessions_.state_hash());
   sum.add(nodes_.current_digest().value);

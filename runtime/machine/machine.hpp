@@ -41,13 +41,19 @@ struct config_changed {
 /// The entry of a procedure did nothing, and its call has to run again.
 struct procedure_outdated {};
 
+/// The entry erases more keys than one step takes: `machine::resume` goes on with it.
+struct under_way {};
+
 /// What one entry did. A leader's first entry does nothing.
 using outcome = std::variant<std::monostate, kv::session_opened, kv::write_result,
                              kv::change_result, kv::procedure_reply, procedure_outdated,
-                             config_changed>;
+                             config_changed, under_way>;
 
 /// The feature level from which on the store has history, and does what messages/store.hpp has.
 inline constexpr std::uint16_t store_feature_level = 3;
+
+/// From which on history may be kept on disks, and one erasure take any number of keys.
+inline constexpr std::uint16_t archive_feature_level = 4;
 
 /// By how much revisions are raised where writes may be missing that somebody has seen: more than
 /// could have been written since.
@@ -89,6 +95,10 @@ public:
     store_.hold_events(hold);
   }
 
+  void hold_for_archive(std::optional<kv::event_number> from) noexcept {
+    store_.hold_for_archive(from);
+  }
+
   /// About how large an image of the present state would be. O(1).
   std::size_t image_bytes() const noexcept {
     return store_.bytes_saved();
@@ -127,7 +137,15 @@ public:
   void expect(const std::vector<raft::entry>& all, std::size_t first) const;
 
   /// Applies the next entry. It is committed, so one that can't be applied is a broken invariant.
-  outcome apply(const raft::entry& next);
+  /// `erased_at_once` changes nothing in the end.
+  outcome apply(const raft::entry& next, std::size_t erased_at_once = SIZE_MAX);
+  /// An entry is `under_way`. Until it is done, `applied` and `state_hash` are those before it; no
+  /// other one is applied, no image begun, and no key read.
+  bool is_applying() const noexcept {
+    return applying_.has_value();
+  }
+  /// Its next step.
+  outcome resume(std::size_t erased_at_once);
 
   raft::log_position applied() const noexcept {
     return applied_;
@@ -166,9 +184,19 @@ private:
     std::string tail; ///< What stands behind the store. Small, so it is written at once.
   };
 
+  struct entry_in_steps {
+    raft::log_position at;
+    kv::session_id session{};
+    std::uint64_t sequence = 0;
+    std::uint64_t hash_before = 0;
+  };
+
+  std::uint64_t state_hash_at(std::uint64_t log_time_ms) const;
   void write_head(base::encoder& f) const;
   void write_tail(base::encoder& f) const;
-  outcome apply_command(const raft::entry& next);
+  outcome apply_command(const raft::entry& next, std::size_t erased_at_once);
+  outcome apply_erasure(entry_in_steps entry, kv::session_change change, const kv::admission& as,
+                        std::size_t erased_at_once);
   kv::change_result change_rights(const rights::change& what, log_index at);
   outcome apply_membership(const raft::entry& next);
 
@@ -179,6 +207,7 @@ private:
   rights::registry rights_;
   membership::nodes_config nodes_;
   std::optional<image_in_steps> image_;
+  std::optional<entry_in_steps> applying_;
 };
 
 } // namespace quorate::machine

@@ -83,6 +83,11 @@ node_rows data() {
       path()),
     disk_reserve_row<node_options>(),
     memory_limit_row<node_options>(),
+    option<&node_options::history_on_disk>(
+      {"history-on-disk", "history_on_disk",
+       "While a member serves etcd's clients, history that leaves the memory stays on disk for so "
+       "long, in a tenth of the file system at most; 0s: not at all."},
+      duration_between(milliseconds{0}, hours{24})),
     snapshot_entries_row<node_options>(),
     snapshot_log_ratio_row<node_options>(),
     option<&node_options::feature_level>(

@@ -26,6 +26,7 @@ quorate_test(
           leadership_test.cpp
           lifecycle_test.cpp
           log_time_test.cpp
+          long_history_test.cpp
           notices_test.cpp
           pace_test.cpp
           pending_requests_test.cpp

@@ -1,7 +1,9 @@
 quorate_test(
   NAME kv_tests
   SOURCES
-    commands_test.cpp history_test.cpp
+    archive_test.cpp
+    commands_test.cpp
+    history_test.cpp
     key_index_test.cpp
     model_test.cpp
     range_model_test.cpp

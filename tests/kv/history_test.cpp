@@ -307,5 +307,29 @@ TEST(a_lease, takes_only_what_hangs_on_it) {
   EXPECT_EQ(s.execute(lease_revocation{lease_id{1}}).outcome, errc::lease_unknown);
 }
 
+TEST(an_erasure, of_any_size_is_done_in_steps_unless_the_transaction_does_more) {
+  store s;
+  s.begin_history();
+  for (std::size_t i = 0; i <= limits::keys_per_change_max; ++i)
+    s.apply(put{std::to_string(i), {}, {}});
+  const auto before = s.current();
+  const txn alone{{{{}, {erase_step{}}, {}}}};
+  EXPECT_EQ(s.execute(alone).outcome, errc::too_many_keys) << "as members of 0.2.0 do";
+  EXPECT_EQ(s.execute(txn{{{{}, {erase_step{}, range_query{}}, {}}}}, 1'000).outcome,
+            errc::too_many_keys);
+  EXPECT_EQ(s.execute(alone, 1'000).outcome, errc::none);
+  std::optional<change_result> done;
+  for (auto left = s.size(); !done; left = s.size()) {
+    ASSERT_EQ(s.current(), before);
+    done = s.erase_some(1'000);
+    ASSERT_LE(left - s.size(), 1'000U);
+  }
+  EXPECT_EQ(done->at.value, before.value + 1);
+  EXPECT_EQ(done->at, s.current());
+  EXPECT_EQ(std::get<erase_done>(done->done.blocks[0].steps[0]).count,
+            limits::keys_per_change_max + 1);
+  EXPECT_EQ(s.size(), 0U);
+}
+
 } // namespace
 } // namespace quorate::kv

@@ -175,6 +175,18 @@ TEST_F(watched_store, cuts_a_large_revision_into_batches_without_gap_or_repeat) 
     EXPECT_EQ(std::get<1>(heard[1][static_cast<std::size_t>(i)]), "k" + std::to_string(100 + i));
 }
 
+TEST_F(watched_store, gives_others_the_room_of_a_watch_that_ends_with_its_batch_under_way) {
+  constexpr std::uint64_t count = limits::watcher_bytes_max / limits::value_bytes_max;
+  for (std::uint64_t id = 1; id <= count + 1; ++id)
+    w.begin(me, watch_of(id, only("a"), 2), s);
+  write("a", std::string(limits::value_bytes_max, 'x'));
+  look();
+  ASSERT_EQ(heard.size(), count);
+  w.end(me, watch_id{heard.begin()->first});
+  look();
+  EXPECT_EQ(heard.size(), count + 1);
+}
+
 TEST_F(watched_store, marks_how_far_all_have_come_but_those_who_are_late) {
   w.begin(me, watch_of(1, only("a"), 2), s);
   w.begin(me, watch_of(2, only("b"), 2), s);

@@ -1,6 +1,7 @@
 // Commands as they stand in the log, and states as they stand in a snapshot: every later build has
 // to read them.
 #include "runtime/base/codec.hpp"
+#include "runtime/kv/archive/chunk.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/machine/machine.hpp"
 #include "runtime/membership/feature_levels.hpp"
@@ -112,6 +113,26 @@ machine state(std::uint16_t level, bool with_procedures = false) {
   return out;
 }
 
+/// History goes on at disks, and most of it has left the memory.
+machine state_with_archive() {
+  auto out = state(4);
+  for (const auto& payload :
+       {kv::make_archiving({}), kv::make_housekeeping({out.store().current(), {}})})
+    out.apply({log_index{out.applied().index.value + 1}, term{1}, raft::entry_kind::command,
+               payload, nullptr, 1'000});
+  return out;
+}
+
+/// With all events of that state.
+shared_bytes chunk_of(const kv::store& from) {
+  const auto& events = from.events();
+  kv::chunk_writer out{0};
+  for (auto next = events.from(from.events_from()); next != events.end(); ++next)
+    out.add(events.at(next), events.after(next));
+  return out.finish(
+    {fingerprint{1, 2}, {from.events_from(), 0}, {revision{from.current().value + 1}, 0}, 1'000});
+}
+
 samples written() {
   samples out;
   for (const auto& [name, payload] : commands(true))
@@ -121,6 +142,9 @@ samples written() {
   out["state_of_level_4"] = base::hexadecimal(state(4).image());
   out["procedure"] = base::hexadecimal(procedure_entries().front().second.view());
   out["state_with_procedures"] = base::hexadecimal(state(4, true).image());
+  out["archiving"] = base::hexadecimal(kv::make_archiving({true, revision{5}}).view());
+  out["state_with_archive"] = base::hexadecimal(state_with_archive().image());
+  out["chunk"] = base::hexadecimal(chunk_of(state(4).store()).view());
   return out;
 }
 
@@ -153,6 +177,20 @@ TEST(formats, mean_what_they_meant) {
     EXPECT_EQ(read->store().leases().size(), level == 2 ? 0U : 1U);
     EXPECT_EQ(read->store().events_from(), revision{level == 2 ? 0U : 3U});
   }
+}
+
+TEST(formats, keep_where_the_history_on_disks_begins) {
+  const auto before = state_with_archive();
+  const auto image = base::from_hexadecimal(golden()["state_with_archive"]);
+  const auto read = machine::load(image, before.applied());
+  ASSERT_TRUE(read) << to_string(read.error());
+  EXPECT_EQ(read->state_hash(), before.state_hash());
+  EXPECT_EQ(read->store().kept_from(), revision{3});
+  EXPECT_EQ(read->store().readable_from(), before.store().current());
+  EXPECT_TRUE(outline_of(image)) << "a snapshot for etcd is made of it";
+  const auto chunk = kv::chunk::read(base::from_hexadecimal(golden()["chunk"]));
+  ASSERT_TRUE(chunk) << to_string(chunk.error());
+  EXPECT_EQ(chunk->events().front().position.at, revision{3});
 }
 
 TEST(formats, keep_which_entry_of_a_procedure_was_refused) {

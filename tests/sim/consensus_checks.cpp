@@ -211,7 +211,8 @@ void consensus_checks::check_on_quorum(const raft::core& core, raft::log_positio
 void consensus_checks::observe_applied(process& p, const raft::core& core) {
   const auto applied = p.node->state()->applied().index;
   // Whoever reads that it has no part any more stops there.
-  require(core.current().applied == applied || !p.node->takes_part(),
+  require(core.current().applied == applied || p.node->state()->is_applying()
+            || !p.node->takes_part(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)
     return;

@@ -154,6 +154,9 @@ constexpr std::string_view situation_names[] = {
   "job_begun",
   "job_begun_again",
   "job_of_a_turn",
+  "chunk_read",
+  "chunk_from_member",
+  "erasure_in_steps",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

@@ -156,6 +156,9 @@ enum class situation : std::uint8_t {
   job_begun,
   job_begun_again,
   job_of_a_turn,
+  chunk_read,
+  chunk_from_member,
+  erasure_in_steps,
   count, ///< How many there are.
 };
 

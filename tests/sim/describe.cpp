@@ -62,6 +62,13 @@ struct message_text {
   std::string operator()(const goodbye& m) const {
     return "goodbye " + to_string(m.from.id) + " of boot " + std::to_string(m.boot.counter);
   }
+  std::string operator()(const kv::archive_message& m) const {
+    if (const auto* asked = std::get_if<kv::chunk_request>(&m.content))
+      return "chunk_request from " + std::to_string(asked->from.at.value);
+    const auto* reply = std::get_if<kv::chunk_reply>(&m.content);
+    return reply != nullptr ? "chunk of " + std::to_string(reply->content.size()) + " bytes"
+                            : "archive_wish";
+  }
   std::string operator()(const procedure_list& m) const {
     return "has " + std::to_string(m.names.size()) + " procedures";
   }

@@ -15,6 +15,8 @@ void world::touch(process& p) {
   auto e = p.node->take_effects();
   if (lines_.on())
     show(p);
+  if (p.node->state() != nullptr && p.node->state()->is_applying())
+    situations_.hit(situation::erasure_in_steps);
   if (p.node->halted().code != errc::none && !std::exchange(p.seen_halted, true))
     lines_.line(now(), p.index, "halts", to_string(p.node->halted()));
   perform(p, e);
@@ -56,6 +58,11 @@ void world::perform(process& p, driver::effects& e) {
     if (!spend(p))
       return;
     write(p, std::move(batch));
+  }
+  for (const auto& order : e.archive) {
+    if (!spend(p))
+      return;
+    archive(p, order);
   }
   for (auto& mail : e.mail) {
     if (!spend(p))
@@ -109,6 +116,18 @@ void world::write(process& p, storage::write_batch batch) {
     takes += p.slower;
   }
   later(p, takes, [this](process& x) { sync(x); });
+}
+
+void world::archive(process& p, const kv::archive_order& order) {
+  const auto read = p.archive.carry_out(order);
+  if (!read)
+    return;
+  situations_.hit(situation::chunk_read);
+  later(p, p.disk_draw.between(conditions_.disk_min, conditions_.disk_max),
+        [this, found = *read](process& x) {
+          x.node->chunk_read(found);
+          touch(x);
+        });
 }
 
 void world::sync(process& p) {
@@ -183,6 +202,10 @@ void world::receive(std::size_t to, const std::shared_ptr<const node_mail>& mail
       checks_.received(p, *mail);
     if (std::holds_alternative<goodbye>(mail->message))
       situations_.hit(situation::goodbye_heard);
+    if (const auto* m = std::get_if<kv::archive_message>(&mail->message))
+      if (const auto* said = std::get_if<kv::chunk_reply>(&m->content);
+          said != nullptr && said->content.size() != 0)
+        situations_.hit(situation::chunk_from_member);
     if (const auto* m = std::get_if<raft::envelope>(&mail->message))
       p.heard[m->from.storage] = std::max(p.heard[m->from.storage], m->from_boot.counter);
     note_leader(p, *mail);

@@ -34,7 +34,7 @@ void expected_events::take(const kv::watch_event& said, const store_model& store
   if (!what_.previous)
     return;
   const auto before = store.find(expected.key, revision{expected.at.value - 1});
-  const bool may_lack = !before || expected.at <= store.readable_from();
+  const bool may_lack = !before || expected.at <= store.kept_from();
   require(said.before ? before && base::encode(*before) == base::encode(*said.before) : may_lack,
           "an event says what the key had", expected.key, "at", expected.at.value);
 }

@@ -51,12 +51,12 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   if (machine_.store().has_history())
     model_.begin_history();
   const auto& store = machine_.store();
-  require(store.current() == model_.current() && store.size() == model_.now().size()
-            && store.leases().size() == model_.leases().size()
-            && store.readable_from() == model_.readable_from(),
-          "the store is what was written", "index", x.index.value, "revision",
-          store.current().value, "expected", model_.current().value, "keys", store.size(),
-          "expected", model_.now().size());
+  require(
+    store.current() == model_.current() && store.size() == model_.now().size()
+      && store.leases().size() == model_.leases().size()
+      && store.readable_from() == model_.readable_from() && store.kept_from() == model_.kept_from(),
+    "the store is what was written", "index", x.index.value, "revision", store.current().value,
+    "expected", model_.current().value, "keys", store.size(), "expected", model_.now().size());
   if (const auto* change = std::get_if<machine::config_changed>(&what))
     membership_.applied(*config_before, machine_.nodes(), *change->change, x);
 }
@@ -88,6 +88,8 @@ void ledger::applied(const raft::entry& x, const machine::outcome& what, revisio
   require(static_cast<bool>(command), "a committed command can be read", x.index.value);
   if (const auto* upkeep = std::get_if<kv::housekeeping>(&command->content))
     return model_.execute(*upkeep);
+  if (const auto* archive = std::get_if<kv::archiving>(&command->content))
+    return model_.execute(*archive);
   if (const auto* result = std::get_if<kv::write_result>(&what)) {
     const auto& asked = std::get<kv::session_write>(command->content);
     check_session(x, asked.session, result->outcome);

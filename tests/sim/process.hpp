@@ -9,6 +9,7 @@
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/controller.hpp"
 #include "runtime/storage/memory_store.hpp"
+#include "tests/kv/archive_in_memory.hpp"
 #include "tests/sim/events.hpp"
 
 #include <algorithm>
@@ -55,6 +56,7 @@ struct process {
   driver::options options;
   std::shared_ptr<const std::string> name; ///< What its certificate would say.
   storage::memory_store disk;
+  kv::archive_in_memory archive;
   storage::image lost_disk; ///< What it promised counted when it was counted; it never speaks
                             ///< again.
   std::unique_ptr<driver::driver> node; ///< Null: not running.

@@ -23,7 +23,9 @@ void store_client::next() {
   if (stopped_)
     return;
   ++shared_.operations;
-  if (draw_.chance(3))
+  if (shared_.archive && draw_.chance(5))
+    return change(kv::history_limit{draw_.between(200, 5'000)}, [this](const auto*) { pause(); });
+  if (draw_.chance(shared_.archive ? 1 : 3))
     return compact();
   if (draw_.chance(45))
     return write();

@@ -32,7 +32,7 @@ namespace {
 revision draw_revision(base::random& from, const store_model& store) {
   const auto near = from.below(6);
   if (from.chance(40))
-    return revision{store.readable_from().value + near};
+    return revision{store.kept_from().value + near};
   const auto newest = store.current().value + 2;
   return revision{newest - std::min(newest, from.chance(50) ? near : from.below(200))};
 }

@@ -79,9 +79,11 @@ kv::change_result store_model::execute(const kv::change& what) {
   if (const auto* x = std::get_if<kv::compaction>(&what)) {
     if (x->to > current_)
       return refused(errc::future_revision, current_);
-    if (x->to <= compacted_)
-      return refused(errc::compacted, compacted_);
-    compacted_ = x->to;
+    if (x->to <= kept_from())
+      return refused(errc::compacted, kept_from());
+    if (archived_from_)
+      archived_from_ = x->to;
+    compacted_ = std::max(compacted_, x->to);
     events_from_ = std::max(events_from_, x->to);
   } else if (const auto* grant = std::get_if<kv::lease_grant>(&what)) {
     const auto ttl_ms = std::clamp(grant->ttl_ms, limits::lease_ttl_ms_min,
@@ -108,6 +110,13 @@ void store_model::execute(const kv::housekeeping& what) {
     compacted_ = what.compact_to;
     events_from_ = std::max(events_from_, compacted_);
   }
+}
+
+void store_model::execute(const kv::archiving& what) {
+  if (what.goes_on)
+    archived_from_ = std::max(kept_from(), std::min(what.compact_to, compacted_));
+  else
+    archived_from_.reset();
 }
 
 /// With the keys that are on it now.

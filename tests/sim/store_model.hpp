@@ -37,6 +37,7 @@ public:
   /// Says what it has to be answered with.
   kv::change_result execute(const kv::change& what);
   void execute(const kv::housekeeping& what);
+  void execute(const kv::archiving& what);
 
   // -- what it is -------------------------------------------------------------------------------------------------
 
@@ -49,6 +50,10 @@ public:
   }
   revision events_from() const noexcept {
     return events_from_;
+  }
+  /// The first revision that can be read with the help of the members' disks.
+  revision kept_from() const noexcept {
+    return archived_from_.value_or(compacted_);
   }
   /// All that there ever were, compacted or not.
   const std::vector<event>& events() const noexcept {
@@ -97,6 +102,7 @@ private:
   revision current_{};
   revision compacted_{};
   revision events_from_{};
+  std::optional<revision> archived_from_;
   bool has_history_ = false;
 };
 

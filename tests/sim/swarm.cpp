@@ -134,6 +134,15 @@ void draw_procedures(base::random& draw, swarm& out) {
     out.lacks_procedures = draw.below(out.nodes);
 }
 
+/// Small chunks and steps, so that a few keys take many.
+void draw_archive(base::random& draw, swarm& out) {
+  out.options.archive.kept_ms = draw.between(1'000, 15'000);
+  out.options.archive.chunk_bytes = out.large_values ? 1 << 20 : draw.between(20, 1'500);
+  out.options.keys_per_turn = draw.between(1, 4);
+  out.store_clients = out.workers == 0 ? draw.between(1, 3) : 0;
+  out.watchers = draw.between(1, 2);
+}
+
 } // namespace
 
 swarm draw_swarm(std::uint64_t seed) {
@@ -227,6 +236,8 @@ swarm draw_swarm(std::uint64_t seed) {
   }
   if (auto calling = base::random{seed}.fork(811); calling.chance(12))
     draw_procedures(calling, out);
+  if (auto archiving = base::random{seed}.fork(1'692); archiving.chance(10)) // No known seed.
+    draw_archive(archiving, out);
   return out;
 }
 

@@ -116,7 +116,10 @@ std::pair<errc, revision> txn_model::refusal() const {
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
         if (const auto why = refusal_of(step); why != errc::none)
-          return {why, why == errc::compacted ? on_.readable_from() : on_.current()};
+          return {why, why != errc::compacted ? on_.current()
+                       : std::get<kv::range_query>(step).at < on_.kept_from()
+                         ? on_.kept_from()
+                         : on_.readable_from()};
   return {errc::none, {}};
 }
 

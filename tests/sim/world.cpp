@@ -79,11 +79,12 @@ void world::start(std::size_t i) {
   p.awake_ms = p.woke_ms = 0;
   auto disk = p.disk.load();
   require(static_cast<bool>(disk), "a disk can be read after a crash", i);
-  auto node = driver::driver::start(p.options, *disk, node_draw_.fork(p.life * 64 + i),
-                                    local_ms(p));
+  auto node = driver::driver::start(p.options, *disk, node_draw_.fork(p.life * 64 + i), local_ms(p),
+                                    p.archive.list());
   require(static_cast<bool>(node), "a node starts with its own disk", i);
   lines_.line(now(), i, "starts", "life ", p.life);
   p.node = std::move(node).value();
+  p.node->wish_for_archive(p.options.archive.kept_ms != 0);
   require(!p.was_wiped() || p.storage() != p.lost_disk.identity()->storage,
           "a storage id dies with its disk", i);
   require(!p.rotten || p.node->halted().code == errc::storage_corrupt,
@@ -111,6 +112,10 @@ void world::crash(std::size_t i, bool forget) {
     p.disk.forget_unsynced();
   else
     p.disk.crash(draw);
+  if (!p.archive.files.empty() && draw.chance(50)) { // No chunk is synced.
+    auto& newest = p.archive.files.rbegin()->second.content;
+    newest = std::string{newest.view().substr(0, draw.below(newest.size() + 1))};
+  }
   checks_.durable(p);
   tell_peers_down(p, draw);
 }

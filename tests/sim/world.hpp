@@ -190,6 +190,7 @@ private:
   void perform(process& p, driver::effects& e);
   void write(process& p, storage::write_batch batch);
   void sync(process& p);
+  void archive(process& p, const kv::archive_order& order);
   void receive(std::size_t to, const std::shared_ptr<const node_mail>& mail);
   void answer(process& p, driver::reply said);
   void say(kv::watcher_id who, on_process what);

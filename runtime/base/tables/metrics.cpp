@@ -50,6 +50,8 @@ constexpr metric_row metric_rows[] = {
    {"jobs_running", type::gauge, "queue", "Jobs that this process does at present."}},
   {metric::kv_history_bytes,
    {"kv_history_bytes", type::gauge, "", "What the changes that are kept take in memory."}},
+  {metric::kv_history_disk_bytes,
+   {"kv_history_disk_bytes", type::gauge, "", "What the history takes on this node's disk."}},
   {metric::kv_history_events,
    {"kv_history_events", type::gauge, "", "Changes of keys that can still be watched."}},
   {metric::kv_history_limit_bytes,

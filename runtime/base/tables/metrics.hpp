@@ -32,6 +32,7 @@ enum class metric : std::uint8_t {
   jobs_failed_total,
   jobs_running,
   kv_history_bytes,
+  kv_history_disk_bytes,
   kv_history_events,
   kv_history_limit_bytes,
   kv_leases,

@@ -1,0 +1,116 @@
+#include "api/process/archive_files.hpp"
+
+#include "platform/descriptor.hpp"
+#include "runtime/base/limits.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+namespace quorate::api {
+
+namespace {
+
+/// A file's name is these in hexadecimal digits, with `-` between them.
+std::array<std::uint64_t*, 7> numbers_in(kv::chunk_name& x) {
+  return {&x.cluster.high, &x.cluster.low, &x.from.at.value, &x.from.skip,
+          &x.to.at.value,  &x.to.skip,     &x.log_time_ms};
+}
+
+std::string file_name_of(kv::chunk_name name) {
+  std::string out;
+  for (const auto* number : numbers_in(name)) {
+    std::array<char, 16> digits{};
+    out += out.empty() ? "" : "-";
+    out.append(digits.data(), std::to_chars(digits.begin(), digits.end(), *number, 16).ptr);
+  }
+  return out;
+}
+
+/// None: the file is somebody else's.
+std::optional<kv::chunk_name> chunk_in(const std::string& file) {
+  kv::chunk_name out;
+  const auto* next = file.data();
+  const auto* const end = next + file.size();
+  for (auto* number : numbers_in(out)) {
+    next = std::from_chars(next, end, *number, 16).ptr;
+    next += next != end ? 1 : 0;
+  }
+  return file_name_of(out) == file ? std::optional{out} : std::nullopt;
+}
+
+/// What root makes in the directory of another user is that user's.
+void give_to_owner(const std::string& directory, const std::string& made) {
+  struct stat mark {};
+  if (::geteuid() == 0 && ::stat((directory + "/durable_mark").c_str(), &mark) == 0) {
+    [[maybe_unused]] const auto given = ::lchown(made.c_str(), mark.st_uid, mark.st_gid);
+  }
+}
+
+} // namespace
+
+archive_files::archive_files(std::string directory)
+  : directory_(std::move(directory)),
+    folder_(directory_ + "/history") {
+  // nop
+}
+
+std::string archive_files::path_of(const kv::chunk_name& name) const {
+  return folder_ + '/' + file_name_of(name);
+}
+
+kv::archive_contents archive_files::list() {
+  namespace fs = std::filesystem;
+  kv::archive_contents out;
+  std::error_code problem;
+  const auto capacity = fs::space(directory_, problem).capacity;
+  out.bytes_max = problem ? 0 : capacity / limits::archive_disk_share;
+  for (fs::directory_iterator at{folder_, problem}; !problem && at != fs::directory_iterator{};
+       at.increment(problem)) {
+    std::error_code gone;
+    const auto name = chunk_in(at->path().filename().string());
+    if (const auto bytes = at->file_size(gone); name && !gone)
+      out.chunks.push_back({*name, bytes});
+  }
+  return out;
+}
+
+void archive_files::write(const kv::chunk_name& name, const shared_bytes& content) {
+  if (::mkdir(folder_.c_str(), S_IRWXU) == 0)
+    give_to_owner(directory_, folder_);
+  const auto path = path_of(name);
+  const platform::descriptor file{
+    ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR)};
+  if (!file.is_open())
+    return;
+  give_to_owner(directory_, path);
+  if (::write(file.get(), content.view().data(), content.size())
+      != static_cast<ssize_t>(content.size()))
+    drop(name); // The disk is full.
+}
+
+shared_bytes archive_files::read(const kv::chunk_name& name) {
+  const platform::descriptor file{::open(path_of(name).c_str(), O_RDONLY | O_CLOEXEC)};
+  struct stat facts {};
+  if (!file.is_open() || ::fstat(file.get(), &facts) != 0
+      || static_cast<std::size_t>(facts.st_size) > limits::frame_payload_bytes_max)
+    return {};
+  std::string out(static_cast<std::size_t>(facts.st_size), '\0');
+  if (::read(file.get(), out.data(), out.size()) != facts.st_size)
+    return {};
+  return out;
+}
+
+void archive_files::drop(const kv::chunk_name& name) {
+  ::unlink(path_of(name).c_str());
+}
+
+} // namespace quorate::api

@@ -1,0 +1,27 @@
+// The history on a node's disk: a file for each chunk (docs/storage_format.md).
+#pragma once
+
+#include "runtime/storage/archive_disk.hpp"
+
+#include <string>
+
+namespace quorate::api {
+
+class archive_files final : public storage::archive_disk {
+public:
+  /// The node's own. Nothing is made in it before the first chunk.
+  explicit archive_files(std::string directory);
+
+  kv::archive_contents list() override;
+  void write(const kv::chunk_name& name, const shared_bytes& content) override;
+  shared_bytes read(const kv::chunk_name& name) override;
+  void drop(const kv::chunk_name& name) override;
+
+private:
+  std::string path_of(const kv::chunk_name& name) const;
+
+  std::string directory_;
+  std::string folder_;
+};
+
+} // namespace quorate::api

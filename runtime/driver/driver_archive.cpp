@@ -1,0 +1,179 @@
+// History on disks: when the cluster keeps it, what this node writes, and who reads it.
+#include "runtime/driver/driver.hpp"
+#include "runtime/kv/commands.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace quorate::driver {
+
+namespace {
+
+/// How often a leader is told the wish, and compacts the archive at most.
+constexpr std::uint64_t archive_upkeep_ms = 1'000;
+/// Whoever wished for it may be restarted meanwhile.
+constexpr std::uint64_t wish_kept_ms_min = 60'000;
+/// Of a range: no caller waits longer.
+constexpr std::uint64_t past_read_ms_max = 60'000;
+/// A chunk has what a put gave and what it replaced; the rest is to catch up.
+constexpr std::uint64_t chunk_bytes_per_log_byte = 3;
+/// Beside that, as for the values of a long erasure: the log's syncs wait behind them.
+constexpr std::uint64_t chunk_bytes_per_ms = 40'000;
+
+} // namespace
+
+// -- whether there is one -------------------------------------------------------------------------
+
+/// The store is another one, or has begun or ended its archive.
+void driver::begin_archive() {
+  const auto& store = replica_->state.store();
+  archive_work_->store_has_archive = store.has_archive();
+  archive_.begin(store, marker_.cluster);
+  replica_->state.hold_for_archive(archive_.unarchived());
+}
+
+/// With each tick.
+void driver::tend_archive() {
+  auto& work = *archive_work_;
+  work.spare_bytes = options_.tick_ms * chunk_bytes_per_ms;
+  if (space_.own() != disk_room::enough)
+    archive_.drop_all();
+  archive_.trim(replica_->state.store(), log_time_ms());
+  while (!work.reads.empty() && work.reads.front().until_ms <= now_ms_) {
+    answer(work.reads.front().token, kv::reply{make_error(errc::deadline_exceeded)});
+    work.reads.pop_front();
+  }
+  if (!wishes_for_archive_ || !archive_.is_usable()
+      || replica_->state.nodes().feature_level() < machine::archive_feature_level)
+    return;
+  const auto to = replica_->core.current().leader;
+  const bool is_new = std::exchange(work.wished_to, to) != to;
+  if (to == marker_.id) {
+    work.wish_heard_ms = now_ms_;
+  } else if (to && (is_new || now_ms_ - work.wished_ms >= archive_upkeep_ms)) {
+    work.wished_ms = now_ms_;
+    send(address_of(to), kv::archive_message{marker_.cluster, self(), kv::archive_wish{}});
+  }
+}
+
+void driver::propose_archiving() {
+  auto& work = *archive_work_;
+  const auto& store = replica_->state.store();
+  if (!work.wish_heard_ms || work.proposed > replica_->state.applied().index
+      || replica_->state.nodes().feature_level() < machine::archive_feature_level)
+    return;
+  const auto kept_ms = options_.archive.kept_ms;
+  kv::archiving next;
+  next.goes_on = kept_ms != 0
+                 && now_ms_ - *work.wish_heard_ms < std::max(kept_ms, wish_kept_ms_min);
+  if (store.has_archive() && now_ms_ - work.proposed_ms >= archive_upkeep_ms)
+    next.compact_to = std::min(archive_.surplus(log_time_ms()), store.readable_from());
+  if (next.goes_on == store.has_archive() && next.compact_to <= store.kept_from())
+    return;
+  work.proposed_ms = now_ms_;
+  if (const auto at = replica_->core.propose({kv::make_archiving(next)}, log_time_ms()))
+    work.proposed = at->index;
+}
+
+void driver::on(const std::string&, kv::archive_message& m) {
+  if (replica_ == nullptr || m.cluster != marker_.cluster
+      || replica_->state.nodes().role_of(m.from.id) == node_role::outsider)
+    return;
+  auto& work = *archive_work_;
+  if (const auto* asked = std::get_if<kv::chunk_request>(&m.content))
+    work.search.on(m.from.id, *asked, now_ms_);
+  else if (auto* said = std::get_if<kv::chunk_reply>(&m.content))
+    work.search.on(m.from.id, std::move(*said));
+  else if (leadership_)
+    work.wish_heard_ms = now_ms_;
+}
+
+// -- writing --------------------------------------------------------------------------------------
+
+bool driver::has_chunk_to_cut() const noexcept {
+  return archive_work_->spare_bytes != 0 && archive_.is_due(replica_->state.store());
+}
+
+/// As many as the log needs that was applied, and one more with each turn while the tick allows it.
+void driver::cut_chunks() {
+  auto& work = *archive_work_;
+  const auto& store = replica_->state.store();
+  const auto chunk_bytes = options_.archive.chunk_bytes;
+  const auto log_bytes = std::max<std::uint64_t>(chunk_bytes / chunk_bytes_per_log_byte, 1);
+  auto count = work.log_bytes / log_bytes;
+  work.log_bytes %= log_bytes;
+  if (has_chunk_to_cut()) {
+    work.spare_bytes -= std::min<std::uint64_t>(work.spare_bytes, chunk_bytes);
+    ++count;
+  }
+  for (; count > 0 && archive_.is_due(store); --count) {
+    archive_.cut(store, replica_->state.log_time_ms(), space_.own() == disk_room::enough);
+    replica_->state.hold_for_archive(archive_.unarchived());
+  }
+}
+
+// -- reading --------------------------------------------------------------------------------------
+
+void driver::chunk_read(kv::chunk_read found) {
+  if (archive_work_)
+    archive_work_->search.on(std::move(found));
+}
+
+void driver::read_past(request_token token, kv::range_query what) {
+  auto& work = *archive_work_;
+  if (work.reads.size() >= limits::past_ranges_max)
+    return answer(token, kv::reply{make_error(errc::overloaded)});
+  work.reads.push_back({token, kv::past_range{std::move(what)}, now_ms_ + past_read_ms_max});
+  work.search.want(work.reads.back().range.wants());
+}
+
+/// With each turn, behind the watches.
+void driver::search_chunks() {
+  auto& search = archive_work_->search;
+  for (const auto& each : watches_.take_wanted())
+    search.want(each);
+  if (search.is_idle() || replica_->state.is_applying())
+    return;
+  std::vector<node_id> others;
+  const auto& active = replica_->core.active_config();
+  for (const auto* replicas : {&active.voters, &active.outgoing, &active.learners})
+    for (const auto& each : *replicas)
+      if (each.id != marker_.id)
+        others.push_back(each.id);
+  for (search.advance(others, now_ms_); search.has_results(); search.advance(others, now_ms_)) {
+    auto news = search.take_results();
+    for (auto& [to, content] : news.to_members)
+      send(address_of(to), kv::archive_message{marker_.cluster, self(), std::move(content)});
+    for (const auto& each : news.found)
+      watches_.offer(each);
+    for (const auto& each : news.lacking)
+      watches_.lack(each, replica_->state.store());
+    follow_past_reads(news);
+  }
+}
+
+void driver::follow_past_reads(const kv::chunk_search::results& news) {
+  auto& work = *archive_work_;
+  const auto& store = replica_->state.store();
+  const auto is_answered = [&](past_read& read) {
+    auto& range = read.range;
+    const bool lacks = std::count(news.lacking.begin(), news.lacking.end(), range.wants()) != 0;
+    if (lacks || range.query().at < store.kept_from()) {
+      answer(read.token, reply_to(store.range(range.query())));
+      return true;
+    }
+    for (const auto& each : news.found)
+      if (!range.is_complete(store) && each->name().has(range.wants()))
+        range.take(*each, store);
+    const bool is_complete = range.is_complete(store);
+    if (is_complete)
+      answer(read.token, reply_to(range.finish(store)));
+    else
+      work.search.want(range.wants());
+    return is_complete;
+  };
+  work.reads.remove_if(is_answered);
+}
+
+} // namespace quorate::driver

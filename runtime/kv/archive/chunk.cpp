@@ -1,0 +1,108 @@
+#include "runtime/kv/archive/chunk.hpp"
+
+#include "runtime/base/codec.hpp"
+#include "runtime/base/hash.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::kv {
+
+namespace {
+
+constexpr std::uint16_t chunk_format = 1;
+constexpr std::size_t checksum_bytes = 8;
+
+std::string checksum_of(std::string_view bytes) {
+  base::hasher sum;
+  sum.add(bytes);
+  std::string out;
+  for (std::size_t i = 0; i < checksum_bytes; ++i)
+    out += static_cast<char>(sum.value() >> (8 * i));
+  return out;
+}
+
+void write_side(base::encoder& out, const content& x) {
+  out.value(x.modified);
+  if (!x)
+    return;
+  out.value(x.value);
+  out.value(x.created);
+  out.value(x.version);
+  out.value(x.lease);
+}
+
+bool read_side(base::decoder& in, archived_content& x) {
+  if (!in.value(x.modified) || !x)
+    return !in.failed();
+  return in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease);
+}
+
+/// Gives each event its place in its revision. False: they aren't those that the name says.
+bool place_events(const chunk_name& name, std::vector<archived_event>& all) {
+  auto next = name.from;
+  for (auto& each : all) {
+    const auto at = each.position.at;
+    if (at < next.at || each.before.modified > at || (!each.before && !each.after)
+        || (each.after && each.after.modified != at))
+      return false;
+    each.position.skip = at == next.at ? next.skip : 0;
+    next = {at, each.position.skip + 1};
+  }
+  return !all.empty() && !(name.to < next);
+}
+
+} // namespace
+
+record record_of(std::string_view key, const archived_content& x, bool with_value) {
+  auto value = with_value ? shared_bytes{std::string{x.value}} : shared_bytes{};
+  return {std::string{key}, std::move(value), x.created, x.modified, x.version, x.lease};
+}
+
+result<chunk> chunk::read(shared_bytes content) {
+  chunk out;
+  out.content_ = std::move(content);
+  const auto all = out.content_.view();
+  const auto body = all.substr(0, all.size() - std::min(all.size(), checksum_bytes));
+  if (all.substr(body.size()) != checksum_of(body))
+    return make_error(errc::malformed, "a chunk of history doesn't fit its checksum");
+  base::decoder in{body};
+  if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
+    in.fail("a chunk of the unknown format " + std::to_string(format));
+  for (archived_event next; in.view(next.key) && !next.key.empty(); next = {})
+    if (in.value(next.position.at) && read_side(in, next.before) && read_side(in, next.after))
+      out.events_.push_back(next);
+  if (in.value(out.name_) && !place_events(out.name_, out.events_))
+    in.fail("the events of a chunk aren't those that it names");
+  if (auto whole = in.finish(); !whole)
+    return whole.error();
+  return out;
+}
+
+std::vector<archived_event>::const_iterator chunk::from(const history_position& which) const {
+  return std::partition_point(events_.begin(), events_.end(),
+                              [&which](const archived_event& x) { return x.position < which; });
+}
+
+chunk_writer::chunk_writer(std::size_t bytes_expected) {
+  bytes_.reserve(bytes_expected);
+  base::encoder{bytes_}.value(chunk_format);
+}
+
+void chunk_writer::add(const event& next, const content& after) {
+  base::encoder out{bytes_};
+  out.value(next.key->first);
+  out.value(next.at);
+  write_side(out, next.before);
+  write_side(out, after);
+}
+
+shared_bytes chunk_writer::finish(const chunk_name& as) {
+  base::encoder out{bytes_};
+  out.value(std::string{}); // No key is empty.
+  out.value(as);
+  bytes_ += checksum_of(bytes_);
+  return std::move(bytes_);
+}
+
+} // namespace quorate::kv

@@ -1,0 +1,203 @@
+// History on the members' disks, and erasures of more keys than one turn takes.
+#include "runtime/kv/key_ranges.hpp"
+#include "tests/driver/cluster.hpp"
+
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace quorate::driver {
+namespace {
+
+class long_history : public testing::Test {
+protected:
+  long_history() {
+    c_.defaults.archive = {30'000, 2'000};
+    c_.defaults.consensus.retained_entries = 5;
+    c_.defaults.log_memory_bytes_min = 500;
+    c_.defaults.snapshot_entries = 20;
+    c_.defaults.snapshot_log_ratio = 0;
+  }
+
+  const kv::store& store_of(std::size_t node) {
+    return c_.world.at(node).node->state()->store();
+  }
+
+  kv::store_request change_of(kv::change what) {
+    const auto opened = c_.ask<kv::reply>(c_.leader(), kv::request{kv::open_session_request{}});
+    const auto session = std::get<kv::session_opened>(opened.value()).session;
+    return kv::make_change_request({session, 1, 1, std::move(what)});
+  }
+  kv::change_result ask(const kv::store_request& change) {
+    return std::get<kv::change_result>(c_.ask<kv::store_reply>(c_.leader(), change).value());
+  }
+
+  /// "config" is 1 at the revision that is returned and 2 at the next, and both leave the memory.
+  revision write_and_forget() {
+    ask(change_of(kv::history_limit{1'000}));
+    const auto at = c_.put("config", "1").at;
+    c_.put("config", "2");
+    for (int i = 0; i < 50; ++i)
+      c_.put("other", std::string(200, 'x'));
+    c_.world.run_for(sim::seconds(2));
+    EXPECT_GT(store_of(c_.leader()).readable_from().value, at.value + 10);
+    return at;
+  }
+
+  /// The value, or the name of the error.
+  std::string read(std::size_t node, revision at) {
+    kv::range_request asked{{kv::only("config"), at}, kv::consistency::local};
+    const auto said = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
+    if (const auto* refused = std::get_if<kv::refusal>(&said))
+      return std::string{to_string(refused->why.code)};
+    return std::string{std::get<kv::range_reply>(said).found.records.at(0).value.view()};
+  }
+
+  /// Likewise, of the first event behind that revision.
+  std::string watch(std::size_t node, revision at) {
+    std::string out;
+    const auto hear = [&out](const kv::watch_news& said) {
+      if (const auto* batch = std::get_if<kv::watch_batch>(&said))
+        out = batch->events.at(0).now.value.view();
+      else if (const auto* over = std::get_if<kv::watch_ended>(&said))
+        out = to_string(over->why.code);
+    };
+    const auto who = c_.world.connect(node, base::random{1}, hear, [] {});
+    c_.world.watch(who,
+                   {kv::watch_begin{kv::watch_id{1}, kv::only("config"), revision{at.value + 1}}});
+    c_.comes_true([&out] { return !out.empty(); });
+    c_.world.hang_up(who);
+    return out;
+  }
+
+  void expect_everywhere(revision at, const char* was, const char* became) {
+    for (std::size_t node = 0; node < 3; ++node) {
+      EXPECT_EQ(read(node, at), was) << node;
+      EXPECT_EQ(watch(node, at), became) << node;
+    }
+  }
+
+  cluster c_;
+};
+
+TEST_F(long_history, is_read_at_each_member_and_after_all_were_restarted) {
+  c_.found(3);
+  const auto at = write_and_forget();
+  expect_everywhere(at, "1", "2");
+  for (std::size_t node = 0; node < 3; ++node) {
+    c_.world.at(node).archive.files.erase(c_.world.at(node).archive.files.rbegin()->first);
+    c_.restart(node);
+  }
+  ASSERT_TRUE(c_.settles());
+  expect_everywhere(at, "1", "2");
+}
+
+TEST_F(long_history, is_the_same_at_a_member_that_got_a_snapshot_instead) {
+  c_.policy.replace_after_ms = 0;
+  c_.found(3);
+  const auto late = c_.follower();
+  c_.world.crash(late, false);
+  const auto at = write_and_forget();
+  write_and_forget(); // So that no snapshot has it any more.
+  c_.world.start(late);
+  ASSERT_TRUE(c_.settles());
+  expect_everywhere(at, "1", "2");
+  EXPECT_GT(c_.times(sim::situation::chunk_from_member), 0U);
+}
+
+TEST_F(long_history, is_compacted_where_no_disk_has_it) {
+  c_.found(3);
+  const auto at = write_and_forget();
+  for (std::size_t node = 0; node < 3; ++node)
+    c_.world.at(node).archive.files.clear();
+  expect_everywhere(at, "compacted", "compacted");
+}
+
+TEST_F(long_history, ends_at_a_compaction_and_with_its_time) {
+  c_.found(3);
+  const auto at = write_and_forget();
+  const revision later{at.value + 2};
+  EXPECT_EQ(ask(change_of(kv::compaction{later})).outcome, errc::none);
+  c_.world.run_for(sim::seconds(25));
+  expect_everywhere(at, "compacted", "compacted");
+  EXPECT_EQ(read(c_.follower(), later), "2");
+  c_.world.run_for(sim::seconds(6));
+  for (std::size_t node = 0; node < 3; ++node) {
+    EXPECT_EQ(read(node, later), "compacted");
+    EXPECT_EQ(store_of(node).kept_from(), store_of(node).readable_from());
+    EXPECT_LE(c_.world.at(node).archive.files.size(), 1U);
+  }
+}
+
+TEST_F(long_history, is_kept_while_one_member_wishes_for_it) {
+  c_.found(3);
+  const auto wishes = c_.follower();
+  for (std::size_t node = 0; node < 3; ++node)
+    c_.world.at(node).node->wish_for_archive(node == wishes);
+  c_.world.run_for(sim::seconds(70));
+  expect_everywhere(write_and_forget(), "1", "2");
+  c_.world.at(wishes).node->wish_for_archive(false);
+  c_.world.run_for(sim::seconds(70));
+  const auto written = c_.world.at(wishes).archive.written;
+  expect_everywhere(write_and_forget(), "compacted", "compacted");
+  EXPECT_EQ(c_.world.at(wishes).archive.written, written);
+  EXPECT_EQ(c_.world.at(wishes).archive.bytes(), 0U);
+}
+
+TEST_F(long_history, makes_room_on_a_disk_that_fills_up) {
+  c_.found(3);
+  const auto at = write_and_forget();
+  const auto full = c_.follower();
+  ASSERT_GT(c_.world.at(full).archive.bytes(), 0U);
+  c_.world.set_room(full, disk_room::low);
+  c_.world.run_for(sim::seconds(1));
+  EXPECT_EQ(c_.world.at(full).archive.bytes(), 0U);
+  expect_everywhere(at, "1", "2");
+}
+
+using long_erasure = long_history;
+
+TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
+  c_.defaults.keys_per_turn = 1;
+  c_.found(3);
+  kv::txn_block fill;
+  for (int i = 0; i < 120; ++i)
+    fill.then.emplace_back(kv::put_step{"key" + std::to_string(i), "x"});
+  const auto filled = ask(change_of(kv::txn{{fill}})).at;
+  const auto erasure = change_of(kv::txn{{{{}, {kv::erase_step{kv::prefixed("key")}}, {}}}});
+  const auto leader = c_.leader();
+  c_.world.ask(leader, erasure, [](const reply_body&) {});
+  ASSERT_TRUE(c_.comes_true([&] { return store_of(leader).size() < 100; }));
+  ASSERT_TRUE(store_of(leader).is_erasing());
+  kv::range_request count{{kv::prefixed("key")}, kv::consistency::local};
+  const auto seen = std::get<kv::range_reply>(
+    c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());
+  EXPECT_EQ(seen.found.count, 0U);
+  EXPECT_EQ(seen.store.value, filled.value + 1);
+  const auto again = ask(erasure);
+  EXPECT_EQ(again.at, seen.store);
+  EXPECT_EQ(std::get<kv::erase_done>(again.done.blocks.at(0).steps.at(0)).count, 120U);
+}
+
+TEST_F(long_erasure, hands_its_values_to_the_disk_at_a_pace) {
+  constexpr std::size_t mib = std::size_t{1} << 20;
+  c_.defaults = sim::quick_options();
+  c_.defaults.archive = {30'000, mib};
+  c_.found(1);
+  for (int i = 0; i < 12; ++i)
+    c_.put(std::to_string(i), std::string(mib, 'x'));
+  c_.world.run_for(sim::seconds(1));
+  const auto& written = c_.world.at(0).archive.written;
+  const auto before = written;
+  ask(change_of(kv::txn{{{{}, {kv::erase_step{}}, {}}}}));
+  c_.world.run_for(sim::ms(c_.defaults.tick_ms));
+  EXPECT_LE(written, before + 5);
+  c_.world.run_for(sim::seconds(1));
+  EXPECT_EQ(written, before + 12);
+}
+
+} // namespace
+} // namespace quorate::driver

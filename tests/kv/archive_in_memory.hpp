@@ -1,0 +1,55 @@
+// A disk for chunks of history that tests can look at and damage.
+#pragma once
+
+#include "runtime/storage/archive_disk.hpp"
+
+#include <cstdint>
+#include <map>
+#include <tuple>
+
+namespace quorate::kv {
+
+class archive_in_memory final : public storage::archive_disk {
+public:
+  struct file {
+    chunk_name name;
+    shared_bytes content;
+  };
+  using key = std::tuple<history_position, history_position, std::uint64_t, std::uint64_t>;
+
+  archive_contents list() override {
+    archive_contents out{{}, bytes_max};
+    for (const auto& [where, each] : files)
+      out.chunks.push_back({each.name, each.content.size()});
+    return out;
+  }
+  void write(const chunk_name& name, const shared_bytes& content) override {
+    files[key_of(name)] = {name, content};
+    ++written;
+  }
+  shared_bytes read(const chunk_name& name) override {
+    const auto found = files.find(key_of(name));
+    return found != files.end() ? found->second.content : shared_bytes{};
+  }
+  void drop(const chunk_name& name) override {
+    files.erase(key_of(name));
+  }
+
+  std::uint64_t bytes() const {
+    std::uint64_t out = 0;
+    for (const auto& [where, each] : files)
+      out += each.content.size();
+    return out;
+  }
+
+  std::uint64_t bytes_max = std::uint64_t{1} << 30;
+  std::map<key, file> files;
+  std::uint64_t written = 0;
+
+private:
+  static key key_of(const chunk_name& x) {
+    return {x.from, x.to, x.log_time_ms, x.cluster.low};
+  }
+};
+
+} // namespace quorate::kv
