@@ -26,8 +26,9 @@ namespace locks = ::v3lockpb;
 namespace elections = ::v3electionpb;
 namespace health = ::quorate_health;
 
-/// The version of etcd whose calls there are. Clients decide by it which calls they may send.
-inline constexpr std::string_view version = "3.5.13";
+/// The version of etcd whose calls there are. Clients decide by it which calls they may send, and
+/// kubeadm takes no lower one (docs/etcd.md).
+inline constexpr std::string_view version = "3.5.24";
 /// The same, without its last number.
 inline constexpr std::string_view minor_version = version.substr(0, version.rfind('.'));
 
