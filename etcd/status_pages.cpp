@@ -60,8 +60,16 @@ void status_pages::check_health(const web::exchange_ptr& exchange) {
                         || says(asked, "exclude=linearizable_read");
   if (known.is_full && asked.path == "/health" && !says(asked, "exclude=NOSPACE"))
     return send_health(exchange, "ALARM NOSPACE");
-  if (!known.has_leader && !is_local)
-    return send_health(exchange, "NO LEADER");
+  if (known.has_leader || is_local)
+    return check_read(exchange, is_local);
+  tasks_.run([this, exchange] { // One may have been elected since the last look.
+    if (const auto now = sources_.status(); now && now->leader)
+      return check_read(exchange, false);
+    send_health(exchange, "NO LEADER");
+  });
+}
+
+void status_pages::check_read(const web::exchange_ptr& exchange, bool is_local) {
   struct messages {
     pb::RangeRequest request;
     pb::RangeResponse response;

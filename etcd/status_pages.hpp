@@ -48,6 +48,7 @@ public:
 private:
   static void send_version(const web::exchange_ptr& exchange);
   void check_health(const web::exchange_ptr& exchange);
+  void check_read(const web::exchange_ptr& exchange, bool is_local);
   /// `failure` empty: there is none.
   void send_health(const web::exchange_ptr& exchange, std::string_view failure);
   void send_metrics(const web::exchange_ptr& exchange);

@@ -39,6 +39,8 @@ result<void> begin(node& alone, const node_options& options, std::ostream& out) 
   const auto own = joined ? alone.status() : joined.error();
   if (!own)
     return own.error();
+  if (const auto read = alone.client().get("health"); !read) // Its election may be a tick away.
+    return read.error();
   out << "quorate  " << own->address << '\n';
   if (const auto url = served_at(*own, "etcd"); !url.empty())
     out << "etcd     " << url << '\n';
