@@ -133,7 +133,7 @@ public:
   void answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
               done_callback on_done);
   void answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
-              const done_callback& on_done);
+              done_callback on_done);
   void answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
               done_callback on_done);
   void answer(const pb::StatusRequest& request, pb::StatusResponse& response,

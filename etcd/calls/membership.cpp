@@ -29,6 +29,14 @@ outcome outcome_of_change(const error& failure) {
                                              : refusal_with_advice(to_string(failure));
 }
 
+/// Null: no node has that number.
+const node_record* record_of(const nodes_view& nodes, std::uint64_t member) {
+  const auto found = std::find_if(nodes.rows.begin(), nodes.rows.end(), [&](const node_row& x) {
+    return x.record.id == node_of(member);
+  });
+  return found != nodes.rows.end() ? &found->record : nullptr;
+}
+
 } // namespace
 
 void calls::answer(const pb::MemberListRequest&, pb::MemberListResponse& response,
@@ -100,11 +108,24 @@ void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveRespo
     });
 }
 
-void calls::answer(const pb::MemberUpdateRequest&, pb::MemberUpdateResponse&,
-                   const done_callback& on_done) {
-  on_done(refusal_with_advice(
-    "a node says by itself where it is reached: start it anew with `quorate serve "
-    "--advertise`"));
+void calls::answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
+                   done_callback on_done) {
+  state_->context->blocking_tasks.run(
+    [self = state_, &request, &response, on_done = std::move(on_done)] {
+      auto& context = *self->context;
+      context.members.invalidate();
+      const auto all = context.members.fetch();
+      const auto* found = record_of(context.members.nodes(), request.id());
+      if (found == nullptr)
+        return on_done(refusal(status_code::not_found, texts::member_unknown));
+      if (request.peerurls_size() != 1 || address_of(request.peerurls(0)) != found->address)
+        return on_done(refusal_with_advice(
+          "a node says by itself where it is reached: start it anew with `quorate serve "
+          "--advertise`"));
+      context.headers.fill(*response.mutable_header());
+      list(response, all);
+      on_done({});
+    });
 }
 
 void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse&,
@@ -118,6 +139,10 @@ void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteRes
     if (!found->islearner())
       return on_done(
         refusal(status_code::failed_precondition, "etcdserver: can only promote a learner member"));
+    if (const auto* record = record_of(self->context->members.nodes(), request.id());
+        record != nullptr && record->state == node_state::standby)
+      return on_done(refusal_with_advice(
+        "the node is parked: let it join with `quorate node activate " + record->name + '`'));
     on_done(refusal_with_advice(
       "a learner becomes a member by itself as soon as it has caught up and the target "
       "has room: raise that with `quorate target`"));

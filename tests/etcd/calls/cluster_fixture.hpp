@@ -56,10 +56,15 @@ public:
 
   template <class Response, class Request>
   call_result<Response> call(const Request& request) {
+    return call_at<Response>(subject, request);
+  }
+
+  template <class Response, class Request>
+  static call_result<Response> call_at(calls& endpoint, const Request& request) {
     call_result<Response> out;
     std::promise<outcome> promise;
-    subject.answer(request, out.response,
-                   [&](outcome result) { promise.set_value(std::move(result)); });
+    endpoint.answer(request, out.response,
+                    [&](outcome result) { promise.set_value(std::move(result)); });
     out.status = promise.get_future().get();
     return out;
   }

@@ -110,6 +110,29 @@ TEST_F(etcd_cluster, says_how_quorate_does_what_etcds_operators_do) {
             "etcdserver: can only promote a learner member");
 }
 
+TEST_F(etcd_cluster, updates_a_member_only_to_the_address_that_it_has) {
+  pb::MemberUpdateRequest x;
+  x.set_id(id_of("n2"));
+  x.add_peerurls("http://" + nodes.status("n2")->address);
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(x)->members_size(), 3);
+  x.set_peerurls(0, "http://n9:2380");
+  EXPECT_THAT(call<pb::MemberUpdateResponse>(x).status.message, HasSubstr("--advertise"));
+  x.set_id(member_number(node_id{99}));
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(x).status.message, "etcdserver: member not found");
+}
+
+TEST_F(etcd_cluster, says_how_a_parked_node_is_promoted) {
+  local_node_options parked;
+  parked.parked = true;
+  const auto name = nodes.start_node(parked);
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  calls its_own{cluster_of(nodes, *name)};
+  pb::MemberPromoteRequest x;
+  x.set_id(id_of(*name));
+  EXPECT_THAT(call_at<pb::MemberPromoteResponse>(its_own, x).status.message,
+              HasSubstr("quorate node activate " + *name));
+}
+
 TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   local_node_options parked;
   parked.parked = true;
