@@ -12,8 +12,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// How late a client that needs a leader hears that there is none: a tenth of an election timeout.
-constexpr milliseconds refresh_interval{100};
 /// Until the node has an id in the cluster, and knows its term and a leader.
 constexpr milliseconds first_refresh_interval{50};
 /// A node without a term is likely about to join; after that long it is a spare, maybe for months.
@@ -45,6 +43,8 @@ void call_context::refresh_status() {
     is_full = etcd::is_full(*status);
   }
   has_leader = status && knows_of_leader(*status);
+  if (status)
+    alarms->follow(backend_.clients.front(), *status, has_leader);
   bool leaderless = false;
   {
     const std::lock_guard guard{mutex_};

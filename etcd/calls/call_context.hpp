@@ -1,9 +1,11 @@
 // What all calls and streams of an endpoint share: the cluster, and what is known of it.
 #pragma once
 
+#include "etcd/calls/alarms.hpp"
 #include "etcd/calls/auth/tokens.hpp"
 #include "etcd/calls/cluster.hpp"
 #include "etcd/calls/headers.hpp"
+#include "etcd/calls/lease_ids.hpp"
 #include "etcd/calls/member_list.hpp"
 #include "etcd/calls/outcome.hpp"
 #include "platform/task_thread.hpp"
@@ -32,6 +34,9 @@ class call_context {
 public:
   /// Until a stream repeats what the cluster couldn't do just now.
   static constexpr std::chrono::milliseconds retry_delay{100};
+  /// How late it is known here that none leads, or that an alarm is raised: a tenth of an election
+  /// timeout.
+  static constexpr std::chrono::milliseconds refresh_interval{100};
 
   explicit call_context(cluster of);
   call_context(const call_context&) = delete;
@@ -59,6 +64,8 @@ public:
   std::atomic<bool> is_full{false};
   std::atomic<std::uint64_t> leader_changes{0};
   member_list members{backend_};
+  const std::shared_ptr<etcd::alarms> alarms = std::make_shared<etcd::alarms>();
+  etcd::lease_ids lease_ids;
 
 private:
   struct open_stream {

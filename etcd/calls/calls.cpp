@@ -24,7 +24,8 @@ client calls::store() const {
 
 cluster_state calls::known_state() const {
   const auto& context = *state_->context;
-  return {context.has_leader, context.is_full, context.leader_changes};
+  return {context.has_leader, context.is_full || !context.alarms->last_read().empty(),
+          context.leader_changes};
 }
 
 calls::~calls() {

@@ -50,7 +50,7 @@ struct credentials {
 /// What the endpoint knows of its cluster without asking. At most 100 ms old.
 struct cluster_state {
   bool has_leader = false;
-  bool is_full = false; ///< Writes are refused because disk or memory is.
+  bool is_full = false; ///< Writes are refused because disk or memory is, or an alarm says so.
   std::uint64_t leader_changes = 0;
 };
 
@@ -197,6 +197,10 @@ private:
 
   /// One of the endpoint's clients, on behalf of whoever asks.
   client store() const;
+  /// For what adds to the data. True: it has taken the call, and refuses it if an alarm is raised.
+  template <class Request, class Response>
+  bool waits_for_room(const Request& request, Response& response, done_callback& on_done);
+  void list_alarms(pb::AlarmResponse& response, done_callback on_done);
   template <class Fill>
   void answer_by_status(done_callback on_done, Fill fill);
   template <class Response>
@@ -208,6 +212,7 @@ private:
   std::shared_ptr<state> state_;
   const principal who_;
   std::optional<call_limits> limits_;
+  bool has_room_ = false;      ///< The cluster was asked for alarms on behalf of its one call.
   const bool is_first_ = true; ///< Else it is one that `admit` has made.
 };
 

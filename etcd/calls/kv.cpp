@@ -22,6 +22,8 @@ void calls::answer(const pb::PutRequest& request, pb::PutResponse& response,
                    done_callback on_done) {
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
+  if (waits_for_room(request, response, on_done))
+    return;
   auto client = store();
   if (only_sets_value(request))
     return client.put(
@@ -53,6 +55,8 @@ void calls::answer(const pb::TxnRequest& request, pb::TxnResponse& response,
                    done_callback on_done) {
   if (auto fits = check(request); !fits)
     return on_done(std::move(fits));
+  if (has_put(request) && waits_for_room(request, response, on_done))
+    return;
   store().run(to_store(request),
               respond<txn_result>(state_, std::move(on_done), [&](auto& context, txn_result x) {
                 context.headers.fill_and_note(*response.mutable_header(), x.at);

@@ -33,13 +33,25 @@ void calls::answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse&
                    done_callback on_done) {
   if (request.ttl() > ttl_max)
     return on_done(refusal(status_code::out_of_range, texts::ttl_too_large));
-  store().grant(
-    std::chrono::seconds{std::max(request.ttl(), ttl_min)}, lease_of(request.id()),
-    respond<lease_state>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
-      context.headers.fill(*response.mutable_header());
-      response.set_id(id_of(x.id));
-      response.set_ttl(in_seconds(x.ttl));
-    }));
+  if (waits_for_room(request, response, on_done))
+    return;
+  const std::chrono::seconds ttl{std::max(request.ttl(), ttl_min)};
+  auto answered = respond<lease_state>(state_, std::move(on_done),
+                                       [&response](auto& context, const auto& x) {
+                                         context.headers.fill(*response.mutable_header());
+                                         response.set_id(id_of(x.id));
+                                         response.set_ttl(in_seconds(x.ttl));
+                                       });
+  auto by = store();
+  if (request.id() != 0)
+    return by.grant(ttl, lease_of(request.id()), std::move(answered));
+  auto& context = *state_->context;
+  by.grant(ttl, context.lease_ids.next(context.headers.member()),
+           [by, ttl, answered = std::move(answered)](result<lease_state> granted) mutable {
+             if (!granted && granted.error().code == errc::lease_exists) // The store draws one.
+               return by.grant(ttl, {}, std::move(answered));
+             answered(std::move(granted));
+           });
 }
 
 void calls::answer(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,

@@ -27,6 +27,25 @@ public:
   std::promise<void> all_answered;
 };
 
+template <class Request, class Response>
+bool calls::waits_for_room(const Request& request, Response& response, done_callback& on_done) {
+  auto& context = *state_->context;
+  if (has_room_ || context.alarms->are_off())
+    return false;
+  const auto& own = context.next_client(); // Whoever asks may have no right to that key.
+  context.alarms->ask_for_room(limits_ ? own.within(*limits_) : own,
+                               [shared = state_, who = who_, limits = limits_, &request, &response,
+                                on_done = std::move(on_done)](const outcome& room) mutable {
+                                 if (!room)
+                                   return on_done(room);
+                                 calls as{std::move(shared), std::move(who)};
+                                 as.limits_ = std::move(limits);
+                                 as.has_room_ = true;
+                                 as.answer(request, response, std::move(on_done));
+                               });
+  return true;
+}
+
 /// A callback for the store's client: `fill(context, found)` writes the response; an error becomes
 /// the call's outcome.
 template <class T, class State, class Fill>

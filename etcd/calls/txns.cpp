@@ -216,6 +216,23 @@ bool only_sets_value(const pb::PutRequest& request) {
          && !request.ignore_lease();
 }
 
+bool has_put(const pb::TxnRequest& request) {
+  std::vector<const pb::TxnRequest*> inner;
+  for (const auto* next = &request;;) {
+    for (const auto* branch : {&next->success(), &next->failure()})
+      for (const auto& each : *branch) {
+        if (each.has_request_put())
+          return true;
+        if (each.has_request_txn())
+          inner.push_back(&each.request_txn());
+      }
+    if (inner.empty())
+      return false;
+    next = inner.back();
+    inner.pop_back();
+  }
+}
+
 put_request to_store(const pb::PutRequest& request) {
   return {request.key(),
           request.value(),

@@ -23,6 +23,9 @@ outcome check(const pb::TxnRequest& request);
 /// Whether it only sets a value, so that the cheaper `client::put` does the same.
 bool only_sets_value(const pb::PutRequest& request);
 
+/// In either branch, however deep.
+bool has_put(const pb::TxnRequest& request);
+
 put_request to_store(const pb::PutRequest& request);
 erase_request to_store(const pb::DeleteRangeRequest& request);
 txn to_store(const pb::TxnRequest& request);

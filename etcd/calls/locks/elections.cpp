@@ -205,6 +205,8 @@ void calls::answer(const elections::ProclaimRequest& request, elections::Proclai
                    done_callback on_done) {
   if (!request.has_leader())
     return on_done(no_leader_key());
+  if (waits_for_room(request, response, on_done))
+    return;
   txn change;
   change.when = {still_leads(request.leader())};
   put_request proclaimed{request.leader().key(), request.value()};

@@ -47,7 +47,15 @@ public:
             alive->respond(request, result, grant);
         });
     }
-    begun->begin();
+    if (context_->alarms->are_off())
+      return begun->begin();
+    context_->alarms->ask_for_room(context_->next_client(),
+                                   [self = this->weak_from_this(), begun](const outcome& room) {
+                                     if (room)
+                                       begun->begin();
+                                     else if (const auto alive = self.lock())
+                                       alive->close(room);
+                                   });
   }
   void on_half_close() override {
     // The response follows all the same.

@@ -31,6 +31,17 @@ TEST_F(etcd_leases, have_ids_that_no_program_takes_for_a_small_number) {
   EXPECT_GT(grant(60), std::int64_t{1} << 53);
 }
 
+TEST_F(etcd_leases, of_the_same_time_are_listed_in_the_order_of_their_grants) {
+  std::vector<std::int64_t> granted(100);
+  for (auto& each : granted)
+    each = grant(60);
+  const auto all = call<pb::LeaseLeasesResponse>(pb::LeaseLeasesRequest{});
+  std::vector<std::int64_t> listed;
+  for (const auto& each : all->leases())
+    listed.push_back(each.id());
+  EXPECT_EQ(listed, granted);
+}
+
 TEST_F(etcd_leases, hold_what_was_put_on_them_until_they_are_revoked) {
   const auto id = grant(60);
   put("a", "1", id);

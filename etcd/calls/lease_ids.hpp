@@ -1,0 +1,38 @@
+// Ids for the leases whose clients name none.
+#pragma once
+
+#include <quorate/types.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+
+namespace quorate::etcd {
+
+/// They rise, so leases that end at the same moment are listed in the order of their grants:
+/// microseconds of the clock, then the last bits of the member's number. Positive as signed
+/// numbers, and beyond what programs take for a small one.
+///
+/// Thread safety: all methods may be called from any thread.
+class lease_ids {
+public:
+  lease_id next(std::uint64_t member) noexcept {
+    using namespace std::chrono;
+    const auto now = duration_cast<microseconds>(system_clock::now().time_since_epoch()).count();
+    auto before = last_.load();
+    auto count = before;
+    do
+      count = std::max(before + 1, now > 0 ? static_cast<std::uint64_t>(now) : 0);
+    while (!last_.compare_exchange_weak(before, count));
+    return lease_id{lowest + (count * members + member % members) % lowest};
+  }
+
+private:
+  static constexpr std::uint64_t members = 1'024;
+  static constexpr std::uint64_t lowest = std::uint64_t{1} << 62U;
+
+  std::atomic<std::uint64_t> last_{0};
+};
+
+} // namespace quorate::etcd
