@@ -6,7 +6,7 @@ target_sources(
           coverage.cpp describe.cpp describe_store.cpp effects.cpp equals.cpp expected_events.cpp farm.cpp fault.cpp fault_draws.cpp faults.cpp
           hasty_caller.cpp holders.cpp hunt.cpp job_checks.cpp knobs.cpp lease_checks.cpp ledger.cpp ledger_changes.cpp ledger_procedures.cpp liveness.cpp membership_checks.cpp network.cpp operators.cpp planted_bugs.cpp
           question_checks.cpp recorder.cpp rule_checks.cpp run.cpp scripts.cpp shard_checks.cpp shrink.cpp snapshot_checks.cpp stops.cpp store_clients.cpp store_draws.cpp store_model.cpp strikes.cpp swarm.cpp
-          trace.cpp txn_model.cpp users.cpp watch_users.cpp watchers.cpp watching.cpp worker.cpp worker_calls.cpp worker_jobs.cpp worker_links.cpp workers.cpp world.cpp ../jobs/queue_checks.cpp)
+          trace.cpp txn_model.cpp users.cpp watch_connections.cpp watch_users.cpp watchers.cpp watching.cpp worker.cpp worker_calls.cpp worker_jobs.cpp worker_links.cpp workers.cpp world.cpp ../jobs/queue_checks.cpp)
 quorate_compile_settings(quorate_sim_parts)
 target_include_directories(quorate_sim_parts PUBLIC "${PROJECT_SOURCE_DIR}/include"
                                                     "${PROJECT_SOURCE_DIR}")
