@@ -7,7 +7,8 @@
 // it isn't meant to be changed while other threads run that code.
 //
 // Source files of the runtime and tests include this, and no other header does: actors are compiled
-// once for both builds, and would disagree with the checked runtime on what `mutated` is.
+// once for both builds, and would disagree with the checked runtime on what `mutated` is. So do the
+// pure files of etcd/calls/watches, of which the simulator compiles its own copy.
 #pragma once
 
 #include <cstdint>
@@ -179,6 +180,14 @@ enum class mutant : std::uint8_t {
   turn_taken_unseen,
   unknown_claim_stays,
   rights_judged_before_the_log_only,
+  stream_progress_overlooks_newcomer,
+  stream_progress_steps_back,
+  stream_progress_awaits_a_batch,
+  stream_reports_before_created,
+  stream_reports_the_future,
+  stream_resumes_behind_a_gap,
+  stream_resumes_at_its_last_event,
+  stream_cuts_a_revision,
   count, ///< How many there are.
 };
 

@@ -16,12 +16,19 @@ namespace quorate::repository {
 
 namespace {
 
+constexpr std::string_view pure_etcd = "etcd/calls/watches/pure/";
+
 bool ends_with(std::string_view text, std::string_view suffix) {
   return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
 }
 
 bool is_header(std::string_view path) {
   return ends_with(path, ".hpp");
+}
+
+/// What the simulator plays: it has no threads, clocks or libraries.
+bool is_pure(std::string_view path) {
+  return starts_with(path, "runtime/") || starts_with(path, pure_etcd);
 }
 
 /// Up to the first slash: `runtime` of `runtime/raft/core.hpp`.
@@ -126,6 +133,8 @@ bool may_include_library(const std::string& path, std::string_view header) {
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));
+  if (is_pure(path))
+    return false;
   if (module == "storage") {
     constexpr std::array behind_store{"engine", "host_files.", "log_", "rate_limiter.", "threads."};
     const auto knows_rocksdb = [&path](const char* name) {
@@ -155,6 +164,11 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
   // knows them.
   if ((to == "apps" || to == "bench") && starts_with(path, "tests/" + to + "/"))
     return std::nullopt;
+  if (starts_with(path, pure_etcd) && to != "quorate") {
+    if (starts_with(header, pure_etcd) || header == "runtime/base/mutants.hpp")
+      return std::nullopt;
+    return "the simulator compiles " + std::string{pure_etcd} + " without " + header;
+  }
   if (modules_seen_by.at(from).count(to) == 0)
     return from + "/ may not include " + to + "/";
   if (from != "runtime" || to != "runtime")
@@ -171,10 +185,10 @@ std::optional<std::string> wrong_module(const std::string& path, const std::stri
 
 std::optional<std::string> wrong_standard_header(const std::string& path,
                                                  const std::string& header) {
-  if (first_folder(path) != "runtime")
+  if (!is_pure(path))
     return std::nullopt;
   if (thread_headers.count(header) != 0)
-    return "runtime/ has no threads, so no <" + header + ">";
+    return "pure code has no threads, so no <" + header + ">";
   if (unordered_headers.count(header) != 0 && ordered_modules.count(second_folder(path)) != 0)
     return "runtime/" + second_folder(path) + " iterates in a defined order, so no <" + header
            + ">";
@@ -296,7 +310,7 @@ findings check_includes(const std::string& path, std::string_view text) {
 }
 
 findings check_purity(const std::string& path, std::string_view text) {
-  if (first_folder(path) != "runtime")
+  if (!is_pure(path))
     return {};
   static const std::array<const char*, 5> impure{
     "system_clock", "steady_clock", "high_resolution_clock", "random_device", "this_thread"};
@@ -304,7 +318,7 @@ findings check_purity(const std::string& path, std::string_view text) {
   for_each_line(without_comments(text), [&](const std::string& line, int number) {
     for (const char* word : impure)
       if (line.find(word) != std::string::npos)
-        result.push_back({path, number, std::string{"runtime/ may not use "} + word});
+        result.push_back({path, number, std::string{"pure code may not use "} + word});
   });
   return result;
 }

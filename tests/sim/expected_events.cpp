@@ -9,10 +9,12 @@ namespace quorate::sim {
 /// Its place; the end if there is none.
 std::size_t expected_events::next_wanted(const store_model& store) const {
   const auto& events = store.events();
+  const auto is_wanted = [this](const store_model::event& x) {
+    return x.at >= what_.from && kv::in(what_.keys, x.key)
+           && (x.erased ? what_.erasures : what_.puts);
+  };
   auto i = seen_;
-  while (
-    i < events.size()
-    && !(kv::in(what_.keys, events[i].key) && (events[i].erased ? what_.erasures : what_.puts)))
+  while (i < events.size() && !is_wanted(events[i]))
     ++i;
   return i;
 }

@@ -184,6 +184,14 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(turn_taken_unseen, "A turn of a schedule is taken without a look whether it has been."),
   PLANTED(unknown_claim_stays, "A claim whose answer was lost stays on a living lease, and nobody does the job."),
   PLANTED(rights_judged_before_the_log_only, "A write is done whose right was taken away by an entry before it."),
+  PLANTED(stream_progress_overlooks_newcomer, "A stream tells its progress without a watch that began after the request."),
+  PLANTED(stream_progress_steps_back, "A stream tells a progress that is behind events which it has sent."),
+  PLANTED(stream_progress_awaits_a_batch, "A stream's progress waits for a word of a new watch that has nothing to say."),
+  PLANTED(stream_reports_before_created, "A watch reports its progress while its creation waits for another one."),
+  PLANTED(stream_reports_the_future, "A watch from a revision to come reports that as its progress."),
+  PLANTED(stream_resumes_behind_a_gap, "A watch that paused for its client leaves out the revision that it had dropped."),
+  PLANTED(stream_resumes_at_its_last_event, "A watch that paused for its client needs all history since its last event."),
+  PLANTED(stream_cuts_a_revision, "The events of a large write are sent in several responses."),
 };
 // clang-format on
 

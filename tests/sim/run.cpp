@@ -9,6 +9,7 @@
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/operators.hpp"
 #include "tests/sim/store_clients.hpp"
+#include "tests/sim/stream_users.hpp"
 #include "tests/sim/swarm.hpp"
 #include "tests/sim/users.hpp"
 #include "tests/sim/violation.hpp"
@@ -43,6 +44,7 @@ enum run_streams : std::uint64_t {
   first_watcher = 6'000,
   first_watch_user = 7'000,
   first_hasty_caller = 8'000,
+  first_stream_user = 9'000,
   sharing = 25,
 };
 
@@ -103,6 +105,8 @@ public:
       one->calm_down();
     for (auto& one : watch_users_)
       one->calm_down();
+    for (auto& one : stream_users_)
+      one->calm_down();
     if (workers_)
       workers_->calm_down();
     const auto awake = last_to_wake();
@@ -116,6 +120,7 @@ public:
     require_leases_end();
     probe();
     require_watchers_see_all();
+    require_streams_rest();
     if (swarm_.ends_with_a_hung_disk)
       require_progress_without_its_disk();
     world_.require_answered(seconds(5));
@@ -263,6 +268,7 @@ private:
     begin_all(hasty_callers_, swarm_.hasty_callers, first_hasty_caller);
     begin_all(watchers_, swarm_.watchers, first_watcher);
     begin_all(watch_users_, swarm_.watch_users, first_watch_user);
+    begin_all(stream_users_, swarm_.stream_users, first_stream_user);
     if (swarm_.workers == 0)
       return;
     workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_.workers);
@@ -329,6 +335,15 @@ private:
     require_in_time(done, "a healed cluster tells all to those who watch");
   }
 
+  void require_streams_rest() {
+    for (auto& one : stream_users_) {
+      const bool done = !world_.log().state().store().has_history()
+                        || world_.run_until([&] { return one->is_up_to_date(); }, seconds(30));
+      require_in_time(done, "a stream of watches answers all, and comes to rest");
+      one->close();
+    }
+  }
+
   /// The leader's disk hangs, and all others work: who needs it?
   void require_progress_without_its_disk() {
     const auto leader = world_.leader();
@@ -385,6 +400,7 @@ private:
   std::vector<std::unique_ptr<hasty_caller>> hasty_callers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<std::unique_ptr<watch_user>> watch_users_;
+  std::vector<std::unique_ptr<stream_user>> stream_users_;
   std::unique_ptr<workers> workers_; ///< Null: this seed has none.
   std::vector<std::unique_ptr<operator_>> operators_;
 };

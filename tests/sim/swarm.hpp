@@ -37,6 +37,7 @@ struct swarm {
   std::size_t holders = 0;       ///< of leases,
   std::size_t watchers = 0;      ///< and of what happens to keys;
   std::size_t watch_users = 0;   ///< likewise, by the production client;
+  std::size_t stream_users = 0;  ///< and by a stream of etcd's protocol;
   bool large_values = false;     ///< some of which have 400 KiB.
   std::size_t workers = 0;       ///< Processes that share shards; one in twelve seeds has them.
   bool procedures = false;       ///< Users call them in one of eight seeds;

@@ -1,42 +1,21 @@
-// Translates watches between etcd's messages and the types of the store's client.
+// Translates between etcd's messages about watches and those of a `watch_multiplexer`.
 //
 // Thread safety: functions without shared state.
 #pragma once
 
+#include "etcd/calls/headers.hpp"
+#include "etcd/calls/watches/pure/watch_messages.hpp"
 #include "etcd/proto/rpc.pb.h"
 
-#include <quorate/watch.hpp>
-
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
-#include <vector>
+#include <optional>
 
 namespace quorate::etcd {
 
-namespace pb = ::etcdserverpb;
+watch_creation to_store(const pb::WatchCreateRequest& x);
+/// None: it asks for nothing.
+std::optional<watch_request> request_of(const pb::WatchRequest& x);
 
-/// The id in responses that belong to no watch, or to one that was refused.
-inline constexpr std::int64_t no_watch = -1;
-
-struct watch_request {
-  key_range keys;
-  watch_options how;
-};
-
-watch_request to_store(const pb::WatchCreateRequest& x);
-/// Whether no key can be in the range.
-bool is_empty(const key_range& x);
-
-// Responses without their headers.
-pb::WatchResponse created_response(std::int64_t id);
-pb::WatchResponse refused_response(std::string_view why);
-pb::WatchResponse canceled_response(std::int64_t id);
-pb::WatchResponse compacted_response(std::int64_t id, revision first);
-
-void fill(mvccpb::Event& to, key_event from);
-
-/// Splits a response into several of about `bytes`. All but the last say that another one follows.
-std::vector<pb::WatchResponse> in_fragments(pb::WatchResponse whole, std::size_t bytes);
+/// `known` takes note of its revision.
+pb::WatchResponse to_message(watch_response x, headers& known);
 
 } // namespace quorate::etcd

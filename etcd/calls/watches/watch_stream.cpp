@@ -1,7 +1,8 @@
 // The service Watch: connects a `watch_multiplexer` to the store and to the client's stream.
 #include "etcd/calls/response_queue.hpp"
 #include "etcd/calls/state.hpp"
-#include "etcd/calls/watches/watch_multiplexer.hpp"
+#include "etcd/calls/watches/pure/watch_multiplexer.hpp"
+#include "etcd/calls/watches/watch_responses.hpp"
 
 #include <quorate/watch.hpp>
 
@@ -15,6 +16,13 @@ namespace quorate::etcd {
 
 namespace {
 
+stream_settings settings_of(const cluster& backend) {
+  stream_settings out;
+  out.report_interval = backend.progress_interval;
+  out.retry_delay = call_context::retry_delay;
+  return out;
+}
+
 /// Thread safety: as `stream`. The store's client is never called under the lock, and no watch of
 /// it is destroyed there, because both may call back.
 class multiplexed_watches : public watch_stream,
@@ -24,168 +32,160 @@ public:
   multiplexed_watches(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
       client_(std::move(store)),
-      responses_(std::move(on_ready)) {
+      responses_(std::move(on_ready)),
+      open_(open_state{watch_multiplexer{settings_of(context_->backend())}, {}}) {
     // nop
   }
 
   void on_request(const pb::WatchRequest& request) override {
-    handle([&](watch_multiplexer& watches) { watches.on_request(request); });
+    if (auto asked = request_of(request))
+      handle([&](open_state& x) { x.watches.on_request(std::move(*asked)); });
   }
   void on_half_close() override {
     // The client may still read events.
   }
 
   std::optional<pb::WatchResponse> take() override {
-    auto out = responses_.take();
-    if (out && watch_multiplexer::is_drained(responses_.bytes()))
-      handle([](watch_multiplexer& watches) { watches.on_drained(); });
-    return out;
+    auto next = responses_.take();
+    if (!next)
+      return std::nullopt;
+    handle([&](open_state& x) { x.watches.on_taken(next->bytes); });
+    return to_message(std::move(*next), context_->headers);
   }
   std::optional<outcome> final_outcome() const override {
     return responses_.final_outcome();
   }
 
   void on_client_gone() override {
-    close_watches();
+    take_state();
     responses_.close();
   }
   void close(const outcome& reason) override {
-    close_watches();
+    take_state();
     responses_.finish(reason);
     responses_.notify();
   }
 
 private:
-  using sources = std::map<std::uint64_t, std::shared_ptr<watch>>;
+  using source_ptr = std::shared_ptr<watch>;
+
+  struct open_state {
+    watch_multiplexer watches;
+    std::map<std::uint64_t, source_ptr> sources; ///< Open watches of the store, by their opening.
+
+    // The watch of the store that an action is about; null: none.
+    source_ptr source_for(const close_watch& x) {
+      return std::move(sources.extract(x.source.opening).mapped());
+    }
+    source_ptr source_for(const acknowledge_batch& x) {
+      return sources.at(x.source.opening);
+    }
+    source_ptr source_for(const request_progress& x) {
+      return sources.at(x.source.opening);
+    }
+    template <class Action>
+    source_ptr source_for(const Action&) {
+      return nullptr;
+    }
+  };
 
   /// `event` tells the multiplexer what has happened.
   template <class Event>
   void handle(Event event) {
-    std::vector<watch_action> actions;
+    std::vector<std::pair<watch_action, source_ptr>> actions;
     bool has_responses = false;
     {
       const std::lock_guard guard{mutex_};
-      if (!watches_)
+      if (!open_)
         return;
-      event(*watches_);
-      actions = watches_->take_actions();
-      for (auto& response : watches_->take_responses()) {
-        queue(std::move(response));
+      event(*open_);
+      for (auto& each : open_->watches.take_actions()) {
+        auto source = std::visit([this](const auto& x) { return open_->source_for(x); }, each);
+        actions.emplace_back(std::move(each), std::move(source));
+      }
+      for (auto& each : open_->watches.take_responses()) {
+        const auto bytes = each.bytes;
+        responses_.add(std::move(each), bytes);
         has_responses = true;
       }
     }
     if (has_responses)
-      responses_.notify();
+      notify();
     for (auto& each : actions)
-      std::visit([this](auto& action) { this->perform(action); }, each);
+      std::visit([&](auto& action) { this->perform(action, each.second); }, each.first);
   }
 
-  void queue(watch_response response) {
-    auto& header = *response.message.mutable_header();
-    if (response.at)
-      context_->headers.fill_and_note(header, *response.at);
-    else
-      context_->headers.fill(header);
-    const auto bytes = response.message.ByteSizeLong();
-    responses_.add(std::move(response.message), bytes);
+  /// The sender encodes a response on the thread that tells it. That may be the node's, which has
+  /// no time for a million events.
+  void notify() {
+    if (responses_.bytes() <= stream_settings{}.response_bytes_max)
+      return responses_.notify();
+    context_->timers.run([self = weak_from_this()] {
+      if (const auto alive = self.lock())
+        alive->responses_.notify();
+    });
+  }
+
+  /// A callback that handles `event` with its arguments, unless the stream is gone by then.
+  template <class... Args, class Event>
+  auto handler(Event event) {
+    return [self = weak_from_this(), event](Args... args) {
+      if (const auto alive = self.lock())
+        alive->handle([&](open_state& x) { event(x, args...); });
+    };
+  }
+
+  /// Closes the stream. Its watches are destroyed with the result, without the lock.
+  std::optional<open_state> take_state() {
+    const std::lock_guard guard{mutex_};
+    return std::exchange(open_, std::nullopt);
   }
 
   // -- actions
 
-  void perform(open_watch& action) {
+  void perform(open_watch& action, const source_ptr&) {
+    const auto opened = [source = action.source](open_state& x, result<watch>& made) {
+      if (!made)
+        return x.watches.on_opened(source, made.error());
+      x.watches.on_opened(source, made->from());
+      x.sources.emplace(source.opening, std::make_shared<watch>(std::move(*made)));
+    };
     client_.watch(std::move(action.keys), action.options,
-                  client::callback<watch>{
-                    [self = weak_from_this(), source = action.source](result<watch> opened) {
-                      if (const auto alive = self.lock())
-                        alive->on_opened(source, std::move(opened));
-                    }});
+                  client::callback<watch>{handler<result<watch>>(opened)});
   }
 
-  void on_opened(const watch_source& source, result<watch> opened) {
-    if (!opened)
-      return handle(
-        [&](watch_multiplexer& watches) { watches.on_open_failed(source, opened.error()); });
-    const auto from = opened->from();
-    {
-      const std::lock_guard guard{mutex_};
-      if (!watches_)
-        return;
-      sources_.emplace(source.opening, std::make_shared<watch>(std::move(*opened)));
-    }
-    handle([&](watch_multiplexer& watches) { watches.on_opened(source, from); });
+  void perform(const close_watch&, const source_ptr&) {
+    // It ends with its last pointer.
   }
 
-  void perform(const reopen_later& action) {
-    context_->timers.run_in(
-      call_context::retry_delay, [self = weak_from_this(), source = action.source] {
-        if (const auto alive = self.lock())
-          alive->handle([&](watch_multiplexer& watches) { watches.on_reopen(source); });
-      });
+  void perform(const acknowledge_batch& action, const source_ptr& source) {
+    source->next(handler<result<std::vector<watch_update>>>([action](open_state& x, auto& batch) {
+      x.watches.on_batch(action.source, std::move(batch));
+    }));
   }
 
-  void perform(const close_watch& action) {
-    sources::node_type closed; // Destroyed without the lock.
-    const std::lock_guard guard{mutex_};
-    closed = sources_.extract(action.source.opening);
+  void perform(const request_progress& action, const source_ptr& source) {
+    source->report_at(action.at);
   }
 
-  void perform(const acknowledge_batch& action) {
-    if (const auto source = find(action.source))
-      source->next(
-        [self = weak_from_this(), from = action.source](result<std::vector<watch_update>> batch) {
-          if (const auto alive = self.lock())
-            alive->handle([&](watch_multiplexer& watches) {
-              watches.on_batch(from, std::move(batch), alive->responses_.bytes());
-            });
-        });
+  void perform(const ask_newest_revision& action, const source_ptr&) {
+    const auto answered = [action](open_state& x, const result<store_status>& status) {
+      x.watches.on_newest_revision(action.purpose, status ? status->current : revision{});
+    };
+    client_.status(read_level::linearizable, handler<result<store_status>>(answered));
   }
 
-  void perform(const request_progress& action) {
-    if (const auto source = find(action.source))
-      source->report_at(action.at);
-  }
-
-  void perform(const ask_newest_revision& action) {
-    if (action.purpose == progress_purpose::request)
-      return ask_newest(action.purpose);
-    context_->timers.run_in(context_->backend().progress_interval, [self = weak_from_this()] {
-      if (const auto alive = self.lock())
-        alive->ask_newest(progress_purpose::reports);
-    });
-  }
-
-  void ask_newest(progress_purpose purpose) {
-    client_.status(read_level::linearizable,
-                   [self = weak_from_this(), purpose](const result<store_status>& status) {
-                     const auto newest = status ? status->current : revision{};
-                     if (const auto alive = self.lock())
-                       alive->handle([&](watch_multiplexer& watches) {
-                         watches.on_newest_revision(purpose, newest);
-                       });
-                   });
-  }
-
-  /// Null: it was closed meanwhile.
-  std::shared_ptr<watch> find(const watch_source& source) {
-    const std::lock_guard guard{mutex_};
-    const auto found = sources_.find(source.opening);
-    return found != sources_.end() ? found->second : nullptr;
-  }
-
-  void close_watches() {
-    sources closed; // Destroyed without the lock.
-    const std::lock_guard guard{mutex_};
-    closed.swap(sources_);
-    watches_.reset();
+  void perform(const start_timer& action, const source_ptr&) {
+    context_->timers.run_in(action.delay,
+                            handler([action](open_state& x) { x.watches.on_timer(action.which); }));
   }
 
   const std::shared_ptr<call_context> context_;
   client client_;
-  response_queue<pb::WatchResponse> responses_;
+  response_queue<watch_response> responses_;
 
-  std::mutex mutex_;                                        ///< Of what follows.
-  std::optional<watch_multiplexer> watches_{std::in_place}; ///< None: the stream is closed.
-  sources sources_; ///< Open watches of the store, by their opening.
+  std::mutex mutex_;               ///< Of what follows.
+  std::optional<open_state> open_; ///< None: the stream is closed.
 };
 
 } // namespace

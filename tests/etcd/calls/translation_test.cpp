@@ -142,23 +142,19 @@ TEST(etcd_watches, are_of_one_key_or_of_all_behind_it) {
   EXPECT_EQ(to_store(x).keys.from, std::string(1, '\0')) << "without a key";
   x.set_key("b");
   x.set_range_end("a");
-  EXPECT_TRUE(is_empty(to_store(x).keys));
+  EXPECT_EQ(to_store(x).keys.to, "a");
   x.add_filters(pb::WatchCreateRequest::NOPUT);
   EXPECT_FALSE(to_store(x).how.puts);
   EXPECT_TRUE(to_store(x).how.erasures);
 }
 
-TEST(etcd_watches, cut_what_is_long_where_the_client_wants_it) {
-  pb::WatchResponse whole;
-  whole.set_watch_id(3);
-  for (int i = 0; i < 5; ++i)
-    whole.add_events()->mutable_kv()->set_value(std::string(1'000, 'v'));
-  const auto parts = in_fragments(whole, 2'500);
-  ASSERT_EQ(parts.size(), 3u);
-  EXPECT_TRUE(parts[0].fragment() && parts[1].fragment());
-  EXPECT_FALSE(parts[2].fragment());
-  EXPECT_EQ(parts[2].events_size(), 1);
-  EXPECT_EQ(parts[2].watch_id(), 3);
+TEST(etcd_watches, say_that_a_fragment_follows) {
+  headers known;
+  const auto part = to_message({response_kind::events, 3, revision{8}, {}, {{}, {}}, true}, known);
+  EXPECT_TRUE(part.fragment());
+  EXPECT_EQ(part.events_size(), 2);
+  EXPECT_EQ(part.watch_id(), 3);
+  EXPECT_EQ(part.header().revision(), 8);
 }
 
 node_row row_of(std::uint32_t id, node_role role) {

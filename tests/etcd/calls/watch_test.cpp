@@ -158,7 +158,7 @@ TEST_F(etcd_watch, costs_little_where_nobody_reads_and_loses_nothing) {
   std::size_t received[2]{};
   while (received[0] + received[1] < 2 * writes) {
     const auto answer = next();
-    ASSERT_GT(answer.events_size(), 0);
+    ASSERT_GT(answer.events_size(), 0) << answer.ShortDebugString();
     for (const auto& each : answer.events())
       EXPECT_EQ(each.kv().value().substr(large.size()),
                 std::to_string(received[answer.watch_id()]++));
