@@ -236,7 +236,7 @@ swarm draw_swarm(std::uint64_t seed) {
   }
   if (auto calling = base::random{seed}.fork(811); calling.chance(12))
     draw_procedures(calling, out);
-  if (auto archiving = base::random{seed}.fork(1'692); archiving.chance(10)) // No known seed.
+  if (auto archiving = base::random{seed}.fork(1'788); archiving.chance(10)) // No known seed.
     draw_archive(archiving, out);
   if (out.store_clients != 0 && base::random{seed}.fork(1'157).chance(25)) // No known seed.
     out.stream_users = 1;
