@@ -73,7 +73,10 @@ TEST_F(a_certified_client, calls_shards_for_as_long_as_it_may_read_their_keys) {
   EXPECT_EQ(carts.call("k", "").value(), "for billing");
   EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::not_authorised);
   ASSERT_TRUE(rights.revoke_role("billing", "billing"));
-  EXPECT_TRUE(eventually([&] { return carts.call("k", "").error().code == errc::not_authorised; }));
+  EXPECT_TRUE(eventually([&] {
+    const auto answer = carts.call("k", ""); // The holder may not have heard of it yet.
+    return !answer && answer.error().code == errc::not_authorised;
+  }));
   ASSERT_TRUE(rights.grant_role("billing", "billing"));
   EXPECT_TRUE(eventually([&] { return static_cast<bool>(carts.call("k", "")); }));
 }
