@@ -17,19 +17,10 @@ namespace quorate::kv {
 namespace {
 
 using image_format::part;
+using image_format::write_content;
 
 void write_part(base::encoder& out, part what) {
   out.value(static_cast<std::uint8_t>(what));
-}
-
-void write_content(base::encoder& out, const content& x) {
-  out.value(x.modified);
-  if (!x)
-    return;
-  out.value(x.value);
-  out.value(x.created);
-  out.value(x.version);
-  out.value(x.lease);
 }
 
 bool read_content(base::decoder& in, content& x) {

@@ -2,6 +2,7 @@
 
 #include "runtime/base/codec.hpp"
 #include "runtime/base/hash.hpp"
+#include "runtime/kv/image_format.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,16 +21,6 @@ std::string checksum_of(std::string_view bytes) {
   for (std::size_t i = 0; i < checksum_bytes; ++i)
     out += static_cast<char>(sum.value() >> (8 * i));
   return out;
-}
-
-void write_side(base::encoder& out, const content& x) {
-  out.value(x.modified);
-  if (!x)
-    return;
-  out.value(x.value);
-  out.value(x.created);
-  out.value(x.version);
-  out.value(x.lease);
 }
 
 bool read_side(base::decoder& in, archived_content& x) {
@@ -93,8 +84,8 @@ void chunk_writer::add(const event& next, const content& after) {
   base::encoder out{bytes_};
   out.value(next.key->first);
   out.value(next.at);
-  write_side(out, next.before);
-  write_side(out, after);
+  image_format::write_content(out, next.before);
+  image_format::write_content(out, after);
 }
 
 shared_bytes chunk_writer::finish(const chunk_name& as) {
