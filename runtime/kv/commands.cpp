@@ -99,12 +99,18 @@ std::string_view behind_principal(std::string_view command, principal& who) {
   return in.value(who) ? command.substr(command.size() - in.left()) : std::string_view{};
 }
 
+/// Decoded where it is returned: to move so wide a variant twice costs a put a tenth more.
 result<command> read_plain_command(const shared_bytes& from) {
-  auto found = base::decode_sharing<command>(from);
-  if (found && found->format != format_for(*found))
-    return make_error(errc::malformed, "The command has format " + std::to_string(found->format)
-                                         + ", which this build doesn't know.");
-  return found;
+  result<command> out{command{}};
+  base::decoder in{from};
+  auto& found = out.value();
+  in.value(found); // A failure is remembered by the decoder.
+  if (const auto whole = in.finish(); !whole)
+    out = whole.error();
+  else if (found.format != format_for(found))
+    out = make_error(errc::malformed, "The command has format " + std::to_string(found.format)
+                                        + ", which this build doesn't know.");
+  return out;
 }
 
 } // namespace

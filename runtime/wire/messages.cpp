@@ -4,7 +4,6 @@
 #include "runtime/wire/late_fields.hpp"
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -55,11 +54,19 @@ result<message> decoded(const frame& from) {
   }
 }
 
+using frame_decoder = result<message> (*)(const frame&);
+
+result<message> unknown_kind(const frame& x) {
+  return make_error(errc::malformed, "A frame is of kind "
+                                       + std::to_string(static_cast<unsigned>(x.what))
+                                       + ", which doesn't exist.");
+}
+
 template <std::size_t... Is>
-std::optional<result<message>> decoded_as(const frame& from, std::index_sequence<Is...>) {
-  std::optional<result<message>> out;
-  ((kind_for<std::variant_alternative_t<Is, message>> == from.what
-      ? void(out.emplace(decoded<std::variant_alternative_t<Is, message>>(from)))
+frame_decoder decoder_for(kind what, std::index_sequence<Is...>) {
+  frame_decoder out = unknown_kind;
+  ((kind_for<std::variant_alternative_t<Is, message>> == what
+      ? void(out = decoded<std::variant_alternative_t<Is, message>>)
       : void()),
    ...);
   return out;
@@ -104,18 +111,11 @@ result<void> write(frame_writer& to, const message& x) {
 }
 
 result<message> read(const frame& x) {
-  auto found = decoded_as(x, std::make_index_sequence<std::variant_size_v<message>>{});
-  if (!found)
-    return make_error(errc::malformed, "A frame is of kind "
-                                         + std::to_string(static_cast<unsigned>(x.what))
-                                         + ", which doesn't exist.");
-  if (*found)
-    if (const auto* greeting = hello_in(**found)) {
-      auto done = check(*greeting);
-      if (!done)
-        return done.error();
-    }
-  return std::move(*found);
+  auto found = decoder_for(x.what, std::make_index_sequence<std::variant_size_v<message>>{})(x);
+  if (const auto* greeting = found ? hello_in(*found) : nullptr)
+    if (const auto done = check(*greeting); !done)
+      found = done.error();
+  return found;
 }
 
 result<void> check(const hello& x) {
