@@ -6,7 +6,6 @@
 #include "runtime/kv/history.hpp"
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 
 namespace quorate::kv {
@@ -34,11 +33,14 @@ bool passes_filters(const range_query& query, const Content& x) {
          && within(x.modified, query.modified_min, query.modified_max);
 }
 
-/// What it is sorted by, where that is a number.
+/// Whether `a` stands before `b`. By anything but the key.
 template <class Content>
-std::uint64_t number_of(ordering by, const Content& x) {
-  return by == ordering::version ? x.version
-                                 : (by == ordering::created ? x.created : x.modified).value;
+bool stands_before(ordering by, const Content& a, const Content& b) {
+  const auto number_of = [by](const Content& x) {
+    return by == ordering::version ? x.version
+                                   : (by == ordering::created ? x.created : x.modified).value;
+  };
+  return by == ordering::value ? a.value.view() < b.value.view() : number_of(a) < number_of(b);
 }
 
 inline error too_long_to_sort() {

@@ -134,12 +134,6 @@ private:
   std::vector<record> records_;
 };
 
-/// Whether `a` stands before `b`. By anything but the key.
-bool stands_before(ordering by, const found_key& a, const found_key& b) {
-  return by == ordering::value ? a.has->value.view() < b.has->value.view()
-                               : number_of(by, *a.has) < number_of(by, *b.has);
-}
-
 } // namespace
 
 result<void> store::check_revision(revision at) const {
@@ -228,7 +222,8 @@ result<range_result> store::sorted(const range_query& query, std::size_t bytes_m
     return make_error(errc::too_many_keys, "at most " + std::to_string(limits::keys_per_change_max)
                                              + " keys are put in an order other than their own.");
   std::stable_sort(all.begin(), all.end(), [&](const found_key& a, const found_key& b) {
-    return query.descending ? stands_before(query.by, b, a) : stands_before(query.by, a, b);
+    return query.descending ? stands_before(query.by, *b.has, *a.has)
+                            : stands_before(query.by, *a.has, *b.has);
   });
   out.more = query.limit != 0 && query.limit < all.size();
   if (out.more)

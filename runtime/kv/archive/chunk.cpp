@@ -46,7 +46,7 @@ bool place_events(const chunk_name& name, std::vector<archived_event>& all) {
 } // namespace
 
 record record_of(std::string_view key, const archived_content& x, bool with_value) {
-  auto value = with_value ? shared_bytes{std::string{x.value}} : shared_bytes{};
+  auto value = with_value ? shared_bytes::copy_of(x.value) : shared_bytes{};
   return {std::string{key}, std::move(value), x.created, x.modified, x.version, x.lease};
 }
 

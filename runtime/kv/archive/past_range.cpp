@@ -18,11 +18,8 @@ bool is_answered_before(const range_query& query, const record& a, const record&
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
   if (query.by == ordering::key)
     return low.key < high.key;
-  const auto is_lower = [by = query.by](const record& x, const record& y) {
-    return by == ordering::value ? x.value.view() < y.value.view()
-                                 : number_of(by, x) < number_of(by, y);
-  };
-  return is_lower(low, high) || (!is_lower(high, low) && a.key < b.key);
+  return stands_before(query.by, low, high)
+         || (!stands_before(query.by, high, low) && a.key < b.key);
 }
 
 bool needs_values(const range_query& query) {
