@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/driver/effects.hpp"
+#include "runtime/driver/leader_reminder.hpp"
 #include "runtime/kv/archive/chunk_search.hpp"
 #include "runtime/kv/archive/past_range.hpp"
 
@@ -30,8 +31,7 @@ struct archive_work {
   std::uint64_t log_bytes = 0;    ///< That were applied, and haven't allowed a chunk yet.
   std::uint64_t spare_bytes = 0;  ///< Of chunks that may be cut beside those, until the next tick.
 
-  node_id wished_to{};         ///< The leader that was told last of this node's wish,
-  std::uint64_t wished_ms = 0; ///< and when.
+  leader_reminder wish_told;
 
   std::optional<std::uint64_t> wish_heard_ms; ///< By this node as the leader, of any member.
   log_index proposed{};                       ///< Its last `archiving`,

@@ -41,6 +41,7 @@
 #include "runtime/driver/effects.hpp"
 #include "runtime/driver/founding.hpp"
 #include "runtime/driver/leader_contact.hpp"
+#include "runtime/driver/leader_reminder.hpp"
 #include "runtime/driver/leadership.hpp"
 #include "runtime/driver/options.hpp"
 #include "runtime/driver/outsider.hpp"
@@ -253,7 +254,7 @@ private:
   void handle(raft::ready& r);
   void install(const raft::snapshot& image);
   void apply(const raft::entry& e);
-  void applied(raft::log_position e, machine::outcome& outcome);
+  void applied(machine::outcome& outcome);
   void resume_applying();
   void serve_confirmed();
   void apply_change(const machine::config_changed& change);
@@ -453,8 +454,7 @@ private:
 
   // -- its procedures -----------------------------------------------------------------------------
   procedures::catalog procedures_;
-  node_id listed_to_{};         ///< The leader that was told of them last,
-  std::uint64_t listed_ms_ = 0; ///< and when.
+  leader_reminder procedures_listed_;
 
   // -- those who watch keys -----------------------------------------------------------------------
   kv::watches watches_;

@@ -3,7 +3,6 @@
 #include "runtime/kv/commands.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace quorate::driver {
@@ -48,13 +47,10 @@ void driver::tend_archive() {
       || replica_->state.nodes().feature_level() < machine::archive_feature_level)
     return;
   const auto to = replica_->core.current().leader;
-  const bool is_new = std::exchange(work.wished_to, to) != to;
-  if (to == marker_.id) {
+  if (to == marker_.id)
     work.wish_heard_ms = now_ms_;
-  } else if (to && (is_new || now_ms_ - work.wished_ms >= archive_upkeep_ms)) {
-    work.wished_ms = now_ms_;
+  if (work.wish_told.is_due(to, marker_.id, now_ms_, archive_upkeep_ms))
     send(address_of(to), kv::archive_message{marker_.cluster, self(), kv::archive_wish{}});
-  }
 }
 
 void driver::propose_archiving() {

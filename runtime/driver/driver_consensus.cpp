@@ -217,7 +217,7 @@ void driver::resume_applying() {
   auto outcome = state.resume(options_.keys_per_turn);
   if (state.is_applying())
     return;
-  applied(state.applied(), outcome);
+  applied(outcome);
   for (auto& waiting = replica_->unapplied;
        !waiting.empty() && !state.is_applying() && takes_part(); waiting.pop_front())
     apply(waiting.front());
@@ -252,10 +252,11 @@ void driver::apply(const raft::entry& e) {
   archive_work_->log_bytes += bytes;
   auto outcome = replica_->state.apply(e, options_.keys_per_turn);
   if (!replica_->state.is_applying())
-    applied({e.index, e.entry_term}, outcome);
+    applied(outcome);
 }
 
-void driver::applied(raft::log_position e, machine::outcome& outcome) {
+void driver::applied(machine::outcome& outcome) {
+  const auto entry = replica_->state.applied();
   follow_rights();
   if (replica_->state.store().has_archive() != archive_work_->store_has_archive)
     begin_archive();
@@ -264,14 +265,14 @@ void driver::applied(raft::log_position e, machine::outcome& outcome) {
   if (const auto* granted = std::get_if<kv::change_result>(&outcome);
       granted != nullptr && granted->ttl_ms != 0 && leads())
     leadership_->leases().extend(granted->lease, granted->ttl_ms, awake_ms_);
-  serve_late_keep_alives(e.index);
-  auto waiting = replica_->writes.find(e.index);
+  serve_late_keep_alives(entry.index);
+  auto waiting = replica_->writes.find(entry.index);
   if (waiting == replica_->writes.end())
     return;
   const auto pending = waiting->second;
   replica_->writes.erase(waiting);
   // Another leader's entry has that index, so this one will never be committed.
-  if (pending.entry_term != e.entry_term && !mutated(mutant::answers_by_index_alone))
+  if (pending.entry_term != entry.entry_term && !mutated(mutant::answers_by_index_alone))
     answer(pending.token, kv::reply{not_leader()});
   else if (auto* opened = std::get_if<kv::session_opened>(&outcome))
     answer(pending.token, kv::reply{*opened});
@@ -281,9 +282,9 @@ void driver::applied(raft::log_position e, machine::outcome& outcome) {
     answer(pending.token, kv::store_reply{std::move(*changed)});
   else if (auto* called = std::get_if<kv::procedure_reply>(&outcome);
            called != nullptr || std::holds_alternative<machine::procedure_outdated>(outcome))
-    finish_call(pending.token, e.index, called);
+    finish_call(pending.token, entry.index, called);
   else
-    QUORATE_CHECK(false, "index", e.index.value);
+    QUORATE_CHECK(false, "index", entry.index.value);
 }
 
 void driver::apply_change(const machine::config_changed& change) {

@@ -203,11 +203,8 @@ void driver::tell_procedures() {
   if (procedures_.empty() || replica_->state.nodes().feature_level() < kv::procedures_feature_level)
     return;
   const auto to = replica_->core.current().leader;
-  const bool is_new = std::exchange(listed_to_, to) != to;
-  if (!to || to == marker_.id || (!is_new && now_ms_ - listed_ms_ < list_every_ms))
-    return;
-  listed_ms_ = now_ms_;
-  send(address_of(to), procedure_list{marker_.cluster, self(), procedures_.names()});
+  if (procedures_listed_.is_due(to, marker_.id, now_ms_, list_every_ms))
+    send(address_of(to), procedure_list{marker_.cluster, self(), procedures_.names()});
 }
 
 void driver::on(const std::string&, procedure_list& m) {
