@@ -1,0 +1,63 @@
+// What a node says of itself: notices, its status, and its troubles.
+#include "actors/node_actor.hpp"
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/base/tables/status_rows.hpp"
+
+#include <caf/all.hpp>
+
+#include <utility>
+
+namespace quorate::actors {
+
+void node_actor::send_notices() {
+  if (!setup_.on_notice)
+    return;
+  for (auto& x : notices_.take_changes(*driver_)) {
+    x.node = setup_.options.name;
+    setup_.on_notice(std::move(x));
+  }
+}
+
+node_status node_actor::status() const {
+  auto out = driver_->status();
+  base::add(out.counters, base::metric::reads_total, reads_);
+  if (slow_.watches())
+    base::add(out.counters, base::metric::slow_requests_total, slow_.total());
+  if (setup_.network != nullptr) {
+    base::add(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
+    for (auto& each : setup_.network->refused->counters())
+      out.counters.push_back(std::move(each));
+    out.serves = setup_.network->protocols->get();
+  }
+  out.waits_for = waits_for();
+  base::add_rows_of_fields(out);
+  return out;
+}
+
+error node_actor::waits_for() const {
+  if (reopens_storage_)
+    return make_error(driver_->halted().code,
+                      "The node's storage is tried again every few seconds: "
+                        + driver_->halted().message);
+  if (disk_waits_for_.code != errc::none)
+    return disk_waits_for_;
+  const auto links = setup_.network != nullptr ? setup_.network->links->get()
+                                               : driver::connections{};
+  return waits_.why(*driver_, setup_.options, links);
+}
+
+node_troubles node_actor::troubles() const {
+  node_troubles out;
+  out.waits_for = waits_for();
+  if (setup_.network != nullptr)
+    out.other_cluster = setup_.network->others->newest();
+  if (const auto& met = driver_->other_cluster(); met.code != errc::none)
+    out.other_cluster = met;
+  out.slow_total = slow_.total();
+  out.slow.assign(slow_.kept().begin(), slow_.kept().end());
+  out.founders = driver_->founded_with();
+  out.slow_procedures = driver_->slow_procedures();
+  return out;
+}
+
+} // namespace quorate::actors
