@@ -87,10 +87,10 @@ TEST_F(compaction, leaves_more_where_somebody_watches_another_member) {
 
 TEST_F(compaction, leaves_more_where_a_watch_has_paused_at_once) {
   c_.found(1);
-  const auto who = c_.world.connect(
+  const auto watcher = c_.world.connect(
     0, base::random{1}, [](const auto&) {}, [] {});
   const kv::watch_id id{1};
-  c_.world.watch(who, {kv::watch_begin{id, {}}, kv::watch_end{id}});
+  c_.world.watch(watcher, {kv::watch_begin{id, {}}, kv::watch_end{id}});
   c_.world.run_for(sim::seconds(1));
   EXPECT_GT(write(true), 22 * mib);
 }

@@ -65,11 +65,11 @@ protected:
       else if (const auto* over = std::get_if<kv::watch_ended>(&said))
         out = to_string(over->why.code);
     };
-    const auto who = c_.world.connect(node, base::random{1}, hear, [] {});
-    c_.world.watch(who,
+    const auto watcher = c_.world.connect(node, base::random{1}, hear, [] {});
+    c_.world.watch(watcher,
                    {kv::watch_begin{kv::watch_id{1}, kv::only("config"), revision{at.value + 1}}});
     c_.comes_true([&out] { return !out.empty(); });
-    c_.world.hang_up(who);
+    c_.world.hang_up(watcher);
     return out;
   }
 

@@ -100,9 +100,9 @@ void stream_checks::answered(const etcd::watch_response& said) {
   require(!requested_.empty(), "a request for a watch is answered once", said.id);
   const auto asked = std::move(requested_.front());
   requested_.pop_front();
-  const auto what = as_of_the_store(asked.what);
+  const auto wanted = as_of_the_store(asked.what);
   require(
-    kv::is_empty(what.keys) == (said.kind == response_kind::range_empty)
+    kv::is_empty(wanted.keys) == (said.kind == response_kind::range_empty)
       && (said.kind != response_kind::id_taken || asked.may_be_taken)
       && (said.kind != response_kind::refused || said.reason.code == errc::feature_level_too_low),
     "a watch is refused for a reason", asked.what.id, to_string(said.reason));
@@ -110,10 +110,10 @@ void stream_checks::answered(const etcd::watch_response& said) {
     return;
   require((asked.what.id == 0 || said.id == asked.what.id) && watches_.count(said.id) == 0,
           "watches are created in order, each with an id of its own", said.id);
-  watch x{asked.what, expected_events{what}, said.at};
+  watch x{asked.what, expected_events{wanted}, said.at};
   x.is_canceled = std::count(asked.canceled.begin(), asked.canceled.end(), said.id) != 0;
-  if (what.from)
-    x.position = revision{what.from.value - 1};
+  if (wanted.from)
+    x.position = revision{wanted.from.value - 1};
   else
     require(said.at ? *said.at >= asked.acknowledged : x.is_canceled,
             "a stream's watch begins behind what was acknowledged", said.id);

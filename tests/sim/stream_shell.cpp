@@ -142,16 +142,17 @@ void stream_shell::soon(std::function<void()> what) {
 // -- actions ------------------------------------------------------------------------------------------------------
 
 void stream_shell::perform(const etcd::open_watch& action) {
-  const auto& how = action.options;
+  const auto& options = action.options;
   if (const auto paused = closed_at_.extract(action.source.id)) {
     world_.situations().hit(situation::stream_watch_resumed);
-    require(how.from >= paused.mapped(), "a paused watch needs no history before what it lacks",
-            "from", how.from.value, "lacks", paused.mapped().value);
+    require(options.from >= paused.mapped(), "a paused watch needs no history before what it lacks",
+            "from", options.from.value, "lacks", paused.mapped().value);
   }
   const kv::watch_id id{action.source.opening};
   openings_.emplace(id, opening{action.source});
-  const kv::watch_begin what{
-    id, {action.keys.from, action.keys.to}, how.from, how.previous, how.puts, how.erasures};
+  const kv::watch_begin what{id,           {action.keys.from, action.keys.to},
+                             options.from, options.previous,
+                             options.puts, options.erasures};
   soon([this, what] {
     if (!closed_)
       lines_.client().begin(what, false, lines_.now_ms());

@@ -93,11 +93,11 @@ etcd::watch_request stream_user::draw_request() {
 }
 
 etcd::watch_creation stream_user::draw_creation() {
-  const auto what = draw_watch(draw_, shared_);
+  const auto drawn = draw_watch(draw_, shared_);
   etcd::watch_creation out;
   out.id = draw_.chance(30) ? 0 : static_cast<std::int64_t>(draw_.between(1, own_ids));
-  out.keys = draw_.chance(3) ? key_range{"k", "a"} : key_range{what.keys.from, what.keys.to};
-  out.how = {what.from, what.previous, what.puts, what.erasures};
+  out.keys = draw_.chance(3) ? key_range{"k", "a"} : key_range{drawn.keys.from, drawn.keys.to};
+  out.how = {drawn.from, drawn.previous, drawn.puts, drawn.erasures};
   const auto known = shared_.newest_acknowledged.value;
   if (draw_.chance(30))
     out.how.from = revision{known + 1 - std::min(known, draw_.below(100))};

@@ -124,18 +124,18 @@ void watch_connections::refuse(const std::string& from, const kv::watch_calls& c
 void watch_connections::hang_up() {
   if (connections_.empty())
     return;
-  const auto which = std::next(connections_.begin(),
-                               static_cast<std::ptrdiff_t>(draw_.below(connections_.size())));
+  const auto broken = std::next(connections_.begin(),
+                                static_cast<std::ptrdiff_t>(draw_.below(connections_.size())));
   world_.situations().hit(situation::watch_moved);
-  world_.hang_up(which->second.id);
-  later(ms(20), [this, to = which->first] {
+  world_.hang_up(broken->second.id);
+  later(ms(20), [this, to = broken->first] {
     watching_.node_gone(to, now_ms());
     work();
   });
-  for (const auto id : which->second.attempts)
-    watching_.received(which->first, kv::watch_ended{id, make_error(errc::unreachable), {}},
+  for (const auto id : broken->second.attempts)
+    watching_.received(broken->first, kv::watch_ended{id, make_error(errc::unreachable), {}},
                        now_ms());
-  connections_.erase(which);
+  connections_.erase(broken);
 }
 
 } // namespace quorate::sim

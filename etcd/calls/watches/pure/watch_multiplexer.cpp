@@ -126,10 +126,10 @@ watch_multiplexer::entry* watch_multiplexer::find(const watch_source& source) {
 
 void watch_multiplexer::open(entry& opened) {
   opened.opening = ++numbers_;
-  auto how = opened.wanted.how;
+  auto options = opened.wanted.how;
   if (opened.sent_up_to)
-    how.from = revision{opened.sent_up_to->value + 1};
-  actions_.emplace_back(open_watch{source_of(opened), opened.wanted.keys, how});
+    options.from = revision{opened.sent_up_to->value + 1};
+  actions_.emplace_back(open_watch{source_of(opened), opened.wanted.keys, options});
 }
 
 void watch_multiplexer::close(entry& closed) {
