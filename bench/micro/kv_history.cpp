@@ -54,9 +54,9 @@ void kv_walk(benchmark::State& state) {
   const busy_store store{true};
   for (auto _ : state) {
     std::uint64_t sum = 0;
-    store.content().for_each([&sum](const std::string& key, const shared_bytes& value, revision) {
+    store.content().for_each([&sum](const std::string& key, std::string_view value, revision) {
       sum += static_cast<unsigned char>(key.front());
-      sum += static_cast<unsigned char>(value.view().front());
+      sum += static_cast<unsigned char>(value.front());
     });
     benchmark::DoNotOptimize(sum);
   }

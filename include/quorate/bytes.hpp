@@ -1,5 +1,5 @@
 // Bytes that are written once and then shared: a payload passes from log to replicas to storage,
-// and its value on to the store, without being copied.
+// and a long value on to the store, without being copied.
 //
 // Thread safety: the bytes are immutable; handles may be copied and dropped on any thread.
 #pragma once

@@ -1,8 +1,8 @@
 // What was: every change of a key since some moment, and the way back to what the key had before.
 #pragma once
 
-#include "quorate/bytes.hpp"
 #include "quorate/types.hpp"
+#include "runtime/kv/stored_value.hpp"
 
 #include <array>
 #include <cstddef>
@@ -18,7 +18,7 @@ namespace quorate::kv {
 
 /// What a key has, or had.
 struct content {
-  shared_bytes value;
+  stored_value value;
   revision modified{}; ///< None: the key has no value.
   revision created{};
   std::uint64_t version = 0;
@@ -42,6 +42,9 @@ struct key_state {
 using key_map = std::map<std::string, key_state, std::less<>>;
 using keyed = key_map::value_type;
 
+// With the 32 bytes of a tree's node, this fills a block of 128; allocators' next size is 160.
+static_assert(sizeof(key_state) <= 64);
+
 struct event {
   const keyed* key = nullptr;
   content before; ///< What the key had.
@@ -59,7 +62,7 @@ struct event {
 };
 
 /// The events in order, each with what it replaced: what it made stands in the event after it, or
-/// in the key itself. So nothing is kept twice, and a put copies nothing.
+/// in the key itself. So nothing is kept twice.
 ///
 /// Thread safety: none. Complexity: O(1), unless stated.
 class history {
@@ -130,9 +133,8 @@ public:
   std::uint64_t held_bytes() const noexcept {
     return held_bytes_;
   }
-  /// An event without its key and value: with the rest of the command that the value came in, and
-  /// what the allocations cost.
-  static constexpr std::uint64_t event_bytes = sizeof(event) + 150;
+  /// An event without its key and value, at most: a long value keeps the rest of its command.
+  static constexpr std::uint64_t event_bytes = 262;
 
 private:
   /// They are made and freed in the same order, so a block that was emptied is the next to fill.

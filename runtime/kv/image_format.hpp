@@ -20,7 +20,7 @@ inline void write_content(base::encoder& out, const content& x) {
   out.value(x.modified);
   if (!x)
     return;
-  out.value(x.value);
+  out.value(x.value.view());
   out.value(x.created);
   out.value(x.version);
   out.value(x.lease);

@@ -11,7 +11,8 @@
 namespace quorate::kv {
 
 inline record record_of(const std::string& key, const content& x, bool with_value = true) {
-  return {key, with_value ? x.value : shared_bytes{}, x.created, x.modified, x.version, x.lease};
+  return {key,    with_value ? x.value.bytes() : shared_bytes{}, x.created, x.modified, x.version,
+          x.lease};
 }
 
 /// What a record takes in an answer, about.

@@ -41,7 +41,7 @@ void sessions::open(session_id id, std::uint64_t log_time_ms, const std::string&
   fresh.last_active = now_;
   fresh.owner = owner;
   if (!owner.empty())
-    newest_kind_ = answer_kind::procedure;
+    newest_kind_ = answer_kind::of_procedure;
   add(id, std::move(fresh));
   QUORATE_CHECK(open_.size() <= limits::sessions_max, "size", open_.size());
 }
@@ -104,7 +104,7 @@ write_result sessions::execute(session_write what, std::uint64_t log_time_ms, st
 template <class Do>
 change_result sessions::execute_change(const numbered& command, std::uint64_t log_time_ms, Do now) {
   change_result out;
-  newest_kind_ = std::max(newest_kind_, answer_kind::change);
+  newest_kind_ = std::max(newest_kind_, answer_kind::of_change);
   const auto taken = take_turn(command, log_time_ms, [&] {
     out = now();
     return answer_of(out);
@@ -117,13 +117,12 @@ change_result sessions::execute_change(const numbered& command, std::uint64_t lo
   return again ? std::move(again).value() : out;
 }
 
-change_result sessions::execute(session_change change, std::uint64_t log_time_ms, store& target,
+change_result sessions::execute(session_change what, std::uint64_t log_time_ms, store& target,
                                 const admission& as, std::size_t erased_at_once) {
-  return execute_change(
-    {change.session, change.sequence, change.ack_below, as.owner}, log_time_ms, [&] {
-      return as.refusal == errc::none ? target.execute(std::move(change.content), erased_at_once)
-                                      : refused_change(as.refusal);
-    });
+  return execute_change({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms, [&] {
+    return as.refusal == errc::none ? target.execute(std::move(what.content), erased_at_once)
+                                    : refused_change(as.refusal);
+  });
 }
 
 /// The true answer is no shorter, so the same ones are forgotten as if it had been known at once.
@@ -147,7 +146,7 @@ change_result sessions::execute(const rights::session_change& what, std::uint64_
 std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
                                                  std::uint64_t log_time_ms, store& target,
                                                  const admission& as) {
-  newest_kind_ = answer_kind::procedure;
+  newest_kind_ = answer_kind::of_procedure;
   const bool is_outdated = call.computed_at < last_refused_procedure_
                            && !mutated(mutant::procedure_builds_on_refused_writes);
   bool lacks_writes = !call.writes.blocks.empty();
@@ -175,7 +174,7 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
     return procedure_reply{taken.refused, {}, {}};
   if (taken.known == nullptr)
     return out;
-  if (taken.known->kind != answer_kind::procedure) // Its client has used one number twice.
+  if (taken.known->kind != answer_kind::of_procedure) // Its client has used one number twice.
     return procedure_reply{errc::outcome_unknown, {}, {}};
   return base::decode<procedure_reply>(taken.known->current.view()).value();
 }
@@ -204,7 +203,7 @@ sessions::answer sessions::answer_of(const write_result& x) {
 /// What it has read is left out if that is too much: whoever repeats it reads at its revision.
 sessions::answer sessions::answer_of(change_result change) {
   answer out;
-  out.kind = answer_kind::change;
+  out.kind = answer_kind::of_change;
   out.outcome = change.outcome;
   out.at = change.at;
   out.has_current = true;
@@ -222,7 +221,7 @@ sessions::answer sessions::answer_of(change_result change) {
 
 sessions::answer sessions::answer_of(const procedure_reply& x) {
   answer out;
-  out.kind = answer_kind::procedure;
+  out.kind = answer_kind::of_procedure;
   out.at = x.at;
   out.has_current = true;
   out.current = base::encode(x);
@@ -310,7 +309,7 @@ std::uint64_t sessions::hash_of(std::uint64_t sequence, const answer& x) {
   result.add(x.at.value);
   result.add(std::uint64_t{x.has_current});
   result.add(x.current.view());
-  if (x.kind != answer_kind::write) // Else it is the hash of 0.1.0.
+  if (x.kind != answer_kind::of_write) // Else it is the hash of 0.1.0.
     result.add(static_cast<std::uint64_t>(x.kind));
   return result.value();
 }

@@ -62,7 +62,7 @@ public:
                        const admission& as = {});
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
   /// `erased_at_once` is that of `store::execute`.
-  change_result execute(session_change change, std::uint64_t log_time_ms, store& target,
+  change_result execute(session_change what, std::uint64_t log_time_ms, store& target,
                         const admission& as = {}, std::size_t erased_at_once = 0);
   /// The change that was executed last was only begun, and this is its true answer. O(log n).
   void complete(session_id id, std::uint64_t sequence, const change_result& with);
@@ -77,7 +77,7 @@ public:
                         const std::function<change_result()>& change, const admission& as);
   /// Runs of procedures that came before that entry was applied don't count.
   void outdate_procedures(log_index by) noexcept {
-    newest_kind_ = answer_kind::procedure;
+    newest_kind_ = answer_kind::of_procedure;
     last_refused_procedure_ = by;
   }
 
@@ -129,12 +129,12 @@ public:
 
   /// Procedures or rights have left something here that release 0.2.0 doesn't read.
   bool has_third_format() const noexcept {
-    return newest_kind_ == answer_kind::procedure;
+    return newest_kind_ == answer_kind::of_procedure;
   }
 
 private:
   /// What an answer answers. Snapshots have these numbers.
-  enum class answer_kind : std::uint8_t { write = 0, change = 1, procedure = 2 };
+  enum class answer_kind : std::uint8_t { of_write = 0, of_change = 1, of_procedure = 2 };
 
   /// `current` of a write is the store's own copy as long as the store has it.
   struct answer {
@@ -142,7 +142,7 @@ private:
     revision at{};
     bool has_current = false;
     shared_bytes current; ///< Of a change or a procedure: its encoded result.
-    answer_kind kind = answer_kind::write;
+    answer_kind kind = answer_kind::of_write;
     std::uint64_t hash = 0; ///< What it adds to `session::answers_sum`.
   };
 
@@ -198,7 +198,7 @@ private:
   std::uint64_t sum_ = 0;          ///< Of the hashes of all sessions, modulo 2^64.
   std::uint64_t answer_bytes_ = 0; ///< Of all `session::answer_bytes`.
   /// The newest kind of write that there ever was: older builds read snapshots until then.
-  answer_kind newest_kind_ = answer_kind::write;
+  answer_kind newest_kind_ = answer_kind::of_write;
   log_index last_refused_procedure_{};
 };
 

@@ -21,13 +21,13 @@ constexpr std::uint16_t last_sessions_format = 3;
 void sessions::save(base::encoder& out) const {
   out.value(static_cast<std::uint16_t>(first_sessions_format + static_cast<int>(newest_kind_)));
   out.value(now_);
-  if (newest_kind_ == answer_kind::procedure)
+  if (newest_kind_ == answer_kind::of_procedure)
     out.value(mutated(mutant::refused_procedure_not_in_snapshot) ? log_index{}
                                                                  : last_refused_procedure_);
   out.value(static_cast<std::uint64_t>(open_.size()));
   for (auto& [id, content] : open_) {
     out.value(id);
-    if (newest_kind_ == answer_kind::procedure)
+    if (newest_kind_ == answer_kind::of_procedure)
       out.value(content.owner);
     out.value(content.last_active);
     out.value(mutated(mutant::low_water_not_in_snapshot) ? std::uint64_t{1} : content.low_water);
@@ -38,7 +38,7 @@ void sessions::save(base::encoder& out) const {
       out.value(kept.at);
       out.value(kept.has_current);
       out.value(kept.current);
-      if (newest_kind_ != answer_kind::write)
+      if (newest_kind_ != answer_kind::of_write)
         out.value(static_cast<std::uint8_t>(kept.kind));
     }
   }
@@ -54,7 +54,7 @@ bool sessions::load(base::decoder& in) {
     return in.fail("sessions of the unknown format " + std::to_string(format));
   loaded.newest_kind_ = static_cast<answer_kind>(format - first_sessions_format);
   if (!in.value(loaded.now_)
-      || (loaded.newest_kind_ == answer_kind::procedure
+      || (loaded.newest_kind_ == answer_kind::of_procedure
           && !in.value(loaded.last_refused_procedure_))
       || !in.value(count))
     return false;
@@ -78,7 +78,7 @@ bool sessions::load(base::decoder& in) {
 
 bool sessions::load_session(base::decoder& in, session& into, answer_kind newest) {
   std::uint64_t count = 0;
-  if (newest == answer_kind::procedure && !in.value(into.owner))
+  if (newest == answer_kind::of_procedure && !in.value(into.owner))
     return false;
   if (!in.value(into.last_active) || !in.value(into.low_water) || !in.value(count))
     return false;
@@ -98,7 +98,7 @@ bool sessions::load_answer(base::decoder& in, session& into, answer_kind newest)
   answer kept;
   if (!in.value(sequence) || !in.value(kept.outcome) || !in.value(kept.at)
       || !in.value(kept.has_current) || !in.value(kept.current)
-      || (newest != answer_kind::write && !in.value(kind)))
+      || (newest != answer_kind::of_write && !in.value(kind)))
     return false;
   kept.kind = static_cast<answer_kind>(kind);
   if (kept.kind > newest)
@@ -108,9 +108,9 @@ bool sessions::load_answer(base::decoder& in, session& into, answer_kind newest)
     return in.fail("the answers don't ascend from the low-water mark");
   if (!kept.has_current && !kept.current.empty())
     return in.fail("an answer has a value that it says it hasn't");
-  if (kept.kind == answer_kind::change && !base::decode<change_result>(kept.current.view()))
+  if (kept.kind == answer_kind::of_change && !base::decode<change_result>(kept.current.view()))
     return in.fail("the answer to a change can't be read");
-  if (kept.kind == answer_kind::procedure && !base::decode<procedure_reply>(kept.current.view()))
+  if (kept.kind == answer_kind::of_procedure && !base::decode<procedure_reply>(kept.current.view()))
     return in.fail("the answer of a procedure can't be read");
   remember(into, sequence, std::move(kept));
   if (into.answer_bytes > answer_bytes_max)

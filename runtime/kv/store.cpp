@@ -31,7 +31,7 @@ write_result store::apply(write request) {
         return;
       }
       if constexpr (std::is_same_v<std::decay_t<decltype(content)>, put>) {
-        set(std::move(content.key), found, std::move(content.value), {});
+        set(std::move(content.key), found, content.value, {});
         ++current_.value;
       } else if (found != live_.end()) {
         if (!mutated(mutant::erase_keeps_value))
@@ -65,7 +65,7 @@ write_result store::refuse(key_map::const_iterator found) const {
   result.outcome = errc::precondition_failed;
   if (found != live_.end()) {
     result.at = found->second.now.modified;
-    result.current = found->second.now.value;
+    result.current = found->second.now.value.bytes();
   }
   return result;
 }
@@ -76,7 +76,7 @@ read_result store::get(std::string_view key) const {
   const auto found = index_.find_in(live_, key);
   if (found == live_.end())
     return result;
-  result.value = found->second.now.value;
+  result.value = found->second.now.value.bytes();
   result.at = found->second.now.modified;
   return result;
 }
@@ -103,7 +103,7 @@ key_map::iterator store::find(std::string_view key) {
 }
 
 /// `found` is the key's place, or the end if it has no value.
-void store::set(std::string&& key, key_map::iterator found, shared_bytes&& value, lease_id lease) {
+void store::set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease) {
   content fresh;
   fresh.value = std::move(value);
   fresh.modified = written();
@@ -121,11 +121,13 @@ void store::set(std::string&& key, key_map::iterator found, shared_bytes&& value
   fresh.hash = hash_of(found->first, fresh);
   hang(*found, fresh.lease);
   change_content(*found, std::move(fresh));
+  ++puts_;
 }
 
 void store::unset(key_map::iterator found) {
   hang(*found, {});
   take_away(found);
+  ++erasures_;
 }
 
 /// A place for a key that has no value.

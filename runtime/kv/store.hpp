@@ -53,7 +53,7 @@ public:
   /// a key that comes or goes O(log n) more.
   write_result apply(write request);
 
-  /// Shares the value. O(size of the key).
+  /// Shares a long value, and copies a short one. O(size of the key).
   read_result get(std::string_view key) const;
 
   // -- with history -----------------------------------------------------------------------------------
@@ -188,6 +188,15 @@ public:
     return bytes_;
   }
 
+  /// How often a key was given a value, and how often one lost it, since this store was made or
+  /// loaded: not part of its content.
+  std::uint64_t puts() const noexcept {
+    return puts_;
+  }
+  std::uint64_t erasures() const noexcept {
+    return erasures_;
+  }
+
   /// What the content takes in memory, about, with the next snapshot of it: keys and values twice,
   /// and `key_bytes` for each key. O(1).
   std::uint64_t memory_bytes() const noexcept {
@@ -195,7 +204,8 @@ public:
            + (live_.size() + gone_.size()) * key_bytes
            + (history_.end() - history_.first()) * history::event_bytes;
   }
-  /// A place in the map and in the index, the heads of two strings, and what an allocation costs.
+  /// A place in the map and in the index, and what a long key and a long value take beside their
+  /// bytes. Short ones take half of this.
   static constexpr std::uint64_t key_bytes = 300;
 
   /// Equal for equal content, revisions and readable history, however it came about: sums that are
@@ -206,7 +216,7 @@ public:
   template <class Visitor>
   void for_each(Visitor visit) const {
     for (auto& [key, state] : live_)
-      visit(key, state.now.value, state.now.modified);
+      visit(key, state.now.value.view(), state.now.modified);
   }
 
   // -- snapshots in steps ---------------------------------------------------------------------------
@@ -272,7 +282,7 @@ private:
   bool records() const noexcept {
     return has_history() || saving_ || history_.first() != history_.end();
   }
-  void set(std::string&& key, key_map::iterator found, shared_bytes&& value, lease_id lease);
+  void set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease);
   void unset(key_map::iterator found);
   key_map::iterator bring(std::string&& key);
   void take_away(key_map::iterator found);
@@ -317,6 +327,8 @@ private:
   revision current_{};
   std::size_t bytes_ = 0; ///< Of all keys and values.
   std::uint64_t sum_ = 0; ///< Of all `content::hash`, modulo 2^64.
+  std::uint64_t puts_ = 0;
+  std::uint64_t erasures_ = 0;
 
   history history_;
   revision compacted_{};

@@ -112,7 +112,7 @@ bool store::tidy(std::size_t steps) {
   const auto until = std::min(
     {readable, held_from_, unarchived_from_, saving_ ? saving_->from : no_event});
   for (std::size_t i = 0; i < steps && history_.first() < until; ++i) {
-    if (i % freed_at_once == 0) // A value's owners are counted in front of it.
+    if (i % freed_at_once == 0) // To free a value, and to use its place again, writes to it.
       history_.expect(history_.first(), std::min(steps - i, freed_at_once), 1);
     const auto number = history_.first();
     const auto& oldest = history_.at(number);

@@ -23,10 +23,18 @@ void write_part(base::encoder& out, part what) {
   out.value(static_cast<std::uint8_t>(what));
 }
 
+bool read_value(base::decoder& in, stored_value& x) {
+  std::string_view found;
+  if (!in.view(found))
+    return false;
+  x = stored_value::copy_of(found);
+  return true;
+}
+
 bool read_content(base::decoder& in, content& x) {
   if (!in.value(x.modified) || !x)
     return !in.failed();
-  return in.value(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease)
+  return read_value(in, x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease)
          && ((x.created && x.created <= x.modified && x.version != 0)
              || in.fail("a value has revisions that don't fit"));
 }
@@ -119,7 +127,7 @@ bool store::write_keys(image_writer& state, std::string& out, std::size_t until)
       write_content(f, has);
     } else if (has) {
       f.value(key.first);
-      f.value(has.value);
+      f.value(has.value.view());
       f.value(has.modified);
     }
     ++(is_live ? live : gone);
@@ -198,7 +206,7 @@ bool store::load_plain(base::decoder& in) {
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string key;
     content has;
-    if (!in.value(key) || !in.value(has.value) || !in.value(has.modified))
+    if (!in.value(key) || !read_value(in, has.value) || !in.value(has.modified))
       return false;
     if (!has.modified || has.modified > last)
       return in.fail("a value has a revision that the store hasn't reached");

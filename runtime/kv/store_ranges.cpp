@@ -2,6 +2,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/prefetch.hpp"
+#include "runtime/kv/indexed_ranges.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/records.hpp"
 #include "runtime/kv/store.hpp"
@@ -61,9 +62,8 @@ struct found_key {
   const content* has;
 };
 
-/// The records of an answer. Small values are copied, some keys at a time and into one place: to
-/// share one with the store writes to a cold line of memory, which the walk over the keys would
-/// wait for, while reads of many values come in together.
+/// The records of an answer. Short values are copied some keys at a time, and into one place: so
+/// they come in from memory together, and the walk over the keys doesn't wait for each.
 class record_list {
 public:
   explicit record_list(bool with_values) : with_values_(with_values) {
@@ -98,10 +98,8 @@ public:
   }
 
 private:
-  static constexpr std::size_t copied_max = 1024;
-
   bool is_copied(const content& x) const {
-    return with_values_ && x.value.size() <= copied_max;
+    return with_values_ && !x.value.is_shared();
   }
 
   void add_waiting() {
@@ -167,7 +165,7 @@ const keyed* store::first_from(std::string_view key) const {
 /// Calls `visit(key, content)` for each key that has a value then, until it returns false.
 template <class Visit>
 void store::walk(const key_range& keys, revision at, bool descending, Visit visit) const {
-  auto [low, high] = part_of(live_, keys);
+  auto [low, high] = part_of(live_, index_, keys);
   const auto since = at ? history_.from(revision{at.value + 1}) : history_.end();
   if (since == history_.end() || mutated(mutant::range_reads_the_present)) {
     while (low != high) {

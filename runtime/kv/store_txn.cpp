@@ -2,6 +2,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/comparisons.hpp"
+#include "runtime/kv/indexed_ranges.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/records.hpp"
 #include "runtime/kv/store.hpp"
@@ -174,7 +175,7 @@ result<void> txn_run::check_leases() const {
 result<void> txn_run::check(const erase_step& step) {
   if (erased_at_once_ != 0)
     return {};
-  for (auto [next, end] = part_of(on_.live_, step.keys);
+  for (auto [next, end] = part_of(on_.live_, on_.index_, step.keys);
        next != end && erased_ <= limits::keys_per_change_max; ++next) {
     ++erased_;
     if (step.previous)
@@ -249,7 +250,7 @@ step_done txn_run::take(const put_step& step, store* to) const {
   const bool is_there = found != to->live_.end();
   if (step.previous && is_there)
     out.previous = record_of(step.key, found->second.now);
-  auto value = step.keep_value ? found->second.now.value : step.value;
+  auto value = step.keep_value ? found->second.now.value : stored_value{step.value};
   const auto lease = step.keep_lease ? found->second.now.lease : step.lease;
   to->set(std::string{step.key}, found, std::move(value), lease);
   return out;
@@ -258,7 +259,7 @@ step_done txn_run::take(const put_step& step, store* to) const {
 step_done txn_run::take(const erase_step& step, store* to) {
   QUORATE_CHECK(to != nullptr, "from", step.keys.from);
   erase_done out;
-  for (auto [next, end] = part_of(to->live_, step.keys); next != end;) {
+  for (auto [next, end] = part_of(to->live_, to->index_, step.keys); next != end;) {
     const auto found = next++;
     if (mutated(mutant::range_erasure_leaves_one) && next == end && out.count > 0)
       break;

@@ -6,6 +6,7 @@
 #include "runtime/kv/records.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace quorate::kv {
@@ -248,6 +249,8 @@ bool watches::wants(const watch& watched, revision at, bool erased) {
 
 void watches::dispatch(const store& at, event_number number) {
   const auto& event = at.events().at(number);
+  // Without and with the previous value: the first watch's, whose values all others share.
+  std::array<const watch_event*, 2> made{};
   index_.find(event.key->first, [&](watch& watched) {
     if (watched.late || !wants(watched, event.at, event.erased))
       return;
@@ -261,7 +264,11 @@ void watches::dispatch(const store& at, event_number number) {
     }
     if (watched.batch.empty())
       filled_.push_back(&watched);
+    auto& first = made[watched.what.previous ? 1 : 0];
+    if (first != nullptr)
+      return add(watched, *first);
     add(watched, at, number);
+    first = &watched.batch.back();
   });
 }
 

@@ -43,7 +43,7 @@ std::optional<shared_bytes> turn::get(const std::string& key) {
   reads_.keys.push_back(key);
   if (!take_step(key.size() + (has != nullptr ? has->value.size() : 0)) || has == nullptr)
     return std::nullopt;
-  return has->value;
+  return has->value.bytes();
 }
 
 std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_range& keys,
@@ -62,7 +62,7 @@ std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_rang
     if (const auto own = own_.find(*key); own != own_.end())
       value = own->second.value;
     else if (const auto* has = look_at(*key))
-      value = has->value;
+      value = has->value.bytes();
     if (value && !take_step(key->size() + value->size()))
       break;
     if (value)

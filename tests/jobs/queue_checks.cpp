@@ -68,9 +68,10 @@ std::vector<std::string> faults_in(const kv::store& x, std::string_view queue) {
   for (auto next = events.first(); next != events.end(); ++next) {
     const auto& event = events.at(next);
     const auto& key = event.key->first;
+    const auto now = events.after(next).value.bytes();
     judge.note(key, event.at,
                event.before ? std::optional{kv::record_of(key, event.before)} : std::nullopt,
-               event.erased ? nullptr : &events.after(next).value);
+               event.erased ? nullptr : &now);
   }
   return judge.faults();
 }

@@ -10,5 +10,6 @@ quorate_test(
     saving_test.cpp
     sessions_test.cpp
     store_test.cpp
+    stored_value_test.cpp
     validation_test.cpp
     watches_test.cpp)

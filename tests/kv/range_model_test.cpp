@@ -218,7 +218,7 @@ private:
         const auto& key = events.at(next).key->first;
         ASSERT_EQ(!has, events.at(next).erased);
         if (has) {
-          then[key] = {key, has.value, has.created, has.modified, has.version, has.lease};
+          then[key] = {key, has.value.bytes(), has.created, has.modified, has.version, has.lease};
         } else {
           ASSERT_EQ(then.erase(key), 1u);
         }

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
 #include <vector>
 
 namespace quorate::kv {
@@ -104,8 +105,18 @@ TEST_F(kv_store, tells_an_empty_value_from_none) {
   expect_refused(put("a", "1", if_absent), 1, "");
 }
 
-TEST_F(kv_store, shares_values_without_copies) {
-  const shared_bytes value{"1"};
+TEST_F(kv_store, counts_the_puts_and_erasures_that_it_has_done) {
+  store_.apply(kv::put{"a", "1", {}});
+  store_.apply(kv::put{"a", "2", {}});
+  store_.apply(kv::put{"a", "refused", if_absent});
+  store_.apply(kv::erase{"a", {}});
+  store_.apply(kv::erase{"a", {}});
+  EXPECT_EQ(store_.puts(), 2U);
+  EXPECT_EQ(store_.erasures(), 1U);
+}
+
+TEST_F(kv_store, shares_long_values_without_copies) {
+  const shared_bytes value{std::string(stored_value::copied_max + 1, 'v')};
   store_.apply(kv::put{"a", value, {}});
   EXPECT_EQ(store_.get("a").value->view().data(), value.view().data());
 }

@@ -355,8 +355,8 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& is_so
 
 std::string world::keys() const {
   std::string out;
-  store_.for_each([&out](const auto& key, const shared_bytes& value, revision) {
-    out += std::string{key} + " = " + std::string{value.view()} + '\n';
+  store_.for_each([&out](const auto& key, std::string_view value, revision) {
+    out += std::string{key} + " = " + std::string{value} + '\n';
   });
   for (const auto& [name, x] : processes_)
     out += name + " works on " + std::to_string(x->begun().size()) + '\n';

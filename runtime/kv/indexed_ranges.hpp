@@ -1,0 +1,25 @@
+// Ranges of a map that has an index.
+//
+// Thread safety: a function without shared state.
+#pragma once
+
+#include "runtime/kv/history.hpp"
+#include "runtime/kv/key_index.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <iterator>
+#include <utility>
+
+namespace quorate::kv {
+
+/// As `part_of(map, keys)`, but O(1) for one key: that is how transactions erase, and how clients
+/// of etcd read. An empty part may lie anywhere.
+template <class Map>
+auto part_of(Map& map, const key_index<key_map::iterator>& index, const key_range& keys) {
+  if (!is_one_key(keys))
+    return part_of(map, keys);
+  const auto found = index.find_in(map, keys.from);
+  return std::pair{found, found == map.end() ? found : std::next(found)};
+}
+
+} // namespace quorate::kv

@@ -1,0 +1,58 @@
+#include "runtime/kv/stored_value.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+namespace quorate::kv {
+
+namespace {
+
+/// On both sides of each size at which it is kept in another way.
+constexpr std::size_t stored_sizes[] = {
+  0, 1, 8, 9, stored_value::copied_max, stored_value::copied_max + 1};
+
+std::string letters_of(std::size_t size) {
+  std::string out;
+  for (std::size_t i = 0; i < size; ++i)
+    out += static_cast<char>('a' + (size + i) % 26);
+  return out;
+}
+
+TEST(a_stored_value, outlives_what_it_was_made_of) {
+  for (const auto size : stored_sizes) {
+    const stored_value taken{shared_bytes{letters_of(size)}};
+    const auto copied = stored_value::copy_of(letters_of(size));
+    const auto answer = stored_value{taken}.bytes();
+    EXPECT_EQ(taken.view(), letters_of(size));
+    EXPECT_EQ(copied.view(), letters_of(size));
+    EXPECT_EQ(answer.view(), letters_of(size));
+  }
+}
+
+TEST(a_stored_value, takes_the_place_of_one_of_any_size) {
+  for (const auto before : stored_sizes)
+    for (const auto size : stored_sizes) {
+      auto next = stored_value::copy_of(letters_of(size));
+      auto copied = stored_value::copy_of(letters_of(before));
+      auto moved = copied;
+      copied = next;
+      moved = std::move(next);
+      EXPECT_EQ(copied.view(), letters_of(size)) << before;
+      EXPECT_EQ(moved.view(), letters_of(size)) << before;
+    }
+}
+
+TEST(a_stored_value, keeps_a_command_only_if_it_is_long) {
+  const shared_bytes command{letters_of(2 * stored_value::copied_max)};
+  for (const auto size : stored_sizes) {
+    const stored_value part{command.share(command.view().substr(0, size))};
+    EXPECT_EQ(part.view().data() == command.view().data(), size > stored_value::copied_max) << size;
+  }
+}
+
+} // namespace
+
+} // namespace quorate::kv
