@@ -34,7 +34,7 @@ namespace quorate::api {
 
 struct system_options {
   actors::scheduling scheduling = actors::scheduling::threads;
-  std::size_t worker_threads = 0; ///< 0: as many as there are processors.
+  std::size_t worker_threads = 0; ///< 0: two.
   actors::ticker_options ticker;
   /// Threads for stores that wait for a disk; none with `by_hand`. 0: the stores don't wait.
   std::size_t storage_threads = 0;

@@ -82,7 +82,7 @@ struct node_options {
   /// to 10 min.
   std::chrono::milliseconds link_timeout{3'000};
 
-  /// Threads that run actors; 0: as many as there are processors. Up to 1,024.
+  /// Threads that run actors; 0: two, which is all that a node has work for. Up to 1,024.
   std::size_t worker_threads = 0;
 
   /// Requests of clients that take longer are told by `node::troubles`, and so stand in the log;

@@ -124,10 +124,9 @@ node_rows connections() {
       "How long somebody who connects, or is connected to, may take to say who it is."),
     link_heartbeat_row<node_options>(),
     link_timeout_row<node_options>(),
-    option<&node_options::worker_threads>({"worker-threads", "worker_threads",
-                                           "Threads that run actors; 0: as many as there are "
-                                           "processors."},
-                                          count_between(0, limits::worker_threads_max)),
+    option<&node_options::worker_threads>(
+      {"worker-threads", "worker_threads", "Threads that run actors; 0: two, on any machine."},
+      count_between(0, limits::worker_threads_max)),
   };
 }
 
