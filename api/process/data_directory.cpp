@@ -141,9 +141,21 @@ result<std::shared_ptr<storage::rocksdb_threads>> engine_threads() {
   return made;
 }
 
+/// Else a cluster that is moved over by etcd's own restore would begin empty, and say nothing.
+bool is_of_etcd(const std::string& directory) {
+  std::error_code unreadable; // Opening it says so.
+  return std::filesystem::exists(directory + "/member/snap/db", unreadable)
+         && !std::filesystem::exists(directory + "/durable_mark", unreadable);
+}
+
 } // namespace
 
 result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve_bytes) {
+  if (is_of_etcd(directory))
+    return make_error(errc::invalid_argument,
+                      "data_dir: " + directory
+                        + " is etcd's. Name an empty directory; 'quorate backup restore' fills one "
+                          "from a snapshot of etcd.");
   auto threads = engine_threads();
   if (!threads)
     return threads.error();
