@@ -9,6 +9,7 @@
 #include "runtime/base/tables/metrics.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -190,6 +191,8 @@ struct peers {
   std::shared_ptr<link_states> links = std::make_shared<link_states>();
   std::shared_ptr<other_clusters> others = std::make_shared<other_clusters>();
   std::shared_ptr<other_protocols> protocols = std::make_shared<other_protocols>();
+  /// The node's, for `node::term_source`.
+  std::shared_ptr<std::atomic<term>> own_term = std::make_shared<std::atomic<term>>(term{});
 };
 
 } // namespace quorate::actors

@@ -98,9 +98,13 @@ void add_store(metrics_page& to, const node_status& node) {
   for (const auto* name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
         "etcd_debugging_mvcc_db_total_size_in_bytes"})
-    to.gauge(name, database_bytes(node), "What the data takes in memory.");
+    to.gauge(name, database_bytes(node), "What the data and its history take in memory.");
   to.gauge("etcd_server_quota_backend_bytes", value_of(node, "memory_limit_bytes"),
            "What it may take.");
+  for (const auto* name : {"etcd_mvcc_put_total", "etcd_debugging_mvcc_put_total"})
+    to.total(name, value_of(node, "kv_puts_total"), "Puts that this member has applied.");
+  for (const auto* name : {"etcd_mvcc_delete_total", "etcd_debugging_mvcc_delete_total"})
+    to.total(name, value_of(node, "kv_erasures_total"), "Keys that it has deleted.");
   to.gauge("etcd_debugging_mvcc_keys_total", node.keys, "Keys.");
   to.gauge("etcd_debugging_mvcc_watcher_total", value_of(node, "kv_watches"),
            "Watches that the node serves.");

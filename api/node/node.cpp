@@ -154,6 +154,10 @@ result<node_status> node::status() {
   return state_->status();
 }
 
+std::function<term()> node::term_source() const {
+  return [own = state_->own_term()] { return own->load(std::memory_order_relaxed); };
+}
+
 result<node_troubles> node::troubles() {
   auto out = state_->request<node_troubles>(actors::troubles_request{});
   if (!out)

@@ -13,6 +13,7 @@
 
 #include <caf/all.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -92,6 +93,9 @@ public:
   }
   api::system& system() noexcept {
     return system_;
+  }
+  std::shared_ptr<const std::atomic<term>> own_term() const noexcept {
+    return network_->own_term;
   }
   actors::other_protocols& protocols() const noexcept {
     return *network_->protocols;

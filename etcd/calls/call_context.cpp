@@ -29,7 +29,8 @@ bool knows_of_leader(const node_status& x) {
 } // namespace
 
 call_context::call_context(cluster of)
-  : backend_(std::move(of)),
+  : headers(of.current_term),
+    backend_(std::move(of)),
     started_(std::chrono::steady_clock::now()),
     last_led_(started_) {
   refresh_status();

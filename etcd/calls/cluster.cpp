@@ -23,6 +23,7 @@ cluster cluster_of(node& from, std::string url) {
     out.clients.push_back(from.client());
   out.membership = from.membership();
   out.status = [&from] { return from.status(); };
+  out.current_term = from.term_source();
   out.url = std::move(url);
   out.url_of = [&from](const node_record& other) -> result<std::string> {
     const auto found = from.status_of(other.address, status_timeout);

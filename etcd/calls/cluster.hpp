@@ -31,6 +31,8 @@ struct cluster {
   std::optional<membership_client> membership;
   /// Of the node that the endpoint belongs to.
   std::function<result<node_status>()> status;
+  /// That node's term, without blocking. Empty: it is known from the last `status` only.
+  std::function<term()> current_term;
   /// Where etcd's clients reach this endpoint: `http://host:port`, or `https`.
   std::string url;
   /// How often a watch without events reports its progress, if its client has asked for that.

@@ -1,5 +1,7 @@
 #include "etcd/calls/headers.hpp"
 
+#include <algorithm>
+
 namespace quorate::etcd {
 
 std::uint64_t cluster_number(const fingerprint& x) noexcept {
@@ -29,7 +31,8 @@ void headers::note_revision(revision at) noexcept {
 void headers::fill(pb::ResponseHeader& to, revision at) const {
   to.set_cluster_id(cluster_.load(std::memory_order_relaxed));
   to.set_member_id(member());
-  to.set_raft_term(term_.load(std::memory_order_relaxed));
+  to.set_raft_term(
+    std::max(term_.load(std::memory_order_relaxed), current_term_ ? current_term_().value : 0));
   to.set_revision(static_cast<std::int64_t>(at.value));
 }
 

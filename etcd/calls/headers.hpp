@@ -8,6 +8,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <utility>
 
 namespace quorate::etcd {
 
@@ -30,6 +32,12 @@ constexpr node_id node_of(std::uint64_t member) noexcept {
 /// Thread safety: all methods may be called from any thread.
 class headers {
 public:
+  /// `current_term`: as that of `cluster`.
+  explicit headers(std::function<term()> current_term = {})
+    : current_term_(std::move(current_term)) {
+    // nop
+  }
+
   /// Takes over the cluster, the member and the term.
   void update(const node_status& status) noexcept;
   /// To be called with each revision that the store is known to have had.
@@ -56,6 +64,7 @@ public:
   }
 
 private:
+  const std::function<term()> current_term_;
   std::atomic<std::uint64_t> cluster_{0};
   std::atomic<std::uint64_t> member_{0};
   std::atomic<std::uint64_t> term_{0};

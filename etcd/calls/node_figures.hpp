@@ -22,9 +22,11 @@ inline bool is_full(const node_status& status) {
   return status.room != disk_room::enough || memory_taken(status) >= 1;
 }
 
-/// Never zero, which clients take for an answer that lacks it.
+/// With the history in memory, as etcd's grows until it is compacted. Never zero, which clients
+/// take for an answer that lacks it.
 inline std::uint64_t database_bytes(const node_status& status) {
-  return std::max<std::uint64_t>(value_of(status, "memory_bytes"), 1);
+  return std::max<std::uint64_t>(
+    value_of(status, "memory_bytes") + value_of(status, "kv_history_bytes"), 1);
 }
 
 inline bool is_learner(const node_status& status) {

@@ -108,6 +108,10 @@ public:
   /// Errors: `deadline_exceeded`, `shutting_down`.
   result<node_status> status();
 
+  /// A function that says its `node_status::current_term` without asking it: on any thread, in
+  /// callbacks too, and after the node has ended.
+  std::function<term()> term_source() const;
+
   /// What keeps it from its work. Errors: as `status`.
   result<node_troubles> troubles();
 

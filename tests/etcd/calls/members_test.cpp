@@ -56,6 +56,18 @@ TEST_F(etcd_cluster, says_who_leads) {
   EXPECT_EQ(call<pb::AlarmResponse>(pb::AlarmRequest{})->alarms_size(), 0);
 }
 
+TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compacted) {
+  const auto size = [this] { return call<pb::StatusResponse>(pb::StatusRequest{})->dbsize(); };
+  constexpr std::int64_t value_bytes = 4'096;
+  constexpr std::int64_t puts = 25;
+  pb::CompactionRequest compaction;
+  for (std::int64_t i = 0; i < puts; ++i)
+    compaction.set_revision(put("k", std::string(value_bytes, 'v'))->header().revision());
+  EXPECT_GT(size(), puts * value_bytes);
+  ASSERT_TRUE(call<pb::CompactionResponse>(compaction).status);
+  EXPECT_LT(size(), puts * value_bytes / 2);
+}
+
 TEST_F(etcd_cluster, has_another_one_lead) {
   ASSERT_EQ(leader(), id_of("n1"));
   pb::MoveLeaderRequest x;

@@ -1,5 +1,6 @@
 // Endpoints of nodes that have sockets of their own, as in several processes.
 #include "etcd/calls/calls.hpp"
+#include "tests/etcd/calls/cluster_fixture.hpp"
 #include "tests/network/network.hpp"
 
 #include <gmock/gmock.h>
@@ -39,6 +40,24 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
                                                   "n3 http://one:2379"))
     << "the third has no endpoint";
   EXPECT_THAT(listed(second), Contains("n1 http://one:2379"));
+}
+
+TEST(etcd_endpoints, answer_in_the_term_that_their_node_is_in) {
+  auto all = network::joined_nodes(1);
+  auto backend = cluster_of(all[0], "http://one:2379");
+  backend.status = [] { return node_status{}; }; // The last look at the node is older.
+  pb::PutRequest put;
+  put.set_key("k");
+  const auto done = [&] {
+    calls endpoint{std::move(backend)};
+    return cluster_fixture::call_at<pb::PutResponse>(endpoint, put);
+  }();
+  const auto wanted = all[0].status()->current_term;
+  ASSERT_TRUE(wanted);
+  EXPECT_EQ(done->header().raft_term(), wanted.value);
+  const auto source = all[0].term_source();
+  all.clear();
+  EXPECT_EQ(source(), wanted) << "after the node's end";
 }
 
 TEST(nodes, say_what_others_serve_and_why_one_does_not_answer) {
