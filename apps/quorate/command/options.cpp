@@ -125,14 +125,17 @@ option with_value(std::string name, std::string value, std::string help) {
 }
 
 std::vector<option> with_connection(std::vector<option> own) {
-  auto all = options_of(preset_connection());
-  for (auto& each : all)
-    each.seldom = own_name_of(each.alias.empty() ? each.name : each.alias).variable.empty();
-  all.push_back(plain("json", "one object on standard output, as docs/schemas describes it"));
-  for (auto& each : all) {
-    each.shared = true;
-    own.push_back(std::move(each));
-  }
+  // Made once: most verbs have them, and each start of the command makes all verbs.
+  static const auto shared = [] {
+    auto all = options_of(preset_connection());
+    for (auto& each : all)
+      each.seldom = own_name_of(each.alias.empty() ? each.name : each.alias).variable.empty();
+    all.push_back(plain("json", "one object on standard output, as docs/schemas describes it"));
+    for (auto& each : all)
+      each.shared = true;
+    return all;
+  }();
+  own.insert(own.end(), shared.begin(), shared.end());
   return own;
 }
 
