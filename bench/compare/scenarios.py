@@ -1,6 +1,9 @@
 """What is measured, and what each figure includes."""
+import os
 import time
 from typing import NamedTuple
+
+from peers.system import System
 
 MORE, LESS = "more", "less"
 
@@ -43,6 +46,7 @@ _GET = (
     "each read sees all writes that were answered before it (for ZooKeeper, sync with a getData "
     "behind it comes nearest)"
 )
+_BUSY = "while a busy loop for each processor competes with servers and client"
 
 ALL = (
     Scenario(
@@ -58,6 +62,8 @@ ALL = (
     Scenario("put-256", "load", _LOAD, True, f"256 clients; {_PUT}"),
     Scenario("get-1", "load", _LATENCY_FIRST, True, f"1 client; {_GET}"),
     Scenario("get-64", "load", _LOAD, True, f"64 clients; {_GET}"),
+    Scenario("busy-put-1", "load", _LATENCY_FIRST, True, f"as put-1, {_BUSY}"),
+    Scenario("busy-get-1", "load", _LATENCY_FIRST, True, f"as get-1, {_BUSY}"),
     Scenario(
         "open-loop",
         "load",
@@ -136,6 +142,17 @@ def _load(system, name, cell):
     return system.load(operation, int(clients), cell.seconds, cell.warmup)
 
 
+def _beside_busy_loops(system: System, name: str, cell: Cell) -> dict[str, float]:
+    stage = system.stage
+    loop = ["sh", "-c", "while :; do :; done"]
+    loops = [stage.start(loop, stage.directory / "busy.log") for _ in os.sched_getaffinity(0)]
+    try:
+        return _load(system, name.removeprefix("busy-"), cell)
+    finally:
+        for each in loops:
+            stage.end(each)
+
+
 def _open_loop(system, _, cell):
     peak = cell.peak
     if not peak:
@@ -169,6 +186,8 @@ def _idle_cpu(system, _, cell):
 def measure(scenario, system, cell):
     """The figures of one cell; not for `start`, whose figure starting the system gives."""
     special = {
+        "busy-put-1": _beside_busy_loops,
+        "busy-get-1": _beside_busy_loops,
         "open-loop": _open_loop,
         "watch-100": _watch,
         "failover": lambda system, *_: system.failover(),
