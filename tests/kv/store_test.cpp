@@ -125,8 +125,8 @@ TEST_F(kv_store, visits_keys_in_the_order_of_their_bytes) {
   for (auto key : {"b", "a", "\xFF", "ab", "B"})
     put(key, key);
   std::vector<std::string> keys;
-  store_.for_each([&](const std::string& key, const shared_bytes& value, revision) {
-    EXPECT_EQ(value.view(), key);
+  store_.for_each([&](const std::string& key, std::string_view value, revision) {
+    EXPECT_EQ(value, key);
     keys.push_back(key);
   });
   EXPECT_EQ(keys, (std::vector<std::string>{"B", "a", "ab", "b", "\xFF"}));
