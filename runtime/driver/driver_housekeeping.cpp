@@ -57,8 +57,10 @@ void driver::propose_housekeeping() {
 }
 
 /// Whether anybody watches at this node, or has needed history since the leader was last told.
+/// Clients of etcd may begin to at any time, so without a disk for them it stays in memory.
 bool driver::take_history_needed() noexcept {
-  return std::exchange(history_needed_, false) || watches_.size() > 0;
+  return std::exchange(history_needed_, false) || watches_.size() > 0
+         || (wishes_for_archive_ && !archive_.is_usable());
 }
 
 /// Whether more history than usual waits for the next compaction.
