@@ -202,8 +202,10 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
 
 // -- the way there --------------------------------------------------------------------------------
 
+/// A link outlives its lost socket until `on_end`, which would take its end for that of the new
+/// attempt, and tell nobody who has used it.
 void outbound_connection_actor::dial() {
-  if (dialing_ || has_socket() || now_ms() < not_before_ms_)
+  if (dialing_ || has_socket() || link() != nullptr || now_ms() < not_before_ms_)
     return;
   if (!network_->self->is_known())
     return; // Callers repeat requests that come so early.

@@ -1,0 +1,73 @@
+// A connection that is lost while a request for it waits in the mailbox of its actor.
+#include "quorate/caf.hpp"
+#include "tests/network/network.hpp"
+
+#include <caf/all.hpp>
+#include <caf/io/all.hpp>
+#include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <string>
+
+namespace quorate::network {
+namespace {
+
+/// Ends this process's connections to that node without a word, and says how many there were.
+int cut_connections_to(const node& target) {
+  int out = 0;
+  for (const auto& each : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+    const auto socket = std::stoi(each.path().filename().string());
+    sockaddr_in peer{};
+    socklen_t size = sizeof peer;
+    if (::getpeername(socket, reinterpret_cast<sockaddr*>(&peer), &size) == 0
+        && target.address() == "127.0.0.1:" + std::to_string(ntohs(peer.sin_port)))
+      out += ::shutdown(socket, SHUT_RDWR) == 0 ? 1 : 0;
+  }
+  return out;
+}
+
+/// The host's thread for connections does nothing until the result is destroyed.
+std::promise<void> hold_connections_of(caf::actor_system& host) {
+  std::promise<void> released;
+  const auto held = std::make_shared<std::promise<void>>();
+  auto is_held = held->get_future();
+  host.middleman().backend().post([held, until = released.get_future().share()] {
+    held->set_value();
+    until.wait();
+  });
+  is_held.wait();
+  return released;
+}
+
+TEST(a_watch, goes_on_when_its_connection_is_lost_just_as_a_request_comes) {
+  auto server = joined_nodes(1);
+  caf::actor_system_config config;
+  prepare(config);
+  caf::actor_system host{config};
+  auto options = options_of("parked");
+  options.parked = true; // Without data of its own, it watches at the other node.
+  options.seeds = {server[0].address()};
+  auto parked = node::start(options, host);
+  ASSERT_TRUE(parked && parked->wait_until_joined(std::chrono::seconds{30}));
+  auto store = parked->client();
+  ASSERT_TRUE(store.put("other", "now it knows the leader"));
+  auto changes = store.watch(only("k"));
+  ASSERT_TRUE(changes);
+  {
+    const auto held = hold_connections_of(host);
+    store.get("other", read_level::linearizable, [](const auto&) {});
+    ASSERT_GT(cut_connections_to(server[0]), 0);
+  }
+  ASSERT_TRUE(server[0].client().put("k", "v"));
+  const auto update = changes->next(std::chrono::seconds{20});
+  ASSERT_TRUE(update && *update) << "the watch is silent";
+  EXPECT_EQ((*update)->events.at(0).now.value, "v");
+}
+
+} // namespace
+} // namespace quorate::network
