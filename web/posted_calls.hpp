@@ -21,16 +21,12 @@ public:
   /// Calls run in the order in which they were posted. They are dropped once the server has
   /// stopped.
   void post(call next) {
-    std::unique_lock<std::mutex> guard{mutex_};
+    const std::lock_guard<std::mutex> guard{mutex_};
     if (closed_)
       return; // What the call owns is destroyed with the parameter, after the lock is released.
     calls_.push_back(std::move(next));
-    if (calls_.size() != 1)
-      return;
-    // The server's thread may run at once, and would only fall asleep again at a lock that is held.
-    const std::lock_guard<std::mutex> waking{waking_};
-    guard.unlock();
-    wake_();
+    if (calls_.size() == 1)
+      wake_();
   }
 
   void run() {
@@ -43,19 +39,17 @@ public:
       std::exchange(next, nullptr)();
   }
 
-  /// Drops all calls, also those that are posted later. `wake` isn't called any more then.
+  /// Drops all calls, also those that are posted later.
   void close() {
     std::vector<call> dropped;
     const std::lock_guard<std::mutex> guard{mutex_};
-    const std::lock_guard<std::mutex> woken{waking_};
     closed_ = true;
     dropped.swap(calls_);
   }
 
 private:
   const std::function<void()> wake_;
-  std::mutex waking_; ///< Held while `wake_` runs; taken behind `mutex_`.
-  std::mutex mutex_;  ///< Guards what follows.
+  std::mutex mutex_; ///< Guards what follows.
   std::vector<call> calls_;
   bool closed_ = false;
 };
