@@ -90,7 +90,7 @@ result<void> check_step(const put_step& x) {
   if (x.keep_lease && x.lease)
     return make_error(errc::invalid_argument, "A put that keeps the lease brings none.");
   auto key = check_key(x.key);
-  return key ? check_value(x.value) : key;
+  return key ? check_value(x.value.view()) : key;
 }
 
 result<void> check_step(const erase_step& x) {

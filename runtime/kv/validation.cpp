@@ -51,7 +51,7 @@ result<void> check_numbers(std::uint64_t sequence, std::uint64_t ack_below) {
 // -- the alternatives of `write` and `request` ----------------------------------------------------
 
 result<void> check(const put& x, const sizes& most) {
-  if (auto value = check_value(x.value, most); !value)
+  if (auto value = check_value(x.value.view(), most); !value)
     return value;
   auto key = check_key(x.key, most);
   return key ? check_precondition(x.pre) : key;
@@ -190,7 +190,7 @@ result<void> check_key(std::string_view key, const sizes& most) {
   return {};
 }
 
-result<void> check_value(const shared_bytes& value, const sizes& most) {
+result<void> check_value(std::string_view value, const sizes& most) {
   if (value.size() > most.value)
     return too_large(errc::value_too_large, "value", value.size(), most.value);
   return {};

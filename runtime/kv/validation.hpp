@@ -27,7 +27,7 @@ inline constexpr sizes sizes_before_history{limits::key_bytes_max_before,
 /// `key_empty` or `key_too_large`. O(1).
 result<void> check_key(std::string_view key, const sizes& most = {});
 /// `value_too_large`. O(1).
-result<void> check_value(const shared_bytes& value, const sizes& most = {});
+result<void> check_value(std::string_view value, const sizes& most = {});
 
 /// As for key and value, or `invalid_argument` for a precondition that doesn't exist. O(1).
 result<void> check_write(const write& what, const sizes& most = {});

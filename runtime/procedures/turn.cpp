@@ -128,7 +128,7 @@ void turn::wait_for(log_index entry) {
 // -- writing --------------------------------------------------------------------------------------
 
 void turn::put(std::string key, shared_bytes value, lease_id lease) {
-  if (auto fits = kv::check_value(value); !fits)
+  if (auto fits = kv::check_value(value.view()); !fits)
     return fail(fits.error());
   if (!lease || (may(caller_.keys_on(rights::mode::write, lease)) && has_room_on(lease)))
     write(std::move(key), {std::move(value), lease});

@@ -60,13 +60,12 @@ public:
     const auto x = read_key_value(record);
     if (!x || x->key.empty() || (!where->erases && !is_put_at(at, *x)))
       return about_revision(errc::malformed, at, "A key is damaged.");
-    const auto value = where->erases ? shared_bytes{} : shared_bytes::copy_of(x->value);
     kv::content has;
     if (!where->erases)
-      has = {value, at, x->created, x->version, x->lease, 0};
+      has = {kv::stored_value::copy_of(x->value), at, x->created, x->version, x->lease, 0};
     auto fits = kv::check_key(x->key);
     if (fits)
-      fits = kv::check_value(value);
+      fits = kv::check_value(has.value.view());
     if (!fits)
       return about_revision(fits.error().code, at, fits.error().message + remedy);
     if (how_.with_history && at > compacted_)
