@@ -61,7 +61,7 @@ struct local_cluster_options {
   /// called on threads of the cluster, one at a time. It should pass the tests of
   /// quorate/testing/storage_conformance.hpp. Empty: in memory.
   std::function<std::shared_ptr<storage::store>(const std::string& node)> make_storage{};
-  /// Threads that run actors; 0: one, which is fastest for a few nodes, and two for more than 16.
+  /// Threads that run actors; 0: one for up to 16 nodes, where it costs least, and two for more.
   std::size_t worker_threads = 0;
   /// Seed of all random choices (ids, jitter); 0: drawn from the system, as it always is with a
   /// `data_dir` or `make_storage`, because ids of an earlier life must not come again.

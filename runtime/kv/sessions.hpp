@@ -136,7 +136,7 @@ private:
   /// What an answer answers. Snapshots have these numbers.
   enum class answer_kind : std::uint8_t { of_write = 0, of_change = 1, of_procedure = 2 };
 
-  /// `current` of a write is the store's own copy as long as the store has it.
+  /// `current` of a write shares a long value with the store, and has a copy of a short one.
   struct answer {
     errc outcome = errc::none;
     revision at{};
