@@ -62,9 +62,16 @@ has_level() { [[ $(level) == "$1" ]]; }
 
 healthy() { within 20 "$new" status --check --timeout 2s || wrong "the cluster isn't healthy 20 s after $*"; }
 
-# lacks_ranges WORDS: what 0.1.0 doesn't have is refused, with a sentence that has these words.
+# lacks_ranges WORDS: what 0.1.0 doesn't have is refused, and soon with a sentence that has these words. A node
+# that has started is healthy a moment before the table has its new build.
 lacks_ranges() {
+  local end=$((SECONDS + 10))
   ((old_level < 3)) || return 0
-  "$new" kv ls 2>said >/dev/null && wrong "ranges are answered at feature level $(level)"
-  grep feature_level_too_low said | grep -q "$1" || wrong "a range is refused, but not with '$1': $(<said)"
+  while ! "$new" kv ls 2>said >/dev/null; do
+    grep -q feature_level_too_low said || wrong "a range is refused for another reason: $(<said)"
+    grep feature_level_too_low said | grep -q "$1" && return 0
+    ((SECONDS < end)) || wrong "a range is refused, but not with '$1': $(<said)"
+    sleep 0.1
+  done
+  wrong "ranges are answered at feature level $(level)"
 }
