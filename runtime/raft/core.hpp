@@ -215,6 +215,8 @@ private:
   bool has_quorum_contact(const leader& self) const;
   bool is_new_enough(log_position last) const noexcept;
   void campaign();
+  pre_vote own_pre_vote() const;
+  void ask_again_if_refused(const replica& voter);
   void campaign_for_real(bool transfer);
   void campaign_soon(std::uint64_t ticks_max);
   void count_own_vote(candidate& self);

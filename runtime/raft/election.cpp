@@ -85,10 +85,24 @@ void core::campaign() {
     return campaign_for_real(false);
   set_role(std::move(next), replica{});
   restart_timer();
-  pre_vote question{term{hard_.current_term.value + 1}, log_.last()};
   for (const auto& voter : voters_of(configs_.active()))
     if (voter != self_)
-      send(voter, question);
+      send(voter, own_pre_vote());
+}
+
+pre_vote core::own_pre_vote() const {
+  return {term{hard_.current_term.value + 1}, log_.last()};
+}
+
+/// A voter that refused this node and now campaigns itself has lost the leader meanwhile. Only for
+/// one that has to let this node go first, or two would ask each other without end.
+void core::ask_again_if_refused(const replica& voter) {
+  const auto* self = std::get_if<pre_candidate>(&role_);
+  if (self == nullptr)
+    return;
+  const auto ballot = self->ballots.find(voter.id);
+  if (ballot != self->ballots.end() && !ballot->second)
+    send(voter, own_pre_vote());
 }
 
 void core::campaign_for_real(bool transfer) {
@@ -146,6 +160,8 @@ void core::on(const envelope& m, const pre_vote& request) {
   if (granted && mutated(mutant::pre_vote_resets_timer))
     restart_timer();
   reply(m, pre_vote_reply{request.next_term, granted});
+  if (goes_first || !is_new_enough(request.last))
+    ask_again_if_refused(m.from);
 }
 
 void core::on(const envelope& m, const vote& request) {
