@@ -337,7 +337,7 @@ private:
   error below_level(std::uint16_t needed, const char* what) const;
   kv::store_reply look_up(const kv::store_request& content, const principal& by) const;
   kv::store_reply reply_to(result<kv::range_result> found) const;
-  void read_store(const store_read& read, std::uint64_t not_after_ms = 0);
+  void read_store(const store_read& read);
   void serve(const store_read& what);
   void copy_image(request_token token, const kv::image_request& what);
   kv::store_reply part_of_image(const kv::image_request& what);

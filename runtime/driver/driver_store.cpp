@@ -24,6 +24,11 @@ kv::store_reply refusal_of(const error& why) {
   return kv::refusal{why, why.at};
 }
 
+bool needs_archive(const kv::store_request& content, const kv::store& store) {
+  const auto* range = std::get_if<kv::range_request>(&content);
+  return range != nullptr && kv::past_range::is_needed(range->what, store);
+}
+
 } // namespace
 
 void driver::request(request_token token, kv::store_request content, const principal& by) {
@@ -58,21 +63,22 @@ void driver::request(request_token token, kv::store_request content, const princ
     return keep_alive(token, std::move(kept->leases), by);
   if (kv::level_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
     return read_store({token, std::move(content), by});
-  if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms)
-    return read_store({token, std::move(content), by}, until_ms);
+  // A lease serves only what is answered at once: the clock has to confirm it as the answer leaves.
+  if (const auto until_ms = replica_->lease_until_ms();
+      now_ms_ < until_ms && !needs_archive(content, replica_->state.store()))
+    return send_reply({token, look_up(content, by), until_ms});
   await_read(token, store_read{token, std::move(content), by});
 }
 
 /// The replica has applied as much as the caller has to see.
-void driver::read_store(const store_read& read, std::uint64_t not_after_ms) {
+void driver::read_store(const store_read& read) {
   const auto& state = replica_->state;
   if (state.is_applying())
     return replica_->reads.postpone(read);
-  const auto* range = std::get_if<kv::range_request>(&read.what);
-  if (range != nullptr && kv::past_range::is_needed(range->what, state.store())
+  if (needs_archive(read.what, state.store())
       && (is_trusted(read.by) || state.judge_of(read.by).request(read.what)))
-    return read_past(read.token, range->what);
-  send_reply({read.token, look_up(read.what, read.by), not_after_ms});
+    return read_past(read.token, std::get<kv::range_request>(read.what).what);
+  send_reply({read.token, look_up(read.what, read.by)});
 }
 
 kv::store_reply driver::reply_to(result<kv::range_result> found) const {

@@ -108,6 +108,23 @@ TEST_F(long_history, is_the_same_at_a_member_that_got_a_snapshot_instead) {
   EXPECT_GT(c_.times(sim::situation::chunk_from_member), 0U);
 }
 
+TEST_F(long_history, is_not_read_by_a_lease_that_ended_while_the_leader_stood_still) {
+  c_.policy.lease_ms = 400;
+  c_.found(3);
+  const kv::store_request past{kv::range_request{{kv::only("config"), write_and_forget()}}};
+  const auto former = c_.leader();
+  const auto is_read = [&] {
+    const auto said = c_.ask<kv::store_reply>(former, past, sim::ms(100));
+    return said && std::holds_alternative<kv::range_reply>(*said);
+  };
+  EXPECT_TRUE(is_read());
+  c_.world.net().split({former}, 3);
+  c_.world.pause(former, sim::seconds(60));
+  ASSERT_TRUE(c_.comes_true([&] { return c_.world.leader() != former; }));
+  c_.world.pause(former, 0); // It gets the request before its next tick.
+  EXPECT_FALSE(is_read());
+}
+
 TEST_F(long_history, is_compacted_where_no_disk_has_it) {
   c_.found(3);
   const auto at = write_and_forget();
