@@ -1,6 +1,6 @@
 # Processes of `shard_worker`, which share 12 shards. To be sourced behind tests/cases/lib.sh.
 worker=$(realpath "$2")
-declare -A workers=()
+declare -A workers=() former_lines=()
 
 # work NAME option...: a process that shares the work of the cluster at $QUORATE_ADDRESS. What it says is in NAME.said,
 # behind what a former one of that name has said.
@@ -10,6 +10,7 @@ work() { work_within "$1" --cluster "$QUORATE_ADDRESS" --work-lease 2s "${@:2}";
 work_within() {
   local name=$1
   shift
+  [[ ! -e $name.said ]] || former_lines[$name]=$(wc -l <"$name.said")
   "$worker" --name "$name" "$@" >>"$name.said" 2>>"$name.log" &
   workers[$name]=$!
   others+=($!)
@@ -21,9 +22,13 @@ end() {
   wait "${workers[$2]}" 2>/dev/null
 }
 
-# has NAME: how many shards its user works on.
+# has NAME: how many shards its user works on. A former one that was killed has never said that its own ended.
 has() {
-  awk '$2 == "begins" { has[$3] = 1 } $2 == "ends" { delete has[$3] } END { print length(has) }' "$1.said"
+  awk -v former="${former_lines[$1]:-0}" '
+    NR <= former { next }
+    $2 == "begins" { has[$3] = 1 }
+    $2 == "ends" { delete has[$3] }
+    END { print length(has) }' "$1.said"
 }
 
 # share NAME=COUNT...: whether each has as many.
