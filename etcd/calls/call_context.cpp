@@ -19,13 +19,6 @@ constexpr milliseconds joining_max{10'000};
 /// As etcd's.
 constexpr milliseconds leaderless_max{3'000};
 
-/// A node without a log isn't told who leads, but it says when it finds nobody.
-bool knows_of_leader(const node_status& x) {
-  return x.leader
-         || (!x.has_log && x.cluster && x.halted.code == errc::none
-             && waits_for(x).code == errc::none);
-}
-
 } // namespace
 
 call_context::call_context(cluster of)

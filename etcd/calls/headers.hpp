@@ -24,6 +24,11 @@ constexpr std::uint64_t member_number(node_id x) noexcept {
   return x ? (std::uint64_t{1} << 32U) | x.value : 0;
 }
 
+/// What `member add` answers for a node that has no id yet: eight drawn digits behind a 2.
+constexpr std::uint64_t announced_number(std::uint32_t drawn) noexcept {
+  return (std::uint64_t{2} << 32U) | drawn;
+}
+
 /// None, if no member has that number.
 constexpr node_id node_of(std::uint64_t member) noexcept {
   return node_id{(member >> 32U) == 1 ? static_cast<std::uint32_t>(member) : 0};

@@ -16,7 +16,7 @@ void add_alarm(pb::AlarmResponse& response, std::uint64_t member) {
   alarm.set_alarm(pb::NOSPACE);
 }
 
-void fill(pb::StatusResponse& response, const node_status& status, alarms::members raised) {
+void fill_status(pb::StatusResponse& response, const node_status& status, alarms::members raised) {
   response.set_version(std::string{version});
   const auto bytes = database_bytes(status);
   response.set_dbsize(static_cast<std::int64_t>(bytes));
@@ -54,7 +54,7 @@ void calls::answer_by_status(done_callback on_done, Fill fill) {
 void calls::answer(const pb::StatusRequest&, pb::StatusResponse& response, done_callback on_done) {
   answer_by_status(std::move(on_done), [&response](auto& context, const node_status& status) {
     context.headers.fill(*response.mutable_header());
-    fill(response, status, context.alarms->last_read());
+    fill_status(response, status, context.alarms->last_read());
     return outcome{};
   });
 }

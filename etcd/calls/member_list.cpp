@@ -1,7 +1,11 @@
 #include "etcd/calls/member_list.hpp"
 
+#include "etcd/calls/headers.hpp"
+#include "etcd/calls/node_figures.hpp"
+
 #include <cstddef>
 #include <future>
+#include <string_view>
 #include <utility>
 
 namespace quorate::etcd {
@@ -26,6 +30,24 @@ node_row row_of(const node_status& status) {
   return out;
 }
 
+result<nodes_view> nodes_to_list(membership_client membership, node_id self) {
+  nodes_filter wanted;
+  if (self)
+    wanted.ids = {self};
+  auto found = membership.find_nodes(wanted);
+  if (found && found->parked + found->waiting <= spares_max) {
+    wanted.parked = wanted.waiting = true;
+    found = membership.find_nodes(wanted);
+  }
+  if (!found)
+    return found.error();
+  return std::move(found->nodes);
+}
+
+std::string_view value_in(const std::optional<versioned_value>& x) {
+  return x ? std::string_view{x->value} : std::string_view{};
+}
+
 } // namespace
 
 std::optional<std::vector<pb::Member>> member_list::cached() const {
@@ -33,18 +55,22 @@ std::optional<std::vector<pb::Member>> member_list::cached() const {
   return clock::now() < valid_until_ ? std::optional{members_} : std::nullopt;
 }
 
-void member_list::invalidate() {
-  const std::lock_guard guard{mutex_};
-  valid_until_ = {};
-}
-
 std::vector<pb::Member> member_list::fetch() {
   const std::lock_guard fetches{fetching_};
   if (auto newest = cached()) // Another thread has fetched them meanwhile.
     return *std::move(newest);
+  return refresh(read_level::local);
+}
+
+std::vector<pb::Member> member_list::fetch_anew() {
+  const std::lock_guard fetches{fetching_};
+  return refresh(read_level::linearizable);
+}
+
+std::vector<pb::Member> member_list::refresh(read_level level) {
   const auto self = cluster_.status();
   if (self)
-    fetch_nodes(*self);
+    fetch_roster(*self, level);
   const auto own = self ? self->id : node_id{};
   fetch_urls(own);
   known_urls urls{own, cluster_.url, {}, cluster_.may_have_rights ? "https://" : "http://"};
@@ -52,39 +78,67 @@ std::vector<pb::Member> member_list::fetch() {
     if (!known.url.empty())
       urls.others.emplace(id, known.url);
   const std::lock_guard guard{mutex_};
-  members_ = members_of(nodes_, urls);
+  members_ = members_of(roster_, urls);
   valid_until_ = clock::now() + valid_for;
   return members_;
 }
 
-void member_list::fetch_nodes(const node_status& self) {
-  if (cluster_.membership && self.leader) { // Without a leader, no node would answer.
-    auto membership = *cluster_.membership;
-    nodes_filter wanted;
-    wanted.ids = {self.id};
-    auto found = membership.find_nodes(wanted);
-    if (found && found->parked + found->waiting <= spares_max) {
-      wanted.parked = wanted.waiting = true;
-      if (auto all = membership.find_nodes(wanted))
-        found = std::move(all);
+void member_list::fetch_roster(const node_status& self, read_level level) {
+  if (knows_of_leader(self)) // Without a leader, no node would answer.
+    if (auto found = read(level)) {
+      // Else one that has started and is removed would be awaited again. The next look repeats it.
+      static_cast<void>(write(*found, found->all));
+      roster_ = std::move(found->all);
     }
-    if (found)
-      nodes_ = std::move(found->nodes);
+  if (roster_.nodes().rows.empty() && self.id) {
+    nodes_view alone;
+    alone.rows.push_back(row_of(self));
+    roster_ = roster{std::move(alone), {}};
   }
-  if (nodes_.rows.empty() && self.id)
-    nodes_.rows.push_back(row_of(self));
+}
+
+result<stored_roster> member_list::read(read_level level) const {
+  if (!cluster_.membership)
+    return make_error(errc::invalid_argument, "This endpoint knows nothing of other nodes.");
+  auto store = cluster_.clients.front();
+  auto stored = store.get(announcements_key, level);
+  if (!stored)
+    return stored.error();
+  const auto self = cluster_.status();
+  auto nodes = nodes_to_list(*cluster_.membership, self ? self->id : node_id{});
+  if (!nodes)
+    return nodes.error();
+  auto announced = announcements_in(value_in(*stored), cluster_number(nodes->cluster));
+  return stored_roster{roster{std::move(*nodes), std::move(announced)}, std::move(*stored)};
+}
+
+result<void> member_list::write(const stored_roster& before, const roster& after) const {
+  if (after.target() != before.all.target()) {
+    auto membership = *cluster_.membership;
+    const bool allows_even = after.target() % 2 == 0;
+    if (const auto set = membership.set_target(after.target(), allows_even); !set)
+      return set.error();
+  }
+  auto text = to_text(after.announced(), cluster_number(after.nodes().cluster));
+  if (text == value_in(before.announcements))
+    return {};
+  auto store = cluster_.clients.front();
+  const auto unchanged = before.announcements ? matches(before.announcements->revision) : absent;
+  const auto written = text.empty() ? store.erase(announcements_key, unchanged)
+                                    : store.put(announcements_key, std::move(text), unchanged);
+  return written ? result<void>{} : written.error();
 }
 
 /// Asks all nodes at once, because those that are down take long to time out.
 void member_list::fetch_urls(node_id self) {
   const auto now = clock::now();
   std::map<node_id, client_url> remaining;
-  for (const auto& row : nodes_.rows)
+  for (const auto& row : roster_.nodes().rows)
     if (const auto cached = urls_.find(row.record.id); cached != urls_.end())
       remaining.insert(*cached);
   urls_ = std::move(remaining);
   std::vector<std::pair<node_id, std::future<result<std::string>>>> asked;
-  for (const auto& row : nodes_.rows) {
+  for (const auto& row : roster_.nodes().rows) {
     const auto id = row.record.id;
     const auto cached = urls_.find(id);
     if (id == self || (cached != urls_.end() && now - cached->second.asked_at < url_valid_for))

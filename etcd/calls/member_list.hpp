@@ -4,6 +4,7 @@
 #include "etcd/calls/cluster.hpp"
 #include "etcd/calls/members.hpp"
 
+#include <quorate/client.hpp>
 #include <quorate/status.hpp>
 
 #include <chrono>
@@ -14,6 +15,12 @@
 #include <vector>
 
 namespace quorate::etcd {
+
+/// A roster as it was read.
+struct stored_roster {
+  roster all;
+  std::optional<versioned_value> announcements; ///< What their key had.
+};
 
 /// The leader knows the nodes, and each node knows the URL of its own endpoint. The last answers
 /// are kept: without a leader, they are still the best there is.
@@ -29,12 +36,14 @@ public:
   std::optional<std::vector<pb::Member>> cached() const;
   /// Waits for answers, unless those that are cached are new enough.
   std::vector<pb::Member> fetch();
-  /// As the leader had them at the last `fetch`.
-  const nodes_view& nodes() const noexcept {
-    return nodes_;
-  }
-  /// To be called after a change of membership.
-  void invalidate();
+  /// The same after a change of membership, which it has.
+  std::vector<pb::Member> fetch_anew();
+
+  /// Waits for the leader. Errors: also `invalid_argument`, if the endpoint can't ask for nodes.
+  result<stored_roster> read(read_level level = read_level::linearizable) const;
+  /// Gives the cluster the target and the announcements of `after`, as far as they differ. Errors:
+  /// `precondition_failed` if somebody else has changed the announcements meanwhile.
+  result<void> write(const stored_roster& before, const roster& after) const;
 
 private:
   using clock = std::chrono::steady_clock;
@@ -44,12 +53,13 @@ private:
     clock::time_point asked_at;
   };
 
-  void fetch_nodes(const node_status& self);
+  std::vector<pb::Member> refresh(read_level level);
+  void fetch_roster(const node_status& self, read_level level);
   void fetch_urls(node_id self);
 
   const cluster& cluster_;
   std::mutex fetching_; ///< Of what follows.
-  nodes_view nodes_;
+  roster roster_;
   std::map<node_id, client_url> urls_;
 
   mutable std::mutex mutex_; ///< Of what follows.

@@ -1,9 +1,9 @@
 // The nodes of a cluster, as etcd's clients see members.
 #pragma once
 
+#include "etcd/calls/roster.hpp"
 #include "etcd/proto/rpc.pb.h"
 
-#include <quorate/status.hpp>
 #include <quorate/types.hpp>
 
 #include <map>
@@ -22,12 +22,9 @@ struct known_urls {
   std::string peer_scheme = "http://"; ///< Programs take no other ones than etcd's.
 };
 
-/// The nodes that take part in consensus, and the spares that serve clients of etcd. Clients
-/// connect to the URLs of all members, so a node without an endpoint gets the URL of the endpoint
-/// that answers.
-std::vector<pb::Member> members_of(const nodes_view& nodes, const known_urls& urls);
-
-/// The `host:port` of a URL in a request for a new member.
-std::string address_of(const std::string& peer_url);
+/// The nodes that take part in consensus, the spares that serve clients of etcd, and all that are
+/// announced. Clients connect to the URLs of all members, so a node without an endpoint gets the
+/// URL of the endpoint that answers. One that hasn't started has neither a name nor such a URL.
+std::vector<pb::Member> members_of(const roster& all, const known_urls& urls);
 
 } // namespace quorate::etcd

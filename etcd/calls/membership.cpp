@@ -1,15 +1,18 @@
-// The service Cluster. Nodes of quorate join by themselves, so some requests of etcd's operators
-// are refused with a text that says how quorate does it.
-#include "etcd/calls/members.hpp"
+// The service Cluster: what etcd's operators ask becomes intents of quorate's, and announcements.
+#include "etcd/calls/roster.hpp"
 #include "etcd/calls/state.hpp"
 
-#include <algorithm>
+#include <random>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace quorate::etcd {
 
 namespace {
+
+/// Each failure means that another operator has changed members within the same moment.
+constexpr int roster_attempts_max = 10;
 
 template <class Response>
 void list(Response& response, const std::vector<pb::Member>& all) {
@@ -17,24 +20,104 @@ void list(Response& response, const std::vector<pb::Member>& all) {
     *response.add_members() = each;
 }
 
-outcome refusal_with_advice(const std::string& advice) {
-  return {status_code::failed_precondition, "etcdserver: " + advice};
-}
-
 /// If a guard of the lifecycle refuses the change, its own message says which one, and what would
 /// help.
 outcome outcome_of_change(const error& failure) {
-  return failure.code == errc::unknown_node ? refusal(status_code::not_found, texts::member_unknown)
-         : failure.code < errc::unknown_node ? outcome_of(failure)
-                                             : refusal_with_advice(to_string(failure));
+  if (failure.code == errc::unknown_node)
+    return refusal(status_code::not_found, texts::member_unknown);
+  if (failure.code == errc::not_caught_up)
+    return refusal(status_code::failed_precondition, texts::learner_not_ready);
+  return failure.code < errc::unknown_node
+           ? outcome_of(failure)
+           : outcome{status_code::failed_precondition, "etcdserver: " + to_string(failure)};
 }
 
-/// Null: no node has that number.
-const node_record* record_of(const nodes_view& nodes, std::uint64_t member) {
-  const auto found = std::find_if(nodes.rows.begin(), nodes.rows.end(), [&](const node_row& x) {
-    return x.record.id == node_of(member);
+template <class T>
+outcome outcome_of_change(const result<T>& change) {
+  return change ? outcome{} : outcome_of_change(change.error());
+}
+
+/// Runs `change(context)` where it may wait. Once that has succeeded, the response gets all
+/// members.
+template <class State, class Response, class Change>
+void change_members(const std::shared_ptr<State>& state, Response& response, done_callback on_done,
+                    Change change) {
+  state->context->blocking_tasks.run([state, &response, change, on_done = std::move(on_done)] {
+    auto& context = *state->context;
+    if (!context.backend().membership)
+      return on_done(refusal(status_code::not_found, texts::member_unknown));
+    if (auto changed = change(context); !changed)
+      return on_done(std::move(changed));
+    list(response, context.members.fetch_anew());
+    context.headers.fill(*response.mutable_header());
+    on_done({});
   });
-  return found != nodes.rows.end() ? &found->record : nullptr;
+}
+
+/// `decide(roster&)` may be called several times.
+template <class Decide>
+outcome change_roster(const member_list& members, Decide decide) {
+  for (int attempt = 0; attempt < roster_attempts_max; ++attempt) {
+    const auto before = members.read();
+    if (!before)
+      return outcome_of(before.error());
+    auto after = before->all;
+    if (auto decided = decide(after); !decided)
+      return decided;
+    const auto written = members.write(*before, after);
+    if (written || written.error().code != errc::precondition_failed)
+      return outcome_of_change(written);
+  }
+  return refusal(status_code::resource_exhausted, texts::too_many_requests);
+}
+
+/// None: it hasn't started, or there is no such member.
+result<node_id> node_with_number(const member_list& members, std::uint64_t member) {
+  if (const auto id = node_of(member))
+    return id;
+  const auto found = members.read();
+  if (!found)
+    return found.error();
+  const auto* row = found->all.node_named(member);
+  return row != nullptr ? row->record.id : node_id{};
+}
+
+template <class Request>
+std::vector<std::string> peer_urls_of(const Request& request) {
+  return {request.peerurls().begin(), request.peerurls().end()};
+}
+
+outcome add_member(call_context& context, const pb::MemberAddRequest& request, pb::Member& added) {
+  *added.mutable_peerurls() = request.peerurls();
+  return change_roster(context.members, [&](roster& all) {
+    const auto* known = all.node_at(peer_urls_of(request));
+    if (known != nullptr && known->record.state == node_state::standby) {
+      added.set_id(member_number(known->record.id));
+      auto membership = *context.backend().membership;
+      return outcome_of_change(membership.activate(known->record.id));
+    }
+    added.set_id(announced_number(std::random_device{}()));
+    return all.add(added.id(), peer_urls_of(request), request.islearner());
+  });
+}
+
+/// The target is raised only for a learner that the leader would take now. Automation may fill the
+/// place first, and with another learner: naming all members puts that right.
+outcome promote_member(call_context& context, std::uint64_t member) {
+  auto membership = *context.backend().membership;
+  std::vector<node_id> wanted;
+  auto has_room = change_roster(context.members, [&](roster& all) {
+    wanted.clear();
+    auto decided = all.promote(member);
+    if (!decided || all.node_named(member)->role == node_role::voter)
+      return decided;
+    wanted = all.voters();
+    wanted.push_back(all.node_named(member)->record.id);
+    return outcome_of_change(membership.dry_run().reconfigure(wanted));
+  });
+  if (!has_room || wanted.empty())
+    return has_room;
+  return outcome_of_change(membership.reconfigure(std::move(wanted)));
 }
 
 } // namespace
@@ -58,94 +141,45 @@ void calls::answer(const pb::MemberListRequest&, pb::MemberListResponse& respons
 
 void calls::answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
                    done_callback on_done) {
-  state_->context->blocking_tasks.run(
-    [self = state_, &request, &response, on_done = std::move(on_done)] {
-      auto& context = *self->context;
-      context.members.fetch();
-      const auto& rows = context.members.nodes().rows;
-      const auto found = std::find_if(rows.begin(), rows.end(), [&](const node_row& x) {
-        return std::any_of(request.peerurls().begin(), request.peerurls().end(),
-                           [&](const auto& url) { return address_of(url) == x.record.address; });
-      });
-      if (found == rows.end() || !context.backend().membership)
-        return on_done(refusal_with_advice(
-          "nodes join by themselves: start the new one with `quorate serve --seeds` "
-          "and the address of a member"));
-      if (found->record.state != node_state::standby)
-        return on_done(
-          refusal(status_code::failed_precondition, "etcdserver: Peer URLs already exists"));
-      auto membership = *context.backend().membership;
-      const auto id = found->record.id;
-      if (const auto activated = membership.activate(id); !activated)
-        return on_done(outcome_of_change(activated.error()));
-      context.members.invalidate();
-      const auto all = context.members.fetch();
-      context.headers.fill(*response.mutable_header());
-      list(response, all);
-      for (const auto& each : all)
-        if (each.id() == member_number(id))
-          *response.mutable_member() = each;
-      on_done({});
-    });
+  auto name_it = [&response, on_done = std::move(on_done)](outcome added) {
+    for (const auto& each : response.members())
+      if (each.id() == response.member().id())
+        *response.mutable_member() = each;
+    on_done(std::move(added));
+  };
+  change_members(state_, response, std::move(name_it), [&](call_context& context) {
+    return add_member(context, request, *response.mutable_member());
+  });
 }
 
 void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
                    done_callback on_done) {
-  state_->context->blocking_tasks.run(
-    [self = state_, &request, &response, on_done = std::move(on_done)] {
-      auto& context = *self->context;
-      const auto id = node_of(request.id());
-      if (!id || !context.backend().membership)
-        return on_done(refusal(status_code::not_found, texts::member_unknown));
-      auto membership = *context.backend().membership;
-      // Below `min_members`, too: etcd's way to replace a member begins so. A majority has to live.
-      if (const auto removed = membership.remove(id, true); !removed)
-        return on_done(outcome_of_change(removed.error()));
-      context.members.invalidate();
-      context.headers.fill(*response.mutable_header());
-      list(response, context.members.fetch());
-      on_done({});
-    });
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    const auto id = node_with_number(context.members, request.id());
+    if (!id)
+      return outcome_of(id.error());
+    if (!*id)
+      return change_roster(context.members,
+                           [&](roster& all) { return all.withdraw(request.id()); });
+    auto membership = *context.backend().membership;
+    // Below `min_members`, too: etcd's way to replace a member begins so. A majority has to live.
+    return outcome_of_change(membership.remove(*id, true));
+  });
 }
 
 void calls::answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
                    done_callback on_done) {
-  state_->context->blocking_tasks.run(
-    [self = state_, &request, &response, on_done = std::move(on_done)] {
-      auto& context = *self->context;
-      context.members.invalidate();
-      const auto all = context.members.fetch();
-      const auto* found = record_of(context.members.nodes(), request.id());
-      if (found == nullptr)
-        return on_done(refusal(status_code::not_found, texts::member_unknown));
-      if (request.peerurls_size() != 1 || address_of(request.peerurls(0)) != found->address)
-        return on_done(refusal_with_advice(
-          "a node says by itself where it is reached: start it anew with `quorate serve "
-          "--advertise`"));
-      context.headers.fill(*response.mutable_header());
-      list(response, all);
-      on_done({});
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    return change_roster(context.members, [&](roster& all) {
+      return all.update(request.id(), peer_urls_of(request));
     });
+  });
 }
 
-void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse&,
+void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
                    done_callback on_done) {
-  state_->context->blocking_tasks.run([self = state_, &request, on_done = std::move(on_done)] {
-    const auto all = self->context->members.fetch();
-    const auto found = std::find_if(all.begin(), all.end(),
-                                    [&](const pb::Member& x) { return x.id() == request.id(); });
-    if (found == all.end())
-      return on_done(refusal(status_code::not_found, texts::member_unknown));
-    if (!found->islearner())
-      return on_done(
-        refusal(status_code::failed_precondition, "etcdserver: can only promote a learner member"));
-    if (const auto* record = record_of(self->context->members.nodes(), request.id());
-        record != nullptr && record->state == node_state::standby)
-      return on_done(refusal_with_advice(
-        "the node is parked: let it join with `quorate node activate " + record->name + '`'));
-    on_done(refusal_with_advice(
-      "a learner becomes a member by itself as soon as it has caught up and the target "
-      "has room: raise that with `quorate target`"));
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    return promote_member(context, request.id());
   });
 }
 
@@ -156,12 +190,12 @@ void calls::answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse&
       auto& context = *self->context;
       if (const auto own = context.backend().status(); own && own->leader != own->id)
         return on_done(refusal(status_code::failed_precondition, "etcdserver: not leader"));
-      const auto id = node_of(request.targetid());
-      if (!id || !context.backend().membership)
+      const auto id = node_with_number(context.members, request.targetid());
+      if (!id || !*id || !context.backend().membership)
         return on_done(
           refusal(status_code::failed_precondition, "etcdserver: bad leader transferee"));
       auto membership = *context.backend().membership;
-      const auto transferred = membership.transfer_leadership(id);
+      const auto transferred = membership.transfer_leadership(*id);
       if (!transferred)
         return on_done(
           transferred.error().code == errc::unknown_node

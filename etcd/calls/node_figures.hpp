@@ -29,6 +29,13 @@ inline std::uint64_t database_bytes(const node_status& status) {
     value_of(status, "memory_bytes") + value_of(status, "kv_history_bytes"), 1);
 }
 
+/// A node without a log isn't told who leads, but it says when it finds nobody.
+inline bool knows_of_leader(const node_status& x) {
+  return x.leader
+         || (!x.has_log && x.cluster && x.halted.code == errc::none
+             && waits_for(x).code == errc::none);
+}
+
 inline bool is_learner(const node_status& status) {
   return status.position.find("voter") == std::string::npos;
 }

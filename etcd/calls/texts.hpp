@@ -34,6 +34,13 @@ inline constexpr std::string_view undecided = "context deadline exceeded";
 inline constexpr std::string_view stopped = "etcdserver: server stopped";
 inline constexpr std::string_view forbidden = "etcdserver: permission denied";
 inline constexpr std::string_view member_unknown = "etcdserver: member not found";
+inline constexpr std::string_view peer_urls_exist = "etcdserver: Peer URLs already exists";
+inline constexpr std::string_view peer_urls_invalid = "etcdserver: given member URLs are invalid";
+inline constexpr std::string_view
+  too_many_learners = "etcdserver: too many learner members in cluster";
+inline constexpr std::string_view no_learner = "etcdserver: can only promote a learner member";
+inline constexpr std::string_view
+  learner_not_ready = "etcdserver: can only promote a learner member which is in sync with leader";
 inline constexpr std::string_view no_authentication = "etcdserver: authentication is not enabled";
 inline constexpr std::string_view no_user = "etcdserver: user name is empty";
 inline constexpr std::string_view no_role = "etcdserver: role name is empty";

@@ -1,7 +1,9 @@
 // The services Cluster and Maintenance, and what happens to calls when the leader dies.
+#include "etcd/calls/announcements.hpp"
 #include "etcd/calls/headers.hpp"
 #include "tests/etcd/calls/cluster_fixture.hpp"
 #include "tests/etcd/calls/stream_reader.hpp"
+#include "tests/network/network.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -17,7 +19,9 @@
 namespace quorate::etcd {
 namespace {
 
+using testing::AllOf;
 using testing::HasSubstr;
+using testing::Not;
 
 struct etcd_cluster : cluster_fixture {
   etcd_cluster() : cluster_fixture(3) {
@@ -112,23 +116,72 @@ TEST_F(etcd_cluster, lists_first_the_lease_that_ends_first) {
   EXPECT_EQ(ids, "231");
 }
 
-TEST_F(etcd_cluster, says_how_quorate_does_what_etcds_operators_do) {
+TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
+  const auto target = [this] { return nodes.membership().nodes()->policy.target_members; };
   pb::MemberAddRequest add;
   add.add_peerurls("http://n9:2380");
-  EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("quorate serve --seeds"));
-  pb::MemberPromoteRequest promote;
-  promote.set_id(id_of("n1"));
-  EXPECT_EQ(call<pb::MemberPromoteResponse>(promote).status.message,
-            "etcdserver: can only promote a learner member");
+  const auto added = call<pb::MemberAddResponse>(add);
+  EXPECT_EQ(added->member().peerurls(0), "http://n9:2380");
+  EXPECT_EQ(added->members_size(), 4);
+  EXPECT_EQ(target(), 4U);
+  calls other{cluster_of(nodes, "n2")};
+  EXPECT_EQ(call_at<pb::MemberAddResponse>(other, add).status.message,
+            "etcdserver: Peer URLs already exists");
+  pb::MemberRemoveRequest x;
+  x.set_id(added->member().id());
+  EXPECT_EQ(call_at<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
+  EXPECT_EQ(target(), 3U);
+  EXPECT_EQ(get(announcements_key)->count(), 0);
 }
 
-TEST_F(etcd_cluster, updates_a_member_only_to_the_address_that_it_has) {
+TEST_F(etcd_cluster, loses_no_member_that_is_added_beside_another) {
+  const auto add = [this](const std::string& url) {
+    calls endpoint{cluster_of(nodes, "n2")};
+    pb::MemberAddRequest x;
+    x.add_peerurls(url);
+    EXPECT_NE(call_at<pb::MemberAddResponse>(endpoint, x)->member().id(), 0U);
+  };
+  std::thread beside{add, "http://n8:2380"};
+  add("http://n9:2380");
+  beside.join();
+  EXPECT_THAT(get(announcements_key)->kvs(0).value(), AllOf(HasSubstr("n8:"), HasSubstr("n9:")));
+  EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 5U);
+}
+
+TEST_F(etcd_cluster, adds_no_member_beyond_the_highest_target) {
+  pb::MemberAddRequest add;
+  add.add_peerurls();
+  for (int i = 4; i <= 9; ++i) {
+    add.set_peerurls(0, "http://n" + std::to_string(i) + ":2380");
+    EXPECT_EQ(call<pb::MemberAddResponse>(add)->members_size(), i);
+  }
+  add.set_peerurls(0, "http://n10:2380");
+  EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("target_out_of_range"));
+  EXPECT_THAT(get(announcements_key)->kvs(0).value(), Not(HasSubstr("n10")));
+}
+
+TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
+  pb::MemberPromoteRequest x;
+  x.set_id(id_of("n1"));
+  EXPECT_EQ(call<pb::MemberPromoteResponse>(x).status.message,
+            "etcdserver: can only promote a learner member");
+  const auto name = nodes.start_node();
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  x.set_id(id_of(*name));
+  ASSERT_TRUE(network::eventually([&] { return bool{call<pb::MemberPromoteResponse>(x).status}; }));
+  const auto after = nodes.membership().nodes();
+  EXPECT_EQ(after->rows.back().role, node_role::voter);
+  EXPECT_EQ(after->policy.target_members, 4U);
+}
+
+TEST_F(etcd_cluster, lists_where_a_member_is_going_to_be) {
   pb::MemberUpdateRequest x;
-  x.set_id(id_of("n2"));
-  x.add_peerurls("http://" + nodes.status("n2")->address);
-  EXPECT_EQ(call<pb::MemberUpdateResponse>(x)->members_size(), 3);
-  x.set_peerurls(0, "http://n9:2380");
-  EXPECT_THAT(call<pb::MemberUpdateResponse>(x).status.message, HasSubstr("--advertise"));
+  x.set_id(id_of("n1"));
+  x.add_peerurls("http://n9:2380");
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0), "http://n9:2380");
+  x.set_peerurls(0, "http://" + nodes.status("n1")->address);
+  EXPECT_THAT(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0),
+              HasSubstr(nodes.status("n1")->address));
   x.set_id(member_number(node_id{99}));
   EXPECT_EQ(call<pb::MemberUpdateResponse>(x).status.message, "etcdserver: member not found");
 }

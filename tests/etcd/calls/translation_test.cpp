@@ -170,7 +170,7 @@ TEST(etcd_members, all_have_a_url_that_leads_to_an_endpoint) {
   x.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter), row_of(3, node_role::learner),
             row_of(4, node_role::outsider), row_of(5, node_role::outsider)};
   const auto all = members_of(
-    x, {node_id{1}, "http://a", {{node_id{2}, "http://b"}, {node_id{5}, "http://e"}}});
+    roster{x, {}}, {node_id{1}, "http://a", {{node_id{2}, "http://b"}, {node_id{5}, "http://e"}}});
   std::vector<std::string> shown;
   for (const auto& each : all)
     shown.push_back(each.name() + ' ' + each.clienturls(0) + (each.islearner() ? " learner" : ""));

@@ -1,0 +1,43 @@
+// What etcd's operators say of a node before they start it: `member add` and `member update`.
+// A node of quorate needs neither, but their procedures wait for the answer, and look at the list.
+#pragma once
+
+#include <quorate/types.hpp>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::etcd {
+
+/// One key of the cluster's own has them all. There is no such key while there are none.
+inline constexpr auto announcements_key = "_quorate/1/etcd/members";
+
+enum class added_as {
+  member,       ///< For a place that was free.
+  extra_member, ///< The target was raised for it, and it hasn't started yet.
+  learner,      ///< Until `member promote`.
+};
+
+struct announcement {
+  std::uint64_t number = 0; ///< What `member add` answered; 0: it is of a `member update` alone.
+  node_id node{};           ///< None: it hasn't started.
+  added_as kind = added_as::member;
+  std::string moves_from;        ///< The node's address at `member update`; empty: there was none.
+  std::vector<std::string> urls; ///< Where it is going to be reached; none: it is there.
+};
+
+/// Whether `urls` are what etcd takes for those of a peer, and few and short enough to be kept.
+bool are_peer_urls(const std::vector<std::string>& urls);
+
+/// The `host:port` of a peer's URL.
+std::string address_of(const std::string& peer_url);
+
+/// The key's value; empty for none. `cluster`: its number, because a backup takes the key along.
+std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster);
+
+/// Leaves out those of another cluster, and lines that aren't any.
+std::vector<announcement> announcements_in(std::string_view text, std::uint64_t cluster);
+
+} // namespace quorate::etcd
