@@ -1,5 +1,6 @@
 #include "etcd/calls/alarms.hpp"
 
+#include "etcd/calls/replace_value.hpp"
 #include "etcd/calls/texts.hpp"
 
 #include <algorithm>
@@ -86,9 +87,7 @@ result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
     auto raised = members_in(*found);
     const bool changes = is_raised ? raised.insert(member).second : raised.erase(member) != 0;
     if (changes) {
-      const auto unchanged = *found ? matches((*found)->revision) : absent;
-      const auto written = raised.empty() ? store.erase(alarms_key, unchanged)
-                                          : store.put(alarms_key, value_with(raised), unchanged);
+      const auto written = replace_value(store, alarms_key, *found, value_with(raised));
       if (!written && written.error().code == errc::precondition_failed)
         continue;
       if (!written)

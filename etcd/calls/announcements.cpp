@@ -2,9 +2,10 @@
 
 #include "etcd/calls/headers.hpp"
 
+#include <quorate/endpoint.hpp>
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <iterator>
 #include <locale>
@@ -15,9 +16,8 @@ namespace quorate::etcd {
 
 namespace {
 
-/// A member has one for each network, and a host's name has 253 letters at most.
+/// A member has one for each network.
 constexpr std::size_t urls_max = 8;
-constexpr std::size_t url_bytes_max = 300;
 /// Members, learners and the spares that are listed are fewer together.
 constexpr std::size_t announcements_max = 64;
 
@@ -25,19 +25,11 @@ constexpr std::array<std::string_view, 3> kind_words{"member", "extra_member", "
 constexpr auto no_address = "-";
 
 bool is_peer_url(std::string_view url) {
-  const auto is_visible = [](char x) { return x > ' ' && x <= '~'; };
   const auto scheme = url.substr(0, url.find("://"));
-  if (url.size() > url_bytes_max || !std::all_of(url.begin(), url.end(), is_visible)
-      || scheme.size() == url.size() || (scheme != "http" && scheme != "https"))
+  if (scheme.size() == url.size() || (scheme != "http" && scheme != "https"))
     return false;
-  const auto address = url.substr(scheme.size() + 3);
-  const auto colon = address.rfind(':');
-  if (colon == 0 || colon == std::string_view::npos
-      || address.find_first_of("/?#@") != std::string_view::npos)
-    return false;
-  std::uint16_t port = 0;
-  const auto* end = address.data() + address.size();
-  return std::from_chars(address.data() + colon + 1, end, port).ptr == end && port != 0;
+  const auto at = parse_endpoint(url.substr(scheme.size() + 3));
+  return at && !at->host.empty() && at->port != 0;
 }
 
 /// The format, and the cluster.

@@ -28,7 +28,7 @@ struct announcement {
   std::vector<std::string> urls; ///< Where it is going to be reached; none: it is there.
 };
 
-/// Whether `urls` are what etcd takes for those of a peer, and few and short enough to be kept.
+/// Whether `urls` are few, and each is `http://` or `https://` before an address for a node.
 bool are_peer_urls(const std::vector<std::string>& urls);
 
 /// The `host:port` of a peer's URL.

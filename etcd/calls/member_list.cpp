@@ -2,6 +2,7 @@
 
 #include "etcd/calls/headers.hpp"
 #include "etcd/calls/node_figures.hpp"
+#include "etcd/calls/replace_value.hpp"
 
 #include <cstddef>
 #include <future>
@@ -85,7 +86,7 @@ std::vector<pb::Member> member_list::refresh(read_level level) {
 
 void member_list::fetch_roster(const node_status& self, read_level level) {
   if (knows_of_leader(self)) // Without a leader, no node would answer.
-    if (auto found = read(level)) {
+    if (auto found = read(self.id, level)) {
       // Else one that has started and is removed would be awaited again. The next look repeats it.
       static_cast<void>(write(*found, found->all));
       roster_ = std::move(found->all);
@@ -97,15 +98,19 @@ void member_list::fetch_roster(const node_status& self, read_level level) {
   }
 }
 
-result<stored_roster> member_list::read(read_level level) const {
+result<stored_roster> member_list::read() const {
+  const auto self = cluster_.status();
+  return read(self ? self->id : node_id{}, read_level::linearizable);
+}
+
+result<stored_roster> member_list::read(node_id self, read_level level) const {
   if (!cluster_.membership)
     return make_error(errc::invalid_argument, "This endpoint knows nothing of other nodes.");
   auto store = cluster_.clients.front();
   auto stored = store.get(announcements_key, level);
   if (!stored)
     return stored.error();
-  const auto self = cluster_.status();
-  auto nodes = nodes_to_list(*cluster_.membership, self ? self->id : node_id{});
+  auto nodes = nodes_to_list(*cluster_.membership, self);
   if (!nodes)
     return nodes.error();
   auto announced = announcements_in(value_in(*stored), cluster_number(nodes->cluster));
@@ -122,11 +127,8 @@ result<void> member_list::write(const stored_roster& before, const roster& after
   auto text = to_text(after.announced(), cluster_number(after.nodes().cluster));
   if (text == value_in(before.announcements))
     return {};
-  auto store = cluster_.clients.front();
-  const auto unchanged = before.announcements ? matches(before.announcements->revision) : absent;
-  const auto written = text.empty() ? store.erase(announcements_key, unchanged)
-                                    : store.put(announcements_key, std::move(text), unchanged);
-  return written ? result<void>{} : written.error();
+  return replace_value(cluster_.clients.front(), announcements_key, before.announcements,
+                       std::move(text));
 }
 
 /// Asks all nodes at once, because those that are down take long to time out.

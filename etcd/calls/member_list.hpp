@@ -40,7 +40,7 @@ public:
   std::vector<pb::Member> fetch_anew();
 
   /// Waits for the leader. Errors: also `invalid_argument`, if the endpoint can't ask for nodes.
-  result<stored_roster> read(read_level level = read_level::linearizable) const;
+  result<stored_roster> read() const;
   /// Gives the cluster the target and the announcements of `after`, as far as they differ. Errors:
   /// `precondition_failed` if somebody else has changed the announcements meanwhile.
   result<void> write(const stored_roster& before, const roster& after) const;
@@ -53,6 +53,7 @@ private:
     clock::time_point asked_at;
   };
 
+  result<stored_roster> read(node_id self, read_level level) const;
   std::vector<pb::Member> refresh(read_level level);
   void fetch_roster(const node_status& self, read_level level);
   void fetch_urls(node_id self);

@@ -1,0 +1,23 @@
+// How the endpoint writes the keys in which it keeps something of its own.
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/result.hpp>
+
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace quorate::etcd {
+
+/// Waits for the cluster. An empty `value` erases the key. Errors: `precondition_failed` if the key
+/// has changed since `before` was read.
+inline result<void> replace_value(client store, const std::string& key,
+                                  const std::optional<versioned_value>& before, std::string value) {
+  const auto unchanged = before ? matches(before->revision) : absent;
+  const auto written = value.empty() ? store.erase(key, unchanged)
+                                     : store.put(key, std::move(value), unchanged);
+  return written ? result<void>{} : written.error();
+}
+
+} // namespace quorate::etcd
