@@ -26,7 +26,8 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 ///   they come back (`node_forgotten`). Messages on a connection have late fields
 ///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
 ///   users and their rights (messages/rights.hpp).
-inline constexpr node_versions this_build{1, 1, 4, 4};
+/// - Feature level 5: the additions of release 0.4.0 (docs/operating.md lists them).
+inline constexpr node_versions this_build{1, 1, 5, 5};
 
 // -- what an operator can want --------------------------------------------------------------------
 

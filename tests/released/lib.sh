@@ -7,7 +7,7 @@ new=$quorate
 old=$where/quorate-$2
 declare -A levels=([0.1.0]=2 [0.2.0]=3)
 old_level=${levels[$2]}
-new_level=4
+new_level=5
 xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"
 writers=()
 
