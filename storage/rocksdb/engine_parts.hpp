@@ -3,6 +3,7 @@
 
 #include "runtime/storage/write_pace.hpp"
 #include "storage/rocksdb/engine.hpp"
+#include "storage/rocksdb/formats.hpp"
 #include "storage/rocksdb/rate_limiter.hpp"
 
 #include <rocksdb/db.h>
@@ -69,6 +70,11 @@ error unreadable(const std::string& what, const Status& why) {
     return make_error(errc::storage_unreadable,
                       what + " can't be opened without some room on the disk: " + why.ToString()
                         + ". Make room: the node then goes on by itself.");
+  if (is_newer_format(why.ToString()))
+    return make_error(errc::storage_format_newer,
+                      what
+                        + " was written by a newer RocksDB than this build has: " + why.ToString()
+                        + ". Keep the data, and start the node with the build that ran last.");
   return make_error(why.IsCorruption() ? errc::storage_corrupt : errc::storage_unreadable,
                     what + " can't be read: " + why.ToString());
 }

@@ -1,6 +1,7 @@
 #include "storage/rocksdb/log_check.hpp"
 
 #include "runtime/storage/records.hpp"
+#include "storage/rocksdb/formats.hpp"
 
 #include <rocksdb/iterator.h>
 #include <rocksdb/options.h>
@@ -63,7 +64,8 @@ std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string&
   how.env = env;
   rocksdb::SstFileReader reader{how};
   if (const auto s = reader.Open(file); !s.ok())
-    return s.IsCorruption() ? std::optional<std::uint64_t>{0} : std::nullopt;
+    return s.IsCorruption() && !is_newer_format(s.ToString()) ? std::optional<std::uint64_t>{0}
+                                                              : std::nullopt;
   const std::unique_ptr<rocksdb::Iterator> at{reader.NewIterator({})};
   at->Seek(Slice{write_key.data(), write_key.size()});
   if (!at->Valid())

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 
@@ -65,6 +66,27 @@ TEST_F(with_a_snapshot, that_is_gone_is_lost) {
   fs::remove(path("image-1"));
   open();
   EXPECT_EQ(found.damage.code, errc::storage_amnesiac) << to_string(found.damage);
+}
+
+TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
+  expect_whole(); // Opening turns the engine's log into a table file.
+  // A footer ends with the format version in four bytes, and a magic number in eight.
+  const auto replace_version = [this](char expected, char replacement) {
+    int tables = 0;
+    for (const auto& file : fs::directory_iterator{path("table")}) {
+      if (file.path().extension() != ".sst")
+        continue;
+      std::fstream table{file.path(), std::ios::in | std::ios::out | std::ios::binary};
+      EXPECT_EQ(table.seekg(-12, std::ios::end).get(), expected);
+      table.seekp(-12, std::ios::end).put(replacement);
+      ++tables;
+    }
+    EXPECT_GT(tables, 0);
+  };
+  replace_version(5, 30);
+  EXPECT_EQ(load_error(), errc::storage_format_newer);
+  replace_version(30, 5);
+  expect_whole();
 }
 
 // -- logs of the engine that are gone --------------------------------------------------------------
