@@ -55,7 +55,9 @@ void node_actor::handle(client_requests& requests) {
         using type = std::decay_t<decltype(content)>;
         if constexpr (is_forwarded<type>)
           answer({token, kv::reply{make_error(errc::unreachable)}, 0});
-        else if constexpr (wire::is_for_store<type>)
+        else if constexpr (
+          wire::is_for_store<
+            type> || std::is_same_v<type, membership::reconfigure_request> || std::is_same_v<type, ops::transfer_request>)
           driver_->request(token, std::move(content), request.by);
         else if constexpr (!std::is_same_v<type, ops::nodes_request>)
           driver_->request(token, std::move(content));

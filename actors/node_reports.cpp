@@ -57,6 +57,7 @@ node_troubles node_actor::troubles() const {
   out.slow.assign(slow_.kept().begin(), slow_.kept().end());
   out.founders = driver_->founded_with();
   out.slow_procedures = driver_->slow_procedures();
+  out.faulty_procedures = driver_->faulty_procedures();
   return out;
 }
 

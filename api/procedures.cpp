@@ -4,6 +4,7 @@
 #include "api/answers.hpp"
 #include "api/records.hpp"
 #include "api/user_calls.hpp"
+#include "runtime/base/limits.hpp"
 #include "runtime/procedures/turn.hpp"
 
 #include <chrono>
@@ -26,14 +27,21 @@ public:
   }
 
   /// After each step.
-  void go_on() {
+  void go_on(bool is_write = false) {
     // Threads have 8 MiB of stack as a rule, and the end of it is that of the process.
     constexpr std::uintptr_t stack_bytes_max = std::uintptr_t{512} << 10;
     if (const auto here = stack_position(); here < began_at_ && began_at_ - here > stack_bytes_max)
       turn.fail(make_error(errc::procedure_failed,
                            "The procedure takes more than 512 KiB of stack: does it call itself?"));
-    if (turn.failure().code != errc::none)
-      throw ended{};
+    // A second exception, from a destructor during the unwinding, would terminate the process.
+    if (turn.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
+      return;
+    // A procedure that has caught `ended` may still write from its destructors. Only a loop needs
+    // another exception.
+    if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_steps_max)
+      return;
+    has_thrown_ = true;
+    throw ended{};
   }
 
   procedures::turn& turn;
@@ -44,6 +52,9 @@ private:
   }
 
   const std::uintptr_t began_at_ = stack_position();
+  const int exceptions_before_ = std::uncaught_exceptions();
+  bool has_thrown_ = false;
+  std::size_t ignored_writes_ = 0;
 };
 
 procedure_call::procedure_call(state& of) noexcept : state_(of) {
@@ -79,12 +90,12 @@ bool procedure_call::holds(const comparison& what) {
 
 void procedure_call::put(std::string key, std::string value, lease_id lease) {
   state_.turn.put(std::move(key), std::move(value), lease);
-  state_.go_on();
+  state_.go_on(true);
 }
 
 void procedure_call::erase(std::string key) {
   state_.turn.erase(std::move(key));
-  state_.go_on();
+  state_.go_on(true);
 }
 
 // -- running one ----------------------------------------------------------------------------------
@@ -136,6 +147,14 @@ std::shared_ptr<const procedures::table> api::runnable(const procedure_table& al
   auto out = std::make_shared<procedures::table>();
   for (const auto& [name, function] : all)
     out->emplace(name, [own = function](procedures::turn& in) { return run_procedure(own, in); });
+  return out;
+}
+
+std::set<std::string> api::names_without_retry(const procedure_table& all) {
+  std::set<std::string> out;
+  for (const auto& [name, function] : all)
+    if (function.target<without_retry>() != nullptr)
+      out.insert(name);
   return out;
 }
 

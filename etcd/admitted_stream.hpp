@@ -27,8 +27,13 @@ public:
       return (of.*make)(std::move(on_ready), shown.needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
-    constexpr bool is_snapshot = std::is_same_v<Request, pb::SnapshotRequest>;
-    of.admit(shown, is_snapshot ? admission::root_or_operator : admission::stream,
+    constexpr auto needed = std::is_same_v<Request, pb::SnapshotRequest>
+                              ? admission::root_or_operator
+                            : std::is_same_v<Request, pb::WatchRequest> ? admission::watch
+                            : std::is_same_v<Request, pb::LeaseKeepAliveRequest>
+                              ? admission::keep_alive
+                              : admission::stream;
+    of.admit(shown, needed,
              [out, make, needs_leader = shown.needs_leader](const outcome& verdict, calls& as) {
                const std::lock_guard guard{out->mutex_};
                if (!out->on_ready_)

@@ -51,7 +51,11 @@ admission admission_for([[maybe_unused]] const Request& request) {
                          pb::AuthUserGetRequest, pb::AuthUserListRequest, pb::AuthRoleGetRequest,
                          pb::AuthRoleListRequest>)
     return admission::by_store;
-  else if constexpr (is_among<Request, pb::StatusRequest, pb::MemberListRequest>)
+  else if constexpr (is_among<Request, pb::AuthenticateRequest>)
+    return admission::login;
+  else if constexpr (is_among<Request, pb::MemberListRequest>)
+    return admission::member_list;
+  else if constexpr (is_among<Request, pb::StatusRequest>)
     return admission::any_user;
   else if constexpr (is_among<Request, pb::AlarmRequest>)
     return request.action() == pb::AlarmRequest::GET ? admission::any_user : admission::root;
@@ -70,7 +74,7 @@ void dispatch(calls& to, const credentials& shown, call_limits client, const Req
               Response& response, done_callback on_done) {
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
     return on_done(request_too_long(bytes));
-  if constexpr (is_among<Request, pb::AuthenticateRequest, health::HealthCheckRequest>) {
+  if constexpr (is_among<Request, health::HealthCheckRequest>) {
     to.answer(request, response, std::move(on_done));
   } else {
     client.each = answer_time_max;

@@ -109,8 +109,7 @@ public:
     backend.progress_interval = options_.progress_interval;
     backend.signer = std::move(*signer);
     status_pages::sources pages{[&of = node_] { return of.status(); }, options_.metrics, nullptr};
-    if (backend.may_have_rights)
-      pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
+    pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
     calls_.emplace(std::move(backend));
     tasks_.emplace();
     gateway_.emplace(*calls_, streams_, *tasks_, pending_calls_);

@@ -32,11 +32,22 @@ inspected<Inspector, error> inspect(Inspector& f, error& x) {
                             f.field("leader_address", x.leader_address));
 }
 
+/// `kind` is encoded in the two highest bits of `protocol_max`. Earlier releases store and forward
+/// that field unchanged, so the kind needs no new format and survives a leader of such a release.
 template <class Inspector>
 inspected<Inspector, node_versions> inspect(Inspector& f, node_versions& x) {
-  return f.object(x).fields(f.field("protocol_min", x.protocol_min),
-                            f.field("protocol_max", x.protocol_max), f.field("format", x.format),
-                            f.field("feature_level", x.feature_level));
+  constexpr unsigned kind_shift = 14;
+  const auto before = static_cast<std::uint16_t>(x.protocol_max
+                                                 | static_cast<unsigned>(x.kind) << kind_shift);
+  auto packed = before;
+  const bool done = f.object(x).fields(f.field("protocol_min", x.protocol_min),
+                                       f.field("protocol_max", packed), f.field("format", x.format),
+                                       f.field("feature_level", x.feature_level));
+  if (packed != before) { // An encoder's `x` is constant.
+    x.protocol_max = packed & ((1U << kind_shift) - 1);
+    x.kind = static_cast<node_kind>(packed >> kind_shift);
+  }
+  return done;
 }
 
 template <class Inspector>

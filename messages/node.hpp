@@ -4,6 +4,7 @@
 
 #include "messages/archive.hpp"
 #include "messages/founding.hpp"
+#include "messages/kv.hpp"
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"
 
@@ -49,17 +50,37 @@ struct procedure_list {
   std::vector<std::string> names;
 };
 
-using node_message = std::variant<raft::envelope, membership::register_request,
-                                  membership::register_reply, membership::join_request,
-                                  membership::join_reply, discover_request, discover_reply,
-                                  storage_in_use, goodbye, membership::founder_word,
-                                  membership::first_entry, procedure_list, kv::archive_message>;
+/// A procedure call is crashing or blocking the leader that runs it. The leader's process sends
+/// this to all other replicas, so that the next leader doesn't run the client's retry.
+struct faulty_call {
+  fingerprint cluster;
+  raft::replica from;
+  kv::session_id session{};
+  std::uint64_t sequence = 0;
+  std::string procedure;
+  bool crashed = false; ///< Else the procedure is stuck.
+};
+
+/// The leader's reply to an exposed node (`node_mail::exposed`) while auth is enabled. The receiver
+/// halts.
+struct tls_required {
+  fingerprint cluster;
+};
+
+using node_message = std::variant<
+  raft::envelope, membership::register_request, membership::register_reply,
+  membership::join_request, membership::join_reply, discover_request, discover_reply,
+  storage_in_use, goodbye, membership::founder_word, membership::first_entry, procedure_list,
+  kv::archive_message, faulty_call, tls_required>;
 
 /// What a build has to know to read the message.
 constexpr std::uint16_t feature_level_of(const node_message& x) noexcept {
   constexpr std::size_t of_first_level = 9;
   constexpr std::size_t of_third_level = 11;
-  return x.index() < of_first_level ? 1 : x.index() < of_third_level ? 3 : 4;
+  constexpr std::size_t of_fourth_level = 13;
+  if (x.index() < of_third_level)
+    return x.index() < of_first_level ? 1 : 3;
+  return x.index() < of_fourth_level ? 4 : 5;
 }
 
 /// A message on its way from one address to another.
@@ -70,6 +91,8 @@ struct node_mail {
   /// The name of the node whose connection it came on: that of its certificate, or in plain of its
   /// greeting. Null: it comes from this process. The receiving end says so; it isn't sent.
   std::shared_ptr<const std::string> speaker = nullptr;
+  /// The sender's port has no TLS and is reachable from other machines.
+  bool exposed = false;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -103,9 +126,31 @@ inspected<Inspector, procedure_list> inspect(Inspector& f, procedure_list& x) {
 }
 
 template <class Inspector>
+inspected<Inspector, faulty_call> inspect(Inspector& f, faulty_call& x) {
+  return f.object(x).fields(f.field("cluster", x.cluster), f.field("from", x.from),
+                            f.field("session", x.session), f.field("sequence", x.sequence),
+                            f.field("procedure", x.procedure), f.field("crashed", x.crashed));
+}
+
+template <class Inspector>
+inspected<Inspector, tls_required> inspect(Inspector& f, tls_required& x) {
+  return f.object(x).fields(f.field("cluster", x.cluster));
+}
+
+template <class Inspector>
 inspected<Inspector, node_mail> inspect(Inspector& f, node_mail& x) {
   return f.object(x).fields(f.field("from", x.from), f.field("to", x.to),
                             f.field("message", x.message));
+}
+
+/// Since feature level 5 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, node_mail& x) {
+  f(200, x.exposed);
+}
+
+inline bool has_usual_late_fields(const node_mail& x) noexcept {
+  return !x.exposed;
 }
 
 } // namespace quorate

@@ -12,6 +12,8 @@
 namespace quorate::kv {
 
 inline constexpr std::uint16_t procedures_feature_level = 4;
+/// For procedures that are not retried after a failover (`session_procedure::replaces_answer`).
+inline constexpr std::uint16_t without_retry_feature_level = 5;
 
 /// Which procedure is to run, and on what.
 struct invocation {
@@ -43,6 +45,9 @@ struct session_procedure {
   log_index computed_at{};
   txn writes; ///< Puts and erasures of single keys. Without a block: none.
   procedure_answer answer;
+  /// The session holds a provisional failure for this call, which the leader committed before the
+  /// run. Encoded as the command's format, not as a field.
+  bool replaces_answer = false;
 };
 
 /// Stored with the session, so that a retry gets the same answer.

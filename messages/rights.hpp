@@ -15,6 +15,8 @@
 namespace quorate::rights {
 
 inline constexpr std::uint16_t feature_level = 4;
+/// Builds from this level on also enforce auth without TLS, and report an exposed port.
+inline constexpr std::uint16_t without_tls_feature_level = 5;
 
 /// Bits.
 enum class mode : std::uint8_t { read = 1, write = 2, read_write = 3 };

@@ -159,8 +159,8 @@ void inbound_connection_actor::on_message(wire::message& received) {
   if (!node_ || refused_ || is_for_calls(received) || !unwrap_or_forward(received))
     return;
   const auto& peer = link()->peer();
-  wire::settle_principals(received, peer.role, peer.name,
-                          peer.versions.feature_level >= rights::feature_level);
+  wire::settle_principals(
+    received, {peer.role, peer.name, peer.versions.feature_level, network_->tls != nullptr});
   std::visit(
     [this](auto& message) {
       using type = std::decay_t<decltype(message)>;

@@ -2,6 +2,7 @@
 #include "network/outbound_connection_actor.hpp"
 #include "runtime/base/one_of.hpp"
 #include "runtime/wire/principals.hpp"
+#include "runtime/wire/watch_frames.hpp"
 
 #include <caf/all.hpp>
 
@@ -87,11 +88,13 @@ actors::watch_replies refusal_of(std::string from, const kv::watch_calls& what, 
 }
 
 void outbound_connection_actor::handle(actors::watch_requests& x) {
-  wire::gather_principals(x.calls);
-  if (!is_open() && can_wait())
-    waiting_.emplace_back(waiting_watches{current_sender(), std::move(x.calls)});
-  else
-    send_watch_calls(current_sender(), x.calls);
+  for (auto& calls : wire::split_into_frames(std::move(x.calls))) {
+    wire::gather_principals(calls);
+    if (!is_open() && can_wait())
+      waiting_.emplace_back(waiting_watches{current_sender(), std::move(calls)});
+    else
+      send_watch_calls(current_sender(), calls);
+  }
 }
 
 void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& reply_to,

@@ -3,6 +3,7 @@
 #include "service/application_options.hpp"
 #include "service/node_process.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <cstdlib>
@@ -19,6 +20,20 @@ namespace {
 constexpr int exit_wrong_options = 2;
 /// A node may wait for the others of its cluster as long as that takes.
 constexpr std::chrono::seconds join_attempt{1};
+
+/// Returns false if the process has to exit first.
+bool wait_until_joined(quorate::node& node, process_end& end) {
+  for (;;) {
+    const auto next_attempt = std::chrono::steady_clock::now() + join_attempt;
+    if (node.wait_until_joined(join_attempt))
+      return true;
+    // A halted node fails the attempt immediately.
+    const auto backoff = std::chrono::ceil<std::chrono::milliseconds>(
+      next_attempt - std::chrono::steady_clock::now());
+    if (end.wait_for(std::max(backoff, std::chrono::milliseconds{0})))
+      return false;
+  }
+}
 
 } // namespace
 
@@ -131,9 +146,8 @@ int run_application(int argc, const char* const* argv, const std::vector<applica
   what.process = settings->process;
   what.version = program;
   what.work = [&](quorate::node& node, node_service& beside) -> result<void> {
-    while (!node.wait_until_joined(join_attempt))
-      if (end.wait_for(std::chrono::milliseconds{0}))
-        return {};
+    if (!wait_until_joined(node, end))
+      return {};
     application::state of{node, beside, end, settings->own};
     application self{of};
     auto done = work(self);

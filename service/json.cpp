@@ -54,6 +54,7 @@ json row_object(const node_row& row) {
           {"name", record.name},
           {"state", text_of(to_string(record.state))},
           {"role", text_of(to_string(row.role))},
+          {"kind", text_of(to_string(record.versions.kind))},
           {"lost", record.lost},
           {"address", record.address},
           {"give_ups", record.give_ups},

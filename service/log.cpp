@@ -154,10 +154,26 @@ public:
                           {"why", failure.message}});
   }
 
+  void write_procedures(const std::vector<slow_procedure>& slow,
+                        const std::vector<faulty_procedure>& faulty) {
+    for (const auto& procedure : slow)
+      write(level::warn, {{"event", "slow_procedure"},
+                          {"procedure", procedure.name},
+                          {"slow_runs", procedure.slow_runs},
+                          {"longest_ms", procedure.longest_ms}});
+    for (const auto& procedure : faulty)
+      write(level::err, {{"event", "faulty_procedure"},
+                         {"procedure", procedure.name},
+                         {"node", procedure.node},
+                         {"fault", procedure.crashed ? "crashed" : "stuck"},
+                         {"calls", procedure.calls}});
+  }
+
   void update(const node_troubles& troubles) {
     std::optional<wait_lines::line> wait;
     std::optional<slow_lines::line> slow;
     std::vector<slow_procedure> procedures;
+    std::vector<faulty_procedure> faults;
     bool other_cluster_changed = false;
     bool was_founded = false;
     bool has_few_files = false;
@@ -178,6 +194,7 @@ public:
       wait = wait_lines_.update(troubles.waits_for, clock::now());
       slow = slow_lines_.update(troubles, clock::now());
       procedures = procedure_lines_.update(troubles, clock::now());
+      faults = procedure_lines_.new_faults(troubles);
     }
     if (was_founded) // Only an operator can tell whether that is right.
       write(level::warn, {{"event", "table"},
@@ -194,11 +211,7 @@ public:
                           {"why", wait->reason.message}});
     if (slow)
       write(level::warn, fields_of(*slow));
-    for (const auto& each : procedures)
-      write(level::warn, {{"event", "slow_procedure"},
-                          {"procedure", each.name},
-                          {"slow_runs", each.slow_runs},
-                          {"longest_ms", each.longest_ms}});
+    write_procedures(procedures, faults);
     if (other_cluster_changed && troubles.other_cluster.code != errc::none)
       write(level::err, {{"event", "other_cluster"},
                          {"code", text_of(to_string(troubles.other_cluster.code))},

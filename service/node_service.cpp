@@ -32,8 +32,7 @@ service_sources sources_of(node& of) {
   out.status = [&of] { return of.status(); };
   out.members = std::make_shared<membership_client>(of.membership());
   out.store = std::make_shared<client>(of.client());
-  if (of.certificate_expires_s()) // Without TLS, there are no rights.
-    out.rights.emplace(*out.store);
+  out.rights.emplace(*out.store);
   out.nodes = [asker = out.members] { return asker->nodes(); };
   out.certificate_expires_s = [&of] { return of.certificate_expires_s(); };
   out.certificate_failure = [&of] { return of.certificate_failure(); };

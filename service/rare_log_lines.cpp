@@ -53,6 +53,14 @@ std::vector<slow_procedure> procedure_lines::update(const node_troubles& trouble
   return out;
 }
 
+std::vector<faulty_procedure> procedure_lines::new_faults(const node_troubles& troubles) {
+  std::vector<faulty_procedure> out;
+  for (const auto& procedure : troubles.faulty_procedures)
+    if (std::exchange(logged_faults_[procedure.name], procedure.calls) != procedure.calls)
+      out.push_back(procedure);
+  return out;
+}
+
 std::vector<shard_lines::line> shard_lines::update(const node_status& status) {
   std::vector<line> out;
   for (const auto& each : status.counters)

@@ -72,10 +72,13 @@ public:
   using clock = line_spacing::clock;
 
   std::vector<slow_procedure> update(const node_troubles& troubles, clock::time_point now);
+  /// The procedures with faulty calls that haven't been logged yet.
+  std::vector<faulty_procedure> new_faults(const node_troubles& troubles);
 
 private:
   line_spacing spacing_{std::chrono::seconds{10}, std::chrono::minutes{10}};
   std::map<std::string, std::uint64_t> logged_runs_;
+  std::map<std::string, std::uint64_t> logged_faults_;
 };
 
 /// Lines about the shards that the process holds.

@@ -56,7 +56,7 @@ public:
     std::string address; ///< Where it takes calls; empty: others can't call it.
     std::shared_ptr<network::call_transport> transport;
     std::weak_ptr<platform::task_thread> timer; ///< Of the actor system.
-    std::shared_ptr<call_permits> permits;      ///< Null: no caller has a certificate.
+    std::shared_ptr<call_permits> permits;      ///< Null: all callers are in this process.
   };
 
   explicit call_host(settings how) noexcept : how_(std::move(how)) {
@@ -95,7 +95,7 @@ public:
   struct caller {
     std::string name;
     std::shared_ptr<network::call_connection> back; ///< Null: it has gone.
-    bool is_client = false;                         ///< By its certificate.
+    bool is_client = false;                         ///< Its permissions are checked.
   };
   caller find(calls::caller_id which) const;
 

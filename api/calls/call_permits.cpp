@@ -32,7 +32,7 @@ void call_permits::check(calls::caller_id by, const std::string& user, requests 
   if (!is_new)
     return;
   // Nobody writes this key, so the watch says nothing but that it has ended.
-  store_.on_behalf_of({proof::certificate, user, 0, false})
+  store_.on_behalf_of(has_tls_ ? principal{proof::certificate, user} : principal{proof::none})
     .watch(only(work::shard_keys{which.second}.prefix() + "call"), {},
            client::callback<watch>{[weak = weak_from_this(), which, done](result<watch> begun) {
              if (const auto self = weak.lock())

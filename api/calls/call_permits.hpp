@@ -25,7 +25,8 @@ public:
   /// Gets requests in their order, and whether they are permitted.
   using on_verdict = std::function<void(requests, const result<void>&)>;
 
-  explicit call_permits(client store) : store_(std::move(store)) {
+  /// Without TLS, a caller's name proves nothing: the caller has no user.
+  call_permits(client store, bool has_tls) : store_(std::move(store)), has_tls_(has_tls) {
     // nop
   }
 
@@ -45,6 +46,7 @@ private:
   void end_with(const caller_of_set& which, watch& lasts);
 
   const client store_;
+  const bool has_tls_;
   std::mutex mutex_; ///< Guards `permits_`.
   std::map<caller_of_set, permit> permits_;
 };

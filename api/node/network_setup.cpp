@@ -28,7 +28,7 @@ wire::hello make_hello(tls::identity self) {
   out.cluster_name = std::move(self.cluster_name);
   out.role = self.role;
   out.name = std::move(self.name);
-  out.limits = wire::own_limits();
+  out.limits = wire::own_limits(out.role);
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/join_wait_actor.hpp"
 #include "api/calls/call_host.hpp"
 #include "api/node/network_setup.hpp"
+#include "api/node/procedure_watchdog.hpp"
 #include "api/process/few_files.hpp"
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
@@ -83,6 +84,10 @@ void node::state::start(actors::disk storage, int socket) {
   actors::node_setup setup;
   setup.options = api::driver_options(options_);
   setup.options.name = options_.name;
+  setup.options.has_exposed_port = setup.options.has_plain_port
+                                   && !is_loopback(platform::local_endpoint(socket));
+  setup.options.procedures = api::with_watchdog(setup.options.procedures, network_,
+                                                options_.tick * options_.election_ticks);
   setup.options.address = address_;
   for (const auto& seed : api::seeds_of(options_))
     if (seed != address_) // Not itself: a node that is to found a cluster asks its seeds first.
@@ -96,6 +101,9 @@ void node::state::start(actors::disk storage, int socket) {
   setup.seed = next_seed();
   setup.network = network_;
   setup.in_memory = options_.data_dir.empty() && options_.storage == nullptr;
+  setup.options.versions.kind = options_.role == "worker" ? node_kind::worker
+                                : setup.in_memory         ? node_kind::in_memory
+                                                          : node_kind::durable;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_;
   network_->others->on_new = [report = report_](const error& why) {

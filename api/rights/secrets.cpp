@@ -66,10 +66,13 @@ result<password_hash> password_hash::parse(std::string_view text) {
 
 namespace api {
 
+/// An empty password never matches, whichever release has stored its hash. Of a long password, the
+/// first 72 bytes count, as they did when etcd made the hash.
 bool password_matches(std::string_view password, const std::string& hash) {
+  password = password.substr(0, password_bytes_max);
   const bool is_known = static_cast<bool>(password_hash::parse(hash));
   const auto found = bcrypt(password, is_known ? hash.c_str() : "$2a$10$......................");
-  return is_known && fits_bcrypt(password) && found.size() == hash.size()
+  return is_known && !password.empty() && fits_bcrypt(password) && found.size() == hash.size()
          && CRYPTO_memcmp(found.data(), hash.data(), hash.size()) == 0;
 }
 

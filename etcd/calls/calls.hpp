@@ -60,7 +60,12 @@ enum class admission {
   any_user, ///< While rights are on; so is the next one.
   root,
   root_or_operator, ///< While they are off, it has no client's certificate.
-  stream, ///< As `by_store`, and a signed token goes on counting when other rights change.
+  login,            ///< Nothing, not even a certificate.
+  member_list,      ///< No user: `etcdctl --cluster` lists the members before it logs in.
+  /// The next three are as `by_store`, but outlive the token that they were opened with.
+  watch,      ///< The token is checked for each new watch.
+  stream,     ///< The token is checked once.
+  keep_alive, ///< See `tokens::use_for_keep_alive`.
 };
 
 /// Thread safety: all methods may be called from any thread, and none of them waits. Request and
@@ -208,9 +213,13 @@ private:
   template <class Response, class Ask>
   void answer_by_rights(Response& response, done_callback on_done, Ask ask);
   void clear(principal who, admission needed, bool is_operator, admitted_callback on_admitted);
+  void admit_stream(principal who, admission needed, admitted_callback on_admitted);
+  void admit_keep_alive(const credentials& shown, admitted_callback on_admitted);
+  void admit_to_member_list(const principal& who, admitted_callback on_admitted);
 
   std::shared_ptr<state> state_;
   const principal who_;
+  std::string token_; ///< Of a keep-alive stream.
   std::optional<call_limits> limits_;
   bool has_room_ = false;      ///< The cluster was asked for alarms on behalf of its one call.
   const bool is_first_ = true; ///< Else it is one that `admit` has made.

@@ -31,7 +31,7 @@ cluster cluster_of(node& from, std::string url) {
       return found.error();
     return served_at(*found, "etcd");
   };
-  out.may_have_rights = from.certificate_expires_s().has_value();
+  out.has_tls = from.certificate_expires_s().has_value();
   from.serves("etcd", out.url);
   return out;
 }

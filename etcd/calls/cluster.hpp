@@ -39,8 +39,7 @@ struct cluster {
   std::chrono::milliseconds progress_interval{5'000};
   /// Asks another node where clients reach its endpoint; empty: it has none.
   std::function<result<std::string>(const node_record&)> url_of;
-  /// False: the node has no TLS, so nobody asks for rights where the store doesn't by itself.
-  bool may_have_rights = true;
+  bool has_tls = true; ///< Between the nodes.
   std::chrono::milliseconds token_ttl{300'000};
   std::shared_ptr<const signed_tokens> signer; ///< Null: tokens are simple ones.
 };

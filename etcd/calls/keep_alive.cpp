@@ -1,4 +1,5 @@
 // LeaseKeepAlive of the service Lease: a stream of lease ids, answered in their order.
+#include "etcd/calls/auth/stream_users.hpp"
 #include "etcd/calls/response_queue.hpp"
 #include "etcd/calls/state.hpp"
 
@@ -23,8 +24,10 @@ class lease_renewals : public keep_alive_stream,
                        public closable,
                        public std::enable_shared_from_this<lease_renewals> {
 public:
-  lease_renewals(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
+  lease_renewals(std::shared_ptr<call_context> context, client store, std::string token,
+                 ready_callback on_ready)
     : context_(std::move(context)),
+      token_(std::move(token)),
       client_(std::move(store)),
       responses_(std::move(on_ready)) {
     // nop
@@ -83,6 +86,8 @@ private:
       renewing_ = true;
       leases = std::exchange(waiting_, {});
     }
+    if (!token_.empty())
+      context_->tokens->use_for_keep_alive(token_);
     renew(leases);
   }
 
@@ -95,13 +100,17 @@ private:
   void on_renewed(const std::vector<lease_id>& leases,
                   const result<std::vector<lease_state>>& found) {
     if (!found) {
-      if (auto failure = outcome_of(found.error());
-          failure.code != status_code::unavailable || found.error().code == errc::shutting_down)
+      if (has_renewed_ && needs_login(found.error()))
+        responses_.finish(outcome_of_open_stream(found.error()));
+      else if (auto failure = outcome_of(found.error());
+               failure.code != status_code::unavailable
+               || found.error().code == errc::shutting_down)
         responses_.finish(std::move(failure));
       else if (!is_client_gone())
         return context_->timers.run_in(
           call_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
     } else {
+      has_renewed_ = true;
       for (const auto& each : *found) {
         pb::LeaseKeepAliveResponse next;
         context_->headers.fill(*next.mutable_header());
@@ -130,7 +139,9 @@ private:
   }
 
   const std::shared_ptr<call_context> context_;
-  client client_; ///< One, so that answers come in the order of the requests.
+  const std::string token_;  ///< Empty: none.
+  bool has_renewed_ = false; ///< Used by `on_renewed`, of which one runs at a time.
+  client client_;            ///< One, so that answers come in the order of the requests.
   response_queue<pb::LeaseKeepAliveResponse> responses_;
   mutable std::mutex mutex_; ///< Of what follows.
   std::vector<lease_id> waiting_;
@@ -142,7 +153,8 @@ private:
 } // namespace
 
 std::shared_ptr<keep_alive_stream> calls::keep_alive(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<lease_renewals>(state_->context, store(), std::move(on_ready));
+  auto out = std::make_shared<lease_renewals>(state_->context, store(), token_,
+                                              std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

@@ -42,6 +42,13 @@ result<nodes_view> nodes_to_list(membership_client membership, node_id self) {
   }
   if (!found)
     return found.error();
+  auto& rows = found->nodes.rows;
+  rows.erase(std::remove_if(rows.begin(), rows.end(),
+                            [self](const node_row& row) {
+                              return row.record.versions.kind == node_kind::worker
+                                     && row.record.id != self;
+                            }),
+             rows.end());
   return std::move(found->nodes);
 }
 
@@ -74,7 +81,7 @@ std::vector<pb::Member> member_list::refresh(read_level level) {
     fetch_roster(*self, level);
   const auto own = self ? self->id : node_id{};
   fetch_urls(own);
-  known_urls urls{own, cluster_.url, {}, cluster_.may_have_rights ? "https://" : "http://"};
+  known_urls urls{own, cluster_.url, {}, cluster_.has_tls ? "https://" : "http://"};
   for (const auto& [id, known] : urls_)
     if (!known.url.empty())
       urls.others.emplace(id, known.url);

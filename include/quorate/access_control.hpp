@@ -33,6 +33,12 @@ struct permission {
 QUORATE_EXPORT std::vector<permission> permissions_for_shards(std::string_view name);
 /// What it needs to add jobs to the queue of that name, and to do them.
 QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view name);
+/// Whether all sets of shards and all queues need this permission: keep it when revoking one of
+/// them.
+QUORATE_EXPORT bool is_shared_permission(const permission& granted);
+/// Whether a role with these permissions may change the presence entries of other users, as those
+/// that release 0.3.0 granted for shards and queues may. Granting them again confines the role.
+QUORATE_EXPORT bool may_change_other_processes(const std::vector<permission>& role);
 
 /// All that the cluster learns of a password: its bcrypt hash, as etcd keeps it.
 class QUORATE_EXPORT password_hash {

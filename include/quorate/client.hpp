@@ -133,9 +133,9 @@ public:
   std::future<result<erase_result>> async_erase(erase_request what);
   void erase(erase_request what, callback<erase_result> done);
 
-  /// Errors: `duplicate_key`, `key_absent`, `lease_unknown`, `too_many_keys`, `answer_too_long`:
-  /// nothing happened. `answer_forgotten`: it took effect at the error's `at`, after an answer was
-  /// lost that was too long to be kept.
+  /// Errors: `duplicate_key`, `key_absent`, `lease_unknown`, `too_many_keys`, `answer_too_long`,
+  /// `value_too_large` (about 16 MiB of keys and values): nothing happened. `answer_forgotten`: it
+  /// took effect at the error's `at`, after an answer was lost that was too long to be kept.
   result<txn_result> run(txn what);
   std::future<result<txn_result>> async_run(txn what);
   void run(txn what, callback<txn_result> done);

@@ -100,7 +100,7 @@ enum class errc : std::uint16_t {
   not_granted = 127,     ///< The user hasn't that role, or the role not that permission.
   root_needed = 128,     ///< While rights are on, the user `root` and its role `root` stay.
   too_many_rights = 129, ///< There are as many users, roles or permissions as the cluster takes.
-  tls_needed = 130,      ///< Without TLS anybody is an operator, so rights would protect nothing.
+  tls_needed = 130,      ///< Auth needs TLS, unless every node listens on loopback only.
 
   // -- 150 to 249: lifecycle, one code for each guard of the transition table ---------------------
   unknown_node = 150,         ///< No such node in the nodes config.
@@ -137,6 +137,8 @@ enum class errc : std::uint16_t {
   lease_fixed = 186,         ///< `lease_ms` is fixed when the cluster is founded.
   pause_out_of_range = 187,  ///< A pause lasts 1 ms to 24 h.
   too_many_nodes = 188,      ///< The cluster has as many nodes as it takes (`limits::nodes_max`).
+  is_worker = 189,   ///< The node has the role `worker`, so it never becomes a learner or voter.
+  not_durable = 190, ///< Automation doesn't give a durable voter's place to an in-memory node.
 };
 
 /// The enumerator's own name, as it stands in JSON and metrics.

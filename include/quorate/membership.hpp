@@ -60,6 +60,14 @@ enum class initiator : std::uint8_t {
   node = 3,      ///< The node that it is about (registration).
 };
 
+/// Which votes automation may give to a node. Nodes of releases before 0.4.0 count as `durable`.
+enum class node_kind : std::uint8_t {
+  durable = 0,   ///< Its log survives a restart.
+  in_memory = 1, ///< It has no data directory, and never replaces a durable voter.
+  worker = 2,    ///< Never a learner or voter. Its row is removed soon after it stops.
+};
+
+QUORATE_EXPORT std::string_view to_string(node_kind x) noexcept;
 QUORATE_EXPORT std::string_view to_string(node_state x) noexcept;
 QUORATE_EXPORT std::string_view to_string(node_role x) noexcept;
 QUORATE_EXPORT std::string_view to_string(lifecycle_event x) noexcept;
@@ -74,10 +82,11 @@ struct node_versions {
                                    ///< it knows none beyond `feature_level`. It has this name and
                                    ///< place because nodes of release 0.1.0 pass it on as it is.
   std::uint16_t feature_level = 1; ///< Rises to `format` when all members and learners know that.
+  node_kind kind = node_kind::durable; ///< Reported with the versions, at every start.
 
   friend bool operator==(const node_versions& a, const node_versions& b) {
     return a.protocol_min == b.protocol_min && a.protocol_max == b.protocol_max
-           && a.format == b.format && a.feature_level == b.feature_level;
+           && a.format == b.format && a.feature_level == b.feature_level && a.kind == b.kind;
   }
 };
 

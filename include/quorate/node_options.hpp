@@ -125,6 +125,10 @@ struct node_options {
   /// so long, in a tenth of the file system at most; 0 to 24 h, 0: not at all.
   std::chrono::milliseconds history_on_disk{900'000};
 
+  /// `server`: the node may become a learner and a voter. `worker`: it never does, and its row is
+  /// removed soon after it stops. Use `worker` for application processes next to dedicated servers.
+  std::string role = "server";
+
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
   QUORATE_EXPORT std::string advertised_address() const;
@@ -153,7 +157,7 @@ struct process_options {
   /// How long a simple token lives after its last use, and a signed one after it was made.
   std::chrono::milliseconds etcd_token_ttl{300'000};
   /// With one of these files, tokens are JWTs. The first signs them: a private key, or the secret
-  /// of `HS256`. The second checks them, unless there is a secret.
+  /// of `HS256`. The second checks them; without it, the private key's public part does.
   std::string etcd_jwt_key{};
   std::string etcd_jwt_public_key{};
   std::string etcd_jwt_method = "RS256";

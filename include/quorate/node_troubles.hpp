@@ -31,6 +31,14 @@ struct slow_procedure {
   std::uint64_t longest_ms = 0;
 };
 
+/// A procedure whose calls have crashed or blocked another node. Such calls are not run again.
+struct faulty_procedure {
+  std::string name{};
+  std::uint64_t calls = 0;
+  std::string node{};   ///< That ran the latest of these calls.
+  bool crashed = false; ///< Else that call was stuck for about half an election timeout or longer.
+};
+
 /// Thread safety: plain values.
 struct node_troubles {
   /// For what the node waits that isn't registered yet, that knows no leader, or that has halted
@@ -59,6 +67,8 @@ struct node_troubles {
   std::vector<std::string> hanging_calls{};
   /// In this life of the node, by name.
   std::vector<slow_procedure> slow_procedures{};
+  /// Since this node started, by name.
+  std::vector<faulty_procedure> faulty_procedures{};
 };
 
 } // namespace quorate

@@ -31,6 +31,7 @@ namespace quorate {
 /// Limits: a call looks at 10,000 keys and 8 MiB, and writes 128 keys and 3.5 MiB. A step beyond
 /// them, or with an empty key or an unknown lease, doesn't return: it unwinds the procedure as an
 /// exception does, and the call fails with the reason, also if the procedure catches that.
+/// Steps in destructors that run during the unwinding do nothing, and don't throw.
 class QUORATE_EXPORT procedure_call {
 public:
   class QUORATE_LOCAL state;
@@ -64,6 +65,22 @@ private:
 /// nothing outside of the store. All writes wait for it: it returns within microseconds, and calls
 /// of a client that wait are refused within it.
 using procedure = std::function<result<std::string>(procedure_call& call)>;
+
+/// Wraps a procedure that must not run again at another leader for the same call:
+///
+///   options.procedures["import"] = quorate::without_retry{import};
+///
+/// By default a call is retried after a failover, unless the old leader's process could report that
+/// the call crashed or blocked it. A process that is killed, by the OOM killer for example, reports
+/// nothing. With this wrapper, every call that a failover interrupts fails with `procedure_failed`
+/// and has written nothing. Each call takes one more round of consensus. Needs feature level 5.
+struct QUORATE_EXPORT without_retry {
+  procedure function;
+
+  result<std::string> operator()(procedure_call& call) const {
+    return function(call);
+  }
+};
 
 /// By their names: up to 1,024, each of 1 to 255 letters, digits and punctuation marks of ASCII.
 using procedure_table = std::map<std::string, procedure>;

@@ -150,7 +150,10 @@ public:
     accepted_.emplace(id,
                       accepted{socket, x->caller, std::move(x->is_unwanted), std::move(x->on_end)});
     tell([&](call_events& to) {
-      to.on_caller(id, socket->peer().name, socket->peer().role == wire::peer_role::client, socket);
+      const auto& peer = socket->peer();
+      const bool needs_permission = how_.tls != nullptr ? peer.role == wire::peer_role::client
+                                                        : peer.role != wire::peer_role::node;
+      to.on_caller(id, peer.name, needs_permission, socket);
     });
     const auto take = [weak = weak_from_this(), id](std::vector<wire::message> all) {
       const auto self = weak.lock();

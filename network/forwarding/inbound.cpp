@@ -38,7 +38,7 @@ bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
   const auto id = asked->id;
   const auto& caller = link()->peer();
   auto inside = wire::open_request(
-    {id, {caller.role, caller.name, std::move(asked->content.request)}});
+    {id, {caller.role, caller.name, std::move(asked->content.request)}}, network_->tls != nullptr);
   if (inside)
     message = std::move(*inside);
   else

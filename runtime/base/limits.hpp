@@ -14,7 +14,11 @@ inline constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
 /// Below it: members of 0.1.0 abort on more.
 inline constexpr std::size_t key_bytes_max_before = 1024;
 inline constexpr std::size_t value_bytes_max_before = std::size_t{1} << 20;
-inline constexpr std::size_t request_bytes_max = std::size_t{4} << 20;
+/// Payload of a log entry. A frame of 16 MiB holds it together with the append around it, whose
+/// addresses and numbers take less than 1 KiB.
+inline constexpr std::size_t entry_bytes_max = (std::size_t{16} << 20) - 1'024;
+/// An encoded transaction. The rest of its entry is reserved for the name of the user.
+inline constexpr std::size_t request_bytes_max = entry_bytes_max - 512;
 
 // -- ranges, transactions and history -------------------------------------------------------------
 /// Comparisons, or steps of a branch, of one transaction: as many as etcd takes.
@@ -71,7 +75,7 @@ inline constexpr std::size_t calls_under_way_max = 65'536;
 inline constexpr std::size_t calls_under_way_bytes_max = std::size_t{256} << 20;
 /// Of one call, and of its answer: as long as a value and its key, so that what fits into the store
 /// can be asked for.
-inline constexpr std::size_t call_bytes_max = request_bytes_max;
+inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
 
 /// Of a job's value, and of what its worker returns: so many fit into one transaction that records
 /// them. What is longer belongs into keys of its own.
@@ -206,8 +210,12 @@ inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 /// 3 ask for it: 10,000 rows with names and addresses of full length are 7 MB. One that doesn't fit
 /// is answered with `answer_too_long`.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{16} << 20;
-/// A peer that takes less can't be sent what it has to get: the longest request in an append.
-inline constexpr std::size_t frame_payload_bytes_min = request_bytes_max + append_bytes_max;
+static_assert(entry_bytes_max < frame_payload_bytes_max);
+/// Payload of a frame with a message between nodes. Releases up to 0.3.0 appended entries of up to
+/// 64 MiB, and a log that contains such an entry must still be replicated.
+inline constexpr std::size_t mail_payload_bytes_max = std::size_t{65} << 20;
+/// A peer that announces a smaller frame is refused: the longest key and value have to fit.
+inline constexpr std::size_t frame_payload_bytes_min = std::size_t{5} << 20;
 /// Payload of a frame of somebody who hasn't said hello yet: that one is below 1 KiB, the rest is
 /// room for later fields.
 inline constexpr std::size_t hello_payload_bytes_max = std::size_t{4} << 10;

@@ -188,6 +188,16 @@ enum class mutant : std::uint8_t {
   stream_resumes_behind_a_gap,
   stream_resumes_at_its_last_event,
   stream_cuts_a_revision,
+  oversized_entry_appended,
+  restart_forgets_auth_change,
+  new_replica_authorizes_early,
+  watch_outlives_permission,
+  diskless_node_takes_vote,
+  worker_admitted,
+  chunk_misnumbers_events,
+  chunk_omits_an_event,
+  past_range_takes_later_value,
+  past_range_miscounts,
   count, ///< How many there are.
 };
 

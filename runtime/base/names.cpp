@@ -20,6 +20,18 @@ std::string_view to_string(node_state x) noexcept {
   return "unknown";
 }
 
+std::string_view to_string(node_kind x) noexcept {
+  switch (x) {
+  case node_kind::durable:
+    return "durable";
+  case node_kind::in_memory:
+    return "in_memory";
+  case node_kind::worker:
+    return "worker";
+  }
+  return "unknown";
+}
+
 std::string_view to_string(node_role x) noexcept {
   switch (x) {
   case node_role::outsider:

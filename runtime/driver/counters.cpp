@@ -78,6 +78,12 @@ struct sizes {
       sum += name.size();
     return sum;
   }
+  std::uint64_t operator()(const faulty_call& m) const {
+    return small_bytes + m.procedure.size();
+  }
+  std::uint64_t operator()(const tls_required&) const {
+    return small_bytes;
+  }
   std::uint64_t operator()(const kv::archive_message& m) const {
     const auto* reply = std::get_if<kv::chunk_reply>(&m.content);
     return small_bytes + (reply != nullptr ? reply->content.size() : 0);

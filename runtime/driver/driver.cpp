@@ -67,6 +67,11 @@ result<std::unique_ptr<driver>> driver::start(options from, storage::recovered d
     return make_error(errc::storage_id_differs, "this storage belongs to node "
                                                   + disk.identity->name + ", not to " + from.name
                                                   + ". Start that one here, or use empty storage.");
+  if (from.versions.kind == node_kind::worker && (disk.image != nullptr || !disk.entries.empty()))
+    return make_error(
+      errc::invalid_argument,
+      "this node is a member or learner, so it can't start as a worker. Start it as "
+      "a server and remove it, then start the worker on empty storage.");
   std::unique_ptr<driver> out{new driver(std::move(from), disk, rng, now_ms)};
   out->archive_.open(std::move(archive));
   out->restore(std::move(disk));
@@ -201,7 +206,7 @@ void driver::tick(std::uint64_t now_ms) {
 }
 
 void driver::receive(node_mail mail) {
-  if (!speaks() || !may_speak(mail))
+  if (!speaks() || rejects_exposed_sender(mail) || !may_speak(mail))
     return;
   std::visit([&](auto& m) { on(mail.from, m); }, mail.message);
   if (!takes_part())
@@ -328,7 +333,8 @@ void driver::send(const std::string& to, node_message message) {
   if (to.empty() || !takes_part() || departed())
     return; // The node is silent, whatever its controller still has to say.
   counters_.count_mailed(message);
-  effects_.mail.push_back({options_.address, to, std::move(message)});
+  effects_.mail.push_back(
+    {options_.address, to, std::move(message), nullptr, options_.has_exposed_port});
 }
 
 // -- who may speak to this node -------------------------------------------------------------------

@@ -39,6 +39,7 @@
 #include "runtime/driver/disk_space.hpp"
 #include "runtime/driver/disk_writes.hpp"
 #include "runtime/driver/effects.hpp"
+#include "runtime/driver/exposed_peers.hpp"
 #include "runtime/driver/founding.hpp"
 #include "runtime/driver/leader_contact.hpp"
 #include "runtime/driver/leader_reminder.hpp"
@@ -101,12 +102,12 @@ public:
   void request(request_token token, kv::request content, const principal& by = {});
   /// What needs history. Refused with `feature_level_too_low` as long as a member doesn't know it.
   void request(request_token token, kv::store_request content, const principal& by = {});
-  void request(request_token token, membership::reconfigure_request what);
+  void request(request_token token, membership::reconfigure_request what, const principal& by = {});
   /// Answered by the leader's controller; anybody else shows the way to it.
   void request(request_token token, ops::question question);
   /// Answered when somebody else leads: by this node with the way to the new leader, and by that
   /// one with success. `no_successor` after an election timeout in which nobody took over.
-  void request(request_token token, ops::transfer_request wanted);
+  void request(request_token token, ops::transfer_request wanted, const principal& by = {});
   void request(request_token token, membership::provision_request wanted);
   /// Answered when the cluster is founded, which may be never.
   void request(request_token token, membership::forced_provision_request what);
@@ -152,6 +153,9 @@ public:
   nodes_view table() const;
   std::vector<slow_procedure> slow_procedures() const {
     return procedures_.slow();
+  }
+  std::vector<faulty_procedure> faulty_procedures() const {
+    return procedures_.faulty();
   }
   /// Null if it has no log.
   const raft::core* consensus() const noexcept;
@@ -367,6 +371,7 @@ private:
   // -- procedures (driver_procedures.cpp) ---------------------------------------------------------
   void call(request_token token, kv::procedure_request what, const principal& by);
   void take_turn(procedures::waiting_call call);
+  void record_start(procedures::waiting_call call);
   void follow_log();
   void run(procedures::waiting_call call);
   void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_answer said);
@@ -380,17 +385,25 @@ private:
   void refuse_backlog();
   void tell_procedures();
   void on(const std::string& from, procedure_list& m);
+  std::vector<node_mail> report_fault(const kv::procedure_request& call, bool crashed) const;
+  void on(const std::string& from, faulty_call& m);
   error unknown_procedure(const std::string& name) const;
 
   // -- rights (driver_rights.cpp) -----------------------------------------------------------------
   void change_rights(request_token token, rights::session_change what, const principal& by);
   error refusal_to_enable() const;
+  error refusal_without_tls() const;
   bool may_use_session(const principal& by, kv::session_id session) const;
   enum class allowance : std::uint8_t { for_now, for_good };
   result<allowance> judge_write(const std::optional<kv::write_name>& name, const kv::command& what,
                                 const principal& by);
   result<void> judge_watch(const kv::watch_begin& what) const;
   void follow_rights();
+  bool can_authorize_locally(const principal& by) const;
+  error check_operator(const principal& by) const;
+  bool rejects_exposed_sender(const node_mail& mail);
+  void halt_if_exposed();
+  void on(const std::string& from, tls_required& m);
 
   // -- watches (driver_watches.cpp) ---------------------------------------------------------------
   void serve(const kv::awaited_watch& what);
@@ -438,6 +451,7 @@ private:
   std::string refused_by_; ///< The node that was asked which other cluster it belongs to.
   error other_cluster_;    ///< Of the same name: the last that was met.
   std::uint64_t seeds_asked_ms_;
+  exposed_peers exposed_peers_;
   std::deque<std::string> unregistered_; ///< Nodes that wanted an id while there was no leader.
 
   // -- its part in the cluster --------------------------------------------------------------------

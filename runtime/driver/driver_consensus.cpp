@@ -68,7 +68,8 @@ void driver::on(const std::string& from, raft::envelope& m) {
     // A leader took this node in: its log begins here. Whatever is older than the floor doesn't
     // count, and a log that is being dropped is dropped first.
     if (!from_a_leader(m.content) || m.config <= floor_.version
-        || !writes_.is_durable(drop_sequence_))
+        || !writes_.is_durable(drop_sequence_)
+        || (options_.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted)))
       return;
     start_replica({}, machine::machine{});
   }
@@ -162,6 +163,7 @@ void driver::process_ready() {
     leave_joint();
     replica_->begin_snapshot_if_due(now_ms_);
   }
+  halt_if_exposed();
   if (!takes_part())
     abandon_work();
 }

@@ -47,7 +47,9 @@ void driver::take_turn(procedures::waiting_call call) {
   follow_log();
   const auto& name = call.request.content.name;
   const auto applied = replica_->state.applied().index;
-  if (!replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
+  const bool has_started = call.start == procedures::start_record::committed;
+  if (!has_started
+      && !replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
   if (const auto may = replica_->state.judge_of(call.by).any_user(); !may)
     return refuse(call.token, name_of_call(call.request), may.error());
@@ -55,12 +57,26 @@ void driver::take_turn(procedures::waiting_call call) {
     auto said = procedures::failure_of(unknown_procedure(name));
     return propose(std::move(call), {}, std::move(said));
   }
+  if (!has_started && options_.procedures_without_retry.count(name) != 0)
+    return record_start(std::move(call));
   const log_index readable{applied.value + (replica_->state.is_applying() ? 1 : 0)};
   const auto until = std::max(
     {call.until, leadership_->calls().waiting.wanted_until(call.reads), readable});
   if (until > applied || !procedures_.has_time(name))
     return postpone(std::move(call), std::max(until, applied));
   run(std::move(call));
+}
+
+/// Commits the failure that the call gets if this leader is lost before the result is committed.
+void driver::record_start(procedures::waiting_call call) {
+  if (replica_->state.nodes().feature_level() < kv::without_retry_feature_level)
+    return refuse(call.token, name_of_call(call.request),
+                  below_level(kv::without_retry_feature_level, "procedures without retry"));
+  call.start = procedures::start_record::proposed;
+  propose(std::move(call), {},
+          procedures::failure_of(make_error(
+            errc::procedure_failed, "The call was interrupted at the leader, and its procedure is "
+                                    "not retried. Nothing was written.")));
 }
 
 /// Entries of other kinds are read only now, so they cost nothing where nobody calls.
@@ -81,6 +97,7 @@ void driver::run(procedures::waiting_call call) {
   const auto& calls = leadership_->calls();
   const auto caller = replica_->state.judge_of(call.by);
   procedures::turn turn{replica_->state.store(), calls.ahead, caller, call.request.content.input};
+  turn.fault_report = [this, &call](bool crashed) { return report_fault(call.request, crashed); };
   auto said = procedures_.run(call.request, turn);
   const auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
   auto until = turn.waits_for();
@@ -105,7 +122,8 @@ void driver::propose(procedures::waiting_call call, const kv::txn& writes,
   const auto at = append(
     call.token, name_of_call(asked),
     kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
-                              replica_->state.applied().index, writes, std::move(said)}),
+                              replica_->state.applied().index, writes, std::move(said),
+                              call.start == procedures::start_record::committed}),
     call.by);
   if (!at)
     return refuse(call.token, name_of_call(asked), at.error());
@@ -126,12 +144,36 @@ void driver::finish_call(request_token token, log_index entry, kv::procedure_rep
     calls->proposed_bytes -= asked->request.content.input.size();
     calls->proposed.pop_front();
   }
+  if (asked && asked->start == procedures::start_record::proposed) {
+    asked->start = reply != nullptr ? procedures::start_record::committed
+                                    : procedures::start_record::none;
+    if (reply == nullptr || reply->outcome == errc::none)
+      return postpone(std::move(*asked), entry);
+  }
   if (reply != nullptr)
     answer(token, kv::store_reply{std::move(*reply)});
   else if (asked)
     postpone(std::move(*asked), entry);
   else
     answer(token, kv::reply{not_leader()});
+}
+
+// -- calls that crash or block their node ---------------------------------------------------------
+
+std::vector<node_mail> driver::report_fault(const kv::procedure_request& call, bool crashed) const {
+  const faulty_call report{marker_.cluster,   self(), call.session, call.sequence,
+                           call.content.name, crashed};
+  std::vector<node_mail> out;
+  for (const auto& peer : replica_->core.peers())
+    out.push_back({options_.address, address_of(peer.peer.id), report});
+  return out;
+}
+
+void driver::on(const std::string&, faulty_call& m) {
+  if (replica_ == nullptr || m.cluster != marker_.cluster)
+    return;
+  if (const auto* row = replica_->state.nodes().find(m.from.id))
+    procedures_.quarantine(m, row->name);
 }
 
 // -- what waits -----------------------------------------------------------------------------------

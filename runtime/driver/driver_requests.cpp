@@ -97,6 +97,8 @@ error driver::lack_of_space() const {
 }
 
 void driver::read(request_token token, kv::read_request what, const principal& by) {
+  if (what.level == kv::consistency::local && !can_authorize_locally(by))
+    return answer(token, kv::reply{not_leader()});
   if (what.level == kv::consistency::local && replica_->state.is_applying())
     return replica_->reads.postpone(client_read{token, std::move(what.key), by});
   if (what.level == kv::consistency::local)
@@ -250,11 +252,14 @@ bool driver::knows_address(const std::string& address) const {
 
 // -- operators ------------------------------------------------------------------------------------
 
-void driver::request(request_token token, membership::reconfigure_request what) {
+void driver::request(request_token token, membership::reconfigure_request what,
+                     const principal& by) {
   if (!takes_part())
     return answer(token, membership::reconfigure_reply{make_error(errc::node_halted), false, {}});
   if (!leads())
     return answer(token, membership::reconfigure_reply{not_leader(), false, {}});
+  if (auto refusal = check_operator(by); refusal.code != errc::none)
+    return answer(token, membership::reconfigure_reply{std::move(refusal), false, {}});
   effects_.controller.push_back(membership::intent_received{token, std::move(what)});
 }
 
@@ -278,6 +283,8 @@ void driver::request(request_token token, membership::provision_request wanted) 
     return answer(token, ops::provision_reply{halted_, false, {}});
   if (marker_.id && !(founding_ && founding_->is_writing()))
     return answer(token, ops::provision_reply{{}, false, marker_.cluster});
+  if (options_.versions.kind == node_kind::worker)
+    return answer(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
   if (!founding_ && (founders_.has_list() || founders_.bound())) {
     auto reason = founders_.waits_for();
     if (reason.code == errc::none)

@@ -1,8 +1,11 @@
 // Rights: their changes, and where requests are judged by them (docs/adr/0030).
+#include "quorate/endpoint.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/feature_levels.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::driver {
@@ -26,13 +29,107 @@ void driver::change_rights(request_token token, rights::session_change what, con
 error driver::refusal_to_enable() const {
   if (const auto code = replica_->state.rights().refusal_to_enable(); code != errc::none)
     return make_error(code, "Rights are switched on when there is a user root with the role root.");
-  if (options_.has_plain_port)
-    return make_error(errc::tls_needed);
   for (const auto& [id, row] : replica_->state.nodes().rows())
     if (membership::known_level(row.versions) < rights::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build that knows no rights: upgrade or remove it.");
+  return options_.has_plain_port ? refusal_without_tls() : error{};
+}
+
+// -- auth without TLS -----------------------------------------------------------------------------
+
+/// An exposed node that is down now, and advertises a loopback address, halts when it returns.
+error driver::refusal_without_tls() const {
+  const auto exposed = [](const std::string& node) {
+    return make_error(errc::tls_needed, "The node " + node
+                                          + " is reachable from other machines without TLS. Auth "
+                                            "needs TLS, unless all nodes listen on loopback only.");
+  };
+  if (options_.has_exposed_port)
+    return exposed(options_.name);
+  constexpr std::uint64_t heartbeats = 3;
+  const auto window_ms = std::max(heartbeats * heartbeat_ms(), election_timeout_ms());
+  if (const auto address = exposed_peers_.find_since(now_ms_ - std::min(now_ms_, window_ms));
+      !address.empty())
+    return exposed("at " + address);
+  const auto& nodes = replica_->state.nodes();
+  for (const auto& [id, row] : nodes.rows()) {
+    if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
+      return exposed(row.name);
+    if (membership::known_level(row.versions) < rights::without_tls_feature_level)
+      return make_error(errc::tls_needed, row.name
+                                            + " enforces auth only with TLS: upgrade it, or start "
+                                              "it without a lower --feature-level.");
+  }
   return {};
+}
+
+/// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
+bool driver::rejects_exposed_sender(const node_mail& mail) {
+  if (!options_.has_plain_port || !leads() || !replica_->state.rights().enabled()) {
+    exposed_peers_.observe(mail, now_ms_);
+    return false;
+  }
+  const auto* joiner = std::get_if<membership::register_request>(&mail.message);
+  if (mail.exposed) {
+    send(mail.from, tls_required{marker_.cluster});
+  } else if (joiner != nullptr
+             && membership::known_level(joiner->versions) < rights::without_tls_feature_level) {
+    membership::register_reply reply;
+    reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
+                                                 "level 5 on every node.");
+    send(mail.from, std::move(reply));
+  } else {
+    return false;
+  }
+  counters_.count(errc::tls_needed);
+  return true;
+}
+
+void driver::on(const std::string&, tls_required& m) {
+  if (options_.has_exposed_port && (!marker_.cluster || m.cluster == marker_.cluster))
+    halt(exposed_port_error());
+}
+
+/// Decides when the log has been replayed at the start, and while this node leads. At other times
+/// the node may be replaying a period in which auth was enabled, so the leader decides.
+void driver::halt_if_exposed() {
+  if (!options_.has_exposed_port || replica_ == nullptr)
+    return;
+  auto& replaying_to = replica_->replaying_to;
+  const bool has_replayed = replaying_to && *replaying_to <= replica_->state.applied().index;
+  if (has_replayed)
+    replaying_to.reset();
+  if ((has_replayed || leads()) && replica_->state.rights().enabled())
+    halt(exposed_port_error());
+}
+
+/// Without TLS, a peer that changes the membership has no certificate to prove its role.
+error driver::check_operator(const principal& by) const {
+  if (is_trusted(by) || replica_ == nullptr || !replica_->state.rights().enabled())
+    return {};
+  return make_error(errc::no_user, "Auth is enabled, and a client without TLS has no user. Change "
+                                   "members with etcdctl as root, or disable auth first.");
+}
+
+// -- authorization --------------------------------------------------------------------------------
+
+/// False while the applied state may allow more than the cluster did when this node last served a
+/// request: during the replay after a restart, and while a new replica catches up to its own
+/// admission, which replays the time before auth was enabled.
+bool driver::can_authorize_locally(const principal& by) const {
+  if (is_trusted(by) || leads())
+    return true;
+  const auto& state = replica_->state;
+  const auto* row = state.nodes().find(marker_.id);
+  const bool is_admitted = row != nullptr && row->storage == marker_.storage
+                           && state.nodes().role_of(marker_.id) != node_role::outsider
+                           && state.nodes().version() > floor_.version;
+  if (!is_admitted && !mutated(mutant::new_replica_authorizes_early))
+    return false;
+  return !replica_->replayed_auth.is_pending(
+           state.applied().index, replica_->core.current().last.index, state.rights().enabled())
+         || mutated(mutant::restart_forgets_auth_change);
 }
 
 bool driver::may_use_session(const principal& by, kv::session_id session) const {
@@ -73,8 +170,13 @@ result<void> driver::judge_watch(const kv::watch_begin& what) const {
 /// Behind each entry, so that a watch gets no event from after its right was lost.
 void driver::follow_rights() {
   const auto now = replica_->state.rights().revision();
-  if (std::exchange(replica_->judged_rights, now) != now)
+  if (std::exchange(replica_->judged_rights, now) == now)
+    return;
+  if (!mutated(mutant::watch_outlives_permission))
     watches_.end_refused([this](const kv::watch_begin& what) { return judge_watch(what); });
+  // So a restart without a leader enforces the change, instead of refusing all local reads.
+  if (!mutated(mutant::restart_forgets_auth_change))
+    replica_->core.persist_commit();
 }
 
 } // namespace quorate::driver

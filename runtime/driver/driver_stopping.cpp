@@ -55,7 +55,9 @@ bool driver::hand_over_to(const std::vector<node_id>& successors) {
 
 // -- by an operator -------------------------------------------------------------------------------
 
-void driver::request(request_token token, ops::transfer_request wanted) {
+void driver::request(request_token token, ops::transfer_request wanted, const principal& by) {
+  if (auto refusal = check_operator(by); refusal.code != errc::none)
+    return answer(token, ops::transfer_reply{std::move(refusal), {}});
   const auto refuse = [&](error why) { answer(token, ops::transfer_reply{std::move(why), {}}); };
   if (!takes_part())
     return refuse(make_error(errc::node_halted));

@@ -50,7 +50,11 @@ void driver::request(request_token token, kv::store_request content, const princ
     const auto name = kv::name_of(change->command);
     return propose(token, name, std::move(change->command), by, judged);
   }
-  if (const auto* image = std::get_if<kv::image_request>(&content)) {
+  const auto* image = std::get_if<kv::image_request>(&content);
+  const bool reads_locally = image != nullptr || kv::level_of(content) == kv::consistency::local;
+  if (reads_locally && !can_authorize_locally(by))
+    return answer(token, kv::reply{not_leader()});
+  if (image != nullptr) {
     const auto may = replica_->state.judge_of(by).request(content);
     return may ? copy_image(token, *image) : answer(token, refusal_of(may.error()));
   }

@@ -36,6 +36,8 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     return refuse(not_leader());
   if (!has_history())
     return refuse(without_history());
+  if (!can_authorize_locally(begun.by))
+    return refuse(not_leader());
   if (kv::is_empty(begun.keys))
     return refuse(make_error(errc::invalid_argument, "The watched range is empty."));
   history_needed_ = true; // Also if it pauses before the leader is told next.

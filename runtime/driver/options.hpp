@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,8 +67,12 @@ struct options {
   membership_policy initial_policy; ///< Of the cluster that they found.
   /// What it runs for clients while it leads; null: nothing.
   std::shared_ptr<const procedures::table> procedures;
-  /// Its port takes anybody for an operator, so rights aren't switched on while it leads.
+  /// The names of the procedures whose calls fail instead of running again after a failover.
+  std::set<std::string> procedures_without_retry;
+  /// The node's port has no TLS.
   bool has_plain_port = false;
+  /// The port has no TLS and doesn't listen on loopback only: the node halts while auth is enabled.
+  bool has_exposed_port = false;
   kv::archive_settings archive;
   /// Keys that are erased, and events that watches read, with one turn of the node: some
   /// milliseconds.

@@ -1,6 +1,7 @@
 #include "runtime/driver/outsider.hpp"
 
 #include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/node_kinds.hpp"
 
 #include <algorithm>
 
@@ -78,7 +79,12 @@ membership::join_request outsider::heartbeat(const storage::marker& self, boot_n
   out.cluster = self.cluster;
   out.address = options_.address;
   out.versions = membership::told(options_.versions);
-  out.known = view_.version;
+  // A leader of an earlier release knows no workers, but never admits a node with an outdated view.
+  const bool hides_view = options_.versions.kind == node_kind::worker
+                          && (!view_.own
+                              || view_.own->versions.feature_level
+                                   < membership::worker_feature_level);
+  out.known = hides_view ? config_version{} : view_.version;
   out.wants_join = !view_.own || view_.own->state != node_state::standby;
   out.has_log = has_log;
   return out;

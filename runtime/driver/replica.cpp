@@ -28,8 +28,10 @@ raft::settings consensus_of(const options& with) {
 
 replica::replica(const options& with, raft::boot_state from, machine::machine initial,
                  base::random rng, std::uint64_t now_ms)
-  : core(consensus_of(with), std::move(from), rng),
+  : replayed_auth(from.entries),
+    core(consensus_of(with), std::move(from), rng),
     state(std::move(initial)),
+    replaying_to(core.current().commit),
     settings(with),
     tail(with.log_memory_bytes_min / log_tail_steps),
     snapshot_at(state.applied().index) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
+#include "runtime/driver/auth_replay.hpp"
 #include "runtime/driver/effects.hpp"
 #include "runtime/driver/image_copy.hpp"
 #include "runtime/driver/options.hpp"
@@ -111,6 +112,7 @@ struct replica {
   /// Takes the place of the machine. Refused: an image that can't be read.
   result<void> install(const raft::snapshot& image);
 
+  auth_replay replayed_auth; ///< Before `core`, which takes the entries.
   raft::core core;
   machine::machine state;
   std::deque<raft::entry> unapplied;        ///< Committed behind one that is applied in steps.
@@ -124,6 +126,8 @@ struct replica {
   image_copy copy;
   std::uint64_t judged_rights = 0; ///< The revision of the rights by which watches were judged.
   log_index last_rights_change{};  ///< The last one that this node has proposed.
+  /// The commit index at the start, until the node has applied that much.
+  std::optional<log_index> replaying_to;
 
   // -- how much there is of the log ---------------------------------------------------------------
 

@@ -37,6 +37,9 @@ struct claim_in {
   claimed_sender operator()(const procedure_list& m) const {
     return {m.cluster, m.from, {}};
   }
+  claimed_sender operator()(const faulty_call& m) const {
+    return {m.cluster, m.from, {}};
+  }
   claimed_sender operator()(const kv::archive_message& m) const {
     return {m.cluster, m.from, {}};
   }

@@ -66,6 +66,8 @@ constexpr std::uint16_t second_format = 2;
 constexpr std::uint16_t third_format = 3;
 /// A principal, and a command of another format behind it. It is its own first byte.
 constexpr char format_with_principal = 4;
+/// Of a procedure's entry with `replaces_answer`, which 0.3.0 doesn't know.
+constexpr std::uint16_t replacing_format = 5;
 
 /// Where `Content` stands in a variant: so it is written.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -107,6 +109,8 @@ result<command> read_plain_command(const shared_bytes& from) {
   in.value(found); // A failure is remembered by the decoder.
   if (const auto whole = in.finish(); !whole)
     out = whole.error();
+  else if (found.format == replacing_format && found.content.index() == session_procedure_index)
+    std::get<session_procedure>(found.content).replaces_answer = true;
   else if (found.format != format_for(found))
     out = make_error(errc::malformed, "The command has format " + std::to_string(found.format)
                                         + ", which this build doesn't know.");
@@ -128,7 +132,8 @@ shared_bytes make_housekeeping(housekeeping what) {
 }
 
 shared_bytes make_procedure_entry(session_procedure what) {
-  return encoded(third_format, std::move(what));
+  const auto format = what.replaces_answer ? replacing_format : third_format;
+  return encoded(format, std::move(what));
 }
 
 shared_bytes make_rights_entry(rights::session_change what) {
@@ -185,7 +190,9 @@ std::optional<write_name> name_of(const shared_bytes& command) {
 }
 
 bool changes_rights(const shared_bytes& command) {
-  const auto bytes = command.view();
+  auto bytes = command.view();
+  if (principal who; has_principal(bytes))
+    bytes = behind_principal(bytes, who);
   return bytes.size() >= 2 && bytes[0] == char{third_format}
          && bytes[1] == char{rights_change_index};
 }

@@ -56,7 +56,7 @@ result<command> read_command(const shared_bytes& from, principal& who);
 /// Reads no more of it than that: O(1). None: it isn't a write.
 std::optional<write_name> name_of(const shared_bytes& command);
 
-/// Of a command without a principal. O(1).
+/// O(1).
 bool changes_rights(const shared_bytes& command);
 
 /// The key that it writes, or the first one; a part of `command`. Empty: it isn't a write, or one

@@ -14,6 +14,17 @@ inline constexpr std::string_view own_keys = "_quorate/1/";
 /// What users put into queues, which is data like any other.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
 
+/// The presence entries: one key for each process that takes part in sharding or queues.
+inline constexpr std::string_view process_keys = "_quorate/1/process/";
+
+/// Never written. A role with a permission for exactly this key is *confined*: its write permission
+/// for `process_keys` covers only its user's entries (runtime/rights/process_owners.hpp).
+inline constexpr std::string_view own_processes_only_key = "_quorate/1/own-processes-only";
+
+constexpr bool is_process_key(std::string_view key) noexcept {
+  return key.substr(0, process_keys.size()) == process_keys;
+}
+
 /// Whether the key may still be written when the data of clients takes all its memory.
 constexpr bool has_reserve(std::string_view key) noexcept {
   return key.substr(0, own_keys_prefix.size()) == own_keys_prefix

@@ -76,7 +76,8 @@ sessions::turn sessions::take_turn_in(session& state, numbered command, Do now) 
   if (command.sequence < state.low_water)
     return {errc::outcome_unknown, nullptr};
   const auto known = state.answers.find(command.sequence);
-  if (known != state.answers.end() && !mutated(mutant::session_executes_again))
+  if (known != state.answers.end() && !command.replaces_answer
+      && !mutated(mutant::session_executes_again))
     return {errc::none, &known->second};
   if (std::optional<answer> made = now()) {
     remember(state, command.sequence, std::move(*made));
@@ -165,8 +166,9 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
       return std::nullopt;
     return answer_of(*out);
   };
-  const auto taken = take_turn({call.session, call.sequence, call.ack_below, as.owner}, log_time_ms,
-                               now);
+  const auto taken = take_turn(
+    {call.session, call.sequence, call.ack_below, as.owner, call.replaces_answer}, log_time_ms,
+    now);
   // Whoever has seen the writes of an outdated entry is outdated already.
   if (lacks_writes && !is_outdated)
     last_refused_procedure_ = index;

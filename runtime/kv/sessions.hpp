@@ -173,6 +173,7 @@ private:
     std::uint64_t sequence = 0;
     std::uint64_t ack_below = 0;
     const std::string* owner = nullptr; ///< As in `admission`.
+    bool replaces_answer = false;
   };
   /// What is answered without doing anything: why, or the first answer. Neither: it was done now.
   struct turn {

@@ -20,7 +20,8 @@ constexpr std::size_t steps_in_all_max = 8 * limits::txn_steps_max;
 
 /// What the steps of a branch may change. The blocks that they name count with both branches.
 struct touched {
-  std::vector<std::string_view> puts; ///< In order, each once.
+  std::vector<std::string_view> puts;    ///< In order, each once.
+  std::vector<std::string_view> updates; ///< The puts that need the key to exist.
   std::vector<const key_range*> erasures;
 };
 
@@ -29,6 +30,8 @@ class branch_check {
 public:
   void add(const put_step& x) {
     puts_.emplace_back(x.key, step_);
+    if (x.keep_value || x.keep_lease)
+      updates_.emplace_back(x.key, step_);
   }
   void add(const erase_step& x) {
     erasures_.emplace_back(&x.keys, step_);
@@ -36,6 +39,8 @@ public:
   void add(const touched& inner) {
     for (const auto key : inner.puts)
       puts_.emplace_back(key, step_);
+    for (const auto key : inner.updates)
+      updates_.emplace_back(key, step_);
     for (const auto* keys : inner.erasures)
       erasures_.emplace_back(keys, step_);
   }
@@ -52,10 +57,14 @@ public:
         return twice(key);
       out.puts.push_back(key);
     }
+    std::sort(updates_.begin(), updates_.end());
+    for (const auto& update : updates_)
+      out.updates.push_back(update.first);
     for (const auto& [keys, step] : erasures_) {
-      auto next = std::lower_bound(puts_.begin(), puts_.end(),
+      const auto& conflicting = keys->to.empty() ? updates_ : puts_;
+      auto next = std::lower_bound(conflicting.begin(), conflicting.end(),
                                    std::pair{std::string_view{keys->from}, std::size_t{0}});
-      for (; next != puts_.end() && in(*keys, next->first); ++next)
+      for (; next != conflicting.end() && in(*keys, next->first); ++next)
         if (next->second != step)
           return twice(next->first);
       out.erasures.push_back(keys);
@@ -73,6 +82,7 @@ private:
 
   std::size_t step_ = 0;
   std::vector<std::pair<std::string_view, std::size_t>> puts_; ///< With the step that does it.
+  std::vector<std::pair<std::string_view, std::size_t>> updates_;
   std::vector<std::pair<const key_range*, std::size_t>> erasures_;
 };
 
@@ -165,6 +175,26 @@ result<void> check_parts(const txn_block& x) {
   return {};
 }
 
+/// Keys and values only: the leader also checks the size of the encoded request.
+std::size_t payload_bytes_of(const txn& transaction) {
+  const auto of_range = [](const key_range& x) { return x.from.size() + x.to.size(); };
+  std::size_t out = 0;
+  for (const auto& block : transaction.blocks) {
+    for (const auto& condition : block.when)
+      out += of_range(condition.keys) + condition.value.size();
+    for (const auto* branch : {&block.then, &block.otherwise})
+      for (const auto& step : *branch) {
+        if (const auto* put = std::get_if<put_step>(&step))
+          out += put->key.size() + put->value.size();
+        else if (const auto* erase = std::get_if<erase_step>(&step))
+          out += of_range(erase->keys);
+        else if (const auto* range = std::get_if<range_query>(&step))
+          out += of_range(range->keys);
+      }
+  }
+  return out;
+}
+
 result<touched> check_branch(const std::vector<txn_step>& steps,
                              const std::vector<touched>& inner) {
   branch_check out;
@@ -189,6 +219,8 @@ bool writes(const txn& transaction) {
 }
 
 result<void> check_txn(const txn& transaction) {
+  if (auto fits = check_request_size(payload_bytes_of(transaction)); !fits)
+    return fits;
   if (is_simple(transaction))
     return check_parts(transaction.blocks.front());
   if (auto shape = check_shape(transaction); !shape)
@@ -207,6 +239,8 @@ result<void> check_txn(const txn& transaction) {
     auto& all = inner[i];
     std::set_union(then->puts.begin(), then->puts.end(), otherwise->puts.begin(),
                    otherwise->puts.end(), std::back_inserter(all.puts));
+    std::set_union(then->updates.begin(), then->updates.end(), otherwise->updates.begin(),
+                   otherwise->updates.end(), std::back_inserter(all.updates));
     all.erasures = std::move(then->erasures);
     all.erasures.insert(all.erasures.end(), otherwise->erasures.begin(), otherwise->erasures.end());
   }

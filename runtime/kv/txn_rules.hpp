@@ -21,9 +21,12 @@ bool has_step(const txn& what, Predicate is) {
 bool writes(const txn& transaction);
 
 /// By etcd's rule, a transaction changes a key once at most: no two puts of a key, and no erasure
-/// that covers one, in steps that may both be taken. Errors: `duplicate_key`; `invalid_argument`
-/// for too many steps or comparisons, those of the blocks around counted, and for blocks that
-/// aren't named by one earlier step each; those of keys and values. O(steps²), and steps are few.
+/// that covers one, in steps that may both be taken. As in etcd, an erasure without an upper bound
+/// may cover a put, unless the put keeps the key's value or lease.
+///
+/// Errors: `duplicate_key`; `invalid_argument` for too many steps or comparisons, those of the
+/// blocks around counted, and for blocks that aren't named by one earlier step each; those of keys
+/// and values; `value_too_large` beyond `limits::request_bytes_max`. O(steps²), and steps are few.
 result<void> check_txn(const txn& transaction);
 
 } // namespace quorate::kv

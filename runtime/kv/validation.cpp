@@ -1,5 +1,6 @@
 #include "runtime/kv/validation.hpp"
 
+#include "runtime/base/mutants.hpp"
 #include "runtime/base/procedure_names.hpp"
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -134,6 +135,8 @@ result<void> check(const txn_read_request& x) {
 }
 
 result<void> check(const change_request& x, command* read = nullptr) {
+  if (auto fits = check_request_size(x.command.size()); !fits)
+    return fits;
   auto content = read_change_request(x);
   if (!content)
     return content.error();
@@ -177,6 +180,8 @@ result<void> check(const rights::session_change& x) {
 }
 
 result<void> check(const rights::question& x) {
+  if (x.name.size() > limits::key_bytes_max)
+    return too_large(errc::key_too_large, "name", x.name.size(), limits::key_bytes_max);
   return check_level(x.level);
 }
 
@@ -193,6 +198,12 @@ result<void> check_key(std::string_view key, const sizes& most) {
 result<void> check_value(std::string_view value, const sizes& most) {
   if (value.size() > most.value)
     return too_large(errc::value_too_large, "value", value.size(), most.value);
+  return {};
+}
+
+result<void> check_request_size(std::size_t bytes) {
+  if (bytes > limits::request_bytes_max && !mutated(mutant::oversized_entry_appended))
+    return too_large(errc::value_too_large, "transaction", bytes, limits::request_bytes_max);
   return {};
 }
 

@@ -43,6 +43,9 @@ consistency level_of(const store_request& what) noexcept;
 /// a level. O(steps²).
 result<void> check_request(const store_request& what, command* read = nullptr);
 result<void> check_change(const change& what);
+
+/// `value_too_large` if a transaction of that size doesn't fit into a log entry.
+result<void> check_request_size(std::size_t bytes);
 /// `invalid_argument` for a name that no procedure can have, `value_too_large`. O(1).
 result<void> check_invocation(const invocation& what);
 /// `invalid_argument`, `key_too_large`. O(1).

@@ -21,20 +21,23 @@ namespace {
 constexpr std::uint16_t image_format = 1;
 /// From the first change of rights on, which stand behind all that.
 constexpr std::uint16_t format_with_rights = 2;
+/// While presence entries have owners, which follow the rights.
+constexpr std::uint16_t format_with_owners = 3;
 
 template <class Store>
 result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Store& store,
                         kv::sessions& sessions, membership::nodes_table& table,
-                        rights::registry& users) {
+                        rights::registry& users, rights::process_owners& owners) {
   base::decoder f{image};
   std::uint16_t format = 0;
-  if (f.value(format) && format != image_format && format != format_with_rights)
+  if (f.value(format) && (format < image_format || format > format_with_owners))
     return make_error(errc::malformed, "the snapshot has format " + std::to_string(format)
                                          + ", and this build knows formats up to "
-                                         + std::to_string(format_with_rights));
+                                         + std::to_string(format_with_owners));
   // The decoder notes a failure, and `finish` returns it.
   static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
-                    && (format == image_format || users.load(f)));
+                    && (format == image_format || users.load(f))
+                    && (format != format_with_owners || owners.load(f)));
   return f.finish();
 }
 
@@ -53,13 +56,17 @@ result<outline> outline_of(std::string_view image) {
   std::uint64_t log_time_ms = 0;
   kv::sessions sessions;
   membership::nodes_table table;
-  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, out.rights); !whole)
+  rights::process_owners owners;
+  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, out.rights, owners);
+      !whole)
     return whole.error();
   return out;
 }
 
 void machine::write_head(base::encoder& f) const {
-  f.value(rights_.revision() != 0 ? format_with_rights : image_format);
+  f.value(!process_owners_.empty()  ? format_with_owners
+          : rights_.revision() != 0 ? format_with_rights
+                                    : image_format);
   f.value(log_time_ms_);
 }
 
@@ -68,6 +75,8 @@ void machine::write_tail(base::encoder& f) const {
   f.value(nodes_.table());
   if (rights_.revision() != 0)
     rights_.save(f);
+  if (!process_owners_.empty())
+    process_owners_.save(f);
 }
 
 std::string machine::image() const {
@@ -115,7 +124,7 @@ result<machine> machine::load(std::string_view image, raft::log_position at) {
   machine out;
   membership::nodes_table table;
   if (auto whole = read_image(image, out.log_time_ms_, out.store_, out.sessions_, table,
-                              out.rights_);
+                              out.rights_, out.process_owners_);
       !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
@@ -178,13 +187,11 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
     return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content)) {
-    if (!erases_a_range(change->content) || nodes_.feature_level() < archive_feature_level)
-      return sessions_.execute(std::move(*change), log_time_ms_, store_, as);
-    const entry_in_steps entry{{next.index, next.entry_term},
-                               change->session,
-                               change->sequence,
-                               state_hash_at(time_before_ms)};
-    return apply_erasure(entry, std::move(*change), as, erased_at_once);
+    const auto claimable = claimable_processes(who, change->content);
+    auto done = apply_change(next, std::move(*change), as, time_before_ms, erased_at_once);
+    for (const auto& key : claimable)
+      process_owners_.record(store_, key, who.user);
+    return done;
   }
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
     auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_, as);
@@ -198,6 +205,35 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
   else
     store_.execute(std::get<kv::housekeeping>(command->content));
   return {};
+}
+
+outcome machine::apply_change(const raft::entry& next, kv::session_change change,
+                              const kv::admission& as, std::uint64_t time_before_ms,
+                              std::size_t erased_at_once) {
+  if (!erases_a_range(change.content) || nodes_.feature_level() < archive_feature_level)
+    return sessions_.execute(std::move(change), log_time_ms_, store_, as);
+  const entry_in_steps entry{
+    {next.index, next.entry_term}, change.session, change.sequence, state_hash_at(time_before_ms)};
+  return apply_erasure(entry, std::move(change), as, erased_at_once);
+}
+
+std::vector<std::string> machine::claimable_processes(const principal& who,
+                                                      const kv::change& change) const {
+  const auto* transaction = std::get_if<kv::txn>(&change);
+  if (transaction == nullptr || who.user.empty() || rights_.revision() == 0
+      || nodes_.feature_level() < rights::process_owners_feature_level)
+    return {};
+  return rights::process_owners::vacant_in(store_, *transaction);
+}
+
+rights::judge machine::judge_of(const principal& who) const {
+  if (is_trusted(who) || !rights_.enabled()
+      || nodes_.feature_level() < rights::process_owners_feature_level)
+    return {rights_, store_.leases(), who};
+  const auto is_node_name = [this](const std::string& name) {
+    return nodes_.find_name(name) != nullptr;
+  };
+  return {rights_, store_.leases(), who, {&process_owners_, &store_, is_node_name}};
 }
 
 outcome machine::apply_erasure(entry_in_steps entry, kv::session_change change,
@@ -307,6 +343,8 @@ std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
   sum.add(nodes_.current_digest().value);
   if (rights_.revision() != 0) // Else it is the hash of 0.2.0.
     sum.add(rights_.state_hash());
+  if (!process_owners_.empty()) // Else it is the hash of 0.3.0.
+    sum.add(process_owners_.state_hash());
   return sum.value();
 }
 

@@ -160,9 +160,7 @@ public:
     return rights_;
   }
   /// By the present state. `who` outlives it.
-  rights::judge judge_of(const principal& who) const {
-    return {rights_, store_.leases(), who};
-  }
+  rights::judge judge_of(const principal& who) const;
   const membership::nodes_config& nodes() const noexcept {
     return nodes_;
   }
@@ -197,6 +195,10 @@ private:
   outcome apply_command(const raft::entry& next, std::size_t erased_at_once);
   outcome apply_erasure(entry_in_steps entry, kv::session_change change, const kv::admission& as,
                         std::size_t erased_at_once);
+  outcome apply_change(const raft::entry& next, kv::session_change change, const kv::admission& as,
+                       std::uint64_t time_before_ms, std::size_t erased_at_once);
+  std::vector<std::string> claimable_processes(const principal& who,
+                                               const kv::change& change) const;
   kv::change_result change_rights(const rights::change& what, log_index at);
   outcome apply_membership(const raft::entry& next);
 
@@ -205,6 +207,7 @@ private:
   kv::store store_;
   kv::sessions sessions_;
   rights::registry rights_;
+  rights::process_owners process_owners_;
   membership::nodes_config nodes_;
   std::optional<image_in_steps> image_;
   std::optional<entry_in_steps> applying_;

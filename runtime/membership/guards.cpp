@@ -2,7 +2,9 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
+#include "runtime/membership/policy.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -180,6 +182,16 @@ bool structural_guard(guard g, const move& subject, const guard_context& context
   }
 }
 
+/// `subject` is a learner that is promoted, or a member that is replaced.
+bool keeps_durability(const move& subject, const guard_context& context) {
+  const auto& config = *context.config;
+  if (subject.to == position::member_voter)
+    return may_fill_free_place(config, subject.id);
+  return std::all_of(context.members_after.begin(), context.members_after.end(), [&](node_id id) {
+    return config.members().count(id) != 0 || may_replace(config, subject.id, id);
+  });
+}
+
 bool observed_guard(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
@@ -200,7 +212,8 @@ bool observed_guard(guard g, const move& subject, const guard_context& context) 
     return live_majority(config.members(), context);
   case guard::stuck:
     return (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.transition_timeout_ms)
-           || seen.stuck_ms(subject.id) >= policy.transition_timeout_ms;
+           || seen.stuck_ms(subject.id) >= policy.transition_timeout_ms
+           || displaced_learner(config, seen) == subject.id;
   case guard::dead:
     return (row != nullptr && row->lost)
            || (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.replace_after_ms);
@@ -217,7 +230,11 @@ bool observed_guard(guard g, const move& subject, const guard_context& context) 
   case guard::not_paused:
     return paused_ms(config, seen) == 0;
   case guard::long_gone:
-    return seen.gone(subject.id) && seen.absent_ms(subject.id) >= forget_after_ms(policy);
+    return seen.gone(subject.id) && seen.absent_ms(subject.id) >= forget_after_ms(policy, row);
+  case guard::not_a_worker:
+    return row == nullptr || row->versions.kind != node_kind::worker;
+  case guard::durability_kept:
+    return keeps_durability(subject, context);
   default:
     return true;
   }

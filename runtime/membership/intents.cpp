@@ -2,6 +2,8 @@
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/node_kinds.hpp"
+#include "runtime/membership/policy.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -10,15 +12,14 @@ namespace quorate::membership {
 
 namespace {
 
-/// The learner that can take a member's place at once: the one that has been caught up longest.
+/// The learner that can take a member's place at once: the policy's first candidate.
 std::vector<node_id> substitute(const nodes_config& config, const observations& seen,
                                 node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
     return {};
-  node_id best{};
-  for (auto id : config.learners())
-    if (seen.caught_up(id) && (!best || seen.caught_up_ms(id) > seen.caught_up_ms(best)))
-      best = id;
+  const auto ready = candidates(config, seen);
+  const auto best = !ready.empty() && may_replace(config, for_member, ready.front()) ? ready.front()
+                                                                                     : node_id{};
   // Where there are more members than wanted, nobody needs to take the place.
   if (!best || config.members().size() > config.policy().target_members)
     return {};

@@ -23,4 +23,13 @@ std::vector<node_id> candidates(const nodes_config& config, const observations& 
 bool waits_for_a_second(const nodes_config& config, const observations& seen,
                         const std::vector<node_id>& ready);
 
+/// The in-memory learner whose place a waiting durable node needs, since only the durable node can
+/// replace a durable voter. None if there is no such pair.
+node_id displaced_learner(const nodes_config& config, const observations& seen);
+
+/// How long a worker is unresponsive before its row is removed.
+std::uint64_t forget_worker_after_ms(const membership_policy& policy);
+/// Likewise for any outsider, by its kind. `row` may be null.
+std::uint64_t forget_after_ms(const membership_policy& policy, const node_record* row);
+
 } // namespace quorate::membership

@@ -82,6 +82,8 @@ constexpr guard_name guard_names[] = {
   {guard::identity_silent, "identity_silent", errc::name_taken},
   {guard::not_paused, "not_paused", errc::controller_paused},
   {guard::long_gone, "long_gone", errc::not_dead},
+  {guard::not_a_worker, "not_a_worker", errc::is_worker},
+  {guard::durability_kept, "durability_kept", errc::not_durable},
 };
 
 const guard_name& entry_of(guard g) noexcept {
@@ -140,6 +142,7 @@ constexpr wrong_table wrong_tables[] = {
   {mutant::leader_released, [](rules& x) { drop(x, guard::not_the_leader); }},
   {mutant::live_name_taken_over, [](rules& x) { drop(x, guard::identity_silent); }},
   {mutant::pause_ignored, [](rules& x) { drop(x, guard::not_paused); }},
+  {mutant::worker_admitted, [](rules& x) { drop(x, guard::not_a_worker); }},
   {mutant::last_member_unguarded,
    [](rules& x) {
      drop(x, guard::member_remains);

@@ -79,7 +79,8 @@ enum class guard : std::uint8_t {
   caught_up,          ///< A live learner whose log is as good as the leader's.
   live_quorum,        ///< A majority of the resulting voters is live.
   live_quorum_before, ///< And of the present ones.
-  stuck,          ///< A learner unreachable, or behind without progress, for `transition_timeout`.
+  stuck, ///< A learner unreachable, or behind without progress, for `transition_timeout`;
+  ///< or an in-memory learner whose place a durable node needs.
   dead,           ///< A member silent for `replace_after`, or lost.
   replacement_on, ///< `replace_after` isn't off.
   leader_settled, ///< The leader has observed for `leader_settle`.
@@ -88,6 +89,9 @@ enum class guard : std::uint8_t {
   identity_silent, ///< Nobody has spoken under the id for as long as any live node would have.
   not_paused,      ///< Automation isn't paused.
   long_gone,       ///< An outsider silent for `forget_after_ms`.
+  not_a_worker,    ///< The node doesn't have the role `worker`.
+  durability_kept, ///< No in-memory node gets a vote that belongs to a durable one
+                   ///< (node_kinds.hpp).
 };
 
 /// The code with which a failing guard refuses.
@@ -120,7 +124,7 @@ struct transition_rule {
   initiators by;
   std::uint16_t feature_level = 1; ///< Rows above the cluster's level, before and after the change,
                                    ///< don't exist yet.
-  std::array<guard, 7> guards{};   ///< In the order of checking; filled up with `none`.
+  std::array<guard, 8> guards{};   ///< In the order of checking; filled up with `none`.
 };
 
 namespace table_words {
@@ -145,15 +149,15 @@ inline constexpr auto lifecycle_table = [] {
     transition_rule{e::register_node, p::unknown,            p::auto_join_outsider, node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
     transition_rule{e::register_node, p::unknown,            p::standby_outsider,   node,   1, {g::cluster_name_same, g::fingerprint_same, g::protocol_overlaps, g::name_free, g::storage_id_free}},
 
-    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::room, g::feature_level, g::stable, g::record_current, g::not_paused}},
-    transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::within_target, g::caught_up, g::live_quorum, g::not_paused}},
+    transition_rule{e::admit,         p::auto_join_outsider, p::auto_join_learner,  policy, 1, {g::not_a_worker, g::room, g::feature_level, g::stable, g::record_current, g::not_paused}},
+    transition_rule{e::promote,       p::auto_join_learner,  p::member_voter,       policy, 1, {g::within_target, g::caught_up, g::live_quorum, g::not_paused, g::durability_kept}},
     transition_rule{e::give_up,       p::auto_join_learner,  p::auto_join_outsider, policy, 1, {g::stuck, g::not_paused}},
 
-    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::one_for_one, g::replacement_on, g::dead, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused}},
+    transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::one_for_one, g::replacement_on, g::dead, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused, g::durability_kept}},
     transition_rule{e::replace,       p::member_voter,       p::auto_join_outsider, op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::standby_outsider,   op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
     transition_rule{e::replace,       p::member_voter,       p::removed,            op,     1, {g::named_by_operator, g::one_for_one, g::live_quorum, g::live_quorum_before}},
-    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::one_for_one, g::replacement_on, g::disk_lost, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused}},
+    transition_rule{e::replace,       p::member_voter,       p::removed,            policy, 2, {g::one_for_one, g::replacement_on, g::disk_lost, g::leader_settled, g::budget_left, g::live_quorum, g::not_paused, g::durability_kept}},
     transition_rule{e::replace,       p::auto_join_learner,  p::member_voter,       both,   1, {g::one_for_one, g::caught_up}},
 
     transition_rule{e::release,       p::member_voter,       p::auto_join_outsider, policy, 1, {g::beyond_target, g::not_the_leader, g::live_quorum, g::not_paused}},

@@ -50,6 +50,11 @@ node_rows who_and_where() {
     option<&node_options::parked>(
       {"parked", "parked", "Register as standby: the node waits until an operator activates it."},
       flag()),
+    option<&node_options::role>(
+      {"role", "role",
+       "server: the node may become a learner and a voter; worker: it never does, and its row is "
+       "removed soon after it stops."},
+      word(text_form::node_role)),
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
        "The nodes that found the cluster together, the same list on all of them, this one included "
@@ -92,9 +97,9 @@ node_rows data() {
     snapshot_log_ratio_row<node_options>(),
     option<&node_options::feature_level>(
       {"feature-level", "feature_level",
-       "The newest feature level that the node takes part in. 3 holds the cluster where each node "
-       "can go back to release 0.2.0; 2, to 0.1.0: it has no ranges, transactions, watches and "
-       "leases."},
+       "The newest feature level that the node takes part in. 4 holds the cluster where each node "
+       "can go back to release 0.3.0; 3, to 0.2.0; 2, to 0.1.0: it has no ranges, transactions, "
+       "watches and leases."},
       count_between(2, membership::this_build.feature_level)),
   };
 }
@@ -187,6 +192,10 @@ result<void> check_together(const node_options& options, const naming& called) {
     return valid;
   if (auto valid = check_founding(options, called); !valid)
     return valid;
+  if (options.role == "worker" && (options.parked || !options.initial_nodes.empty()))
+    return disagreement(called("role") + " is worker, which never becomes a member; give "
+                        + called("seeds") + ", and neither " + called("initial-nodes") + " nor "
+                        + called("parked") + '.');
   const auto address = options.listen_address();
   const auto listen = parse_endpoint(address);
   if (!listen)

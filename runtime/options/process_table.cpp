@@ -52,7 +52,7 @@ std::vector<row<process_options>> all_process_rows() {
         path()),
       option<&process_options::etcd_jwt_public_key>(
         {"etcd-jwt-public-key", "etcd_jwt_public_key",
-         "The public key that checks JWTs; given alone, they are made elsewhere."},
+         "The public key that checks JWTs; by default, that of the private key. Given alone, JWTs are made elsewhere."},
         path()),
       option<&process_options::etcd_jwt_method>(
         {"etcd-jwt-method", "etcd_jwt_method", "How JWTs are signed."},

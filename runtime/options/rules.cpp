@@ -47,6 +47,8 @@ std::vector<std::string> words_of(text_form form) {
     return {"text", "json"};
   if (form == text_form::tls_mode)
     return {"mutual", "server", "off"};
+  if (form == text_form::node_role)
+    return {"server", "worker"};
   if (form == text_form::jwt_method)
     return {"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "HS256", "HS384", "HS512"};
   return {};
@@ -173,6 +175,7 @@ std::string range_of(const rule& allowed) {
   case text_form::log_format:
   case text_form::tls_mode:
   case text_form::jwt_method:
+  case text_form::node_role:
     return one_of(words_of(allowed.form));
   case text_form::reachable:
     return "host:port or [ipv6]:port";

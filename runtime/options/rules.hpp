@@ -28,6 +28,7 @@ enum class text_form : std::uint8_t {
   knob,          ///< A knob of the policy with its value: `target_members=5`.
   tls_mode,      ///< `mutual`, `server` or `off`.
   jwt_method,    ///< `RS256` and the like.
+  node_role,     ///< `server` or `worker`.
 };
 
 struct rule {

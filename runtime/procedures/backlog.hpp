@@ -22,6 +22,10 @@
 
 namespace quorate::procedures {
 
+/// For a procedure that is not retried after a failover. Before such a procedure runs, its session
+/// gets a provisional failure, which is the reply that a later leader finds.
+enum class start_record : std::uint8_t { none, proposed, committed };
+
 struct waiting_call {
   membership::request_token token{};
   kv::procedure_request request;
@@ -29,6 +33,7 @@ struct waiting_call {
   log_index until{};         ///< It runs when that is applied.
   std::uint64_t arrival = 0; ///< Its place in the backlog; 0: it hasn't had one.
   principal by{};
+  start_record start = start_record::none;
 };
 
 struct held_write {

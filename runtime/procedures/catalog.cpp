@@ -62,24 +62,42 @@ bool catalog::has_time(const std::string& name) const {
 }
 
 kv::procedure_answer catalog::run(const kv::procedure_request& call, turn& in) {
-  const auto is_this = [&call](const kv::write_name& x) {
-    return x.session == call.session && x.sequence == call.sequence;
-  };
-  if (std::any_of(fatal_calls_.begin(), fatal_calls_.end(), is_this))
-    return failure_of(make_error(errc::procedure_failed,
-                                 "This call has kept its node busy for longer than an election "
-                                 "timeout, and isn't run again."));
+  const kv::write_name name{call.session, call.sequence};
+  if (const auto* fatal = find_fatal(name))
+    return failure_of(
+      make_error(errc::procedure_failed, "This call " + fatal->reason + ", and isn't run again."));
   auto [returned, took_us] = all_->at(call.content.name)(in);
-  if (took_us >= fatal_us_) {
-    if (fatal_calls_.size() == fatal_calls_max)
-      fatal_calls_.erase(fatal_calls_.begin());
-    fatal_calls_.push_back({call.session, call.sequence});
-  }
+  if (took_us >= fatal_us_)
+    add_fatal(name, "has kept its node busy for longer than an election timeout");
   auto out = answer_of(std::move(returned), in);
   auto& of = records_[call.content.name];
   count_run(of, took_us);
   of.failures += out.failure != errc::none && !in.waits_for() ? 1 : 0;
   return out;
+}
+
+void catalog::quarantine(const faulty_call& report, const std::string& node) {
+  const kv::write_name name{report.session, report.sequence};
+  if (find_fatal(name) != nullptr)
+    return;
+  add_fatal(name, (report.crashed ? "crashed the node " : "blocked the node ") + node);
+  if (!has(report.procedure))
+    return;
+  auto& faults = faults_[report.procedure];
+  faults = {report.procedure, faults.calls + 1, node, report.crashed};
+}
+
+const catalog::fatal_call* catalog::find_fatal(const kv::write_name& name) const {
+  for (const auto& call : fatal_calls_)
+    if (call.name.session == name.session && call.name.sequence == name.sequence)
+      return &call;
+  return nullptr;
+}
+
+void catalog::add_fatal(const kv::write_name& name, std::string reason) {
+  if (fatal_calls_.size() == fatal_calls_max)
+    fatal_calls_.erase(fatal_calls_.begin());
+  fatal_calls_.push_back({name, std::move(reason)});
 }
 
 void catalog::count_run(record& of, std::uint64_t took_us) const {
@@ -106,6 +124,8 @@ void catalog::add_counters(std::vector<counter>& to) const {
   for (const auto& [which, value] : columns)
     for (const auto& [name, of] : records_)
       add(to, which, of.*value, name);
+  for (const auto& [name, faults] : faults_)
+    add(to, metric::procedure_faults_total, faults.calls, name);
 }
 
 std::vector<slow_procedure> catalog::slow() const {
@@ -113,6 +133,14 @@ std::vector<slow_procedure> catalog::slow() const {
   for (const auto& [name, of] : records_)
     if (of.slow_runs != 0)
       out.push_back({name, of.slow_runs, of.longest_us / 1'000});
+  return out;
+}
+
+std::vector<faulty_procedure> catalog::faulty() const {
+  std::vector<faulty_procedure> out;
+  out.reserve(faults_.size());
+  for (const auto& entry : faults_)
+    out.push_back(entry.second);
   return out;
 }
 

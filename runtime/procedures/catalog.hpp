@@ -9,6 +9,7 @@
 #include "quorate/node_troubles.hpp"
 #include "quorate/result.hpp"
 #include "quorate/status.hpp"
+#include "messages/node.hpp"
 #include "messages/procedure.hpp"
 #include "runtime/kv/commands.hpp"
 
@@ -54,11 +55,14 @@ public:
   /// Runs one that it has. A call that has cost the leadership once fails without a run: its client
   /// repeats it, and it would do so again.
   kv::procedure_answer run(const kv::procedure_request& call, turn& in);
+  /// Another node has reported that this call crashed or blocked it: `run` fails the call.
+  void quarantine(const faulty_call& report, const std::string& node);
   /// Its last run didn't count.
   void count_wait(const std::string& name);
 
   void add_counters(std::vector<counter>& to) const;
   std::vector<slow_procedure> slow() const;
+  std::vector<faulty_procedure> faulty() const;
 
 private:
   struct record {
@@ -72,12 +76,20 @@ private:
     std::uint64_t turn_us = 0; ///< and for how long.
   };
 
+  struct fatal_call {
+    kv::write_name name;
+    std::string reason;
+  };
+
   void count_run(record& of, std::uint64_t took_us) const;
+  const fatal_call* find_fatal(const kv::write_name& name) const;
+  void add_fatal(const kv::write_name& name, std::string reason);
 
   std::shared_ptr<const table> all_;
   std::uint64_t fatal_us_;
-  std::map<std::string, record> records_;   ///< Of those that have run.
-  std::vector<kv::write_name> fatal_calls_; ///< The latest ones.
+  std::map<std::string, record> records_;          ///< Of those that have run.
+  std::vector<fatal_call> fatal_calls_;            ///< The latest ones.
+  std::map<std::string, faulty_procedure> faults_; ///< As reported by other nodes.
   std::uint64_t turn_ = 0;
 };
 

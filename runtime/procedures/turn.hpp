@@ -11,6 +11,7 @@
 #pragma once
 
 #include "quorate/result.hpp"
+#include "messages/node.hpp"
 #include "messages/txn.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/procedures/footprint.hpp"
@@ -18,6 +19,7 @@
 #include "runtime/rights/judge.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -63,6 +65,10 @@ public:
   }
   /// As `kv::session_procedure` has them.
   kv::txn writes() const;
+
+  /// Returns the messages that tell the other replicas not to run this call again. It only reads
+  /// the node's state, so another thread may call it while the procedure runs.
+  std::function<std::vector<node_mail>(bool crashed)> fault_report;
 
 private:
   struct own_write {

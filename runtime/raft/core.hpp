@@ -96,6 +96,12 @@ public:
   /// early.
   void persisted(storage::write_sequence sequence);
 
+  /// Writes the commit index now instead of with the next entry, so that a restart without a leader
+  /// applies at least as much as is committed now.
+  void persist_commit() noexcept {
+    persistence_.commit_changed();
+  }
+
   /// The connection to this peer closed: its process died, as opposed to falling silent. Ends a
   /// follower's stickiness to that leader, which then pre-votes after a short random delay.
   void peer_down(node_id peer);
@@ -243,6 +249,7 @@ private:
   void send_append(leader& self, progress& peer, std::vector<entry> entries);
   void send_heartbeats(leader& self);
   void send_heartbeat(leader& self, progress& peer);
+  result<void> check_entry_size(const shared_bytes& payload);
   result<leader*> taker_of(std::size_t bytes);
   log_index append_own(leader& self, entry added);
 

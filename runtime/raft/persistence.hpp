@@ -31,6 +31,10 @@ public:
   // -- changes ------------------------------------------------------------------------------------
 
   void state_changed() noexcept;
+  /// The commit index is to be written. It promises nothing, so no message waits for that write.
+  void commit_changed() noexcept {
+    state_changed_ = true;
+  }
   void entries_appended() noexcept {
     log_changed_ = true;
   }

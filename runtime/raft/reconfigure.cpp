@@ -18,6 +18,8 @@ result<log_position> core::propose_membership(configuration next, shared_bytes p
     ++counts_.proposals_refused;
     return refusal;
   }
+  if (auto fits = check_entry_size(payload); !fits)
+    return fits.error();
   ++counts_.proposals;
   entry added;
   added.kind = entry_kind::membership;

@@ -135,8 +135,11 @@ result<log_position> core::propose(std::vector<shared_bytes> commands, std::uint
   checked_call guard{*this};
   QUORATE_CHECK(!commands.empty());
   std::size_t bytes = 0;
-  for (const auto& payload : commands)
+  for (const auto& payload : commands) {
+    if (auto fits = check_entry_size(payload); !fits)
+      return fits.error();
     bytes += payload.size();
+  }
   const auto self = taker_of(bytes);
   if (!self)
     return self.error();
@@ -161,6 +164,16 @@ result<log_position> core::propose_nothing() {
   entry x;
   x.kind = entry_kind::noop;
   return log_position{append_own(**self, std::move(x)), hard_.current_term};
+}
+
+/// An entry that no frame can carry would block all entries after it.
+result<void> core::check_entry_size(const shared_bytes& payload) {
+  if (payload.size() <= limits::entry_bytes_max || mutated(mutant::oversized_entry_appended))
+    return {};
+  ++counts_.proposals_refused;
+  return make_error(errc::value_too_large,
+                    "The log entry has " + std::to_string(payload.size()) + " bytes; at most "
+                      + std::to_string(limits::entry_bytes_max) + " can be replicated.");
 }
 
 /// This node as the leader that takes so many bytes of commands now.

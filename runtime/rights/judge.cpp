@@ -1,9 +1,13 @@
 #include "runtime/rights/judge.hpp"
 
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 #include <variant>
 
 namespace quorate::rights {
@@ -45,10 +49,12 @@ const std::string* session_owner(const registry& rules, const principal& who) no
   return is_trusted(who) || !rules.enabled() ? nullptr : &owner_for(who);
 }
 
-judge::judge(const registry& rules, const kv::leases& leases, const principal& who)
+judge::judge(const registry& rules, const kv::leases& leases, const principal& who,
+             process_directory processes)
   : rules_(rules),
     leases_(leases),
-    who_(who) {
+    who_(who),
+    processes_(std::move(processes)) {
   if (is_trusted(who))
     return;
   if (!rules.enabled()) {
@@ -85,7 +91,10 @@ result<void> judge::root_only() const {
 const kv::key_range* judge::permitted_from(mode wanted, std::string_view key) const {
   const kv::key_range* out = nullptr;
   for (const auto* of_role : user_->known_roles) {
-    const auto& all = wanted == mode::read ? of_role->readable : of_role->writable;
+    const auto& writable = processes_.owners != nullptr && of_role->writable_if_confined
+                             ? *of_role->writable_if_confined
+                             : of_role->writable;
+    const auto& all = wanted == mode::read ? of_role->readable : writable;
     const auto behind = std::upper_bound(
       all.begin(), all.end(), key, [](std::string_view a, const auto& b) { return a < b.from; });
     if (behind == all.begin() || !kv::in(*std::prev(behind), key))
@@ -131,11 +140,38 @@ result<void> judge::keys_on(mode wanted, lease_id lease) const {
     return any_user();
   for (auto next = held->keys.begin(); next != held->keys.end();) {
     const auto* found = permitted_from(wanted, **next);
+    if (found == nullptr && wanted == mode::write && owns_process(**next)) {
+      ++next;
+      continue;
+    }
     if (found == nullptr)
       return denial(wanted, "all keys that hang on the lease");
     next = found->to.empty() ? held->keys.end() : held->keys.lower_bound(&found->to);
   }
   return {};
+}
+
+bool judge::is_confined() const {
+  return user_ != nullptr && processes_.owners != nullptr
+         && std::any_of(user_->known_roles.begin(), user_->known_roles.end(),
+                        [](const role* x) { return x->writable_if_confined.has_value(); });
+}
+
+bool judge::owns_process(const std::string& key) const {
+  return is_confined() && processes_.owners->is_owner(*processes_.store, key, who_.user);
+}
+
+/// An entry without a lease would keep its name for ever. The names of nodes and of other users are
+/// reserved for them, also while their processes are down.
+bool judge::may_put_process(const kv::put_step& put) const {
+  if (!kv::is_process_key(put.key) || !put.lease || !is_confined())
+    return false;
+  if (owns_process(put.key))
+    return true;
+  const auto name = kv::unescaped(std::string_view{put.key}.substr(kv::process_keys.size()));
+  return name && name->size() <= limits::name_bytes_max
+         && process_owners::is_vacant(*processes_.store, put.key) && !processes_.is_node_name(*name)
+         && (*name == who_.user || rules_.find_user(*name) == nullptr);
 }
 
 error judge::denial(mode wanted, std::string_view what) const {
@@ -186,13 +222,14 @@ result<void> judge::of(const kv::txn& what) const {
 
 result<void> judge::of(const kv::txn_step& what) const {
   if (const auto* put = std::get_if<kv::put_step>(&what)) {
-    auto may = key(mode::write, put->key);
+    auto may = may_put_process(*put) ? result<void>{} : key(mode::write, put->key);
     if (may && put->previous)
       may = key(mode::read, put->key);
     return may && put->lease ? keys_on(mode::write, put->lease) : may;
   }
   if (const auto* erase = std::get_if<kv::erase_step>(&what)) {
-    auto may = keys(mode::write, erase->keys);
+    const bool is_own_process = kv::is_one_key(erase->keys) && owns_process(erase->keys.from);
+    auto may = is_own_process ? result<void>{} : keys(mode::write, erase->keys);
     return may && erase->previous ? keys(mode::read, erase->keys) : may;
   }
   const auto* range = std::get_if<kv::range_query>(&what);

@@ -17,19 +17,29 @@
 #include "quorate/result.hpp"
 #include "messages/store.hpp"
 #include "runtime/kv/leases.hpp"
+#include "runtime/rights/process_owners.hpp"
 #include "runtime/rights/registry.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace quorate::rights {
 
+/// What decides whether a confined role may write a presence entry.
+struct process_directory {
+  const process_owners* owners = nullptr; ///< Null below their feature level: no role is confined.
+  const kv::store* store = nullptr;
+  std::function<bool(const std::string& name)> is_node_name{};
+};
+
 /// Errors of all methods: `not_authorised`, `no_user`, `invalid_token`, `outdated_token`.
 class judge {
 public:
   /// All three outlive it.
-  judge(const registry& rules, const kv::leases& leases, const principal& who);
+  judge(const registry& rules, const kv::leases& leases, const principal& who,
+        process_directory processes = {});
 
   result<void> any_user() const;
   result<void> root_only() const;
@@ -44,6 +54,9 @@ public:
 
 private:
   const kv::key_range* permitted_from(mode wanted, std::string_view key) const;
+  bool is_confined() const;
+  bool owns_process(const std::string& key) const;
+  bool may_put_process(const kv::put_step& put) const;
   error denial(mode wanted, std::string_view what) const;
   result<void> of(const kv::write& what) const;
   result<void> of(const kv::txn& what) const;
@@ -56,6 +69,7 @@ private:
   const registry& rules_;
   const kv::leases& leases_;
   const principal& who_;
+  process_directory processes_;
   errc refusal_ = errc::none;  ///< Of whatever it asks.
   const user* user_ = nullptr; ///< Null, and no refusal: it may do everything.
 };

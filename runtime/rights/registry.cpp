@@ -3,6 +3,8 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -182,6 +184,19 @@ role registry::role_with(std::vector<grant> permissions) {
   role out{std::move(permissions), {}, {}};
   out.readable = joined(out.permissions, mode::read);
   out.writable = joined(out.permissions, mode::write);
+  const auto is_for = [](const kv::key_range& keys) {
+    return [keys](const grant& x) { return x.keys.from == keys.from && x.keys.to == keys.to; };
+  };
+  const auto& all = out.permissions;
+  const auto shared = std::find_if(all.begin(), all.end(),
+                                   is_for(kv::prefixed(std::string{kv::process_keys})));
+  if (shared != all.end() && shared->allows != mode::read
+      && std::any_of(all.begin(), all.end(),
+                     is_for(kv::only(std::string{kv::own_processes_only_key})))) {
+    auto others = all;
+    others.erase(others.begin() + (shared - all.begin()));
+    out.writable_if_confined = joined(others, mode::write);
+  }
   return out;
 }
 

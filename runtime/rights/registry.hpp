@@ -29,6 +29,9 @@ struct role {
   /// What follows from them: ascending, and no two touch each other.
   std::vector<kv::key_range> readable;
   std::vector<kv::key_range> writable;
+  /// Set for a confined role (`kv::own_processes_only_key`): `writable` without the presence
+  /// entries.
+  std::optional<std::vector<kv::key_range>> writable_if_confined{};
 };
 
 struct user {

@@ -44,7 +44,8 @@ void give_id(call<Content>& x, call_id id) {
 enclosed_request enclose(const message& request) {
   QUORATE_CHECK(is_forwardable(kind_of(request)), "kind", to_string(kind_of(request)));
   std::string buffer;
-  frame_writer out{buffer, limits::frame_payload_bytes_max, true};
+  // No limit here: the connection refuses a request that is too long for its frames.
+  frame_writer out{buffer, UINT32_MAX, true};
   const auto written = write(out, request);
   QUORATE_CHECK(written);
   return {static_cast<std::uint8_t>(kind_of(request)),
@@ -58,17 +59,24 @@ error refusal_of(const forward_request& x, const hello& from) {
   return refusal_of_kind(x.request.kind, from.role, from.name);
 }
 
-/// A copy of the whole state has the nodes, and all clients' sessions.
 error refusal_of(const message& request, peer_role role, const std::string& name) {
-  const auto* asked = std::get_if<call<kv::store_request>>(&request);
-  const bool copies = asked != nullptr && std::holds_alternative<kv::image_request>(asked->content);
-  if (!copies || role != peer_role::client)
+  if (role != peer_role::client)
     return {};
-  return may_not(role, name,
-                 "copy the state of the cluster: that takes an operator's certificate.");
+  if (const auto* question = std::get_if<call<ops::question>>(&request);
+      question != nullptr && !std::holds_alternative<ops::health_request>(question->content)
+      && !std::holds_alternative<ops::plan_request>(question->content)
+      && !std::holds_alternative<ops::page_request>(question->content))
+    return may_not(role, name,
+                   "query more than status and members: that takes an operator's certificate.");
+  // A copy of the whole state has the nodes, and all clients' sessions.
+  if (const auto* asked = std::get_if<call<kv::store_request>>(&request);
+      asked != nullptr && std::holds_alternative<kv::image_request>(asked->content))
+    return may_not(role, name,
+                   "copy the state of the cluster: that takes an operator's certificate.");
+  return {};
 }
 
-result<message> open_request(const call<forwarded_request>& x) {
+result<message> open_request(const call<forwarded_request>& x, bool over_tls) {
   const auto& from = x.content;
   if (auto refusal = refusal_of_kind(from.request.kind, from.role, from.name);
       refusal.code != errc::none)
@@ -78,7 +86,7 @@ result<message> open_request(const call<forwarded_request>& x) {
     return out;
   if (auto refusal = refusal_of(*out, from.role, from.name); refusal.code != errc::none)
     return refusal;
-  settle_principals(*out, from.role, from.name, true);
+  settle_principals(*out, {from.role, from.name, membership::this_build.feature_level, over_tls});
   std::visit([&](auto& request) { give_id(request, x.id); }, *out);
   return out;
 }

@@ -36,6 +36,6 @@ error refusal_of(const message& request, peer_role role, const std::string& name
 
 /// The request that was forwarded, as if its caller had sent it here itself. Errors:
 /// `not_authorised`, and `malformed`, for which the node that forwarded it can't be blamed.
-result<message> open_request(const call<forwarded_request>& x);
+result<message> open_request(const call<forwarded_request>& x, bool over_tls);
 
 } // namespace quorate::wire

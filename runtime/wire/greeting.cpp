@@ -28,7 +28,9 @@ bool is_succession(const hello& a, const hello& b) {
 
 } // namespace
 
-link_limits own_limits() noexcept {
+link_limits own_limits(peer_role role) noexcept {
+  if (role == peer_role::node)
+    return {limits::mail_payload_bytes_max, limits::mail_payload_bytes_max};
   return {limits::frame_payload_bytes_max, limits::link_window_bytes};
 }
 

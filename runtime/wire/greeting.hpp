@@ -16,7 +16,7 @@
 namespace quorate::wire {
 
 /// What this build takes on a connection.
-link_limits own_limits() noexcept;
+link_limits own_limits(peer_role role = peer_role::client) noexcept;
 
 /// Whether both say of which cluster they are, and it isn't the same.
 bool of_two_clusters(const hello& a, const hello& b) noexcept;

@@ -55,9 +55,9 @@ inline constexpr introduction in_1_2{2, 4};
   row(40, status_reply, call<node_status>, answer, node, in_1_0)                                   \
   row(41, joined_request, call<ops::joined_request>, own_request, operator_, in_1_0)               \
   row(42, joined_reply, call<ops::joined_reply>, answer, node, in_1_0)                             \
-  row(43, question, call<ops::question>, shared_request, operator_, in_1_0)                        \
+  row(43, question, call<ops::question>, shared_request, client, in_1_0)                           \
   row(44, question_reply, call<ops::question_reply>, answer, node, in_1_0)                         \
-  row(45, nodes_request, call<ops::nodes_request>, shared_request, operator_, in_1_0)              \
+  row(45, nodes_request, call<ops::nodes_request>, shared_request, client, in_1_0)                 \
   row(46, nodes_reply, call<ops::nodes_reply>, answer, node, in_1_0)                               \
   row(47, transfer_request, call<ops::transfer_request>, shared_request, operator_, in_1_0)        \
   row(48, transfer_reply, call<ops::transfer_reply>, answer, node, in_1_0)                         \

@@ -196,7 +196,7 @@ void link::on_frame(const frame& x) {
 void link::on_request(call_id id, message& x) {
   error refusal;
   if (const auto* forwarded = std::get_if<call<forwarded_request>>(&x)) {
-    if (auto opened = open_request(*forwarded))
+    if (auto opened = open_request(*forwarded, tls_.has_value()))
       x = std::move(*opened);
     else
       refusal = opened.error();
@@ -264,7 +264,8 @@ void link::open_with(hello theirs) {
   speaker_ = std::make_shared<const std::string>(peer_.name);
   phase_ = link_phase::open;
   was_open_ = true;
-  reader_.allow(limits::frame_payload_bytes_max);
+  const bool receives_mail = peer_.role == peer_role::node && !options_.dialed;
+  reader_.allow(receives_mail ? limits::mail_payload_bytes_max : limits::frame_payload_bytes_max);
 }
 
 /// Sends the reason to the other end, too, so that its log has it.
@@ -302,8 +303,9 @@ result<void> link::send(const T& x) {
     return refusal;
   const auto window = std::min<std::uint64_t>(peer_.limits.window_bytes, limits::link_window_bytes);
   const auto before = output_.size();
-  const auto payload_max = std::min<std::uint64_t>(peer_.limits.frame_bytes,
-                                                   limits::frame_payload_bytes_max);
+  constexpr auto own_max = std::is_same_v<T, node_mail> ? limits::mail_payload_bytes_max
+                                                        : limits::frame_payload_bytes_max;
+  const auto payload_max = std::min<std::uint64_t>(peer_.limits.frame_bytes, own_max);
   frame_writer out{output_, static_cast<std::size_t>(payload_max), reads_late_fields(peer_)};
   const auto too_much = [this] {
     return make_error(errc::overloaded, "More is under way to " + peer_.name + " than it takes.");
@@ -312,7 +314,10 @@ result<void> link::send(const T& x) {
     return too_much();
   if (auto done = write(out, x); !done)
     return done;
-  if (under_way() > window) {
+  // An oversized entry of an earlier release may be larger than the whole window.
+  const bool is_oversized = output_.size() - before
+                            > frame_header_bytes + limits::frame_payload_bytes_max;
+  if (under_way() > window && !is_oversized) {
     output_.resize(before);
     return too_much();
   }

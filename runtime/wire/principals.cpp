@@ -15,17 +15,28 @@ void gather_principals(kv::watch_calls& x) {
     x.by.clear();
 }
 
-void settle_principals(message& x, peer_role role, const std::string& name, bool knows_rights) {
+bool is_anonymous(const request_sender& sender) noexcept {
+  if (sender.role != peer_role::node)
+    return !sender.over_tls;
+  return sender.feature_level
+         < (sender.over_tls ? rights::feature_level : rights::without_tls_feature_level);
+}
+
+void settle_principals(message& x, const request_sender& sender) {
   const auto settle = [&](principal& named) {
-    if (role == peer_role::client) {
+    if (is_anonymous(sender)) {
+      named = {proof::none, {}, 0, named.needs_rights};
+    } else if (sender.role == peer_role::client) {
       // One that believes that it acts for another must not get its own rights instead.
       const bool is_own = is_trusted(named)
-                          || (named.by == proof::connection && named.user == name);
-      named = {is_own ? proof::connection : proof::invalid, name, 0};
-    } else if (role == peer_role::node && !knows_rights) {
-      named = {proof::none, {}, 0};
+                          || (named.by == proof::connection && named.user == sender.name);
+      named = {is_own ? proof::connection : proof::invalid, std::string{sender.name}, 0};
     }
   };
+  if (auto* change = std::get_if<call<membership::reconfigure_request>>(&x))
+    return sender.over_tls ? void() : settle(change->by);
+  if (auto* transfer = std::get_if<call<ops::transfer_request>>(&x))
+    return sender.over_tls ? void() : settle(transfer->by);
   if (auto* one_key = std::get_if<call<kv::request>>(&x))
     return settle(one_key->by);
   if (auto* of_store = std::get_if<call<kv::store_request>>(&x))

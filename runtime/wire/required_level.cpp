@@ -13,6 +13,8 @@ std::string release_of(const hello& peer) {
     return "release 0.1.0";
   case 3:
     return "release 0.2.0";
+  case 4:
+    return "release 0.3.0";
   default:
     return "a build of feature level " + std::to_string(peer.versions.feature_level);
   }

@@ -1,12 +1,11 @@
 // Where the store has what processes share about their work: which of them are there, and who does
 // which shard.
 //
-// Names of users stand in keys with `%` and `/` as `%25` and `%2F`, so no name lies within another.
-//
 // Thread safety: functions without shared state.
 #pragma once
 
 #include "messages/txn.hpp"
+#include "runtime/kv/key_names.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -15,9 +14,8 @@
 
 namespace quorate::work {
 
-std::string escaped(std::string_view name);
-/// None: no name is written so.
-std::optional<std::string> unescaped(std::string_view part);
+using kv::escaped;
+using kv::unescaped;
 
 /// Of the processes that are there; each key hangs on its process's lease.
 std::string processes_prefix();

@@ -43,6 +43,7 @@ void process_entry::lose_lease() {
   lease_ = {};
   until_ms_ = 0;
   is_registered_ = false;
+  created_ = {};
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -67,7 +68,8 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
   if (now_ms >= renew_ms_)
     return ask(step::keep_alive, kv::store_request{kv::keep_alive_request{{lease_}}}, now_ms,
                until_ms_);
-  if (waits_for_name_) {
+  if (waits_for_name_ || (is_registered_ && is_check_due_ && !has_new_value_)) {
+    is_check_due_ = false;
     kv::range_request look;
     look.what.keys = kv::only(key_of_process(how_.name));
     return ask(step::look, kv::store_request{std::move(look)}, now_ms, now_ms + at_most_ms());
@@ -91,17 +93,25 @@ request process_entry::ask(step what, std::variant<kv::change, kv::store_request
   return {std::move(content), until_ms};
 }
 
-/// Takes the name if nobody has it, and changes the value if it is this process's own.
+/// Takes the name if no process holds it: the key is absent, or attached to no lease. Rewrites the
+/// entry if this process has created it, whatever another client has made of it since.
 kv::txn process_entry::naming() const {
   const auto key = key_of_process(how_.name);
-  const kv::put_step put{key, shared_bytes{value_}, lease_, false, false, false};
+  std::vector<kv::comparison> cases{hangs_on(key, {}), hangs_on(key, lease_)};
+  if (created_)
+    cases.push_back(created(key, kv::relation::equal, created_));
+  kv::range_query read_back;
+  read_back.keys = kv::only(key);
+  read_back.keys_only = true;
   kv::txn out;
-  out.blocks.resize(2);
-  out.blocks[0].when = {created(key, kv::relation::equal, {})};
-  out.blocks[0].then = {put};
-  out.blocks[0].otherwise = {kv::block_step{1}};
-  out.blocks[1].when = {hangs_on(key, lease_)};
-  out.blocks[1].then = {put};
+  for (auto& condition : cases) {
+    if (!out.blocks.empty())
+      out.blocks.back().otherwise = {kv::block_step{static_cast<std::uint32_t>(out.blocks.size())}};
+    out.blocks.push_back(
+      {{std::move(condition)},
+       {kv::put_step{key, shared_bytes{value_}, lease_, false, false, false}, read_back},
+       {}});
+  }
   return out;
 }
 
@@ -156,6 +166,7 @@ void process_entry::on_keep_alive(const answer& what, std::uint64_t now_ms) {
     return lose_lease();
   until_ms_ = end_of(ttl_ms);
   renew_ms_ = asked_ms_ + ttl_ms / renewals_per_ttl;
+  is_check_due_ = true;
 }
 
 void process_entry::on_naming(answer what, std::uint64_t now_ms) {
@@ -169,15 +180,26 @@ void process_entry::on_naming(answer what, std::uint64_t now_ms) {
                                   [](const kv::block_done& x) { return x.succeeded; });
   is_registered_ = is_own && lease_ == asked_;
   waits_for_name_ = !is_own;
+  created_ = {};
+  if (is_registered_)
+    if (const auto* entry = std::get_if<kv::range_result>(&blocks.back().steps.back());
+        entry != nullptr && !entry->records.empty())
+      created_ = entry->records.front().created;
   pace_.succeeded();
 }
 
 void process_entry::on_look(const answer& what, std::uint64_t now_ms) {
   const auto* found = what ? std::get_if<kv::range_reply>(&*what) : nullptr;
-  if (found == nullptr)
-    return pace_.failed(now_ms);
+  if (found == nullptr) // A failed check must not delay the next renewal.
+    return waits_for_name_ ? pace_.failed(now_ms) : void();
   pace_.succeeded();
-  waits_for_name_ = !found->found.records.empty();
+  const auto& records = found->found.records;
+  if (!waits_for_name_) { // The check after a renewal: a damaged entry is written again.
+    has_new_value_ = has_new_value_ || records.empty() || records.front().lease != lease_
+                     || records.front().value.view() != value_;
+    return;
+  }
+  waits_for_name_ = !records.empty() && records.front().lease;
   if (waits_for_name_)
     pace_.pause(now_ms, look_pause_ms);
 }
@@ -195,7 +217,8 @@ std::uint64_t process_entry::due_ms() const {
     return lease_ ? until_ms_ : never; // Whatever is asked, its end has to be noticed.
   if (leaves_ && old_leases_.empty())
     return never;
-  const bool waits = !old_leases_.empty() || !lease_ || !is_registered_ || has_new_value_;
+  const bool waits = !old_leases_.empty() || !lease_ || !is_registered_ || has_new_value_
+                     || is_check_due_;
   const auto next_ms = waits ? pace_.not_before_ms() : std::max(renew_ms_, pace_.not_before_ms());
   return lease_ ? std::min(next_ms, until_ms_) : next_ms;
 }

@@ -2,7 +2,8 @@
 // does for the others hangs on that lease, so all of it goes when the process is gone.
 //
 // What was lost comes back by itself: a process that stood still for longer than its lease gets a
-// new one, and its name again.
+// new one, and its name again. An entry that another client has overwritten or deleted is repaired
+// after the next renewal.
 //
 // Thread safety: none; one owner. Complexity: O(1).
 #pragma once
@@ -110,7 +111,9 @@ private:
   std::vector<lease_id> old_leases_; ///< That may still live, and keep the name.
   std::string value_;
   bool is_registered_ = false;
+  revision created_{}; ///< Of its entry, while it is registered.
   bool has_new_value_ = false;
+  bool is_check_due_ = false; ///< The entry is read once after each renewal.
   bool waits_for_name_ = false;
   bool leaves_ = false;
 };

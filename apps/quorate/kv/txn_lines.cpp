@@ -152,6 +152,9 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
   }
   if (part > 2)
     return unclear("there are three parts, and this is behind the last one.");
+  if (part == 2 && into.when.empty())
+    return unclear("this step can never run: the empty line above starts the branch for failed "
+                   "comparisons, and the transaction has no comparison. Remove that empty line.");
   auto read = step_from(line_reader{line}, table);
   if (!read)
     return read.error();
@@ -172,7 +175,7 @@ result<txn> txn_from(const std::string& text, const verb_table& table) {
     const auto line = without_end(std::move(typed));
     if (line.empty()) {
       ++part;
-    } else if (line.front() != '#') {
+    } else if (line[line.find_first_not_of(" \t\r")] != '#') {
       if (auto read = read_line(out, part, line, table); !read)
         return make_error(read.error().code,
                           "line " + std::to_string(number) + ": " + read.error().message);

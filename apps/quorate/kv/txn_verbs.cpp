@@ -14,8 +14,8 @@ namespace quorate::app {
 
 namespace {
 
-/// A request's own limit is 4 MiB; each byte may be written as four.
-constexpr std::size_t text_bytes_max = std::size_t{16} << 20;
+/// A transaction's own limit is 16 MiB; each byte may be written as four.
+constexpr std::size_t text_bytes_max = std::size_t{64} << 20;
 
 result<std::string> text_from(call& in) {
   const auto& operands = in.given().operands;

@@ -56,14 +56,43 @@ const std::string& operand(const call& in, std::size_t number) {
 
 // -- auth -----------------------------------------------------------------------------------------
 
+/// Empty for a user who may not list roles.
+result<std::vector<std::string>> too_wide_roles(const access_control& rights) {
+  const auto roles = rights.roles();
+  std::vector<std::string> out;
+  if (!roles)
+    return roles.error().code == errc::not_authorised ? result<decltype(out)>{out} : roles.error();
+  for (const auto& role : *roles) {
+    const auto permissions = rights.permissions_of(role);
+    if (!permissions && permissions.error().code != errc::unknown_role)
+      return permissions.error();
+    if (permissions && may_change_other_processes(*permissions))
+      out.push_back(role);
+  }
+  return out;
+}
+
 int show_auth(call& in) {
   return with_rights(in, [&](const access_control& rights) {
     const auto found = rights.status();
     if (!found)
       return in.fail(found.error());
+    const auto too_wide = too_wide_roles(rights);
+    if (!too_wide)
+      return in.fail(too_wide.error());
+    std::string text = found->enabled ? "rights are on.\n" : "rights are off.\n";
+    auto names = json_object::array();
+    for (const auto& role : *too_wide) {
+      put_bytes(names.emplace_back(), "name", role);
+      text += "role " + printable(role)
+              + " is too wide: it may change the presence entries of other users. Grant its "
+                "--shards or --queue again.\n";
+    }
     return in.answer("cli-auth-status",
-                     {{"enabled", found->enabled}, {"revision", found->revision}},
-                     found->enabled ? "rights are on.\n" : "rights are off.\n");
+                     {{"enabled", found->enabled},
+                      {"revision", found->revision},
+                      {"too_wide_roles", std::move(names)}},
+                     text);
   });
 }
 
@@ -96,6 +125,12 @@ result<password_hash> password_from(call& in) {
 }
 
 int add_user(call& in) {
+  if (operand(in, 0).find(':') != std::string::npos && !in.given().has("literal-name")
+      && !in.given().has("password-stdin") && !in.given().has("hash-stdin"))
+    return in.fail(make_error(errc::invalid_argument,
+                              "the name contains ':', as in etcdctl's NAME:PASSWORD. Give the "
+                              "password by --password-stdin, where other users of this machine "
+                              "can't see it; or add --literal-name if all of it is the name."));
   const auto password = password_from(in);
   if (!password)
     return in.fail(password.error());
@@ -176,14 +211,17 @@ int grant_keys(call& in) {
   });
 }
 
-/// All shards and queues share the first of their permissions, so that one stays.
+/// The permissions that all shards and queues share are kept.
 int revoke_keys(call& in) {
   const auto all = permissions_from(in.given());
   if (!all)
     return in.fail(all.error());
   return change_rights(in, "revoked.", [&](const access_control& x) {
-    for (std::size_t i = all->size() > 1 ? 1 : 0; i < all->size(); ++i)
-      if (auto done = x.revoke(operand(in, 0), (*all)[i].keys); !done)
+    for (const auto& granted : *all)
+      if (auto done = all->size() > 1 && is_shared_permission(granted)
+                        ? result<void>{}
+                        : x.revoke(operand(in, 0), granted.keys);
+          !done)
         return done;
     return result<void>{};
   });
@@ -240,7 +278,7 @@ void add_auth_verbs(verb_table& to) {
      0,
      0,
      "whether users and their rights are switched on",
-     "While they are off, every certificate of the cluster may read and write all keys.\n",
+     "While they are off, every certificate of the cluster may read and write all keys. Also lists the roles that may change the presence entries of other users.\n",
      {{"auth status", "on, or off"}},
      with_connection(),
      show_auth});
@@ -250,7 +288,7 @@ void add_auth_verbs(verb_table& to) {
      0,
      0,
      "judge every request by its user's rights",
-     "Needs a user root with the role root, TLS, and this release on all nodes. From then on a client is the user that its certificate or its token names; nodes and operators may do everything. docs/security.md says how to begin.\n",
+     "Needs a user root with the role root, feature level 4, and TLS unless all nodes listen on loopback only. From then on a client is the user that its certificate or its token names; nodes and operators may do everything. docs/security.md says how to begin.\n",
      {{"auth enable", "after the users of all services were added"}},
      with_connection(),
      enable_auth});
@@ -279,7 +317,9 @@ void add_user_verbs(verb_table& to) {
      "Without a password, it is whoever shows the client's certificate of that name. Passwords are for clients of etcd and for the pages; the cluster gets their hashes only.\n",
      {{"user add web", "for the certificate of 'cert client web'"},
       {"user add ann --password-stdin", "with a password"}},
-     with_connection(secrets),
+     with_connection(joined(
+       secrets,
+       {with_value("literal-name", "", "accept ':' in the name of a user without a password")})),
      add_user});
   to.push_back({"user password",
                 "NAME",

@@ -197,12 +197,16 @@ int list(call& in) {
     const auto lag = lag_of(record.id, view, *heard);
     // The cluster may not be so far yet as the node's build.
     const auto level = std::max(record.versions.format, record.versions.feature_level);
-    rows.push_back({to_string(record.id), record.name, std::string{to_string(record.state)},
-                    std::string{to_string(row.role)} + (leads ? ", leader" : ""),
-                    health_of(row, *heard), lag ? std::to_string(*lag) : "-", std::to_string(level),
-                    'v' + std::to_string(record.since.value),
-                    std::string{to_string(record.why)} + " by " + std::string{to_string(record.by)},
-                    record.address});
+    rows.push_back(
+      {to_string(record.id), record.name, std::string{to_string(record.state)},
+       std::string{record.versions.kind == node_kind::worker && row.role == node_role::outsider
+                     ? to_string(record.versions.kind)
+                     : to_string(row.role)}
+         + (leads ? ", leader" : ""),
+       health_of(row, *heard), lag ? std::to_string(*lag) : "-", std::to_string(level),
+       'v' + std::to_string(record.since.value),
+       std::string{to_string(record.why)} + " by " + std::string{to_string(record.by)},
+       record.address});
     auto object = service::row_object(row);
     object["feature_level"] = level;
     object["leader"] = leads;

@@ -1,6 +1,8 @@
 #include "etcd/calls/auth/signed_tokens.hpp"
 
 #include <jwt.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -31,6 +33,24 @@ result<std::string> read_jwt_key(const std::string& path) {
   return out;
 }
 
+/// Both are in PEM.
+result<std::string> public_key_of(const std::string& private_key, const std::string& path) {
+  using bio_ptr = std::unique_ptr<BIO, decltype(&BIO_free)>;
+  const bio_ptr in{BIO_new_mem_buf(private_key.data(), static_cast<int>(private_key.size())),
+                   BIO_free};
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key{
+    PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr), EVP_PKEY_free};
+  const bio_ptr out{BIO_new(BIO_s_mem()), BIO_free};
+  if (key == nullptr || PEM_write_bio_PUBKEY(out.get(), key.get()) != 1) {
+    ERR_clear_error();
+    return unusable_keys("'" + path + "' has no unencrypted private key in PEM.");
+  }
+  std::string text(BIO_ctrl_pending(out.get()), '\0');
+  BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
+  return text;
+}
+
 const unsigned char* key_bytes(const std::string& key) {
   return reinterpret_cast<const unsigned char*>(key.data());
 }
@@ -50,12 +70,12 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
     return unusable_keys("there is no method '" + how.jwt_method + "'.");
   const bool has_secret = method == JWT_ALG_HS256 || method == JWT_ALG_HS384
                           || method == JWT_ALG_HS512;
-  if (has_secret != how.jwt_public_key_file.empty())
-    return unusable_keys(
-      how.jwt_method
-      + (has_secret ? " has a secret, and no public key." : " needs the public key."));
+  if (has_secret && !how.jwt_public_key_file.empty())
+    return unusable_keys(how.jwt_method + " has a secret, and no public key.");
   auto signing = read_jwt_key(how.jwt_key_file);
-  auto checking = has_secret ? signing : read_jwt_key(how.jwt_public_key_file);
+  auto checking = !how.jwt_public_key_file.empty() ? read_jwt_key(how.jwt_public_key_file)
+                  : has_secret || !signing         ? signing
+                                                   : public_key_of(*signing, how.jwt_key_file);
   if (!signing || !checking)
     return signing ? checking.error() : signing.error();
   if (!has_secret && checking->find("PUBLIC KEY-----") == std::string::npos)
@@ -96,7 +116,7 @@ result<std::string> signed_tokens::sign(const principal& holder,
   return std::string{text.get()};
 }
 
-token_state signed_tokens::verify(const std::string& token) const {
+token_state signed_tokens::verify(const std::string& token, bool may_be_expired) const {
   jwt_t* read = nullptr;
   if (jwt_decode(&read, token.c_str(), key_bytes(checking_key_),
                  static_cast<int>(checking_key_.size()))
@@ -108,7 +128,8 @@ token_state signed_tokens::verify(const std::string& token) const {
   const auto ends_s = jwt_get_grant_int(read, "exp");
   const auto now_s = seconds_since_epoch({});
   // libjwt believes the method that the token names, and would take a public key for a secret.
-  if (jwt_get_alg(read) != method_ || user == nullptr || revision < 1 || ends_s <= now_s)
+  if (jwt_get_alg(read) != method_ || user == nullptr || revision < 1
+      || (ends_s <= now_s && !may_be_expired))
     return {};
   constexpr long day_s = 86'400; // Then it is looked at again.
   return {{proof::jwt, user, static_cast<std::uint64_t>(revision) - etcd_revision(0), false},

@@ -28,7 +28,7 @@ public:
   result<std::string> sign(const principal& holder, std::chrono::milliseconds ttl) const;
   /// The holder is `proof::invalid` unless the token has this key's signature, by this method, and
   /// an end that hasn't come.
-  token_state verify(const std::string& token) const;
+  token_state verify(const std::string& token, bool may_be_expired = false) const;
 
 private:
   int method_ = 0;

@@ -37,7 +37,8 @@ std::optional<principal> tokens::holder_of(const std::string& token) {
   const auto found = known_.find(token);
   if (found != known_.end() && now < found->second.ends) {
     auto holder = found->second.holder;
-    const bool is_due = signer_ == nullptr && found->second.ends - now < ttl_
+    const bool is_due = signer_ == nullptr && !found->second.is_revoked
+                        && found->second.ends - now < ttl_
                         && !std::exchange(found->second.is_being_prolonged, true);
     guard.unlock();
     if (is_due)
@@ -50,6 +51,18 @@ std::optional<principal> tokens::holder_of(const std::string& token) {
   auto verified = signer_->verify(token);
   remember(token, verified, now);
   return std::move(verified.holder);
+}
+
+std::optional<std::string> tokens::use_for_keep_alive(const std::string& token) {
+  auto holder = holder_of(token);
+  if (holder && holder->by == proof::invalid && signer_ != nullptr)
+    holder = signer_->verify(token, true).holder;
+  if (!holder || holder->by == proof::invalid)
+    return std::nullopt;
+  const std::lock_guard guard{mutex_};
+  if (const auto found = known_.find(token); found != known_.end() && found->second.is_revoked)
+    found->second.ends = clock::now() + granted_;
+  return std::move(holder->user);
 }
 
 void tokens::look_up(const std::string& token, client::callback<principal> done) {
@@ -68,7 +81,7 @@ void tokens::remember(const std::string& token, const token_state& x, clock::tim
     return void(known_.erase(token));
   if (known_.size() >= known_tokens_max)
     known_.erase(known_.begin());
-  known_.insert_or_assign(token, known_token{x.holder, asked + x.left, false});
+  known_.insert_or_assign(token, known_token{x.holder, asked + x.left, false, false});
 }
 
 /// Without a leader, it keeps the time that it has, and its next use tries again.
@@ -79,11 +92,13 @@ void tokens::prolong(const std::string& token, const principal& holder) {
       if (done)
         return self->remember(token, {holder, self->granted_}, asked);
       const std::lock_guard guard{self->mutex_};
-      const auto code = done.error().code;
-      if (code == errc::wrong_password || code == errc::rights_disabled)
-        self->known_.erase(token);
-      else if (const auto found = self->known_.find(token); found != self->known_.end())
-        found->second.is_being_prolonged = false;
+      const auto found = self->known_.find(token);
+      if (found == self->known_.end())
+        return;
+      found->second.is_being_prolonged = false;
+      found->second.is_revoked = done.error().code == errc::wrong_password;
+      if (done.error().code == errc::rights_disabled)
+        self->known_.erase(found);
     });
 }
 

@@ -30,12 +30,18 @@ public:
   std::optional<principal> holder_of(const std::string& token);
   void look_up(const std::string& token, client::callback<principal> done);
 
+  /// The user of a token that is good for keep-alives even if it is not for other requests: a JWT
+  /// that has expired, or a simple token that a new password has revoked while this endpoint knew
+  /// it. Counts as a use of a simple token. None: as `holder_of`.
+  std::optional<std::string> use_for_keep_alive(const std::string& token);
+
 private:
   using clock = std::chrono::steady_clock;
   struct known_token {
     principal holder;
     clock::time_point ends;
     bool is_being_prolonged = false;
+    bool is_revoked = false; ///< The store refuses `holder`, so only keep-alives extend it.
   };
 
   void remember(const std::string& token, const token_state& x, clock::time_point asked);

@@ -10,7 +10,8 @@ template <class Request>
 result<password_hash> password_in(const Request& request) {
   if (request.password().empty() && !request.hashedpassword().empty())
     return password_hash::parse(web::from_base64(request.hashedpassword()));
-  return password_hash::of(request.password());
+  // As in etcd, a change to the empty password locks the account.
+  return request.password().empty() ? password_hash{} : password_hash::of(request.password());
 }
 
 } // namespace

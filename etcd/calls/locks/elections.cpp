@@ -1,5 +1,6 @@
 // The service Election. Most clients make their elections of transactions and watches, and never
 // call it.
+#include "etcd/calls/auth/stream_users.hpp"
 #include "etcd/calls/locks/lock_call.hpp"
 #include "etcd/calls/ranges.hpp"
 #include "etcd/calls/state.hpp"
@@ -131,7 +132,7 @@ public:
 private:
   void on_opened(result<quorate::watch> opened) {
     if (!opened)
-      return close(outcome_of(opened.error()));
+      return close(outcome_of_open_stream(opened.error()));
     {
       const std::lock_guard guard{mutex_};
       if (client_gone_)
@@ -150,7 +151,7 @@ private:
 
   void on_leader(result<election_result> found) {
     if (!found)
-      return close(outcome_of(found.error()));
+      return close(outcome_of_open_stream(found.error()));
     std::shared_ptr<quorate::watch> changes;
     {
       const std::lock_guard guard{mutex_};
@@ -170,7 +171,7 @@ private:
         if (alive && batch)
           alive->read_leader();
         else if (alive)
-          alive->close(outcome_of(batch.error()));
+          alive->close(outcome_of_open_stream(batch.error()));
       });
   }
 

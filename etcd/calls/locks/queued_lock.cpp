@@ -1,5 +1,6 @@
 #include "etcd/calls/locks/queued_lock.hpp"
 
+#include "etcd/calls/auth/stream_users.hpp"
 #include "etcd/calls/texts.hpp"
 
 #include <chrono>
@@ -32,7 +33,7 @@ void queued_lock::begin() {
     if (granted)
       self->enqueue(granted->id);
     else
-      self->on_granted_(outcome_of(granted.error()), {});
+      self->on_granted_(outcome_of_open_stream(granted.error()), {});
   });
 }
 
@@ -55,8 +56,8 @@ void queued_lock::enqueue(lease_id lease) {
 void queued_lock::on_held(const result<fencing_token>& held) {
   if (!held) {
     const auto& failure = held.error();
-    return on_granted_(failure.code == errc::key_absent ? session_expired() : outcome_of(failure),
-                       {});
+    return on_granted_(
+      failure.code == errc::key_absent ? session_expired() : outcome_of_open_stream(failure), {});
   }
   std::string key;
   {
@@ -84,7 +85,7 @@ void queued_lock::on_key_found(const result<range_result>& found) {
     grant = grant_;
   }
   if (!found)
-    return on_granted_(outcome_of(found.error()), {});
+    return on_granted_(outcome_of_open_stream(found.error()), {});
   const bool is_held = !found->entries.empty() && found->entries.front().created == grant.created;
   on_granted_(is_held ? outcome{} : session_expired(), grant);
 }

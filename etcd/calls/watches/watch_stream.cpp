@@ -1,4 +1,5 @@
 // The service Watch: connects a `watch_multiplexer` to the store and to the client's stream.
+#include "etcd/calls/auth/stream_users.hpp"
 #include "etcd/calls/response_queue.hpp"
 #include "etcd/calls/state.hpp"
 #include "etcd/calls/watches/pure/watch_multiplexer.hpp"
@@ -29,9 +30,12 @@ class multiplexed_watches : public watch_stream,
                             public closable,
                             public std::enable_shared_from_this<multiplexed_watches> {
 public:
-  multiplexed_watches(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
+  multiplexed_watches(std::shared_ptr<call_context> context, client store, principal who,
+                      ready_callback on_ready)
     : context_(std::move(context)),
+      who_(std::move(who)),
       client_(std::move(store)),
+      user_client_(has_password() ? context_->next_client().on_behalf_of(by_name(who_)) : client_),
       responses_(std::move(on_ready)),
       open_(open_state{watch_multiplexer{settings_of(context_->backend())}, {}}) {
     // nop
@@ -135,6 +139,17 @@ private:
     };
   }
 
+  /// Clients take a cancelled watch for final, but resume all watches of a stream that has failed.
+  template <class T, class Callback>
+  client::callback<T> unless_login_needed(Callback next) {
+    return [self = weak_from_this(), next](result<T> found) {
+      if (found || !needs_login(found.error()))
+        return next(std::move(found));
+      if (const auto alive = self.lock())
+        alive->close(outcome_of_open_stream(found.error()));
+    };
+  }
+
   /// Closes the stream. Its watches are destroyed with the result, without the lock.
   std::optional<open_state> take_state() {
     const std::lock_guard guard{mutex_};
@@ -143,15 +158,33 @@ private:
 
   // -- actions
 
+  bool has_password() const noexcept {
+    return who_.by == proof::password;
+  }
+
+  /// A new watch needs valid credentials. From then on, only its user's permissions count.
   void perform(open_watch& action, const source_ptr&) {
+    if (!has_password() || action.is_resumed)
+      return open_with(user_client_, std::move(action));
+    authenticate_stream(
+      context_->rights, who_, [self = weak_from_this(), action](const result<principal>& user) {
+        if (const auto alive = self.lock())
+          alive->open_with(user && is_permanent(*user) ? alive->user_client_ : alive->client_,
+                           action);
+      });
+  }
+
+  void open_with(client& store, open_watch action) {
     const auto opened = [source = action.source](open_state& x, result<watch>& made) {
       if (!made)
         return x.watches.on_opened(source, made.error());
       x.watches.on_opened(source, made->from());
       x.sources.emplace(source.opening, std::make_shared<watch>(std::move(*made)));
     };
-    client_.watch(std::move(action.keys), action.options,
-                  client::callback<watch>{handler<result<watch>>(opened)});
+    auto on_opened = handler<result<watch>>(opened);
+    store.watch(std::move(action.keys), action.options,
+                action.is_resumed ? unless_login_needed<watch>(std::move(on_opened))
+                                  : client::callback<watch>{std::move(on_opened)});
   }
 
   void perform(const close_watch&, const source_ptr&) {
@@ -159,9 +192,11 @@ private:
   }
 
   void perform(const acknowledge_batch& action, const source_ptr& source) {
-    source->next(handler<result<std::vector<watch_update>>>([action](open_state& x, auto& batch) {
-      x.watches.on_batch(action.source, std::move(batch));
-    }));
+    using batch_type = std::vector<watch_update>;
+    source->next(unless_login_needed<batch_type>(
+      handler<result<batch_type>>([action](open_state& x, auto& batch) {
+        x.watches.on_batch(action.source, std::move(batch));
+      })));
   }
 
   void perform(const request_progress& action, const source_ptr& source) {
@@ -172,7 +207,7 @@ private:
     const auto answered = [action](open_state& x, const result<store_status>& status) {
       x.watches.on_newest_revision(action.purpose, status ? status->current : revision{});
     };
-    client_.status(read_level::linearizable, handler<result<store_status>>(answered));
+    user_client_.status(read_level::linearizable, handler<result<store_status>>(answered));
   }
 
   void perform(const start_timer& action, const source_ptr&) {
@@ -181,7 +216,9 @@ private:
   }
 
   const std::shared_ptr<call_context> context_;
-  client client_;
+  const principal who_;
+  client client_;      ///< With the credentials that the stream was opened with.
+  client user_client_; ///< For the same user, whatever becomes of its password.
   response_queue<watch_response> responses_;
 
   std::mutex mutex_;               ///< Of what follows.
@@ -191,7 +228,8 @@ private:
 } // namespace
 
 std::shared_ptr<watch_stream> calls::watch(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<multiplexed_watches>(state_->context, store(), std::move(on_ready));
+  auto out = std::make_shared<multiplexed_watches>(state_->context, store(), who_,
+                                                   std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

@@ -48,6 +48,7 @@ enum class metric : std::uint8_t {
   messages_misdirected_total,
   messages_sent_total,
   procedure_failures_total,
+  procedure_faults_total,
   procedure_longest_us,
   procedure_runs_total,
   procedure_us_total,

@@ -42,9 +42,8 @@ std::vector<std::string> others_in(const options& from) {
 /// Takes what was read from the disk if the cluster can't begin at once, or at all.
 bool driver::awaits_others(raft::boot_state& log, machine::machine& state) {
   const auto backup = backup_to_begin_with(log, kept_state_, state);
-  if (backup != 0 && state.rights().enabled() && options_.has_plain_port) {
-    halt(make_error(errc::tls_needed, "What was restored here has its rights switched on, and "
-                                      "without TLS they would protect nothing."));
+  if (backup != 0 && state.rights().enabled() && options_.has_exposed_port) {
+    halt(exposed_port_error());
     return true;
   }
   const auto others = others_in(options_);

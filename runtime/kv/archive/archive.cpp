@@ -1,6 +1,7 @@
 #include "runtime/kv/archive/archive.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/kv/archive/chunk.hpp"
 
 #include <algorithm>
@@ -74,7 +75,8 @@ void archive::step(const store& of) {
   auto& [number, position] = *next_;
   const auto at = events.at(number++).at;
   if (number != of.events_end() && events.at(number).at == at)
-    position = {at, at == position.at ? position.skip + 1 : 1};
+    position = {
+      at, at == position.at && !mutated(mutant::chunk_misnumbers_events) ? position.skip + 1 : 1};
   else
     position = {revision{at.value + 1}, 0};
 }
@@ -92,7 +94,9 @@ void archive::cut(const store& of, std::uint64_t log_time_ms, bool has_room) {
   while (next_->number != of.events_end() && out.size() < settings_.chunk_bytes) {
     if (next_->number % cut_at_once == 0)
       events.expect(next_->number, cut_at_once, cut_fetch_bytes);
-    out.add(events.at(next_->number), events.after(next_->number));
+    if (!mutated(mutant::chunk_omits_an_event) || !events.at(next_->number).erased
+        || next_->position == from)
+      out.add(events.at(next_->number), events.after(next_->number));
     step(of);
   }
   const chunk_name name{cluster_, from, next_->position, log_time_ms};

@@ -1,6 +1,7 @@
 #include "runtime/kv/archive/past_range.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/records.hpp"
 
@@ -42,9 +43,13 @@ void past_range::take(const chunk& from, const store& of) {
   for (auto each = from.from(next_), end = from.from(memory); each < end; ++each) {
     if (!in(query_.keys, each->key))
       continue;
-    keys_more_ += (each->before ? 1 : 0) - (each->after ? 1 : 0);
+    if (!mutated(mutant::past_range_miscounts))
+      keys_more_ += (each->before ? 1 : 0) - (each->after ? 1 : 0);
     const auto& was = each->before;
-    if (was && was.modified <= query_.at && !query_.count_only && passes_filters(query_, was))
+    const bool existed = was
+                         && (was.modified <= query_.at
+                             || mutated(mutant::past_range_takes_later_value));
+    if (existed && !query_.count_only && passes_filters(query_, was))
       found_.push_back(record_of(each->key, was, needs_values(query_)));
   }
   next_ = std::min(from.name().to, memory);

@@ -167,7 +167,8 @@ node_id best_outsider(const nodes_config& config, const observations& seen) {
   node_id best{};
   key best_key;
   for (const auto& [id, row] : config.rows()) {
-    if (position_of(row) != position::auto_join_outsider || row.lost)
+    if (position_of(row) != position::auto_join_outsider || row.lost
+        || row.versions.kind == node_kind::worker)
       continue;
     const auto* node = seen.find(id);
     const bool stale = node == nullptr || node->known < row.since;

@@ -172,6 +172,8 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
   case guard::live_quorum_before:
     return quorum_text(config.members(), context, "before");
   case guard::stuck:
+    if (displaced_learner(*context.config, seen) == subject.id)
+      return "it is in memory, and a durable node needs its place";
     return stuck_text(seen, subject.id, policy.transition_timeout_ms);
   case guard::dead:
     return dead_text(subject, context);
@@ -188,7 +190,13 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
   case guard::not_paused:
     return paused_ms(config, seen) == 0 ? "automation isn't paused" : pause_text(config, seen);
   case guard::long_gone:
-    return absence_text(seen, subject.id, forget_after_ms(policy));
+    return absence_text(seen, subject.id,
+                        forget_after_ms(policy, context.config->find(subject.id)));
+  case guard::not_a_worker:
+    return holds(g, subject, context) ? "its role is server" : "its role is worker";
+  case guard::durability_kept:
+    return holds(g, subject, context) ? "no in-memory node takes a durable voter's place"
+                                      : "the place is reserved for a node with a data directory";
   default:
     return structural_text(g, subject, context);
   }

@@ -129,7 +129,8 @@ void watch_multiplexer::open(entry& opened) {
   auto options = opened.wanted.how;
   if (opened.sent_up_to)
     options.from = revision{opened.sent_up_to->value + 1};
-  actions_.emplace_back(open_watch{source_of(opened), opened.wanted.keys, options});
+  actions_.emplace_back(
+    open_watch{source_of(opened), opened.wanted.keys, options, opened.sent_up_to.has_value()});
 }
 
 void watch_multiplexer::close(entry& closed) {

@@ -62,6 +62,7 @@ struct open_watch {
   watch_source source;
   key_range keys;
   watch_options options;
+  bool is_resumed = false; ///< The watch has been open before.
 };
 struct close_watch {
   watch_source source;

@@ -1,0 +1,138 @@
+#include "api/node/procedure_watchdog.hpp"
+
+#include "network/direct_mail.hpp"
+#include "platform/crash_hook.hpp"
+#include "platform/held_signals.hpp"
+#include "runtime/procedures/turn.hpp"
+
+#include <poll.h>
+#include <semaphore.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <ctime>
+#include <mutex>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+namespace {
+
+/// A run is stuck when three checks in a row have found it again. That is before half an election
+/// timeout, so the report arrives before a follower campaigns. Checks are counted instead of time,
+/// because a paused process is no fault of the procedure.
+constexpr int checks_per_election_timeout = 8;
+constexpr int checks_until_stuck = 3;
+/// For reaching the other replicas. A crash is delayed this long if one of them is unreachable.
+constexpr std::chrono::milliseconds fault_report_timeout{1'000};
+
+class procedure_watchdog {
+public:
+  procedure_watchdog(std::shared_ptr<const network::network_settings> network,
+                     std::chrono::milliseconds election_timeout)
+    : network_(std::move(network)),
+      interval_(
+        std::max(election_timeout / checks_per_election_timeout, std::chrono::milliseconds{1})) {
+    sem_init(&wakeup_, 0, 0);
+    const platform::held_signals held;
+    thread_ = std::thread{[this] { watch(); }};
+  }
+  procedure_watchdog(const procedure_watchdog&) = delete;
+  procedure_watchdog& operator=(const procedure_watchdog&) = delete;
+  ~procedure_watchdog() {
+    is_stopping_ = true;
+    sem_post(&wakeup_);
+    thread_.join();
+    sem_destroy(&wakeup_);
+  }
+
+  procedures::timed_answer run(const procedures::function& function, procedures::turn& turn) {
+    struct registration {
+      procedure_watchdog& watchdog;
+      ~registration() {
+        watchdog.set_running(nullptr);
+      }
+    };
+    set_running(&turn);
+    const registration until_return{*this};
+    const platform::crash_hook hook{report_crash, this};
+    return function(turn);
+  }
+
+private:
+  void set_running(const procedures::turn* turn) {
+    const std::lock_guard guard{mutex_};
+    running_ = turn;
+    checks_ = 0;
+  }
+
+  /// Runs in a signal handler. The wait is bounded, because the crashed thread may hold a lock that
+  /// the watchdog's thread needs, such as the allocator's.
+  static void report_crash(void* context) noexcept {
+    constexpr int step_ms = 2;
+    auto& self = *static_cast<procedure_watchdog*>(context);
+    self.has_crashed_ = true;
+    sem_post(&self.wakeup_);
+    for (int waited_ms = 0; self.has_crashed_ && waited_ms < 2 * fault_report_timeout.count();
+         waited_ms += step_ms)
+      poll(nullptr, 0, step_ms);
+  }
+
+  void watch() {
+    while (!is_stopping_) {
+      wait_for_next_check();
+      const bool crashed = has_crashed_;
+      network::send_directly(*network_, check(crashed), fault_report_timeout);
+      if (crashed)
+        has_crashed_ = false;
+    }
+  }
+
+  void wait_for_next_check() {
+    const auto until = std::chrono::steady_clock::now().time_since_epoch() + interval_;
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(until);
+    const timespec deadline{seconds.count(), std::chrono::nanoseconds{until - seconds}.count()};
+    sem_clockwait(&wakeup_, CLOCK_MONOTONIC, &deadline);
+  }
+
+  /// The lock keeps the node's thread inside the run, where it changes nothing that the report
+  /// reads.
+  std::vector<node_mail> check(bool crashed) {
+    const std::lock_guard guard{mutex_};
+    if (running_ == nullptr || (!crashed && checks_++ != checks_until_stuck))
+      return {};
+    return running_->fault_report(crashed);
+  }
+
+  const std::shared_ptr<const network::network_settings> network_;
+  const std::chrono::milliseconds interval_;
+  sem_t wakeup_{};                       ///< A signal handler may post a semaphore.
+  std::atomic<bool> has_crashed_{false}; ///< And the report hasn't been sent yet.
+  std::atomic<bool> is_stopping_{false};
+  std::mutex mutex_; ///< Guards `running_` and `checks_`.
+  const procedures::turn* running_ = nullptr;
+  std::int64_t checks_ = 0;
+  std::thread thread_;
+};
+
+} // namespace
+
+std::shared_ptr<const procedures::table> with_watchdog(
+  const std::shared_ptr<const procedures::table>& all,
+  std::shared_ptr<const network::network_settings> network,
+  std::chrono::milliseconds election_timeout) {
+  if (all == nullptr)
+    return nullptr;
+  const auto watchdog = std::make_shared<procedure_watchdog>(std::move(network), election_timeout);
+  auto out = std::make_shared<procedures::table>();
+  for (const auto& entry : *all)
+    out->emplace(entry.first, [watchdog, function = entry.second](procedures::turn& turn) {
+      return watchdog->run(function, turn);
+    });
+  return out;
+}
+
+} // namespace quorate::api

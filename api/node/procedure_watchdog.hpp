@@ -1,0 +1,22 @@
+// Reports a procedure call that crashes or blocks its node, so that the next leader doesn't run it.
+//
+// A procedure runs on the thread that also serves the node's connections. So the report is sent by
+// another thread, on connections of its own.
+#pragma once
+
+#include "network/network_settings.hpp"
+#include "runtime/procedures/catalog.hpp"
+
+#include <chrono>
+#include <memory>
+
+namespace quorate::api {
+
+/// Returns the same procedures under supervision; null for null. The watchdog's thread lives as
+/// long as the result. Only one of the procedures may run at a time.
+std::shared_ptr<const procedures::table> with_watchdog(
+  const std::shared_ptr<const procedures::table>& all,
+  std::shared_ptr<const network::network_settings> network,
+  std::chrono::milliseconds election_timeout);
+
+} // namespace quorate::api

@@ -1,0 +1,108 @@
+#include "network/direct_mail.hpp"
+
+#include "platform/sockets.hpp"
+#include "runtime/wire/link.hpp"
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
+#include <list>
+#include <string>
+#include <utility>
+
+namespace quorate::network {
+
+namespace {
+
+/// One message on its own connection: handshake, message, close.
+class direct_delivery {
+public:
+  direct_delivery(platform::descriptor socket, wire::link_options options, const node_mail& mail)
+    : socket_(std::move(socket)),
+      link_(std::move(options), 0),
+      mail_(mail),
+      output_(link_.take_output()) {
+    // nop
+  }
+
+  pollfd awaited() const {
+    return {socket_.get(), static_cast<short>(output_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
+  }
+
+  /// Returns false when the connection has failed, or the receiver has closed it, which the
+  /// receiver does after it has read the message.
+  bool advance() {
+    std::array<char, 4'096> buffer{};
+    const auto received = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
+    if (received == 0 || (received < 0 && !platform::is_temporary(errno)))
+      return false;
+    if (received > 0)
+      link_.received({buffer.data(), static_cast<std::size_t>(received)}, 0);
+    if (link_.phase() == wire::link_phase::open) {
+      static_cast<void>(link_.send(mail_)); // An older build doesn't get the message.
+      link_.close({});
+    }
+    output_ += link_.take_output();
+    if (output_.empty())
+      return true;
+    const auto sent = ::send(socket_.get(), output_.data(), output_.size(), MSG_NOSIGNAL);
+    if (sent < 0)
+      return platform::is_temporary(errno);
+    output_.erase(0, static_cast<std::size_t>(sent));
+    return true;
+  }
+
+private:
+  platform::descriptor socket_;
+  wire::link link_;
+  const node_mail& mail_;
+  std::string output_;
+};
+
+std::list<direct_delivery> start_deliveries(const network_settings& network,
+                                            const std::vector<node_mail>& all) {
+  wire::link_options options;
+  options.dialed = true;
+  options.self = network.self->get();
+  if (network.tls != nullptr)
+    options.credentials = network.tls->current();
+  std::list<direct_delivery> out;
+  for (const auto& mail : all) {
+    const auto addresses = platform::resolve_address(mail.to);
+    if (!addresses)
+      continue;
+    for (const auto& address : *addresses)
+      if (auto socket = platform::begin_connect(address))
+        out.emplace_back(std::move(*socket), options, mail);
+  }
+  return out;
+}
+
+} // namespace
+
+void send_directly(const network_settings& network, const std::vector<node_mail>& all,
+                   std::chrono::milliseconds timeout) {
+  if (all.empty())
+    return;
+  auto deliveries = start_deliveries(network, all);
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  while (!deliveries.empty()) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(
+      deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0)
+      return;
+    std::vector<pollfd> sockets;
+    sockets.reserve(deliveries.size());
+    for (const auto& delivery : deliveries)
+      sockets.push_back(delivery.awaited());
+    ::poll(sockets.data(), sockets.size(), static_cast<int>(left.count()));
+    auto delivery = deliveries.begin();
+    for (const auto& socket : sockets)
+      delivery = socket.revents == 0 || delivery->advance() ? std::next(delivery)
+                                                            : deliveries.erase(delivery);
+  }
+}
+
+} // namespace quorate::network

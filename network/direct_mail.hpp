@@ -1,0 +1,18 @@
+// Sends messages to other nodes without the actors and their thread.
+#pragma once
+
+#include "messages/node.hpp"
+#include "network/network_settings.hpp"
+
+#include <chrono>
+#include <vector>
+
+namespace quorate::network {
+
+/// Opens a connection for each message, and blocks until all receivers have read their message or
+/// the timeout has passed. A message whose receiver is unreachable is lost. Host names are looked
+/// up before the timeout starts.
+void send_directly(const network_settings& network, const std::vector<node_mail>& all,
+                   std::chrono::milliseconds timeout);
+
+} // namespace quorate::network

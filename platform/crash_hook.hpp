@@ -1,0 +1,25 @@
+// Runs a function before a thread crashes its process.
+#pragma once
+
+namespace quorate::platform {
+
+/// While this object lives, `function` is called once if its thread raises a fatal signal (which
+/// includes `abort` and a stack overflow) or calls `exit`. The signal then goes to the handler that
+/// was installed before, or has its default effect.
+///
+/// The first object installs signal handlers for the whole process. A handler that the application
+/// installs later replaces them.
+///
+/// Thread safety: none; it lives and dies on one thread.
+class crash_hook {
+public:
+  /// May only make async-signal-safe calls.
+  using callback = void (*)(void* context) noexcept;
+
+  crash_hook(callback function, void* context);
+  crash_hook(const crash_hook&) = delete;
+  crash_hook& operator=(const crash_hook&) = delete;
+  ~crash_hook();
+};
+
+} // namespace quorate::platform

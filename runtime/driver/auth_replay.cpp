@@ -1,0 +1,30 @@
+#include "runtime/driver/auth_replay.hpp"
+
+#include "runtime/kv/commands.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace quorate::driver {
+
+auth_replay::auth_replay(const std::vector<raft::entry>& entries) {
+  for (const auto& entry : entries) {
+    if (entry.kind != raft::entry_kind::command || !kv::changes_rights(entry.payload))
+      continue;
+    const auto command = kv::read_command(entry.payload);
+    if (!command)
+      continue;
+    const auto operation = std::get<rights::session_change>(command->content).content.what;
+    if (operation == rights::verb::enable)
+      last_enable_ = entry.index;
+    else if (operation != rights::verb::keep_token && operation != rights::verb::disable)
+      last_change_ = entry.index;
+  }
+}
+
+bool auth_replay::is_pending(log_index applied, log_index last, bool auth_enabled) const noexcept {
+  const auto needed = auth_enabled ? std::max(last_enable_, last_change_) : last_enable_;
+  return applied < std::min(needed, last);
+}
+
+} // namespace quorate::driver

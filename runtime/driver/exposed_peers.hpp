@@ -1,0 +1,53 @@
+// The nodes that have recently reported an exposed port (`node_mail::exposed`). Auth is not enabled
+// while one of them runs.
+//
+// Thread safety: none; owned by the driver.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "messages/node.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace quorate::driver {
+
+/// Why a node with an exposed port halts.
+inline error exposed_port_error() {
+  return make_error(
+    errc::tls_needed,
+    "Auth is enabled, and this node's port is reachable from other machines without "
+    "TLS. Start the nodes with --tls-ca, --tls-cert and --tls-key, or let all of "
+    "them listen on loopback only.");
+}
+
+class exposed_peers {
+public:
+  void observe(const node_mail& mail, std::uint64_t now_ms) {
+    if (!mail.exposed) {
+      last_contact_ms_.erase(mail.from);
+      return;
+    }
+    if (last_contact_ms_.size() == tracked_max && last_contact_ms_.count(mail.from) == 0)
+      last_contact_ms_.erase(last_contact_ms_.begin());
+    last_contact_ms_[mail.from] = now_ms;
+  }
+
+  /// The address of an exposed node that has sent a message since then; empty if there is none.
+  std::string find_since(std::uint64_t since_ms) const {
+    const auto found = std::find_if(last_contact_ms_.begin(), last_contact_ms_.end(),
+                                    [&](const auto& peer) { return peer.second >= since_ms; });
+    return found != last_contact_ms_.end() ? found->first : std::string{};
+  }
+
+private:
+  /// A single recent address is enough to refuse.
+  static constexpr std::size_t tracked_max = 64;
+
+  std::map<std::string, std::uint64_t> last_contact_ms_;
+};
+
+} // namespace quorate::driver

@@ -1,0 +1,39 @@
+#include "runtime/kv/key_names.hpp"
+
+#include <utility>
+
+namespace quorate::kv {
+
+std::string escaped(std::string_view name) {
+  std::string out;
+  for (const char each : name) {
+    if (each == '%')
+      out += "%25";
+    else if (each == '/')
+      out += "%2F";
+    else
+      out += each;
+  }
+  return out;
+}
+
+std::optional<std::string> unescaped(std::string_view part) {
+  std::string out;
+  while (!part.empty()) {
+    if (part.front() == '/')
+      return std::nullopt;
+    if (part.front() != '%') {
+      out += part.front();
+      part.remove_prefix(1);
+      continue;
+    }
+    const auto code = part.substr(0, 3);
+    if (code != "%25" && code != "%2F")
+      return std::nullopt;
+    out += code == "%25" ? '%' : '/';
+    part.remove_prefix(code.size());
+  }
+  return out.empty() ? std::nullopt : std::optional{std::move(out)};
+}
+
+} // namespace quorate::kv

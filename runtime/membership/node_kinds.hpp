@@ -1,0 +1,32 @@
+// Which votes automation gives to nodes without a disk.
+//
+// An in-memory voter loses its log and its identity with each restart. If such nodes collect the
+// votes of durable ones, a routine deployment loses the quorum for good. An operator may still name
+// an in-memory node explicitly.
+//
+// Thread safety: pure functions.
+#pragma once
+
+#include "runtime/membership/nodes_config.hpp"
+
+#include <cstdint>
+
+namespace quorate::membership {
+
+/// From this level on, no leader admits a worker.
+inline constexpr std::uint16_t worker_feature_level = 5;
+
+/// False for a node without a row.
+bool is_durable(const nodes_config& config, node_id node);
+
+/// Whether `learner` may take the place of `member`.
+bool may_replace(const nodes_config& config, node_id member, node_id learner);
+
+/// Whether `learner` may take a free place. Once durable voters are a majority of the target, the
+/// remaining places are reserved for durable nodes. O(members).
+bool may_fill_free_place(const nodes_config& config, node_id learner);
+
+/// O(members).
+bool has_durable_member(const nodes_config& config);
+
+} // namespace quorate::membership

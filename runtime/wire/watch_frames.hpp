@@ -1,0 +1,14 @@
+// Keeps the watch requests that a process sends together within the size of a frame.
+#pragma once
+
+#include "messages/watch.hpp"
+
+#include <vector>
+
+namespace quorate::wire {
+
+/// Returns the requests in their order, in batches of a few megabytes at most. A request that is
+/// larger than that gets a batch of its own.
+std::vector<kv::watch_calls> split_into_frames(kv::watch_calls calls);
+
+} // namespace quorate::wire
