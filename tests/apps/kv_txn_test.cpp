@@ -124,6 +124,25 @@ TEST(kv_txn, from_a_file_that_is_not_there_is_refused) {
   EXPECT_EQ(quorate.run({"kv", "txn", "/"}).code, exit_usage);
 }
 
+TEST(kv_txn, refuses_steps_that_can_never_run_and_takes_indented_comments) {
+  command_cluster quorate{1};
+  const auto grouped = quorate.run({"kv", "txn"}, "\nput a 1\n\nput b 2\n");
+  EXPECT_EQ(grouped.code, exit_usage) << grouped;
+  EXPECT_THAT(grouped.err, HasSubstr("line 4: this step can never run"));
+  EXPECT_NE(quorate.run({"kv", "get", "a"}).code, exit_ok);
+  EXPECT_EQ(quorate.run({"kv", "txn"}, "  # A comment.\n\n  put a 1\n\n\n").code, exit_ok);
+}
+
+TEST(kv_txn, may_delete_from_a_key_on_and_put_one_of_those_keys) {
+  command_cluster quorate{1};
+  quorate.run({"kv", "txn"}, "\nput x 1\nput y 1\n");
+  const auto replaced = quorate.run({"kv", "txn"}, "\nerase '' --prefix --all\nput y 2\n");
+  EXPECT_EQ(replaced.code, exit_ok) << replaced;
+  EXPECT_EQ(quorate.run({"kv", "get", "", "--prefix"}).out, "y 2\n");
+  EXPECT_THAT(quorate.run({"kv", "txn"}, "\nerase y --prefix\nput y 3\n").err,
+              HasSubstr("duplicate_key"));
+}
+
 } // namespace
 
 } // namespace quorate::app

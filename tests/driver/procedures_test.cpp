@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -240,6 +241,63 @@ TEST_F(a_called_leader, runs_nothing_while_a_member_wouldnt_know_the_entry) {
   EXPECT_THAT(said(call("append", "k")),
               HasSubstr("feature_level_too_low: procedures need feature level 4"));
   EXPECT_EQ(runs_, 0U);
+}
+
+TEST_F(a_called_leader, fails_a_call_that_has_crashed_the_previous_leader) {
+  std::vector<node_mail> reports;
+  const auto crash = [&](procedures::turn& in) {
+    ++runs_;
+    reports = in.fault_report(true);
+    return procedures::timed_answer{std::string{}, 1};
+  };
+  c_.defaults.procedures = std::make_shared<procedures::table>(procedures::table{{"crash", crash}});
+  found();
+  const auto asked = request("crash", "");
+  send(asked, "first");
+  c_.world.crash(leader_, true);
+  ASSERT_EQ(reports.size(), 2U);
+  for (const auto& report : reports)
+    c_.world.net().send(report);
+  leader_ = c_.leader();
+  EXPECT_THAT(said(send(asked, "retry")),
+              HasSubstr("procedure_failed: This call crashed the node"));
+  EXPECT_EQ(runs_, 1U);
+  EXPECT_EQ(c_.world.at(leader_).node->faulty_procedures().size(), 1U);
+}
+
+TEST_F(a_called_leader, runs_a_procedure_without_retry_once_whenever_the_leader_is_lost) {
+  c_.defaults.procedures_without_retry = {"append"};
+  found();
+  std::set<bool> outcomes;
+  for (int events = 0; events < 60; ++events) {
+    const auto key = "k" + std::to_string(events);
+    const auto asked = request("append", key);
+    runs_ = 0;
+    send(asked, "first");
+    for (int i = 0; i < events; ++i)
+      c_.world.step();
+    const auto lost = leader_;
+    c_.world.crash(lost, true);
+    leader_ = c_.leader();
+    const auto reply = said(send(asked, "retry"));
+    const bool has_written = reply == "+";
+    EXPECT_TRUE(has_written || reply.find("not retried") != std::string::npos) << reply;
+    EXPECT_LE(runs_, 1U) << events;
+    EXPECT_EQ(c_.get(key).value.has_value(), has_written) << events;
+    EXPECT_EQ(said(send(asked, "second retry")), reply);
+    outcomes.insert(has_written);
+    c_.world.start(lost);
+    ASSERT_TRUE(c_.settles());
+    leader_ = c_.leader();
+  }
+  EXPECT_EQ(outcomes.size(), 2U) << "the crashes fall both inside and outside of the call";
+}
+
+TEST_F(a_called_leader, refuses_a_procedure_without_retry_below_its_feature_level) {
+  c_.defaults.procedures_without_retry = {"append"};
+  c_.defaults.versions.feature_level = 4;
+  found();
+  EXPECT_THAT(said(call("append", "k")), HasSubstr("need feature level 5"));
 }
 
 } // namespace

@@ -79,6 +79,8 @@ many admission() {
     but(admit, errc::not_stable, [](situation& x) { x.seen.for_ms = 9'000; }),
     but(admit, errc::stale_record, [](situation& x) { x.seen.outdated = {6}; }),
     paused(admit),
+    but(admit, errc::is_worker,
+        [](situation& x) { x.cluster.row(6).versions.kind = node_kind::worker; }),
   };
 }
 
@@ -97,6 +99,8 @@ many growth() {
           x.seen.dead = {2, 3};
         }),
     paused(promote),
+    but(promote, errc::not_durable,
+        [](situation& x) { x.cluster.row(4).versions.kind = node_kind::in_memory; }),
     give_up,
     paused(give_up),
     but(give_up, errc::still_progressing, [](situation& x) { x.seen.behind.clear(); }),
@@ -118,6 +122,8 @@ many replacement_by_policy() {
         [](situation& x) { x.cluster.policy().replace_after_ms = 0; }),
     but(replace, errc::not_dead, [](situation& x) { x.seen.dead.clear(); }),
     paused(replace),
+    but(replace, errc::not_durable,
+        [](situation& x) { x.cluster.row(4).versions.kind = node_kind::in_memory; }),
     but(replace, errc::leader_not_settled,
         [](situation& x) {
           x.cluster.policy().replace_after_ms = 1'000;

@@ -255,5 +255,59 @@ TEST(procedures, have_names_that_can_be_shown_and_are_functions) {
               HasSubstr("value_too_large"));
 }
 
+/// Uses the store from its destructor.
+struct audit_record {
+  procedure_call& call;
+  ~audit_record() {
+    call.put("audit", "called");
+  }
+};
+
+TEST(a_procedure, that_exceeds_a_limit_may_use_the_store_in_its_destructors) {
+  const auto unwinding = [](procedure_call& call) {
+    const audit_record record{call};
+    call.put("", "an empty key");
+    return std::string{};
+  };
+  const auto catching = [](procedure_call& call) {
+    const audit_record record{call};
+    try {
+      call.put("", "an empty key");
+    } catch (...) {
+      return std::string{"caught"};
+    }
+    return std::string{};
+  };
+  const auto throwing = [](procedure_call& call) -> std::string {
+    struct invalid_cleanup {
+      procedure_call& call;
+      ~invalid_cleanup() {
+        call.erase("");
+      }
+    };
+    const invalid_cleanup cleanup{call};
+    throw std::runtime_error{"first"};
+  };
+  auto cluster = cluster_with(
+    {{"unwinding", unwinding}, {"catching", catching}, {"throwing", throwing}});
+  auto client = cluster.client();
+  for (const char* name : {"unwinding", "catching", "throwing"})
+    EXPECT_EQ(client.call(name, "").error().code, errc::key_empty) << name;
+  EXPECT_FALSE(client.get("audit").value());
+}
+
+TEST(a_transaction, beyond_the_size_of_an_entry_is_refused_in_process) {
+  auto cluster = cluster_with({}, 3);
+  const auto puts_of_a_mebibyte = [](int count) {
+    txn out;
+    for (int i = 0; i < count; ++i)
+      out.then.emplace_back(put_request{std::to_string(i), std::string(1 << 20, 'x')});
+    return out;
+  };
+  EXPECT_TRUE(cluster.client().run(puts_of_a_mebibyte(15)));
+  for (const int count : {16, 70})
+    EXPECT_EQ(cluster.client().run(puts_of_a_mebibyte(count)).error().code, errc::value_too_large);
+}
+
 } // namespace
 } // namespace quorate

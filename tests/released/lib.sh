@@ -5,7 +5,7 @@ released=$(realpath "${0%/*}/../released")/quorate-$2.xz
 . "${0%/*}/../cases/lib.sh"
 new=$quorate
 old=$where/quorate-$2
-declare -A levels=([0.1.0]=2 [0.2.0]=3)
+declare -A levels=([0.1.0]=2 [0.2.0]=3 [0.3.0]=4)
 old_level=${levels[$2]}
 new_level=5
 xz -dc "$released" >"$old" && chmod +x "$old" || wrong "the released build can't be unpacked"

@@ -120,5 +120,17 @@ TEST_F(with_rights, a_hash_of_etcd_is_taken) {
   EXPECT_FALSE(password_hash::of(std::string(73, 'x')));
 }
 
+TEST(a_login, takes_72_bytes_of_a_longer_password_and_never_an_empty_one) {
+  auto cluster = local_cluster::start().value();
+  const access_control rights{cluster.client()};
+  const std::string longest(72, 'x');
+  ASSERT_TRUE(rights.add_user("root", password_hash::of(longest).value())
+              && rights.add_user("bob", password_hash::of("").value())
+              && rights.grant_role("root", "root") && rights.enable());
+  EXPECT_TRUE(rights.check_password("root", longest + "as etcd ignores this"));
+  EXPECT_EQ(rights.check_password("root", longest.substr(1)).error().code, errc::wrong_password);
+  EXPECT_EQ(rights.check_password("bob", "").error().code, errc::wrong_password);
+}
+
 } // namespace
 } // namespace quorate

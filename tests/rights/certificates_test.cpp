@@ -96,11 +96,101 @@ TEST_F(a_certified_client, uses_the_queue_that_it_was_granted) {
             errc::not_authorised);
 }
 
-TEST(rights, are_not_switched_on_without_tls) {
+TEST_F(a_certified_client, sees_status_and_members_but_no_more) {
+  ASSERT_TRUE(rights.enable());
+  auto outside = connect("stranger");
+  EXPECT_EQ(outside.membership().nodes().value().rows.size(), 1U);
+  EXPECT_TRUE(outside.membership().find_nodes({}));
+  EXPECT_TRUE(outside.membership().plan());
+  EXPECT_EQ(outside.membership().history().error().code, errc::not_authorised);
+}
+
+/// `billing` and `shop` have a queue each.
+class two_confined_users : public a_certified_client {
+protected:
+  two_confined_users() {
+    grant(permissions_for_queue("bills"));
+    EXPECT_TRUE(rights.add_user("shop") && rights.add_role("shop")
+                && rights.grant_role("shop", "shop"));
+    for (const auto& each : permissions_for_queue("mails"))
+      EXPECT_TRUE(rights.grant("shop", each));
+    EXPECT_TRUE(rights.enable());
+  }
+
+  remote_cluster connect_process(const std::string& user, const std::string& process) const {
+    auto to = remote_to({member.address()});
+    to.tls = files.make(certificate_role::client, user);
+    to.work_name = process;
+    to.work_lease = std::chrono::seconds{2};
+    return remote_cluster::connect(to).value();
+  }
+  static txn put_entry(const std::string& process, lease_id lease) {
+    txn out;
+    out.then = {put_request{entries + process, "forged", lease}};
+    return out;
+  }
+
+  static inline const std::string entries = "_quorate/1/process/";
+};
+
+TEST_F(two_confined_users, change_only_their_own_presence_entries) {
+  auto billing = connect_process("billing", "b1");
+  const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
+  const auto lease_of_billing = member.client().range(only(entries + "b1"))->entries.at(0).lease;
+  auto outside = connect_process("shop", "s1");
+  auto shop = outside.client();
+  const auto lease = shop.grant(std::chrono::minutes{1}).value().id;
+
+  EXPECT_EQ(shop.put(entries + "b1", "forged").error().code, errc::not_authorised);
+  EXPECT_EQ(shop.erase(entries + "b1").error().code, errc::not_authorised);
+  EXPECT_EQ(shop.revoke(lease_of_billing).error().code, errc::not_authorised);
+  for (const char* name : {"b1", "n1", "billing"}) // A process, a node, and another user.
+    EXPECT_EQ(shop.run(put_entry(name, lease)).error().code, errc::not_authorised) << name;
+  EXPECT_EQ(shop.run(put_entry("s2", {})).error().code, errc::not_authorised) << "without a lease";
+  EXPECT_EQ(shop.run(put_entry("s2", lease_of_billing)).error().code, errc::not_authorised);
+  EXPECT_TRUE(shop.run(put_entry("s2", lease)));
+  EXPECT_TRUE(shop.run(put_entry("s2", lease)));
+  EXPECT_TRUE(shop.revoke(lease));
+}
+
+TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
+  auto billing = connect_process("billing", "b1");
+  const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
+  ASSERT_FALSE(may_change_other_processes(rights.permissions_of("shop").value()));
+  ASSERT_TRUE(rights.revoke("shop", only("_quorate/1/own-processes-only"))); // As 0.3.0 granted it.
+  EXPECT_TRUE(may_change_other_processes(rights.permissions_of("shop").value()));
+  auto outside = connect_process("shop", "s1");
+  auto shop = outside.client();
+  const auto is_repaired = [&] {
+    const auto found = shop.range(only(entries + "b1")).value().entries;
+    return !found.empty() && found[0].value == "10.0.0.1:80" && found[0].lease;
+  };
+  ASSERT_TRUE(shop.put(entries + "b1", "without a lease"));
+  EXPECT_TRUE(eventually(is_repaired));
+  ASSERT_TRUE(shop.erase(entries + "b1"));
+  EXPECT_TRUE(eventually(is_repaired));
+  ASSERT_TRUE(shop.run(put_entry("b1", shop.grant(std::chrono::minutes{1}).value().id)));
+  EXPECT_TRUE(eventually(is_repaired));
+}
+
+TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
   auto nodes = joined_nodes(1);
-  const access_control rights{nodes[0].client()};
-  ASSERT_TRUE(rights.add_user("root") && rights.grant_role("root", "root"));
-  EXPECT_EQ(rights.enable().error().code, errc::tls_needed);
+  shard_callbacks work;
+  work.on_call = [](incoming_call x) { x.answer("answered"); };
+  const auto owner = shards::join(nodes[0].client(), "carts", work).value();
+  auto outside = remote_cluster::connect(remote_to({nodes[0].address()})).value();
+  shards_options only_calls;
+  only_calls.weight = 0;
+  const auto carts = shards::join(outside.client(), "carts", {}, only_calls).value();
+  ASSERT_TRUE(carts.call("k", ""));
+
+  const access_control rights{outside.client()};
+  ASSERT_TRUE(rights.add_user("root") && rights.grant_role("root", "root") && rights.enable());
+  EXPECT_EQ(outside.client().get("k").error().code, errc::no_user);
+  EXPECT_EQ(outside.client().on_behalf_of({proof::certificate, "root"}).get("k").error().code,
+            errc::no_user);
+  EXPECT_TRUE(eventually([&] { return !carts.call("k", ""); }));
+  EXPECT_TRUE(nodes[0].client().get("k"));
 }
 
 } // namespace

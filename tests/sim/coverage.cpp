@@ -165,6 +165,8 @@ constexpr std::string_view situation_names[] = {
   "chunk_read",
   "chunk_from_member",
   "erasure_in_steps",
+  "local_read_denied",
+  "request_at_its_limit",
 };
 
 static_assert(std::size(situation_names) == static_cast<std::size_t>(situation::count));

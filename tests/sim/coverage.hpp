@@ -167,6 +167,8 @@ enum class situation : std::uint8_t {
   chunk_read,
   chunk_from_member,
   erasure_in_steps,
+  local_read_denied,
+  request_at_its_limit,
   count, ///< How many there are.
 };
 

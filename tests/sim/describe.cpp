@@ -72,6 +72,12 @@ struct message_text {
   std::string operator()(const procedure_list& m) const {
     return "has " + std::to_string(m.names.size()) + " procedures";
   }
+  std::string operator()(const faulty_call& m) const {
+    return "faulty call of " + m.procedure;
+  }
+  std::string operator()(const tls_required&) const {
+    return "tls required";
+  }
   std::string operator()(const membership::founder_word& m) const {
     return (m.asks ? "founder asks" : "founder") + std::string{m.accepted ? " has accepted" : ""}
            + (m.cluster ? " has a cluster" : "") + " attempt " + std::to_string(m.attempt.value);

@@ -1,5 +1,6 @@
 // How the world does what a driver wants done: the disk, the network, the callers, the controller.
 #include "tests/sim/describe.hpp"
+#include "tests/sim/limit_client.hpp"
 #include "tests/sim/question_checks.hpp"
 #include "tests/sim/violation.hpp"
 #include "tests/sim/world.hpp"
@@ -98,6 +99,8 @@ void world::write(process& p, storage::write_batch batch) {
   lines_.line(now(), p.index, "writes", [&] { return describe(batch); });
   if (!is_foreign(p))
     checks_.written(p, batch);
+  if (watched())
+    require_replicable(batch.entries);
   if (batch.drop_log)
     situations_.hit(situation::log_retired);
   if (p.disk_failed)

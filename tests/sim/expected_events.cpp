@@ -4,6 +4,9 @@
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/sim/violation.hpp"
 
+#include <algorithm>
+#include <iterator>
+
 namespace quorate::sim {
 
 /// Its place; the end if there is none.
@@ -30,12 +33,18 @@ void expected_events::take(const kv::watch_event& said, const store_model& store
           expected.at.value, "got", said.now.key, "at", said.now.modified.value);
   of_last_ = expected.at == last_ ? of_last_ + 1 : 1;
   last_ = expected.at;
-  const auto has = store.find(expected.key, expected.at);
+  const auto has = expected.written ? expected.written : store.find(expected.key, expected.at);
   require(said.erased || (has && base::encode(*has) == base::encode(said.now)),
           "an event says what the key has", expected.key, "at", expected.at.value);
   if (!what_.previous)
     return;
-  const auto before = store.find(expected.key, revision{expected.at.value - 1});
+  auto before = store.find(expected.key, revision{expected.at.value - 1});
+  const auto same_revision = store.events().begin() + static_cast<std::ptrdiff_t>(seen_ - 1);
+  const auto earlier = std::find_if(
+    std::make_reverse_iterator(same_revision), store.events().rend(),
+    [&](const store_model::event& x) { return x.at != expected.at || x.key == expected.key; });
+  if (earlier != store.events().rend() && earlier->at == expected.at)
+    before = earlier->written;
   const bool may_lack = !before || expected.at <= store.kept_from();
   require(said.before ? before && base::encode(*before) == base::encode(*said.before) : may_lack,
           "an event says what the key had", expected.key, "at", expected.at.value);

@@ -9,6 +9,7 @@
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"
 #include "runtime/machine/machine.hpp"
+#include "tests/sim/auth_model.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/membership_checks.hpp"
 #include "tests/sim/store_model.hpp"
@@ -107,6 +108,13 @@ public:
   /// It is said never to happen.
   void forbid_call(const std::string& input);
 
+  const auth_model& auth() const noexcept {
+    return auth_;
+  }
+  const std::map<log_index, std::shared_ptr<const raft::configuration>>& configs() const noexcept {
+    return configs_;
+  }
+
 private:
   void applied(const raft::entry& x, const machine::outcome& what, revision before);
   void check_condition(const kv::write& asked, const kv::write_result& result,
@@ -134,6 +142,8 @@ private:
   std::uint64_t expired_ = 0;
   std::set<std::pair<std::string, std::string>> forbidden_values_;
   store_model model_;
+  auth_model auth_;
+  std::set<write_key> auth_changes_; ///< That were executed.
 };
 
 } // namespace quorate::sim

@@ -56,20 +56,28 @@ std::string unsettled_members(const world& in, const membership::nodes_config& n
     if (in.at(i).rotten)
       return {};
   std::size_t wanting = 0;
-  bool lost = false;
+  std::size_t durable_members = 0;
+  bool lost_durable = false;
+  bool lost_in_memory = false;
   bool spare = false;
+  bool durable_spare = false;
   for (const auto& [id, row] : nodes.rows()) {
-    lost |= row.lost;
-    const bool live = is_live(in, row);
+    const bool durable = row.versions.kind == node_kind::durable;
+    const bool live = is_live(in, row) && row.versions.kind != node_kind::worker;
+    (durable ? lost_durable : lost_in_memory) |= row.lost;
     spare |= live && row.state == node_state::auto_join;
+    durable_spare |= live && row.state == node_state::auto_join && durable;
+    durable_members += durable && row.state == node_state::member ? 1 : 0;
     if (row.lost || (row.state != node_state::standby && live))
       ++wanting;
   }
   const auto& policy = nodes.policy();
-  if (lost && spare && policy.replace_after_ms != 0 && policy.warm_spares != 0
-      && policy.eviction_budget != 0)
+  if (((lost_durable && durable_spare) || (lost_in_memory && spare)) && policy.replace_after_ms != 0
+      && policy.warm_spares != 0 && policy.eviction_budget != 0)
     return "a member whose disk is lost isn't replaced";
-  const auto wanted = std::min<std::size_t>(nodes.policy().target_members, wanting);
+  auto wanted = std::min<std::size_t>(nodes.policy().target_members, wanting);
+  if (durable_members > policy.target_members / 2 && !durable_spare)
+    wanted = std::min(wanted, nodes.members().size()); // Free places wait for durable nodes.
   if (nodes.members().size() != wanted)
     return "members: " + std::to_string(nodes.members().size()) + " instead of "
            + std::to_string(wanted);

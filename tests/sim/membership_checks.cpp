@@ -104,8 +104,40 @@ void membership_checks::check_row(const node_record* before, const node_record& 
             to_string(change.op.event));
 }
 
+namespace {
+
+void check_kinds(const membership::nodes_config& before, const membership::delta& change) {
+  std::size_t durable_left = 0;
+  std::size_t durable_joined = 0;
+  std::size_t in_memory_joined = 0;
+  for (const auto id : before.members()) {
+    const auto after = std::find_if(change.changed.begin(), change.changed.end(),
+                                    [id](const node_record& row) { return row.id == id; });
+    const bool leaves = after != change.changed.end()
+                          ? after->state != node_state::member
+                          : std::count(change.removed.begin(), change.removed.end(), id) != 0;
+    durable_left += leaves && before.find(id)->versions.kind == node_kind::durable ? 1 : 0;
+  }
+  for (const auto& row : change.changed) {
+    require(row.versions.kind != node_kind::worker
+              || (!row.learner && row.state != node_state::member),
+            "a worker is never a learner or voter", row.name);
+    if (row.state == node_state::member && before.members().count(row.id) == 0)
+      ++(row.versions.kind == node_kind::durable ? durable_joined : in_memory_joined);
+  }
+  const bool names_successor = change.op.by == initiator::operator_
+                               && (change.op.event == lifecycle_event::replace
+                                   || change.op.event == lifecycle_event::reconfigure);
+  require(names_successor || in_memory_joined == 0 || durable_joined >= durable_left,
+          "automation never replaces a durable voter with an in-memory node", "event",
+          to_string(change.op.event));
+}
+
+} // namespace
+
 void membership_checks::check_removals(const membership::nodes_config& before,
                                        const membership::delta& change) {
+  check_kinds(before, change);
   for (auto id : change.removed) {
     const auto* was = before.find(id);
     require(was != nullptr, "a removed node had a row", "id", id.value);

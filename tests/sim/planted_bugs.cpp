@@ -192,6 +192,16 @@ constexpr planted_bug planted_bugs[] = {
   PLANTED(stream_resumes_behind_a_gap, "A watch that paused for its client leaves out the revision that it had dropped."),
   PLANTED(stream_resumes_at_its_last_event, "A watch that paused for its client needs all history since its last event."),
   PLANTED(stream_cuts_a_revision, "The events of a large write are sent in several responses."),
+  PLANTED(oversized_entry_appended, "A transaction that no frame can carry is appended to the log."),
+  PLANTED(restart_forgets_auth_change, "A restarted node serves local reads before it has replayed its auth changes."),
+  PLANTED(new_replica_authorizes_early, "A new replica serves local reads from the time before auth was enabled."),
+  PLANTED(watch_outlives_permission, "A watch continues after its user has lost the permission."),
+  PLANTED(diskless_node_takes_vote, "Automation treats an in-memory node as a durable one."),
+  PLANTED(worker_admitted, "A worker is admitted as a learner."),
+  PLANTED(chunk_misnumbers_events, "A chunk that ends inside a revision names the wrong position."),
+  PLANTED(chunk_omits_an_event, "The archive leaves out some deletions."),
+  PLANTED(past_range_takes_later_value, "A range from the archive includes values that were written later."),
+  PLANTED(past_range_miscounts, "A range from the archive counts the keys of a later revision."),
 };
 // clang-format on
 
@@ -233,8 +243,6 @@ std::vector<base::mutant> mutants_in_reach() {
     mutant::image_wipes_longer_log,
     mutant::late_write_counts,
     mutant::lost_voter_counts_live,
-    // tests/rights/judge_test.cpp
-    mutant::rights_judged_before_the_log_only,
     // tests/scenarios/mutants_test.cpp
     mutant::commit_beyond_verified,
     mutant::old_answers_count,

@@ -1,11 +1,13 @@
 #include "tests/sim/run.hpp"
 
+#include "tests/sim/auth_user.hpp"
 #include "tests/sim/clients.hpp"
 #include "tests/sim/copies.hpp"
 #include "tests/sim/equals.hpp"
 #include "tests/sim/faults.hpp"
 #include "tests/sim/hasty_caller.hpp"
 #include "tests/sim/holders.hpp"
+#include "tests/sim/limit_client.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/operators.hpp"
 #include "tests/sim/store_clients.hpp"
@@ -45,7 +47,10 @@ enum run_streams : std::uint64_t {
   first_watch_user = 7'000,
   first_hasty_caller = 8'000,
   first_stream_user = 9'000,
+  first_auth_user = 10'000,
+  first_limit_client = 11'000,
   sharing = 25,
+  node_kinds = 26,
 };
 
 swarm cut(swarm x, const cuts& left) {
@@ -89,26 +94,7 @@ public:
     else
       faults_.begin();
     suffer();
-    for (auto& one : clients_)
-      one->stop();
-    for (auto& one : operators_)
-      one->stop();
-    for (auto& one : users_)
-      one->stop();
-    for (auto& one : store_clients_)
-      one->stop();
-    for (auto& one : holders_)
-      one->stop();
-    for (auto& one : hasty_callers_)
-      one->stop();
-    for (auto& one : watchers_)
-      one->calm_down();
-    for (auto& one : watch_users_)
-      one->calm_down();
-    for (auto& one : stream_users_)
-      one->calm_down();
-    if (workers_)
-      workers_->calm_down();
+    stop_callers();
     const auto awake = last_to_wake();
     faults_.heal();
     out_.healed = world_.now();
@@ -172,6 +158,26 @@ public:
   }
 
 private:
+  void stop_callers() {
+    const auto stop_all = [](auto&... groups) {
+      const auto stop = [](auto& group) {
+        for (auto& one : group)
+          one->stop();
+      };
+      (stop(groups), ...);
+    };
+    stop_all(clients_, operators_, users_, store_clients_, holders_, hasty_callers_, auth_users_,
+             limit_clients_);
+    for (auto& one : watchers_)
+      one->calm_down();
+    for (auto& one : watch_users_)
+      one->calm_down();
+    for (auto& one : stream_users_)
+      one->calm_down();
+    if (workers_)
+      workers_->calm_down();
+  }
+
   void suffer() {
     if (order_.left.until)
       return world_.run_for(*order_.left.until);
@@ -198,6 +204,9 @@ private:
       if (i == swarm_.lacks_procedures)
         o.procedures = nullptr;
       o.parked = i > 0 && swarm_.some_register_parked && draw.chance(30);
+      if (auto kind = world_.stream(node_kinds).fork(i); swarm_.mixed_kinds && kind.chance(50))
+        o.versions.kind = i > 0 && !o.parked && kind.chance(30) ? node_kind::worker
+                                                                : node_kind::in_memory;
       if (o.parked)
         world_.log().membership().registers_parked(o.name);
       world_.add(std::move(o));
@@ -220,7 +229,7 @@ private:
       const bool ran = world_.at(i).running();
       if (ran)
         world_.crash(i, false);
-      world_.at(i).options.versions = membership::this_build;
+      world_.at(i).options.versions.feature_level = membership::this_build.feature_level;
       if (i == swarm_.moves)
         world_.move(i, moved_to);
       if (ran)
@@ -269,6 +278,8 @@ private:
     begin_all(watchers_, swarm_.watchers, first_watcher);
     begin_all(watch_users_, swarm_.watch_users, first_watch_user);
     begin_all(stream_users_, swarm_.stream_users, first_stream_user);
+    begin_all(auth_users_, swarm_.auth_users, first_auth_user);
+    begin_all(limit_clients_, swarm_.limit_clients, first_limit_client);
     if (swarm_.workers == 0)
       return;
     workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_.workers);
@@ -401,6 +412,8 @@ private:
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<std::unique_ptr<watch_user>> watch_users_;
   std::vector<std::unique_ptr<stream_user>> stream_users_;
+  std::vector<std::unique_ptr<auth_user>> auth_users_;
+  std::vector<std::unique_ptr<limit_client>> limit_clients_;
   std::unique_ptr<workers> workers_; ///< Null: this seed has none.
   std::vector<std::unique_ptr<operator_>> operators_;
 };

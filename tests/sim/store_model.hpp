@@ -25,6 +25,8 @@ public:
     std::string key;
     revision at{};
     bool erased = false;
+    /// By a put of a transaction, which may delete the key again.
+    std::optional<kv::record> written{};
   };
 
   // -- what is committed ------------------------------------------------------------------------------------------

@@ -143,6 +143,16 @@ void draw_archive(base::random& draw, swarm& out) {
   out.watchers = draw.between(1, 2);
 }
 
+/// Each has a stream of its own, so that the other draws of a seed stay what they were.
+void draw_additions(std::uint64_t seed, swarm& out) {
+  const base::random draw{seed};
+  out.auth_users = draw.fork(2'401).chance(8) ? 1 : 0;
+  out.limit_clients = draw.fork(2'402).chance(1) ? 1 : 0;
+  out.mixed_kinds = draw.fork(2'403).chance(8);
+  if (out.upgrades && draw.fork(2'404).chance(20))
+    out.old_level = 4; // Of release 0.3.0.
+}
+
 } // namespace
 
 swarm draw_swarm(std::uint64_t seed) {
@@ -240,6 +250,7 @@ swarm draw_swarm(std::uint64_t seed) {
     draw_archive(archiving, out);
   if (out.store_clients != 0 && base::random{seed}.fork(1'157).chance(25)) // No known seed.
     out.stream_users = 1;
+  draw_additions(seed, out);
   return out;
 }
 

@@ -38,9 +38,13 @@ struct swarm {
   std::size_t watchers = 0;      ///< and of what happens to keys;
   std::size_t watch_users = 0;   ///< likewise, by the production client;
   std::size_t stream_users = 0;  ///< and by a stream of etcd's protocol;
-  bool large_values = false;     ///< some of which have 400 KiB.
-  std::size_t workers = 0;       ///< Processes that share shards; one in twelve seeds has them.
-  bool procedures = false;       ///< Users call them in one of eight seeds;
+  std::size_t auth_users = 0;
+  std::size_t limit_clients = 0;
+  /// Some nodes are workers, or say that they are in memory; their disks survive all the same.
+  bool mixed_kinds = false;
+  bool large_values = false; ///< some of which have 400 KiB.
+  std::size_t workers = 0;   ///< Processes that share shards; one in twelve seeds has them.
+  bool procedures = false;   ///< Users call them in one of eight seeds;
   std::size_t lacks_procedures = SIZE_MAX; ///< this node has none.
   std::size_t hasty_callers = 0;
   std::size_t operators = 1;

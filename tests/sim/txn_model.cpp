@@ -162,7 +162,7 @@ kv::step_done txn_model::take(const kv::txn_step& x) {
     return erase(*erased);
   const auto& put = std::get<kv::put_step>(x);
   auto before = put_into(now_, put, revision{on_.current().value + 1}, true);
-  events_.push_back({put.key, {}, false});
+  events_.push_back({put.key, {}, false, now_.at(put.key)});
   kv::put_done out;
   if (put.previous)
     out.previous = std::move(before);

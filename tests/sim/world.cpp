@@ -248,6 +248,10 @@ void world::ask(std::size_t i, question what, answer_handler then, const princip
   run_on(i, p.life, [this, token, what = std::move(what), by](process& asked) {
     if (const auto* of_key = std::get_if<kv::request>(&what))
       asked.node->request(token, *of_key, by);
+    else if (const auto* of_store = std::get_if<kv::store_request>(&what))
+      asked.node->request(token, *of_store, by);
+    else if (const auto* change = std::get_if<membership::reconfigure_request>(&what))
+      asked.node->request(token, *change, by);
     else
       std::visit([&](const auto& x) { asked.node->request(token, x); }, what);
     touch(asked);

@@ -157,7 +157,7 @@ TEST(a_status, of_an_older_node_says_in_its_fields_what_that_has_among_its_count
 TEST(a_forwarded_request, may_have_late_fields_that_the_last_node_does_not_know) {
   auto request = enclose(ops::status_request{});
   request.payload = shared_bytes{std::string{request.payload.view()} + "\x09\x03new"};
-  const auto got = open_request({call_id{5}, {peer_role::client, "web", request}});
+  const auto got = open_request({call_id{5}, {peer_role::client, "web", request}}, true);
   ASSERT_TRUE(got) << to_string(got.error());
   EXPECT_EQ(std::get<call<ops::status_request>>(*got).id, call_id{5});
 }

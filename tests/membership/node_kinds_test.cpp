@@ -1,0 +1,75 @@
+// What the policy does with in-memory nodes and workers.
+#include "runtime/membership/node_kinds.hpp"
+
+#include "runtime/base/codec.hpp"
+#include "runtime/membership/policy.hpp"
+#include "tests/membership/observing_leader.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <initializer_list>
+
+namespace quorate::membership {
+namespace {
+
+using namespace situations;
+
+nodes_config with_kind(written_cluster cluster, node_kind kind,
+                       std::initializer_list<std::uint32_t> nodes) {
+  cluster.feature_level(5);
+  for (const auto node : nodes)
+    cluster.row(node).versions.kind = kind;
+  return cluster.config();
+}
+
+TEST(an_in_memory_learner, replaces_an_in_memory_voter_but_no_durable_one) {
+  observing_leader leader{with_kind(three_members_and_a_spare(), node_kind::in_memory, {3, 4})};
+  EXPECT_FALSE(leader.go_on(600 * seconds, with_dead({2})).next());
+  expect_wanted(leader.go_on(600 * seconds, with_dead({3})).next(), lifecycle_event::replace, {3});
+}
+
+TEST(an_in_memory_learner, fills_a_free_place_only_while_the_quorum_is_not_on_disks) {
+  observing_leader one_disk{
+    with_kind(written_cluster{}.members({1}).learners({2, 3}), node_kind::in_memory, {2, 3})};
+  expect_wanted(one_disk.go_on(1 * seconds).next(), lifecycle_event::promote, {2, 3});
+  observing_leader two_disks{
+    with_kind(written_cluster{}.members({1, 2}).learners({3}), node_kind::in_memory, {3})};
+  EXPECT_FALSE(two_disks.go_on(60 * seconds).next());
+}
+
+TEST(an_in_memory_learner, makes_room_for_a_durable_spare) {
+  observing_leader leader{with_kind(three_members_and_a_spare().target(3, 1).outsiders({5, 6}),
+                                    node_kind::in_memory, {4, 5})};
+  expect_wanted(leader.go_on(60 * seconds).next(), lifecycle_event::give_up, {4});
+  EXPECT_EQ(leader.settle(), "give_up admit ");
+  EXPECT_EQ(leader.config().position_of(node_id{6}), position::auto_join_learner);
+}
+
+TEST(in_memory_voters, are_released_before_durable_ones) {
+  observing_leader leader{
+    with_kind(written_cluster{}.members({1, 2, 3, 4, 5}).target(3), node_kind::in_memory, {2, 3})};
+  expect_wanted(leader.go_on(60 * seconds, with_dead({5})).next(), lifecycle_event::release,
+                {3, 2});
+}
+
+TEST(a_worker, is_never_admitted_and_is_removed_soon_after_it_stops) {
+  observing_leader leader{
+    with_kind(written_cluster{}.members({1}).outsiders({2}), node_kind::worker, {2})};
+  EXPECT_FALSE(leader.go_on(600 * seconds).next());
+  EXPECT_FALSE(leader.go_on(5 * seconds, with_dead({2})).next());
+  expect_wanted(leader.go_on(6 * seconds, with_dead({2})).next(), lifecycle_event::remove, {2});
+  EXPECT_EQ(leader.settle(), "remove ");
+}
+
+TEST(a_node_kind, is_encoded_in_the_released_format) {
+  auto versions = this_build;
+  EXPECT_EQ(base::encode(versions), "\x01\x01\x05\x05");
+  for (const auto kind : {node_kind::in_memory, node_kind::worker}) {
+    versions.kind = kind;
+    EXPECT_EQ(base::decode<node_versions>(base::encode(versions)).value(), versions);
+  }
+}
+
+} // namespace
+} // namespace quorate::membership
