@@ -43,6 +43,8 @@
 #define GUARD_STUCK(n, members, learners) (!HAS(live, n) || HAS(stalled, n))
 #define GUARD_DEAD(n, members, learners) (!HAS(live, n))
 #define GUARD_NOT_THE_LEADER(n, members, learners) ((n) != leader)
+#define GUARD_NOT_A_WORKER(n, members, learners) true /* All nodes are durable servers here. */
+#define GUARD_DURABILITY_KEPT(n, members, learners) true
 #define GUARD_DISK_LOST(n, members, learners) false /* No disk is lost here. */
 
 /* Time passes as far as it has to, and each node is who it says it is. */

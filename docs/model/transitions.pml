@@ -68,6 +68,7 @@
   (false \
   || ((from) == AUTO_JOIN_OUTSIDER && (to) == AUTO_JOIN_LEARNER && ((by) == POLICY) \
       && FEATURE_LEVEL >= 1 \
+      && GUARD_NOT_A_WORKER(n, members, learners) \
       && GUARD_ROOM(n, members, learners) \
       && GUARD_FEATURE_LEVEL(n, members, learners) \
       && GUARD_STABLE(n, members, learners) \
@@ -82,7 +83,8 @@
       && GUARD_WITHIN_TARGET(n, members, learners) \
       && GUARD_CAUGHT_UP(n, members, learners) \
       && GUARD_LIVE_QUORUM(n, members, learners) \
-      && GUARD_NOT_PAUSED(n, members, learners)) \
+      && GUARD_NOT_PAUSED(n, members, learners) \
+      && GUARD_DURABILITY_KEPT(n, members, learners)) \
   )
 
 #define LEGAL_GIVE_UP(by, from, to, n, members, learners) \
@@ -103,7 +105,8 @@
       && GUARD_LEADER_SETTLED(n, members, learners) \
       && GUARD_BUDGET_LEFT(n, members, learners) \
       && GUARD_LIVE_QUORUM(n, members, learners) \
-      && GUARD_NOT_PAUSED(n, members, learners)) \
+      && GUARD_NOT_PAUSED(n, members, learners) \
+      && GUARD_DURABILITY_KEPT(n, members, learners)) \
   || ((from) == MEMBER_VOTER && (to) == AUTO_JOIN_OUTSIDER && ((by) == OPERATOR) \
       && FEATURE_LEVEL >= 1 \
       && GUARD_NAMED_BY_OPERATOR(n, members, learners) \
@@ -130,7 +133,8 @@
       && GUARD_LEADER_SETTLED(n, members, learners) \
       && GUARD_BUDGET_LEFT(n, members, learners) \
       && GUARD_LIVE_QUORUM(n, members, learners) \
-      && GUARD_NOT_PAUSED(n, members, learners)) \
+      && GUARD_NOT_PAUSED(n, members, learners) \
+      && GUARD_DURABILITY_KEPT(n, members, learners)) \
   || ((from) == AUTO_JOIN_LEARNER && (to) == MEMBER_VOTER && ((by) == OPERATOR || (by) == POLICY) \
       && FEATURE_LEVEL >= 1 \
       && GUARD_ONE_FOR_ONE(n, members, learners) \
