@@ -166,7 +166,7 @@ void process_entry::on_keep_alive(const answer& what, std::uint64_t now_ms) {
     return lose_lease();
   until_ms_ = end_of(ttl_ms);
   renew_ms_ = asked_ms_ + ttl_ms / renewals_per_ttl;
-  is_check_due_ = true;
+  is_check_due_ = ++renewals_ % renewals_per_ttl == 0;
 }
 
 void process_entry::on_naming(answer what, std::uint64_t now_ms) {

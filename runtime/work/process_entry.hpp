@@ -3,7 +3,7 @@
 //
 // What was lost comes back by itself: a process that stood still for longer than its lease gets a
 // new one, and its name again. An entry that another client has overwritten or deleted is repaired
-// after the next renewal.
+// within one TTL.
 //
 // Thread safety: none; one owner. Complexity: O(1).
 #pragma once
@@ -113,7 +113,8 @@ private:
   bool is_registered_ = false;
   revision created_{}; ///< Of its entry, while it is registered.
   bool has_new_value_ = false;
-  bool is_check_due_ = false; ///< The entry is read once after each renewal.
+  std::uint64_t renewals_ = 0;
+  bool is_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
   bool waits_for_name_ = false;
   bool leaves_ = false;
 };

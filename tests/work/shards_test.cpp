@@ -32,7 +32,8 @@ TEST_F(some_processes, do_nothing_when_nothing_happens) {
   const auto requests = world_.at("p1").requests();
   world_.run_for(60'000);
   EXPECT_EQ(world_.begins(), before);
-  EXPECT_LE(world_.at("p1").requests() - requests, 61U) << "beside keeping the lease";
+  EXPECT_LE(world_.at("p1").requests() - requests, 61U + 20U)
+    << "only the renewals of the lease, and one check of the presence entry per TTL";
 }
 
 TEST_F(some_processes, take_over_within_milliseconds_what_one_gives_back) {

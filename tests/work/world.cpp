@@ -182,8 +182,9 @@ void process::do_jobs() {
     });
   }
   for (const auto& each : todo.started) {
-    if (!world_.how_.value_of_jobs.empty())
+    if (!world_.how_.value_of_jobs.empty()) {
       EXPECT_EQ(each.value, world_.how_.value_of_jobs) << each.name;
+    }
     work_on(each);
   }
 }
