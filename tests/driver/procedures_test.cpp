@@ -253,8 +253,11 @@ TEST_F(a_called_leader, fails_a_call_that_has_crashed_the_previous_leader) {
   c_.defaults.procedures = std::make_shared<procedures::table>(procedures::table{{"crash", crash}});
   found();
   const auto asked = request("crash", "");
+  c_.world.net().split({leader_}, 3); // A crashed leader replicates no result.
   send(asked, "first");
+  c_.world.run_for(sim::ms(20));
   c_.world.crash(leader_, true);
+  c_.world.net().mend();
   ASSERT_EQ(reports.size(), 2U);
   for (const auto& report : reports)
     c_.world.net().send(report);

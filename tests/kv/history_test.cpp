@@ -242,8 +242,11 @@ TEST(a_txn, changes_a_key_once_at_most) {
     return !fits && fits.error().code == errc::duplicate_key;
   };
   EXPECT_TRUE(twice({step_of("a", "1"), step_of("a", "2")}));
-  EXPECT_TRUE(twice({step_of("a", "1"), erase_step{all_keys, false}}));
-  EXPECT_TRUE(twice({erase_step{all_keys, false}, step_of("a", "1")}));
+  EXPECT_TRUE(twice({step_of("a", "1"), erase_step{{"a", "b"}, false}}));
+  EXPECT_TRUE(twice({erase_step{{"a", "b"}, false}, step_of("a", "1")}));
+  // As in etcd, a delete without an end may overlap a put.
+  EXPECT_FALSE(twice({step_of("a", "1"), erase_step{all_keys, false}}));
+  EXPECT_FALSE(twice({erase_step{all_keys, false}, step_of("a", "1")}));
   EXPECT_FALSE(twice({erase_step{all_keys, false}, erase_step{only("a"), false}}));
   EXPECT_FALSE(twice({step_of("a", "1"), step_of("b", "1")}));
 

@@ -246,8 +246,9 @@ TEST_F(full_memory, takes_far_above_its_limit_only_what_adds_nothing_by_itself) 
   int last = 0;
   const auto swap = [] { return all_of({erase("k0"), put("new", 1'000)}); };
   while (taken() < limit + limits::memory_excess_bytes_max) {
-    if (last > 0)
+    if (last > 0) {
       ASSERT_TRUE(takes(swap(), limit));
+    }
     fill("k" + std::to_string(last++), limits::value_bytes_max);
   }
   EXPECT_FALSE(takes(swap(), limit)) << "others that are under way may erase the same key";

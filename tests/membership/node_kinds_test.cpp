@@ -26,7 +26,8 @@ nodes_config with_kind(written_cluster cluster, node_kind kind,
 TEST(an_in_memory_learner, replaces_an_in_memory_voter_but_no_durable_one) {
   observing_leader leader{with_kind(three_members_and_a_spare(), node_kind::in_memory, {3, 4})};
   EXPECT_FALSE(leader.go_on(600 * seconds, with_dead({2})).next());
-  expect_wanted(leader.go_on(600 * seconds, with_dead({3})).next(), lifecycle_event::replace, {3});
+  expect_wanted(leader.go_on(600 * seconds, with_dead({3})).next(), lifecycle_event::replace, {3},
+                {4});
 }
 
 TEST(an_in_memory_learner, fills_a_free_place_only_while_the_quorum_is_not_on_disks) {
