@@ -152,22 +152,21 @@ result<schedule_rule::cron_fields> schedule_rule::parse_cron(std::string_view te
   return out;
 }
 
-bool schedule_rule::has_day(const civil_time& x, std::int64_t days) const {
-  if (!cron_.months[static_cast<std::size_t>(x.month)])
+bool schedule_rule::has_day(const cctz::civil_second& date) const {
+  if (!cron_.months[static_cast<std::size_t>(date.month())])
     return false;
-  const bool is_day = cron_.days[static_cast<std::size_t>(x.day)];
-  const bool is_weekday = cron_.weekdays[static_cast<std::size_t>(weekday_of(days))];
+  const bool is_day = cron_.days[static_cast<std::size_t>(date.day())];
+  const bool is_weekday = cron_.weekdays[static_cast<std::size_t>(weekday_of(date))];
   return cron_.any_day || cron_.any_weekday ? is_day && is_weekday : is_day || is_weekday;
 }
 
 /// Looks at each day by its clocks.
 std::optional<std::int64_t> schedule_rule::next_fixed(std::int64_t after_s) const {
   const auto local = after_s + cron_.zone->offset_at(after_s);
-  auto day = civil_of(local);
-  day.hour = day.minute = day.second = 0;
+  const cctz::civil_day day{civil_of(local)};
   auto start = seconds_of(day) - day_s; // The clocks may have been set back since.
   for (int i = 0; i < days_looked_at; ++i, start += day_s) {
-    if (!has_day(civil_of(start), start / day_s))
+    if (!has_day(civil_of(start)))
       continue;
     std::optional<std::int64_t> earliest;
     for (std::size_t hour = 0; hour < 24; ++hour)
@@ -191,12 +190,12 @@ std::optional<std::int64_t> schedule_rule::next_in_any_hour(std::int64_t after_s
   for (auto at = after_s / 60 * 60 + 60; at < until;) {
     const auto local = at + cron_.zone->offset_at(at);
     const auto shown = civil_of(local);
-    if (!has_day(shown, local / day_s)) {
+    if (!has_day(shown)) {
       at = std::max(at + 60, cron_.zone->utc_of((local / day_s + 1) * day_s));
       continue;
     }
-    if (cron_.hours[static_cast<std::size_t>(shown.hour)]
-        && cron_.minutes[static_cast<std::size_t>(shown.minute)])
+    if (cron_.hours[static_cast<std::size_t>(shown.hour())]
+        && cron_.minutes[static_cast<std::size_t>(shown.minute())])
       return at;
     at += 60;
   }

@@ -54,7 +54,7 @@ private:
   };
 
   static result<cron_fields> parse_cron(std::string_view text, const zone_source& zones);
-  bool has_day(const civil_time& x, std::int64_t days) const;
+  bool has_day(const cctz::civil_second& date) const;
   std::optional<std::int64_t> next_fixed(std::int64_t after_s) const;
   std::optional<std::int64_t> next_in_any_hour(std::int64_t after_s) const;
 

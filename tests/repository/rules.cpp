@@ -130,6 +130,7 @@ bool may_include_library(const std::string& path, std::string_view header) {
   auto module = first_folder(path);
   if (module == "runtime")
     return (header == "xxhash.h" && path == "runtime/base/hash.hpp")
+           || (header == "cctz/time_zone.h" && path == "runtime/jobs/time_zone.hpp")
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));
