@@ -1,12 +1,14 @@
-"""etcd 3.4 as Debian packages it, with its defaults."""
+"""The etcd in the PATH, or else Debian's, with its defaults."""
 import base64
 import http.client
 import json
+import re
 import shutil
+import subprocess
 import time
 
 from peers.etcd_protocol import LoadedLikeEtcd
-from peers.system import SERVERS, package_version
+from peers.system import SERVERS
 from stage import Failure, wait_for
 
 
@@ -27,7 +29,7 @@ def _asked(address, path, body, seconds=0.5):
 class Etcd(LoadedLikeEtcd):
     name = "etcd"
     groups = LoadedLikeEtcd.groups | {"grow", "new-member"}
-    packages = ("etcd-server",)
+    packages = () if shutil.which("etcd") else ("etcd-server",)
     # It takes a member only when the others have been connected for 5 s.
     change_seconds = 25
 
@@ -37,7 +39,10 @@ class Etcd(LoadedLikeEtcd):
             raise Failure("etcd isn't in the PATH, though its package is installed.")
 
     def version(self):
-        return package_version("etcd-server")
+        """What the program that `start_server` runs says of itself."""
+        said = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=False).stdout
+        found = re.search(r"^etcd Version: (\S+)", said, re.MULTILINE)
+        return found[1] if found else "unknown"
 
     def start(self, servers=SERVERS):
         ports = self.stage.ports(2 * servers)
