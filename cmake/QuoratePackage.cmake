@@ -65,7 +65,7 @@ function(quorate_install)
   install(TARGETS quorate_caf EXPORT quorate-caf-targets)
   install(EXPORT quorate-caf-targets NAMESPACE quorate:: DESTINATION "${package_dir}")
   install(FILES "${PROJECT_SOURCE_DIR}/cmake/thread_sanitizer.txt" DESTINATION "${CMAKE_INSTALL_DATADIR}/quorate")
-  install(FILES "${PROJECT_SOURCE_DIR}/cmake/FindCAF.cmake"
+  install(FILES "${PROJECT_SOURCE_DIR}/cmake/FindCAF.cmake" "${PROJECT_SOURCE_DIR}/cmake/Findcctz.cmake"
                 "${PROJECT_SOURCE_DIR}/cmake/FindRocksDB.cmake" DESTINATION "${package_dir}/modules")
   if(TARGET quorate_with_service)
     quorate_install_service("${package_dir}")

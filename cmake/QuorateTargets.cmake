@@ -1,5 +1,5 @@
-# Helpers for the targets of this project: how a pure library, an actor library, an executable and a
-# test are compiled. Everything is a property of our own targets; nothing here sets CMAKE_* for an
+# Helpers for the targets of this project: how a pure library, an actor library and an
+# executable are compiled. Everything is a property of our own targets; nothing here sets CMAKE_* for an
 # embedding project, and warnings become errors only in the presets.
 
 include_guard(GLOBAL)
@@ -33,9 +33,10 @@ endfunction()
 
 # Language level, warnings and sanitizers of one of our targets. WITH_CAF: the target's files
 # include CAF, whose headers bind null references under -fsanitize=undefined, which also makes one
-# file take 80 s to compile; there only the address sanitizer is on.
+# file take 80 s to compile; there only the address sanitizer is on. OPTIMIZED: the tests spend their
+# time in this target, so it is optimized even with QUORATE_OPTIMIZED=runtime.
 function(quorate_compile_settings target)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "WITH_CAF" "" "")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "WITH_CAF;OPTIMIZED" "" "")
   target_compile_features(${target} PUBLIC cxx_std_17)
   set_target_properties(
     ${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON
@@ -92,8 +93,8 @@ function(quorate_compile_settings target)
                                              -fno-omit-frame-pointer)
     target_link_options(${target} PUBLIC -fsanitize=${QUORATE_SANITIZE})
   endif()
-  if(arg_WITH_CAF AND QUORATE_OPTIMIZED STREQUAL "runtime")
-    # The optimizer takes two thirds of the time for CAF's templates, and the work is done in the runtime.
+  if(NOT arg_OPTIMIZED AND QUORATE_OPTIMIZED STREQUAL "runtime")
+    # The optimizer takes at least half of the compile time.
     target_compile_options(${target} PRIVATE -O0)
   endif()
 endfunction()
@@ -108,7 +109,7 @@ endfunction()
 
 # A library of the runtime: sees the public headers, messages/ and runtime/, and no CAF.
 function(quorate_pure_library target)
-  quorate_compile_settings(${target})
+  quorate_compile_settings(${target} OPTIMIZED)
   quorate_show_to_fuzzers(${target})
   target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}/include"
                                               "${PROJECT_SOURCE_DIR}")
@@ -117,7 +118,7 @@ function(quorate_pure_library target)
   set_target_properties(
     ${target} PROPERTIES UNITY_BUILD_MODE GROUP
                          UNITY_BUILD_CODE_BEFORE_INCLUDE "// NOLINTNEXTLINE(bugprone-suspicious-include)")
-  target_link_libraries(${target} PUBLIC OpenSSL::SSL OpenSSL::Crypto)
+  target_link_libraries(${target} PUBLIC cctz::cctz OpenSSL::SSL OpenSSL::Crypto)
   if(QUORATE_BUILD_ROCKSDB)
     target_link_libraries(${target} PUBLIC RocksDB::rocksdb)
   endif()
@@ -193,7 +194,7 @@ function(quorate_executable)
                                             "${QUORATE_JEMALLOC_LIBRARY}" LINKER:--pop-state)
     target_sources(${arg_NAME} PRIVATE "${PROJECT_SOURCE_DIR}/apps/quorate/jemalloc_options.cpp")
   endif()
-  if(QUORATE_STATIC_LIBRARIES AND QUORATE_BUILD_ROCKSDB)
+  if(RocksDB_IS_STATIC AND QUORATE_BUILD_ROCKSDB)
     if(NOT TARGET quorate_checksum)
       set(app "${PROJECT_SOURCE_DIR}/apps/quorate")
       add_library(quorate_checksum OBJECT "${app}/crc32c.cpp" "${app}/rocksdb_checksum.cpp")
@@ -215,82 +216,4 @@ function(quorate_executable)
       set_target_properties(${arg_NAME} PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
     endif()
   endif()
-endfunction()
-
-# The tests of a program in four processes.
-function(quorate_add_test_parts name)
-  set(parts 4)
-  math(EXPR last "${parts} - 1")
-  foreach(part RANGE ${last})
-    add_test(
-      NAME ${name}.part_${part}
-      COMMAND ${name} --gtest_brief=1
-      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-    set_tests_properties(
-      ${name}.part_${part}
-      PROPERTIES TIMEOUT 1200 ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${part}")
-  endforeach()
-endfunction()
-
-# A test program, its tests found when ctest runs:
-#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [EXPOSED] [PLAIN] [EVERYWHERE] [SERIAL]
-#                [TIMEOUT seconds] [LIBRARIES ...] [LABEL slow])
-# SERIAL: while one of its tests runs, no other test does. ACTORS: links actors and CAF, and is left
-# out where they aren't built. PLAIN: links nothing of ours. The others link the checked runtime.
-# EVERYWHERE: searches as much as it can, or starts processes, so the optimized build has it, too.
-# One label at most: gtest_discover_tests drops all but the first when it discovers before the tests
-# run. Sanitized builds leave `slow` ones to `scripts/test --long`.
-#
-# What links the runtime alone says the same in every build. So QUORATE_TESTS=unsanitized leaves it
-# to the sanitized one, which in turn has no PLAIN ones; they are built only if asked for by name. With
-# QUORATE_TESTS=exposed, that one has ACTORS ones only if they are EXPOSED: what they test reads what
-# strangers send.
-function(quorate_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;EVERYWHERE;SERIAL" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
-  if(arg_UNPARSED_ARGUMENTS)
-    message(FATAL_ERROR "quorate_test(${arg_NAME}): unknown words ${arg_UNPARSED_ARGUMENTS}")
-  endif()
-  if(arg_ACTORS AND NOT QUORATE_BUILD_ACTORS)
-    return()
-  endif()
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 120)
-  endif()
-  add_executable(${arg_NAME} ${arg_SOURCES})
-  target_link_libraries(${arg_NAME} PRIVATE ${arg_LIBRARIES} GTest::gtest GTest::gtest_main
-                                            GTest::gmock)
-  if(arg_ACTORS)
-    quorate_compile_settings(${arg_NAME} WITH_CAF)
-    target_link_libraries(${arg_NAME} PRIVATE quorate_checked CAF::io)
-    quorate_precompile_caf(${arg_NAME})
-  else()
-    quorate_compile_settings(${arg_NAME})
-    if(QUORATE_OPTIMIZED STREQUAL "runtime")
-      # Half of the compiler's time, and the tests' own lines aren't those that take long to run.
-      target_compile_options(${arg_NAME} PRIVATE -O0)
-    endif()
-    if(NOT arg_PLAIN)
-      target_link_libraries(${arg_NAME} PRIVATE quorate_runtime_checked)
-    endif()
-  endif()
-  if((QUORATE_SANITIZE AND arg_PLAIN)
-     OR (QUORATE_TESTS STREQUAL "exposed" AND arg_ACTORS AND NOT arg_EXPOSED)
-     OR (QUORATE_TESTS STREQUAL "unsanitized" AND NOT (arg_ACTORS OR arg_PLAIN OR arg_EVERYWHERE OR arg_LABEL)))
-    set_target_properties(${arg_NAME} PROPERTIES EXCLUDE_FROM_ALL ON)
-    return()
-  endif()
-  if(QUORATE_TESTS_TOGETHER AND NOT (arg_ACTORS OR arg_SERIAL OR arg_LABEL))
-    quorate_add_test_parts(${arg_NAME})
-    return()
-  endif()
-  set(properties TIMEOUT ${arg_TIMEOUT})
-  if(arg_LABEL)
-    list(APPEND properties LABELS ${arg_LABEL})
-  endif()
-  if(arg_SERIAL)
-    list(APPEND properties RUN_SERIAL TRUE)
-  endif()
-  gtest_discover_tests(
-    ${arg_NAME} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" PROPERTIES ${properties})
 endfunction()

@@ -133,6 +133,11 @@ two_at_a_time() {
   return "$failed"
 }
 
+# configure_unity [CMAKE-OPTION...]: CMake reads CXX only when it creates the build directory.
+configure_unity() {
+  CXX=${CXX:-$(command -v clang++ || echo c++)} cmake --preset unity "$@"
+}
+
 # build PRESET [TARGET...]: configures and builds; nothing to do takes a second.
 build() {
   local preset=$1
@@ -148,9 +153,10 @@ cxx_files() {
   done
 }
 
-# The formatter's version decides the format, so it is pinned.
+# The format is that of version 14, Debian 12's default. Other versions differ in details.
 clang_format() {
   local program
-  program=$(command -v clang-format-14) || fail "clang-format-14 is missing; run scripts/install-packages."
+  program=$(command -v clang-format-14 || command -v clang-format) \
+    || fail "clang-format is missing; run scripts/install-packages."
   "$program" --style=file "$@"
 }

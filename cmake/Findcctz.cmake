@@ -1,0 +1,18 @@
+# Finds cctz and defines the imported target cctz::cctz. Debian 12 ships no CMake package for it.
+
+include(FindPackageHandleStandardArgs)
+
+find_path(cctz_INCLUDE_DIR cctz/time_zone.h)
+find_library(cctz_LIBRARY cctz)
+mark_as_advanced(cctz_INCLUDE_DIR cctz_LIBRARY)
+
+find_package_handle_standard_args(
+  cctz
+  REQUIRED_VARS cctz_LIBRARY cctz_INCLUDE_DIR
+  REASON_FAILURE_MESSAGE "quorate supports cctz 2.3 or later. Install it (on Debian: libcctz-dev).")
+
+if(cctz_FOUND AND NOT TARGET cctz::cctz)
+  add_library(cctz::cctz UNKNOWN IMPORTED)
+  set_target_properties(cctz::cctz PROPERTIES IMPORTED_LOCATION "${cctz_LIBRARY}"
+                                              INTERFACE_INCLUDE_DIRECTORIES "${cctz_INCLUDE_DIR}")
+endif()

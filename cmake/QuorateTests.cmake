@@ -1,0 +1,90 @@
+# Declares test programs, and which tests scripts/test runs: those with the label `quick`.
+
+include_guard(GLOBAL)
+
+# scripts/test builds these targets, and so does `scripts/test MODULE` for the current directory of tests/.
+function(quorate_quick_targets)
+  file(RELATIVE_PATH module "${PROJECT_SOURCE_DIR}/tests" "${CMAKE_CURRENT_SOURCE_DIR}")
+  string(REGEX REPLACE "/.*" "" module "${module}")
+  if(NOT TARGET quick_${module})
+    add_custom_target(quick_${module})
+    add_dependencies(quick quick_${module})
+  endif()
+  add_dependencies(quick_${module} ${ARGN})
+endfunction()
+
+# Adds end-to-end tests of the current directory to scripts/test:
+#   quorate_quick_tests(readme.starts_three_nodes NEEDS quorate_app)
+function(quorate_quick_tests)
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "NEEDS")
+  set_tests_properties(${arg_UNPARSED_ARGUMENTS} PROPERTIES LABELS quick)
+  quorate_quick_targets(${arg_NEEDS})
+endfunction()
+
+# Runs the tests of a program in four processes.
+function(quorate_add_test_parts name label)
+  set(parts 4)
+  math(EXPR last "${parts} - 1")
+  foreach(part RANGE ${last})
+    add_test(
+      NAME ${name}.part_${part}
+      COMMAND ${name} --gtest_brief=1
+      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    set_tests_properties(
+      ${name}.part_${part}
+      PROPERTIES TIMEOUT 1200 LABELS ${label} ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${part}")
+  endforeach()
+endfunction()
+
+# Declares a GoogleTest program:
+#   quorate_test(NAME raft_tests SOURCES a.cpp b.cpp [ACTORS] [EXPOSED] [PLAIN] [SERIAL]
+#                [TIMEOUT seconds] [LIBRARIES ...] [LABEL ci|slow])
+#
+# By default the program links the checked runtime, and scripts/test runs it.
+#   ACTORS    links the actors and CAF; omitted where they aren't built.
+#   EXPOSED   tests actors that parse untrusted input; QUORATE_TESTS=exposed omits other ACTORS programs.
+#   PLAIN     links no quorate code; omitted from sanitized builds.
+#   SERIAL    no other test runs at the same time.
+#   LABEL     `ci`: too slow for scripts/test, so .ci/run runs it. `slow`: likewise, and with sanitizers only in
+#             `.ci/run --long`. A test has one label, because gtest_discover_tests drops the others.
+function(quorate_test)
+  cmake_parse_arguments(PARSE_ARGV 0 arg "ACTORS;EXPOSED;PLAIN;SERIAL" "NAME;TIMEOUT;LABEL" "SOURCES;LIBRARIES")
+  if(arg_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "quorate_test(${arg_NAME}): unknown arguments ${arg_UNPARSED_ARGUMENTS}")
+  endif()
+  if(arg_ACTORS AND NOT QUORATE_BUILD_ACTORS)
+    return()
+  endif()
+  if(NOT arg_TIMEOUT)
+    set(arg_TIMEOUT 120)
+  endif()
+  if(NOT arg_LABEL)
+    set(arg_LABEL quick)
+  endif()
+  add_executable(${arg_NAME} ${arg_SOURCES})
+  target_link_libraries(${arg_NAME} PRIVATE ${arg_LIBRARIES} GTest::gtest GTest::gtest_main GTest::gmock)
+  if(arg_ACTORS)
+    quorate_compile_settings(${arg_NAME} WITH_CAF)
+    target_link_libraries(${arg_NAME} PRIVATE quorate_checked CAF::io)
+    quorate_precompile_caf(${arg_NAME})
+  else()
+    quorate_compile_settings(${arg_NAME})
+    if(NOT arg_PLAIN)
+      target_link_libraries(${arg_NAME} PRIVATE quorate_runtime_checked)
+    endif()
+  endif()
+  if((QUORATE_SANITIZE AND arg_PLAIN) OR (QUORATE_TESTS STREQUAL "exposed" AND arg_ACTORS AND NOT arg_EXPOSED))
+    set_target_properties(${arg_NAME} PROPERTIES EXCLUDE_FROM_ALL ON)
+    return()
+  endif()
+  if(arg_LABEL STREQUAL "quick")
+    quorate_quick_targets(${arg_NAME})
+  endif()
+  if(QUORATE_TESTS_TOGETHER AND NOT (arg_ACTORS OR arg_SERIAL OR arg_LABEL STREQUAL "slow"))
+    quorate_add_test_parts(${arg_NAME} ${arg_LABEL})
+    return()
+  endif()
+  gtest_discover_tests(
+    ${arg_NAME} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+    PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL} RUN_SERIAL ${arg_SERIAL})
+endfunction()
