@@ -40,6 +40,10 @@ public:
   // -- of the caller ------------------------------------------------------------------------------------------------
 
   call_number makes(worker_number by, std::string key, micros until, micros now);
+  /// The call may fail although the cluster has healed.
+  void allow_failure(call_number id) {
+    at(id).has_to_succeed = false;
+  }
   /// `still_until`: when the caller last went on after it had stood still.
   void ends(call_number which, const result<std::string>& answer, micros still_until, micros now);
   /// Its process waits for no answer any more.

@@ -108,10 +108,11 @@ void worker_calls::call(std::uint64_t key, std::optional<calls::origin> from, th
   what.until_ms = now_ms() + at_most_ms;
   const auto number = checks_.makes(by_.number, text, ms(what.until_ms), world_.now());
   what.input = std::to_string(number);
-  what.from = std::move(from);
+  what.from = from;
+  const auto target_shard = what.number;
   const auto id = calls_.start(std::move(what), now_ms());
   require(static_cast<bool>(id), "a process may make so few calls");
-  made_.emplace(*id, made{number, std::move(then)});
+  made_.emplace(*id, made{number, std::move(then), std::move(from), target_shard});
 }
 
 void worker_calls::on_refused(wire::call_refused x) {
@@ -127,6 +128,10 @@ void worker_calls::finish(const calls::outbound_calls::finished& x) {
   made_.erase(found);
   world_.lines().line(world_.now(), trace::nobody, "call", ended.number, " ends ",
                       x.answer ? "answered" : to_string(x.answer.error()));
+  // A moving shard waits for its handlers, and accepts no call meanwhile. So a handler's call to a
+  // shard that moves with it runs into the shortened timeout.
+  if (ended.from && ending_.count(ended.from->number) != 0 && ending_.count(ended.shard) != 0)
+    checks_.allow_failure(ended.number);
   checks_.ends(ended.number,
                x.answer ? result<std::string>{std::string{x.answer->view()}} : x.answer.error(),
                by_.still_until(), world_.now());

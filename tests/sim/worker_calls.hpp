@@ -125,6 +125,8 @@ private:
   struct made {
     call_number number = 0;
     then_go_on then;
+    std::optional<calls::origin> from; ///< The shard whose handler made the call.
+    std::uint32_t shard = 0;           ///< The shard that is called.
   };
 
   void call_again();
