@@ -2,6 +2,8 @@
 // plays them on whole clusters, and finds the planted bugs.
 #include "tests/jobs/queue_play.hpp"
 
+#include "tests/base/seeds.hpp"
+
 #include <gtest/gtest.h>
 
 namespace quorate::jobs {
@@ -14,7 +16,8 @@ TEST_P(a_played_queue, keeps_its_promises) {
     ADD_FAILURE() << each;
 }
 
-INSTANTIATE_TEST_SUITE_P(with_faults, a_played_queue, ::testing::Range<std::uint64_t>(1, 200));
+INSTANTIATE_TEST_SUITE_P(with_faults, a_played_queue,
+                         ::testing::Range<std::uint64_t>(1, 1 + base::scaled(199)));
 
 } // namespace
 } // namespace quorate::jobs

@@ -4,6 +4,7 @@
 
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/work/shard_of.hpp"
+#include "tests/base/seeds.hpp"
 #include "tests/work/world.hpp"
 
 #include <gtest/gtest.h>
@@ -150,7 +151,8 @@ TEST(a_long_job, leaves_the_others_to_whoever_is_free) {
     << all.keys();
 }
 
-INSTANTIATE_TEST_SUITE_P(with_faults, a_queue, ::testing::Range<std::uint64_t>(1, 400));
+INSTANTIATE_TEST_SUITE_P(with_faults, a_queue,
+                         ::testing::Range<std::uint64_t>(1, 1 + base::scaled(399)));
 
 } // namespace
 } // namespace quorate::jobs

@@ -1,4 +1,5 @@
 // What becomes of shards when processes come, go, die, stand still and are cut off.
+#include "tests/base/seeds.hpp"
 #include "tests/work/world.hpp"
 
 #include <gtest/gtest.h>
@@ -219,7 +220,7 @@ TEST(a_process_without_a_lease, sleeps_although_its_last_request_has_failed) {
 
 /// Everything at once, and then peace: then each shard has one holder again.
 TEST(shards, have_one_holder_whatever_happens) {
-  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= base::scaled(500); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     base::random draw{seed};
     world_options how;
