@@ -24,10 +24,15 @@ constexpr std::uint16_t format_with_rights = 2;
 /// While presence entries have owners, which follow the rights.
 constexpr std::uint16_t format_with_owners = 3;
 
+/// The parts of an image that only some formats contain.
+struct auth_parts {
+  rights::registry& users;
+  rights::process_owners& owners;
+};
+
 template <class Store>
 result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Store& store,
-                        kv::sessions& sessions, membership::nodes_table& table,
-                        rights::registry& users, rights::process_owners& owners) {
+                        kv::sessions& sessions, membership::nodes_table& table, auth_parts auth) {
   base::decoder f{image};
   std::uint16_t format = 0;
   if (f.value(format) && (format < image_format || format > format_with_owners))
@@ -36,8 +41,8 @@ result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Stor
                                          + std::to_string(format_with_owners));
   // The decoder notes a failure, and `finish` returns it.
   static_cast<void>(f.value(log_time_ms) && f.value(store) && f.value(sessions) && f.value(table)
-                    && (format == image_format || users.load(f))
-                    && (format != format_with_owners || owners.load(f)));
+                    && (format == image_format || auth.users.load(f))
+                    && (format != format_with_owners || auth.owners.load(f)));
   return f.finish();
 }
 
@@ -57,7 +62,7 @@ result<outline> outline_of(std::string_view image) {
   kv::sessions sessions;
   membership::nodes_table table;
   rights::process_owners owners;
-  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, out.rights, owners);
+  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, {out.rights, owners});
       !whole)
     return whole.error();
   return out;
@@ -124,7 +129,7 @@ result<machine> machine::load(std::string_view image, raft::log_position at) {
   machine out;
   membership::nodes_table table;
   if (auto whole = read_image(image, out.log_time_ms_, out.store_, out.sessions_, table,
-                              out.rights_, out.process_owners_);
+                              {out.rights_, out.process_owners_});
       !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
