@@ -1,9 +1,9 @@
-// Users, roles, and their rights for keys (docs/security.md).
+// Role-based access control (RBAC): users, roles and their permissions for keys (docs/security.md).
 //
 //   quorate::access_control rights{cluster.client()};
 //   rights.add_role("shop");
 //   rights.grant("shop", {quorate::access_mode::read_write, quorate::prefix("shop/")});
-//   rights.add_user("web");              who shows the certificate of the client `web`
+//   rights.add_user("web");              // authenticates by the client certificate `web`
 //   rights.grant_role("web", "shop");
 #pragma once
 
@@ -22,35 +22,39 @@
 
 namespace quorate {
 
+/// What a permission allows.
 enum class access_mode : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
+/// Access to a range of keys.
 struct permission {
   access_mode allows = access_mode::read;
   key_range keys{};
 };
 
-/// What a process needs to take part in the shards of that name, and to call their holders.
+/// Returns the permissions that a process needs to join the named shard set and to call its owners.
 QUORATE_EXPORT std::vector<permission> permissions_for_shards(std::string_view name);
-/// What it needs to add jobs to the queue of that name, and to do them.
+/// Returns the permissions that a process needs to add and run jobs of the named queue.
 QUORATE_EXPORT std::vector<permission> permissions_for_queue(std::string_view name);
-/// Whether all sets of shards and all queues need this permission: keep it when revoking one of
-/// them.
+/// Returns whether all shard sets and queues share this permission. Keep such a permission when you
+/// revoke access to one set or queue.
 QUORATE_EXPORT bool is_shared_permission(const permission& granted);
 /// Whether a role with these permissions may change the presence entries of other users, as those
 /// that release 0.3.0 granted for shards and queues may. Granting them again confines the role.
 QUORATE_EXPORT bool may_change_other_processes(const std::vector<permission>& role);
 
-/// All that the cluster learns of a password: its bcrypt hash, as etcd keeps it.
+/// A bcrypt password hash, in etcd's format. The cluster never sees the password itself.
 class QUORATE_EXPORT password_hash {
 public:
-  /// Of no password: nobody logs in with it.
+  /// Creates the hash of no password, with which no login succeeds.
   password_hash() = default;
 
-  /// Takes some 60 ms. Errors: `invalid_argument` for more than 72 bytes, or a zero byte.
+  /// Hashes a password, which takes about 60 ms. Errors: `invalid_argument` for more than 72 bytes,
+  /// or a zero byte.
   static result<password_hash> of(std::string_view password);
-  /// One that was made elsewhere, `$2a$10$...`, with a cost of 4 to 15. Errors: `invalid_argument`.
+  /// Parses an existing hash, `$2a$10$...`, with a cost of 4 to 15. Errors: `invalid_argument`.
   static result<password_hash> parse(std::string_view text);
 
+  /// Returns the hash in its textual form.
   const std::string& text() const noexcept {
     return text_;
   }
@@ -59,23 +63,26 @@ private:
   std::string text_;
 };
 
+/// Whether auth is enabled.
 struct access_status {
   bool enabled = false;
-  std::uint64_t revision = 0; ///< Rises with each change of users, roles or `enabled`.
+  std::uint64_t revision = 0; ///< Increases with each change of users, roles or `enabled`.
 };
 
-/// Who may do what isn't about keys.
+/// The privilege that an operation needs if it doesn't concern keys.
 enum class clearance : std::uint8_t { any_user, root };
 
+/// The user of a simple token, and the token's remaining lifetime.
 struct token_state {
   principal holder{proof::invalid, {}, 0, false};
   std::chrono::milliseconds left{0};
 };
 
-/// Nothing is judged until `enable`. Changes take a node's or an operator's certificate or, while
-/// rights are on, the role `root`; a user may look at itself and its roles.
+/// Manages users and roles. No request is authorized until `enable` is called. Changes need a
+/// node's or an operator's certificate or, while auth is enabled, the role `root`. A user may read
+/// its own record and its roles.
 ///
-/// Thread safety: all methods may be called from any thread. Those without a callback wait.
+/// Thread safety: all methods may be called from any thread. Methods without a callback block.
 ///
 /// Errors: those of `client`; `not_authorised`; `unknown_user`, `unknown_role`; `too_many_rights`;
 /// `feature_level_too_low` for changes while a member runs an older release.
@@ -84,59 +91,68 @@ public:
   template <class T>
   using callback = client::callback<T>;
 
-  explicit access_control(client by);
+  /// Sends its requests through `store`.
+  explicit access_control(client store);
 
+  /// Returns whether auth is enabled.
   result<access_status> status(read_level level = read_level::linearizable) const;
-  /// Errors: `unknown_user` or `not_granted` unless the user `root` has the role `root`;
-  /// `tls_needed`.
+  /// Enables auth. Errors: `unknown_user` or `not_granted` unless the user `root` has the role
+  /// `root`; `tls_needed`.
   result<void> enable() const;
-  /// Ends all tokens.
+  /// Disables auth, and revokes all tokens.
   result<void> disable() const;
 
   // -- users --------------------------------------------------------------------------------------
 
-  /// Errors: `user_exists`.
+  /// Adds a user. Errors: `user_exists`.
   result<void> add_user(std::string name, const password_hash& password = {}) const;
-  /// Ends the user's tokens.
+  /// Changes a user's password, and revokes the user's tokens.
   result<void> set_password(std::string name, const password_hash& password) const;
-  /// Errors, here and for `revoke_role` and `remove_role`: `root_needed`.
+  /// Removes a user. Errors, also of `revoke_role` and `remove_role`: `root_needed`.
   result<void> remove_user(std::string name) const;
+  /// Grants a role to a user.
   result<void> grant_role(std::string user, std::string role) const;
-  /// Errors: `not_granted`.
+  /// Revokes a role from a user. Errors: `not_granted`.
   result<void> revoke_role(std::string user, std::string role) const;
+  /// Returns the names of all users.
   result<std::vector<std::string>> users() const;
+  /// Returns the names of a user's roles.
   result<std::vector<std::string>> roles_of(std::string user) const;
 
   // -- roles: `root` allows everything, and needn't be added ---------------------------------------
 
-  /// Errors: `role_exists`.
+  /// Adds a role without permissions. Errors: `role_exists`.
   result<void> add_role(std::string name) const;
+  /// Removes a role, and revokes it from its users.
   result<void> remove_role(std::string name) const;
-  /// In place of what the role had for the same range.
-  result<void> grant(std::string role, permission what) const;
-  /// The range as it was granted. Errors: `not_granted`.
+  /// Grants a permission, replacing the role's permission for the same range.
+  result<void> grant(std::string role, permission granted) const;
+  /// Revokes the permission for exactly this range. Errors: `not_granted`.
   result<void> revoke(std::string role, key_range keys) const;
+  /// Returns the names of all roles.
   result<std::vector<std::string>> roles() const;
+  /// Returns a role's permissions.
   result<std::vector<permission>> permissions_of(std::string role) const;
 
-  // -- for a server in a node's process, which then asks by `client::on_behalf_of` ------------------
+  // -- for servers in a node's process, which use `client::on_behalf_of` --------------------------
 
-  /// Takes as long as `password_hash::of`, also for a user that doesn't exist. Errors:
-  /// `wrong_password`, `rights_disabled`.
+  /// Authenticates a user. Takes as long as `password_hash::of`, even if the user doesn't exist.
+  /// Errors: `wrong_password`, `rights_disabled`.
   result<principal> check_password(std::string user, std::string_view password) const;
-  /// A secret that stands for what `check_password` has returned, for `ttl` of up to 30 days. The
-  /// cluster keeps its hash only.
+  /// Issues a simple token for a result of `check_password`, valid for `ttl` (up to 30 days). The
+  /// cluster stores only the token's hash.
   result<std::string> issue_token(const principal& holder, std::chrono::milliseconds ttl) const;
-  /// Gives it `ttl` from now on.
+  /// Extends the token's lifetime to `ttl` from now.
   void prolong_token(std::string_view token, const principal& holder, std::chrono::milliseconds ttl,
                      callback<void> done) const;
-  /// The holder is `proof::invalid` if there is no such token.
+  /// Looks up a token. The holder is `proof::invalid` if the token doesn't exist.
   void find_token(std::string_view token, callback<token_state> done) const;
 
-  /// Whether that one is let in. A `local` question is given a second, and if nobody answers it,
-  /// rights count as off unless this object or a copy has last seen them on.
-  void admit(principal who, clearance needed, read_level level, callback<access_status> done) const;
-  result<access_status> admit(principal who, clearance needed, read_level level) const;
+  /// Checks whether `user` has the privilege `needed`. A `local` check times out after one second;
+  /// auth then counts as disabled, unless this object or a copy last saw it enabled.
+  void admit(principal user, clearance needed, read_level level,
+             callback<access_status> done) const;
+  result<access_status> admit(principal user, clearance needed, read_level level) const;
 
 private:
   class QUORATE_LOCAL state;

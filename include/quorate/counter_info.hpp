@@ -1,4 +1,4 @@
-// What the counters of a `node_status` mean, for programs that pass them on to a monitoring system.
+// Describes the counters of a `node_status`, for programs that export them to a monitoring system.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -9,26 +9,29 @@
 
 namespace quorate {
 
+/// The metric type of a counter.
 enum class counter_type : std::uint8_t {
-  gauge,     ///< As of now.
-  total,     ///< It only rises within one life of the node.
-  histogram, ///< Its labels are upper bounds, and it counts what was at most so large. Its name
-             ///< ends with `_bucket`; the sum of all that was counted is in `_total`.
-  text,      ///< No number: its label is for people and other nodes.
+  gauge, ///< The current value.
+  total, ///< Only increases until the node restarts.
+  /// Labels are the upper bounds of cumulative buckets. The name ends with `_bucket`; the sum is in
+  /// `_total`.
+  histogram,
+  text, ///< Not a number: the label carries the information.
 };
 
+/// The metadata of a counter.
 struct counter_info {
-  std::string_view name{}; ///< That of the `counter`.
+  std::string_view name{}; ///< The name of the `counter`.
   counter_type type = counter_type::gauge;
-  std::string_view label{}; ///< What its labels are, like `code`; empty: it has none.
+  std::string_view label{}; ///< The name of its label, such as `code`; empty: no label.
   std::string_view help{};  ///< One sentence.
 };
 
-/// Every counter of this release, in ascending order of the names.
+/// Returns every counter of this release, sorted by name.
 QUORATE_EXPORT const std::vector<counter_info>& all_counters();
 
-/// By a counter's name. What isn't known of one that only a newer release has is told by the name's
-/// end, or left open.
+/// Returns a counter's metadata. For a counter of a newer release, the type is guessed from the
+/// name's suffix, and the rest is empty.
 QUORATE_EXPORT counter_info info_of_counter(std::string_view name) noexcept;
 
 } // namespace quorate

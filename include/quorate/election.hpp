@@ -1,4 +1,4 @@
-// Who of several processes does the work, for all others to see.
+// Leader election among the processes of a service.
 #pragma once
 
 #include <quorate/client.hpp>
@@ -14,20 +14,21 @@
 
 namespace quorate {
 
+/// The leader of an election.
 struct elected {
-  std::string value{}; ///< What it says of itself.
+  std::string value{}; ///< The value that the leader published.
   fencing_token token{};
 };
 
-/// Nothing: nobody is elected. It may take its time; calls don't overlap.
+/// Receives the current leader, or `nullopt` if there is none. May block; calls don't overlap.
 using on_leader_change = std::function<void(const std::optional<elected>&)>;
 
-/// Tells who is elected, until it is destroyed: that waits for the callback (docs/embedding.md,
-/// Callbacks).
+/// Observes an election until it is destroyed. The destructor waits for a running callback
+/// (docs/embedding.md, Callbacks).
 class QUORATE_EXPORT election_watch {
 public:
   class QUORATE_LOCAL state;
-  explicit election_watch(std::shared_ptr<state> from);
+  explicit election_watch(std::shared_ptr<state> implementation);
   election_watch(election_watch&&) noexcept;
   election_watch& operator=(election_watch&&) noexcept;
   ~election_watch();
@@ -36,22 +37,25 @@ private:
   std::shared_ptr<state> state_;
 };
 
-/// A lock whose holder says who it is. Others of the same name are candidates, who follow in the
-/// order in which they came.
+/// A lock whose holder publishes a value. Candidates of the same name are elected in the order of
+/// their arrival.
 ///
 /// Thread safety: all methods may be called from any thread.
 class QUORATE_EXPORT election {
 public:
-  election(client in, std::string name);
+  /// Refers to the election `name`; makes no request.
+  election(client store, std::string name);
 
-  /// Waits until it is elected, `how.wait` at most. Releasing the lock resigns.
-  result<lock> campaign(std::string value, lock_options how = {});
-  /// At once, as `client::lock`.
-  lock campaign(std::string value, lock_options how, on_lock_held held);
+  /// Blocks until this candidate is elected, for at most `options.wait`. Release the lock to
+  /// resign.
+  result<lock> campaign(std::string value, lock_options options = {});
+  /// Campaigns without blocking, like the callback overload of `client::lock`.
+  lock campaign(std::string value, lock_options options, on_lock_held on_held);
 
+  /// Returns the current leader, or `nullopt` if there is none.
   result<std::optional<elected>> leader();
-  /// Calls `told` with who is elected now, and then with each change.
-  result<election_watch> observe(on_leader_change told);
+  /// Calls `on_change` with the current leader, and then after each change.
+  result<election_watch> observe(on_leader_change on_change);
 
 private:
   client client_;

@@ -1,7 +1,6 @@
-// Where a node is reached or listens: a host and a port, as people write them.
+// Network addresses: a host and a port.
 //
-// Nothing is looked up here: a host is an address or a name, and what a name stands for is asked
-// when somebody connects.
+// Nothing here resolves names; a host name is resolved when a connection is made.
 //
 // Thread safety: plain values and pure functions.
 #pragma once
@@ -15,9 +14,10 @@
 
 namespace quorate {
 
+/// A parsed address.
 struct endpoint {
   std::string host{};     ///< A name, or an IPv4 or IPv6 address without brackets. Empty: none.
-  std::uint16_t port = 0; ///< 0: any that is free.
+  std::uint16_t port = 0; ///< 0: any free port.
 
   friend bool operator==(const endpoint& a, const endpoint& b) {
     return a.host == b.host && a.port == b.port;
@@ -27,24 +27,28 @@ struct endpoint {
   }
 };
 
-/// Reads `host:port`, `[ipv6]:port` or `:port`. The host stays as it was written.
+/// Parses `host:port`, `[ipv6]:port` or `:port`. The host is kept as written.
 ///
-/// Strict, because what is guessed here is found out as a node that nobody reaches: a port is
-/// always there, without a sign and leading zeros; a host that ends in a number is a whole IPv4
-/// address; an IPv6 address has its brackets, and no zone.
+/// The syntax is strict, because a wrong guess would only show as an unreachable node. The port is
+/// required, without a sign or leading zeros. A host that ends in a number must be a complete IPv4
+/// address. An IPv6 address needs brackets, and has no zone.
 ///
-/// Errors: `address_unusable`, with a sentence about what is wrong with which part.
+/// Errors: `address_unusable`, with a message that names the invalid part.
 QUORATE_EXPORT result<endpoint> parse_endpoint(std::string_view text);
 
-/// What `parse_endpoint` reads.
-QUORATE_EXPORT std::string to_string(const endpoint& x);
+/// Formats the address as `parse_endpoint` expects it.
+QUORATE_EXPORT std::string to_string(const endpoint& address);
 
-/// Whether only this machine reaches it: an address of 127.0.0.0/8, `::1` in any spelling, or
-/// `localhost`. What else a name stands for isn't known here, so it counts as reached by others.
-QUORATE_EXPORT bool is_loopback(const endpoint& x);
+/// Returns whether the host is in 127.0.0.0/8, is `::1` in any spelling, or is `localhost`. Other
+/// names aren't resolved, and count as reachable from other machines.
+QUORATE_EXPORT bool is_loopback(const endpoint& address);
 
-/// Whether it stands for all addresses of the machine: no host, `0.0.0.0` or `::`. One can listen
-/// on it, and nobody can connect to it.
-QUORATE_EXPORT bool is_every_address(const endpoint& x);
+/// Returns whether the address is a wildcard: no host, `0.0.0.0` or `::`. A wildcard can be
+/// listened on, but not connected to.
+QUORATE_EXPORT bool is_every_address(const endpoint& address);
+
+/// Turns a URL such as `http://db1:7400/` into the address `db1:7400`. Returns any text that
+/// doesn't start with `http://` or `https://` unchanged. The scheme doesn't select TLS.
+QUORATE_EXPORT std::string without_url_scheme(std::string_view text);
 
 } // namespace quorate

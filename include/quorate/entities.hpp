@@ -1,11 +1,10 @@
-// An actor for each key, which lives in the process that holds the key's shard. For services that
-// are written with CAF: link `quorate::caf`.
+// Entities (virtual actors): one actor per key, in the process that owns the key's shard. For
+// services that are written with CAF; link `quorate::caf`.
 //
 //   auto carts = quorate::entities::join(client, host, "carts", messages, cart);
 //   self->request(carts->at("customer/17"), 1s, add_item{"tea", 2}).then(…);
 //
-// examples/cart/main.cpp is a whole service, and docs/entities.md says what holds when processes
-// come, go and die.
+// examples/cart/main.cpp is a complete service, and docs/entities.md states the guarantees.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -29,15 +28,16 @@
 
 namespace quorate {
 
-/// What an actor is told when it is spawned. Cheap to copy.
+/// The context that an entity's actor receives when it is spawned. Cheap to copy.
 class QUORATE_EXPORT entity {
 public:
+  /// Returns the entity's key.
   const std::string& key() const noexcept {
     return key_;
   }
-  /// With `still_held`, for transactions that only the shard's holder may do.
+  /// Returns the entity's shard, whose `still_held` fences writes.
   const shard& held() const noexcept;
-  /// The actor of another key of the same `entities`.
+  /// Returns a handle to another entity of the same `entities`.
   caf::actor at(std::string key) const;
 
   class QUORATE_LOCAL context;
@@ -52,73 +52,77 @@ private:
   std::shared_ptr<const context> context_;
 };
 
+/// Options of `entities::join`.
 struct entities_options {
-  shards_options shards{}; ///< `count`, `weight` and so on: the same rules.
-  /// An actor that has got no message for so long, and owes no answer, ends. The next message to
-  /// its key spawns another one.
+  shards_options shards{}; ///< The options of the underlying shard set.
+  /// The idle timeout: an actor that has received no message for this long, and has no reply
+  /// outstanding, is passivated. The next message for its key spawns a new actor.
   std::chrono::milliseconds quiet_time = std::chrono::minutes{2};
-  /// Of each message; zero: as for calls to the store. An asker's own deadline in `request` may be
-  /// shorter: then the message may still arrive.
+  /// The delivery timeout of a message; zero: the client's request timeout. If the sender's own
+  /// timeout in `request` is shorter, the message may still arrive after it.
   std::chrono::milliseconds deadline{};
-  /// Actors in this process. Beyond it, messages to further keys are refused (`overloaded`).
+  /// The maximum number of actors in this process. Messages for further keys fail with
+  /// `overloaded`.
   std::size_t actors_max = 1'000'000;
-  /// Called for each message that was sent without asking for an answer, and is lost or may be. It
-  /// may come from any thread, and mustn't take its time.
-  std::function<void(const std::string& key, const error& why)> on_lost{};
+  /// Called for each one-way message that is or may be lost. Runs on any thread, and must not
+  /// block.
+  std::function<void(const std::string& key, const error& reason)> on_lost{};
 };
 
-/// All processes that join under the same name share the keys: each has the actors of its shards.
+/// A set of entities. All processes that join under the same name share the keys, and each process
+/// hosts the actors of its shards.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT entities {
 public:
-  /// Spawns the actor of a key in the actor system. It is called when the first message for the key
-  /// comes, and mustn't take its time: what an actor has to load, it loads by itself.
+  /// Spawns the actor of a key when its first message arrives. Must not block: the actor loads its
+  /// own state.
   using spawn_function = std::function<caf::actor(const entity&)>;
 
-  /// `host` outlives what is returned. Errors: those of `shards::join`; `invalid_argument`, also
-  /// for messages that share a name.
-  static result<entities> join(const client& in, caf::actor_system& host, std::string name,
-                               const entity_messages& known, spawn_function spawn,
-                               const entities_options& how = {});
+  /// Joins the set `name`. `host` must outlive the result. Errors: those of `shards::join`;
+  /// `invalid_argument`, also if two messages have the same name.
+  static result<entities> join(const client& store, caf::actor_system& host, std::string name,
+                               const entity_messages& messages, spawn_function spawn,
+                               const entities_options& options = {});
 
-  /// `actor`: a function as CAF spawns them, `caf::behavior cart(caf::event_based_actor* self,
-  /// quorate::entity me)`, or with a `caf::stateful_actor`.
+  /// Joins with `actor`, a function that CAF can spawn: `caf::behavior cart(caf::event_based_actor*
+  /// self, quorate::entity me)`, or the same with a `caf::stateful_actor`.
   template <class Function,
             class = std::enable_if_t<!std::is_invocable_v<Function&, const entity&>>>
-  static result<entities> join(const client& in, caf::actor_system& host, std::string name,
-                               const entity_messages& known, Function actor,
-                               const entities_options& how = {}) {
-    return join(in, host, std::move(name), known,
+  static result<entities> join(const client& store, caf::actor_system& host, std::string name,
+                               const entity_messages& messages, Function actor,
+                               const entities_options& options = {}) {
+    return join(store, host, std::move(name), messages,
                 spawn_function{[&host, actor = std::move(actor)](const entity& me) -> caf::actor {
                   return host.spawn(actor, me);
                 }},
-                how);
+                options);
   }
 
   class QUORATE_LOCAL state;
-  explicit entities(std::shared_ptr<state> from);
+  explicit entities(std::shared_ptr<state> implementation);
   entities(entities&&) noexcept;
   entities& operator=(entities&&) noexcept;
-  /// Ends this process's actors, and gives its shards to others.
+  /// Stops this process's actors, and hands its shards to other processes.
   ~entities();
 
-  /// The actor of a key, wherever it lives: stays valid while that moves, ends or begins anew.
-  /// Cheap to make. What was sent by one actor arrives in its order.
+  /// Returns a location-transparent handle, which stays valid when the entity moves, stops or
+  /// restarts. Cheap to create. Messages from one sender arrive in order.
   caf::actor at(std::string key) const;
 
-  /// Who has which shard, and what else there is to ask.
+  /// Returns the underlying shard set, for queries about ownership.
   const quorate::shards& processes() const noexcept;
 
 private:
   std::shared_ptr<state> state_;
 };
 
-/// What an asker gets: CAF's `request_timeout` for `deadline_exceeded`, `request_receiver_down` for
-/// `outcome_unknown`, else `runtime_error`; and `to_string(why)` as its text.
-QUORATE_EXPORT caf::error to_caf_error(const error& why);
+/// Converts an error as a requester receives it: `deadline_exceeded` becomes CAF's
+/// `request_timeout`, `outcome_unknown` becomes `request_receiver_down`, and all others become
+/// `runtime_error`. The text is `to_string(reason)`.
+QUORATE_EXPORT caf::error to_caf_error(const error& reason);
 
-/// The other way round. `none`: it isn't an error of quorate's.
-QUORATE_EXPORT errc errc_of(const caf::error& x);
+/// Returns the code of an error from `to_caf_error`, or `none` for any other error.
+QUORATE_EXPORT errc errc_of(const caf::error& reason);
 
 } // namespace quorate

@@ -1,5 +1,5 @@
-// What a code means to whoever translates it: into an exit code, into another protocol's status, or
-// into what somebody is to do.
+// Classifies error codes, for programs that translate them into exit codes, another protocol's
+// status, or advice.
 #pragma once
 
 #include <quorate/errc.hpp>
@@ -10,26 +10,26 @@
 
 namespace quorate {
 
-/// How what was asked has ended. Nothing has happened, but where it says so.
+/// The outcome of a request. The request had no effect, unless stated otherwise.
 enum class error_kind : std::uint8_t {
   success,      ///< Only `errc::none`.
-  misuse,       ///< Nobody can do what was asked, because of how it was asked.
-  refusal,      ///< The cluster or the machine says no.
-  undecided,    ///< It may have happened, and may still.
-  unreachable,  ///< Nobody who could do or decide it was reached.
-  stranger,     ///< Another cluster answers, or somebody who belongs to none.
-  unauthorised, ///< The role of whoever asks doesn't allow it.
-  unanswered,   ///< It has happened, but its answer is lost.
+  misuse,       ///< The request is invalid; retrying can't help.
+  refusal,      ///< The cluster or the machine refused the request.
+  undecided,    ///< The request may have taken effect, or may still.
+  unreachable,  ///< No node that could execute the request was reached.
+  stranger,     ///< The peer belongs to another cluster, or to none.
+  unauthorised, ///< The caller isn't allowed to make the request.
+  unanswered,   ///< The request took effect, but its response is lost.
 };
 
-/// A code of a newer release, which this one doesn't know, is a refusal.
+/// Returns the kind of a code. An unknown code from a newer release is a refusal.
 QUORATE_EXPORT error_kind kind_of(errc code) noexcept;
 
-/// What an operator does next, by means of the command `quorate`: one sentence or two. Empty for
-/// `none` only.
+/// Returns one or two sentences of advice for an operator who uses the `quorate` command. Empty
+/// only for `none`.
 QUORATE_EXPORT std::string_view advice_for(errc code) noexcept;
 
-/// Whether the `at` of a client's error is a revision to go on with.
+/// Returns whether `error::at` holds a revision for errors with this code.
 QUORATE_EXPORT bool names_revision(errc code) noexcept;
 
 } // namespace quorate

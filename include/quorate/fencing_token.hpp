@@ -1,4 +1,4 @@
-// The number by which whoever was replaced is told from whoever came after.
+// Fencing tokens, by which a resource tells a former owner from the current owner.
 #pragma once
 
 #include <quorate/types.hpp>
@@ -7,9 +7,8 @@
 
 namespace quorate {
 
-/// Rises strictly: a later leadership of the cluster has a higher one, and so has a later holder of
-/// a lock. Those of a leadership are terms, and those of a lock are revisions, so what a token
-/// guards is guarded by one kind alone.
+/// Increases strictly with each new cluster leader, and with each new holder of a lock. Leadership
+/// tokens are Raft terms and lock tokens are revisions, so guard a resource with only one kind.
 using fencing_token = strong<struct fencing_token_tag, std::uint64_t>;
 
 } // namespace quorate

@@ -1,4 +1,4 @@
-// Keys that go when their process does.
+// Leases: keys that are deleted when their process stops renewing them.
 //
 //   auto alive = client.lease(10s);
 //   client.put(quorate::put_request{"services/n1", "10.0.0.1:80", alive->id()});
@@ -16,46 +16,47 @@
 
 namespace quorate {
 
-/// A lease as the leader knows it.
+/// The state of a lease at the leader.
 struct lease_state {
   lease_id id{};
-  std::chrono::milliseconds ttl{};  ///< For which it was granted; zero: there is no such lease.
-  std::chrono::milliseconds left{}; ///< Until it ends, unless it is kept alive.
-  std::vector<std::string> keys{};  ///< That hang on it.
+  std::chrono::milliseconds ttl{};  ///< The granted TTL; zero: the lease doesn't exist.
+  std::chrono::milliseconds left{}; ///< The time until it expires without a keep-alive.
+  std::vector<std::string> keys{};  ///< The attached keys.
 };
 
-/// Why a lease isn't kept any more: `lease_unknown` if the cluster has ended it,
-/// `deadline_exceeded` if nobody has answered for its whole time, `shutting_down`. Called once at
-/// most, and not if its user has ended it. It may take its time.
-using on_lease_lost = std::function<void(const error& why)>;
+/// Reports a lost lease: `lease_unknown` if it expired or was revoked in the cluster,
+/// `deadline_exceeded` if no keep-alive succeeded within its TTL, or `shutting_down`. Called at
+/// most once, and not after the owner revokes or destroys the lease. May block.
+using on_lease_lost = std::function<void(const error& reason)>;
 
-/// Kept alive every third of its time, together with others of the process. Keep-alives cost the
-/// cluster no writes, and a change of the leader gives the lease its full time again.
+/// A lease that is renewed automatically every third of its TTL, in a batch with the process's
+/// other leases. Keep-alives cause no writes, and a leader change restarts the full TTL.
 ///
-/// It counts its time from when it last asked with success, by a clock that goes on while the
-/// process or the machine stands still. So it is over here before the cluster ends it, and stays
-/// so.
+/// The local expiry is measured from the start of the last successful keep-alive, by a clock that
+/// keeps running while the process or machine is paused. The lease therefore expires locally before
+/// it expires in the cluster, and stays expired.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT lease {
 public:
   class QUORATE_LOCAL state;
-  explicit lease(std::shared_ptr<state> from);
+  explicit lease(std::shared_ptr<state> implementation);
   lease(lease&&) noexcept;
   lease& operator=(lease&&) noexcept;
-  /// Waits for its callback (docs/embedding.md, Callbacks). Then ends it, and waits for that a
-  /// second at most; in a callback of a client, not at all. Where nobody answers, the lease ends by
-  /// itself.
+  /// Waits for a running callback (docs/embedding.md, Callbacks), then revokes the lease. Waits at
+  /// most one second for the revocation, and not at all in a client's callback. If the cluster is
+  /// unreachable, the lease expires by its TTL.
   ~lease();
 
+  /// Returns the id, for `put_request::lease`.
   lease_id id() const;
-  /// As it was granted.
+  /// Returns the granted TTL.
   std::chrono::milliseconds ttl() const;
-  /// For so long it surely lives; zero: it is lost. What is done in that time may still arrive
-  /// later: whoever must not act twice needs a lock's token.
+  /// Returns how long the lease is guaranteed to last; zero: it is lost. An action taken in that
+  /// time may still arrive later, so use a lock's fencing token for mutual exclusion.
   std::chrono::milliseconds left() const;
 
-  /// Ends it, and erases the keys that hang on it. One that is gone already is no error.
+  /// Revokes the lease, and deletes its keys. Succeeds if the lease has already expired.
   result<void> revoke();
 
 private:

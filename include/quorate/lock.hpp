@@ -1,4 +1,4 @@
-// What only one process of many may do at a time.
+// Distributed locks with fencing tokens.
 //
 //   auto nightly = client.lock("jobs/nightly");
 //   quorate::txn write;
@@ -21,61 +21,62 @@
 
 namespace quorate {
 
+/// Options of `client::lock` and `election::campaign`.
 struct lock_options {
-  /// So long others wait for a holder that has died.
+  /// The lease TTL: how long other processes wait after the holder crashes.
   std::chrono::milliseconds ttl = std::chrono::seconds{10};
-  /// For its turn. Only where the call waits. Zero: it is held at once, or not at all.
+  /// How long a blocking call waits for the lock. Zero: try once.
   std::chrono::milliseconds wait = std::chrono::milliseconds::max();
-  std::string value{}; ///< What others see of whoever holds it or waits.
-  /// It was held, and isn't any more, though its user hasn't released it: as a lease is lost, or
-  /// with `key_absent` if somebody has erased its key.
+  std::string value{}; ///< The value that others see for this holder or waiter.
+  /// Called if a held lock is lost: with the errors of a lost lease, or with `key_absent` if its
+  /// key was deleted.
   on_lease_lost on_lost{};
-  /// Whose key it is. None: the lock has a lease of its own, of that `ttl`. With a lease of the
-  /// caller's, who keeps it alive, several locks end together. Asking again by the same lease keeps
-  /// the place in the queue, and changes the value.
+  /// The lease of the lock's key. By default the lock has its own lease with `ttl`. With a lease
+  /// that the caller keeps alive, several locks expire together. Locking again with the same lease
+  /// keeps the position in the queue, and updates the value.
   lease_id lease{};
 };
 
-/// Whether the key belongs to somebody who holds the lock of that name, or waits for it.
+/// Returns whether `key` belongs to a holder or waiter of the lock `name`.
 QUORATE_EXPORT bool is_key_of_lock(std::string_view key, std::string_view name);
 
-/// Called once, and may take its time. An error: it can't be held.
+/// Called once, when the lock is acquired or can't be acquired. May block.
 using on_lock_held = std::function<void(result<fencing_token>)>;
 
-/// A key in the store, `NAME/` and a lease's id in hexadecimal digits, as etcd's clients write it.
-/// The oldest key of a name holds the lock, so whoever asks first has it first; each one waits for
-/// the one before it alone.
+/// A fair lock, stored as etcd's clients store it: a key of `NAME/` plus the lease id in
+/// hexadecimal. The oldest key holds the lock, and each waiter watches only its predecessor.
 ///
-/// **A holder may be replaced without knowing it yet**, because it stood still or was cut off. So
-/// whatever it changes has to look at its token: in quorate's store by a transaction that needs
-/// `still_held`, elsewhere by refusing a token that is lower than one seen before.
+/// **A stalled or partitioned holder may lose the lock without noticing.** Fence every write: in
+/// quorate's store with `still_held` as a transaction's condition, elsewhere by rejecting a token
+/// that is lower than a token seen before.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT lock {
 public:
   class QUORATE_LOCAL state;
-  explicit lock(std::shared_ptr<state> from);
+  explicit lock(std::shared_ptr<state> implementation);
   lock(lock&&) noexcept;
   lock& operator=(lock&&) noexcept;
-  /// Waits for its callbacks, and releases it, as a lease's destructor ends that; on a lease of the
-  /// caller's, without waiting for the cluster. One that isn't held yet won't be.
+  /// Waits for running callbacks, then releases the lock as `~lease` revokes a lease. With a
+  /// caller's lease, doesn't wait for the cluster. A pending acquisition is cancelled.
   ~lock();
 
-  /// By this process's own clock. On a lease of the caller's, only that one's owner knows the time.
+  /// Returns whether the lock is held, by the local clock. With a caller's lease, expiry isn't
+  /// tracked here.
   bool held() const;
-  /// Of a later holder it is higher. Zero: it wasn't held yet.
+  /// Returns the fencing token, which increases with each new holder; zero: not acquired yet.
   fencing_token token() const;
-  /// For a transaction that only the holder may do.
+  /// Returns a transaction condition that holds only for this holder.
   comparison still_held() const;
 
-  /// Changes what others see. Errors: `precondition_failed` if somebody else holds it by now.
+  /// Updates the published value. Errors: `precondition_failed` if the lock was lost.
   result<revision> announce(std::string value);
 
-  /// The next one may have it when this returns.
+  /// Releases the lock; the next waiter can acquire it when this returns.
   result<void> release();
 
-  /// Ends this object, but not the lock: the next one has it when the lease ends or the key is
-  /// erased. Only if it is held on a lease of the caller's; any other is released.
+  /// Detaches this object, and leaves the lock held until its lease expires or its key is deleted.
+  /// Applies only to a held lock with a caller's lease; any other lock is released.
   void detach();
 
 private:

@@ -1,4 +1,4 @@
-// What keeps a node from its work, as it says to its own process.
+// Diagnostics that a node reports to its own process.
 #pragma once
 
 #include <quorate/result.hpp>
@@ -9,22 +9,22 @@
 
 namespace quorate {
 
-/// A request that took long, and where its time went. Times are as exact as the node's ticks. The
-/// last two overlap: others write beside the node's own disk.
+/// A slow request with its latency breakdown, accurate to the node's tick. `disk_ms` and
+/// `quorum_ms` overlap, because the members write concurrently.
 struct slow_request {
-  std::uint64_t number = 0;    ///< Rises with each that took long in this life of the node.
-  std::string what{};          ///< `put`, `erase`, `get` or `open_session`.
-  std::string key{};           ///< Its beginning, if it is long; empty: it is about none.
-  std::uint64_t took_ms = 0;   ///< Until it was answered, or so far.
-  std::uint64_t queue_ms = 0;  ///< Until the node's disk got it.
-  std::uint64_t disk_ms = 0;   ///< From then on, until the node's disk had it.
-  std::uint64_t quorum_ms = 0; ///< From then on, until enough members had it, or had said who
-                               ///< leads.
-  bool answered = true;        ///< Else it still waits.
-  errc outcome = errc::none;   ///< What it was refused with, if it was.
+  std::uint64_t number = 0;   ///< The count of slow requests since the node started.
+  std::string what{};         ///< `put`, `erase`, `get` or `open_session`.
+  std::string key{};          ///< The key, shortened if it is long; empty: none.
+  std::uint64_t took_ms = 0;  ///< The total latency, or the latency so far.
+  std::uint64_t queue_ms = 0; ///< The time until the write reached the node's disk.
+  std::uint64_t disk_ms = 0;  ///< The time from then until the local sync completed.
+  /// The time from then until a quorum had the write, or confirmed the leader.
+  std::uint64_t quorum_ms = 0;
+  bool answered = true;      ///< False: the request is still pending.
+  errc outcome = errc::none; ///< The error code, if the request was refused.
 };
 
-/// A procedure of which a run took longer than 50 ms. All writes have waited for it.
+/// A procedure with a run that took longer than 50 ms, which delayed all writes.
 struct slow_procedure {
   std::string name{};
   std::uint64_t slow_runs = 0;
@@ -35,37 +35,37 @@ struct slow_procedure {
 struct faulty_procedure {
   std::string name{};
   std::uint64_t calls = 0;
-  std::string node{};   ///< That ran the latest of these calls.
-  bool crashed = false; ///< Else that call was stuck for about half an election timeout or longer.
+  std::string node{}; ///< The node that ran the latest of these calls.
+  /// False: that call was stuck for about half an election timeout or longer.
+  bool crashed = false;
 };
 
-/// Thread safety: plain values.
+/// The result of `node::troubles`. Thread safety: plain values.
 struct node_troubles {
-  /// For what the node waits that isn't registered yet, that knows no leader, or that has halted
-  /// and tries again by itself: what was tried, and why that failed. `none`: for nothing.
+  /// Why the node is waiting, if it is unregistered, has no leader, or has halted and retries: what
+  /// it tried, and how that failed. `none`: it isn't waiting.
   error waits_for{};
-  /// Requests that took longer than `node_options::slow_request`, in this life of the node.
+  /// The number of requests slower than `node_options::slow_request` since the node started.
   std::uint64_t slow_total = 0;
-  /// The newest 16 of them of which more is known, oldest first. Where many are slow at once, more
-  /// is known of a few.
+  /// Details of up to 16 recent slow requests, oldest first. If many requests are slow at once,
+  /// they are sampled.
   std::vector<slow_request> slow{};
-  /// A node of another cluster that has the same name was met, where one cluster was meant, as a
-  /// rule: which, and what to do. `none`: there was none in this life of the process.
+  /// Set if the process has contacted another cluster of the same name, which is usually a mistake.
+  /// The message names that cluster and the remedy.
   error other_cluster{};
-  /// So many nodes, this one among them, have founded their cluster in this life of the node,
-  /// because their disks were empty. If there was one before, its disks are missing. Zero: it was
-  /// there already, or was founded on one node.
+  /// The number of initial nodes, including this node, if they have bootstrapped a new cluster
+  /// since this node started, because their disks were empty. If a cluster existed before, its
+  /// disks are missing. Zero: the cluster already existed, or was provisioned on one node.
   std::uint64_t founders = 0;
-  /// The process may open fewer files than `node_options::connections_max` needs: how many, and
-  /// what to do. `none`: there are enough.
+  /// Set if the limit of open files is too low for `node_options::connections_max`. The message has
+  /// the numbers and the remedy.
   error few_files{};
-  /// Shards of this process whose callback takes too long or has thrown, so that others have them:
-  /// `feeds/17`.
+  /// Shards that this process lost because their callback timed out or threw, such as `feeds/17`.
   std::vector<std::string> hanging_shards{};
-  /// Calls to this process that its `on_call` hasn't answered for longer than
-  /// `shards_options::patience`, by set and key: `carts/customer/17`.
+  /// Calls that `on_call` hasn't answered within `shards_options::patience`, by set and key, such
+  /// as `carts/customer/17`.
   std::vector<std::string> hanging_calls{};
-  /// In this life of the node, by name.
+  /// Since this node started, by name.
   std::vector<slow_procedure> slow_procedures{};
   /// Since this node started, by name.
   std::vector<faulty_procedure> faulty_procedures{};

@@ -1,4 +1,4 @@
-// What a node has to say to the service that it is a part of.
+// Events that a node reports to the service that embeds it.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -11,35 +11,36 @@
 
 namespace quorate {
 
+/// The kind of a `notice`.
 enum class notice_kind : std::uint8_t {
-  halted = 1,    ///< The node takes no part any more; `why` says what to do.
-  leader = 2,    ///< It has found a leader, or another one: `leader`.
-  no_leader = 3, ///< It has lost its leader. Most of the time, another one is found soon.
-  room = 4,      ///< Its disk has more or less room than before: `room`.
-  /// It has met a node of another cluster that has the same name, where one cluster was meant, as a
-  /// rule; `why` says what to do. Told once for each such cluster and address.
+  halted = 1,    ///< The node has halted; `why` has the cause and the remedy.
+  leader = 2,    ///< The node has a new leader: see `leader`.
+  no_leader = 3, ///< The node has lost its leader; usually an election follows.
+  room = 4,      ///< The level of free disk space has changed: see `room`.
+  /// The node has contacted another cluster of the same name, which is usually a mistake; `why` has
+  /// the remedy. Reported once per cluster and address.
   other_cluster = 5,
-  /// The process may open fewer files than `node_options::connections_max` needs; `why` has the
-  /// numbers. Told once in a process, by the first node that finds it so.
+  /// The limit of open files is too low for `node_options::connections_max`; `why` has the numbers.
+  /// Reported once per process.
   few_files = 6,
 };
 
-/// Something that has happened to the node of this process.
+/// An event of this process's node, passed to `node_options::on_notice`.
 ///
 /// Thread safety: plain values.
 struct notice {
   notice_kind kind = notice_kind::halted;
-  std::string node{}; ///< Its name.
+  std::string node{}; ///< The node's name.
   error why{};
   node_id leader{};
   std::string leader_name{}; ///< Empty: not known yet.
   disk_room room = disk_room::enough;
 };
 
-/// Whether somebody should see to it. A lost leader is no trouble yet.
-QUORATE_EXPORT bool is_trouble(const notice& x) noexcept;
+/// Returns whether the notice needs an operator's attention. A lost leader alone doesn't.
+QUORATE_EXPORT bool is_trouble(const notice& event) noexcept;
 
-/// A line for a log, without its end.
-QUORATE_EXPORT std::string to_string(const notice& x);
+/// Formats the notice as a log line, without a newline.
+QUORATE_EXPORT std::string to_string(const notice& event);
 
 } // namespace quorate

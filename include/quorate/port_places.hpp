@@ -1,8 +1,8 @@
-// Places for the connections that others make to a port of this process. All ports share one limit
-// on open files, so each counts its connections here: clients of one port can't take the places of
-// another, nor the files that nodes need for their data (docs/operating.md).
+// Connection slots of this process's listening ports. All ports share one limit of open files, so
+// each port counts its connections here. Clients of one port then can't exhaust another port's
+// slots, or the files that nodes need for their data (docs/operating.md).
 //
-// For quorate's own servers. A service that embeds a node needs none of it.
+// Used by quorate's own servers; a service that embeds a node doesn't need it.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -12,24 +12,23 @@
 
 namespace quorate {
 
-/// What a port is for.
+/// The purpose of a port.
 enum class port_use : std::uint8_t {
   cluster, ///< Nodes, operators and quorate's own clients.
-  other    ///< HTTP: probes, metrics and the live page; or clients that speak another protocol.
+  other    ///< HTTP (probes, metrics and the dashboard), or clients of another protocol.
 };
 
-/// Connections that may wait until they are accepted, at every port: as many clients as a node has
-/// by default may come back at once. The system may allow fewer.
+/// The listen backlog of every port: large enough for the default number of clients to reconnect at
+/// once. The system may allow less.
 inline constexpr int waiting_connections_max = 4'096;
 
-/// Connections that a port should close, because places are scarce.
+/// The numbers of connections that a port should close because slots are scarce.
 struct surplus_connections {
-  std::size_t idle = 0; ///< Of those that are idle beyond the port's own places.
-  std::size_t any = 0;  ///< Idle or not: there are fewer files than before.
+  std::size_t idle = 0; ///< Idle connections beyond the port's reserved slots.
+  std::size_t any = 0;  ///< Connections of any kind, because the budget of files has shrunk.
 };
 
-/// The places of one port: some are its own, and the others it shares with all ports of the
-/// process.
+/// The slots of one port: some are reserved, and the rest is shared with all ports of the process.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class QUORATE_EXPORT port_places {
@@ -39,14 +38,14 @@ public:
   port_places& operator=(const port_places&) = delete;
   ~port_places();
 
-  /// Places that no other port gets.
+  /// Returns the number of slots reserved for this port.
   std::size_t own() const noexcept;
 
-  /// Sets how many shared places the port has. False, and nothing changes: there aren't so many.
-  /// Fewer than before are always granted.
+  /// Sets the number of shared slots that the port uses. Returns false, and changes nothing, if
+  /// that many aren't available. Lowering the number always succeeds.
   bool take_shared(std::size_t count);
 
-  /// Looks at the limit and at the files that the process has open; to be called once a second.
+  /// Checks the limit and the process's open files. Call it once per second.
   surplus_connections surplus();
 
 private:

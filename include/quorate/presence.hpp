@@ -1,4 +1,4 @@
-// Which processes of a service are there, and how they are reached.
+// Service discovery: which processes of a service are running, and how to reach them.
 //
 //   auto here = quorate::presence::announce(client, "10.0.0.7:8080");
 //   for (const auto& other : here->others())
@@ -16,36 +16,37 @@
 
 namespace quorate {
 
+/// A running process.
 struct present_process {
   std::string name{};
-  std::string value{}; ///< As it has announced.
+  std::string value{}; ///< The value that the process announced.
 };
 
-/// This process is there for the others, as long as it lives. Its entry hangs on the process's
-/// lease
-/// (`node_options::work_lease`), and comes back by itself if that was lost: after a pause, or
-/// without contact.
+/// Announces this process to the others while the object exists. The entry is attached to the
+/// process's lease (`node_options::work_lease`), and is restored automatically if that lease
+/// expires during a pause or a partition.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT presence {
 public:
-  /// Called behind each change. It may take its time.
+  /// Called after each change. May block.
   using on_change = std::function<void(const std::vector<present_process>& others)>;
 
-  /// Returns when the others are known and see this process, or when another one has its name: then
-  /// it waits for that. Errors: `value_too_large` beyond 4 KiB; those of a range.
-  static result<presence> announce(client in, std::string value, on_change changed = {});
+  /// Returns when this process is visible and knows the others. If another process still has the
+  /// same name, returns earlier and waits for the name in the background. Errors: `value_too_large`
+  /// above 4 KiB; those of `client::range`.
+  static result<presence> announce(client store, std::string value, on_change changed = {});
 
   class QUORATE_LOCAL state;
-  explicit presence(std::shared_ptr<state> from);
+  explicit presence(std::shared_ptr<state> implementation);
   presence(presence&&) noexcept;
   presence& operator=(presence&&) noexcept;
-  /// The others see that it has gone. Waits for the callback (docs/embedding.md, Callbacks).
+  /// Removes the entry, and waits for a running callback (docs/embedding.md, Callbacks).
   ~presence();
 
-  /// In the order of their names, without this process.
+  /// Returns the other processes, sorted by name.
   std::vector<present_process> others() const;
-  /// The name under which others see this process.
+  /// Returns the name under which the others see this process.
   const std::string& name() const noexcept;
 
 private:

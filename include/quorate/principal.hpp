@@ -1,4 +1,4 @@
-// Who asks the store, where that decides what they may do (access_control.hpp).
+// The authenticated identity of a request (access_control.hpp).
 #pragma once
 
 #include <cstdint>
@@ -6,22 +6,23 @@
 
 namespace quorate {
 
-/// How a user is known. Numbers are part of the protocol.
+/// How a user was authenticated. The numbers are part of the wire protocol.
 enum class proof : std::uint8_t {
-  trusted = 1,     ///< A node or an operator, who may do everything.
-  none = 2,        ///< Nobody has said who asks.
-  invalid = 3,     ///< By a token that isn't one, or has ended.
-  certificate = 4, ///< By the name in a client's certificate, which a node has seen.
-  password = 5,    ///< By a password or a simple token: until the password is changed.
-  jwt = 6,         ///< By a signed token: until any right is changed.
+  trusted = 1,     ///< A node or an operator, with full access.
+  none = 2,        ///< Not authenticated.
+  invalid = 3,     ///< An invalid or expired token.
+  certificate = 4, ///< The name in a client certificate that a node has verified.
+  password = 5,    ///< A password or a simple token; valid until the password changes.
+  jwt = 6,         ///< A JWT; valid until any user or role changes.
   connection = 7,  ///< As `certificate`, on a connection to quorate's own port.
 };
 
+/// The user on whose behalf a request is made.
 struct principal {
   proof by = proof::trusted;
   std::string user{};
-  std::uint64_t revision = 0; ///< Of the rights, when the password was checked.
-  /// Has shown no certificate where one is asked for, so it is refused while rights are off.
+  std::uint64_t revision = 0; ///< The auth revision at which the password was checked.
+  /// The client presented no certificate on a TLS port, so it is refused while auth is disabled.
   bool needs_rights = false;
 };
 

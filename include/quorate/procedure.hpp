@@ -1,4 +1,4 @@
-// Procedures: functions of a service that run where the data is, each as one step of the store.
+// Stored procedures: functions of a service that run atomically inside the store.
 //
 //   options.procedures["next_id"] = [](quorate::procedure_call& call) {
 //     const auto next = std::to_string(std::stoull(call.get("id").value_or("0")) + 1);
@@ -25,45 +25,48 @@
 
 namespace quorate {
 
-/// The store as one call sees it, with what that has written itself. Nobody comes between, and
-/// nobody sees a part of it. Valid until the procedure returns, and on its thread only.
+/// One call's isolated view of the store, including the call's own writes. Valid only until the
+/// procedure returns, and only on its thread.
 ///
-/// Limits: a call looks at 10,000 keys and 8 MiB, and writes 128 keys and 3.5 MiB. A step beyond
-/// them, or with an empty key or an unknown lease, doesn't return: it unwinds the procedure as an
-/// exception does, and the call fails with the reason, also if the procedure catches that.
-/// Steps in destructors that run during the unwinding do nothing, and don't throw.
+/// Limits: a call may read 10,000 keys and 8 MiB, and write 128 keys and 3.5 MiB. A step that
+/// exceeds a limit, or has an empty key or an unknown lease, throws. The call then fails with that
+/// reason, even if the procedure catches the exception. Steps in destructors that run during the
+/// unwinding do nothing, and don't throw.
 class QUORATE_EXPORT procedure_call {
 public:
   class QUORATE_LOCAL state;
-  explicit procedure_call(state& of) noexcept;
+  explicit procedure_call(state& implementation) noexcept;
   procedure_call(const procedure_call&) = delete;
   procedure_call& operator=(const procedure_call&) = delete;
 
-  /// What the caller has sent.
+  /// Returns the caller's input.
   const std::string& input() const noexcept;
 
-  /// Nothing if the key has no value.
+  /// Returns the key's value, or `nullopt` if the key doesn't exist.
   std::optional<std::string> get(const std::string& key);
-  /// The first keys of the range with their values, in order; `limit` is 1 to 1,000.
+  /// Returns the first `limit` keys of the range with their values, in key order; `limit` is 1 to
+  /// 1,000.
   std::vector<std::pair<std::string, std::string>> range(const key_range& keys, std::size_t limit);
-  /// Whether it holds before the call's own writes, as in a transaction: `shard::still_held`, or
-  /// whatever else is about revisions.
-  bool holds(const comparison& what);
+  /// Evaluates a comparison against the state before this call's writes, as a transaction does. Use
+  /// it for `shard::still_held` and other conditions on revisions.
+  bool holds(const comparison& condition);
 
-  /// With a lease, the key goes when that ends.
+  /// Writes a key, optionally attached to a lease.
   void put(std::string key, std::string value, lease_id lease = {});
+  /// Deletes a key.
   void erase(std::string key);
 
 private:
   state& state_;
 };
 
-/// Returns the answer, of up to 16 KiB, or an error: then nothing is written, as when it throws.
+/// A procedure returns a result of up to 16 KiB, or an error. If it returns an error or throws,
+/// nothing is written.
 ///
-/// It runs on the leader, and the log has what it wrote: so it may look at a clock, and a newer
-/// build may decide otherwise. A call takes effect once, but may run several times, so it changes
-/// nothing outside of the store. All writes wait for it: it returns within microseconds, and calls
-/// of a client that wait are refused within it.
+/// Only the leader runs it, and the log replicates its writes, so it needn't be deterministic. A
+/// call takes effect exactly once but may run several times, so a procedure must have no side
+/// effects outside the store. It blocks all other writes, so it should return within microseconds;
+/// blocking client calls are refused within it.
 using procedure = std::function<result<std::string>(procedure_call& call)>;
 
 /// Wraps a procedure that must not run again at another leader for the same call:
@@ -82,13 +85,14 @@ struct QUORATE_EXPORT without_retry {
   }
 };
 
-/// By their names: up to 1,024, each of 1 to 255 letters, digits and punctuation marks of ASCII.
+/// Procedures by name: up to 1,024, each name of 1 to 255 ASCII letters, digits and punctuation
+/// marks.
 using procedure_table = std::map<std::string, procedure>;
 
-/// What came of `client::call`.
+/// The result of `client::call`.
 struct procedure_result {
-  std::string answer{};
-  revision at{}; ///< Of the store after it.
+  std::string answer{}; ///< The procedure's return value.
+  revision at{};        ///< The store's revision after the call.
 };
 
 } // namespace quorate

@@ -1,4 +1,4 @@
-// Many keys at once: which ones, in which order, now or as they were.
+// Range reads: key ranges, sort orders, and reads at past revisions.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -10,59 +10,62 @@
 
 namespace quorate {
 
+/// The consistency of a read.
 enum class read_level : std::uint8_t {
   linearizable, ///< Sees every write that was acknowledged before the read began.
-  local,        ///< What the asked node has applied; may be stale.
+  local,        ///< Reads the contacted node's state, which may be stale.
 };
 
-/// The keys from `from` on and below `to`, compared as unsigned bytes. An empty `to`: there is no
-/// end.
+/// The half-open range [`from`, `to`), compared as unsigned bytes. An empty `to` means no upper
+/// bound.
 struct key_range {
   std::string from{};
   std::string to{};
 };
 
-/// All keys that begin so; all there are, if that is empty.
+/// Returns the range of all keys that start with `text`; for an empty text, all keys.
 QUORATE_EXPORT key_range prefix(std::string text);
-/// That key alone.
+/// Returns the range that contains only `key`.
 QUORATE_EXPORT key_range only(std::string key);
 
-/// A key with its value, and what the store knows of both.
+/// A key with its value and metadata.
 struct key_value {
   std::string key{};
   std::string value{};
-  revision created{};        ///< Of the write that brought the key, after its last erasure.
-  revision modified{};       ///< Of its last write.
-  std::uint64_t version = 0; ///< Writes since it was created.
-  lease_id lease{};          ///< On which it hangs; zero: none.
+  revision created{};        ///< The revision that created the key, after its last deletion.
+  revision modified{};       ///< The revision of its last write.
+  std::uint64_t version = 0; ///< The number of writes since it was created.
+  lease_id lease{};          ///< The lease it is attached to; zero: none.
 };
 
+/// The sort order of a range.
 enum class sort_by : std::uint8_t { key, version, created, modified, value };
 
+/// Options of `client::range`.
 struct range_options {
-  revision at{};           ///< As it was then; zero: as it is now.
-  std::uint64_t limit = 0; ///< Of entries; zero: all.
+  revision at{};           ///< The revision to read at; zero: the current revision.
+  std::uint64_t limit = 0; ///< The maximum number of entries; zero: no limit.
   sort_by order = sort_by::key;
   bool descending = false;
-  bool keys_only = false;  ///< Values stay where they are.
-  bool count_only = false; ///< Entries, too.
-  bool counted = false;    ///< The number of all keys is wanted, whatever the limit: O(keys).
+  bool keys_only = false;  ///< Omit the values.
+  bool count_only = false; ///< Omit the entries, and return only the count.
+  bool counted = false;    ///< Count all keys regardless of the limit, in O(keys).
   read_level level = read_level::linearizable;
-  revision created_min{}; ///< Only keys that were created then or later; zero: no bound, here and
-  revision created_max{}; ///< below.
+  revision created_min{}; ///< Filters on the revisions of creation and last write:
+  revision created_max{}; ///< inclusive bounds; zero: no bound.
   revision modified_min{};
   revision modified_max{};
 };
 
-/// One consistent state, however many answers it takes to bring it.
+/// A consistent snapshot of a range, even if it took several responses to transfer.
 struct range_result {
   std::vector<key_value> entries{};
-  bool more = false;       ///< The limit has left some out: go on behind the last key, `at` this
-                           ///< revision.
-  std::uint64_t count = 0; ///< Of all keys in the range, if it was asked for or nothing is left
-                           ///< out.
-  revision at{};           ///< Of the store whose state this is.
-  revision newest{};       ///< Of the store when it was asked: later, if an earlier state was.
+  /// The limit omitted entries: continue after the last key, at revision `at`.
+  bool more = false;
+  /// The number of keys in the range, if it was requested or no entry was omitted.
+  std::uint64_t count = 0;
+  revision at{};     ///< The revision that was read.
+  revision newest{}; ///< The store's revision at the time of the request.
 };
 
 } // namespace quorate

@@ -1,12 +1,12 @@
-// TLS for a server of the embedder's own, with the certificates of the cluster: whoever connects
-// shows one, so the server knows who it is and what it may do (docs/security.md).
+// Mutual TLS for a service's own server, with the cluster's certificates. Each client presents a
+// certificate, which tells the server its identity and role (docs/security.md).
 //
 //   auto server = quorate::secure_server::open(files, {"h2", "http/1.1"});
 //   auto connection = server->accept();
-//   connection.received(bytes);        what came from the socket
-//   connection.take_output(to_send);   what has to go there, also after an error
-//   connection.read(plain, 4'096);     what the client has said
-//   connection.write("hello");         what it is told
+//   connection.received(bytes);        // bytes from the socket
+//   connection.take_output(to_send);   // bytes for the socket, also after an error
+//   connection.read(plain, 4'096);     // decrypted input
+//   connection.write("hello");         // output to encrypt
 #pragma once
 
 #include <quorate/certificates.hpp>
@@ -22,68 +22,70 @@
 
 namespace quorate {
 
-/// The server's end of one connection, without its socket: TLS 1.3.
+/// The server side of one TLS 1.3 connection. The caller does the socket I/O.
 ///
-/// Memory: at most 128 KiB until it is established; then what was received and not read, and what
-/// was written and not taken.
+/// Memory: at most 128 KiB until the handshake completes; afterwards the unread input and the
+/// untaken output.
 ///
 /// Thread safety: none. Connections are independent of each other.
 class QUORATE_EXPORT secure_connection {
 public:
   class QUORATE_LOCAL state;
-  explicit secure_connection(std::unique_ptr<state> from);
+  explicit secure_connection(std::unique_ptr<state> implementation);
   secure_connection(secure_connection&&) noexcept;
   secure_connection& operator=(secure_connection&&) noexcept;
   ~secure_connection();
 
-  /// Takes what came from the network, in any pieces.
+  /// Feeds bytes from the socket, in pieces of any size.
   ///
-  /// Errors, each of them final: `untrusted_peer` if the client's certificate isn't believed or
-  /// missing; `malformed` for what is no TLS 1.3, or was spoiled under way; `tls_unusable`. An
-  /// error behind bytes that weren't read yet is returned once they are, by `read` or the next
-  /// call.
+  /// All errors are final: `untrusted_peer` if the client's certificate is missing or untrusted;
+  /// `malformed` for data that isn't TLS 1.3 or is corrupt; `tls_unusable`. An error that follows
+  /// unread bytes is returned after they are read, by `read` or the next call.
   result<void> received(std::string_view ciphertext);
 
-  /// Appends what has to be sent to the client.
-  void take_output(std::string& to);
+  /// Appends the bytes that must be sent to the client.
+  void take_output(std::string& output);
 
-  /// The client is known. Only then may the next four be called.
+  /// Returns whether the handshake is complete. Only then may `peer`, `protocol`, `read` and
+  /// `write` be called.
   bool established() const noexcept;
+  /// Returns the owner of the client's certificate.
   const certificate_owner& peer() const;
-  /// The one of the server's protocols that is spoken; empty if the client has named none.
+  /// Returns the negotiated ALPN protocol; empty if the client offered none.
   const std::string& protocol() const;
 
-  /// Appends up to `at_most` bytes of what the client has said: how many. Zero if there is nothing
-  /// at the moment. Errors: as `received`.
-  result<std::size_t> read(std::string& plain, std::size_t at_most);
+  /// Appends up to `max_bytes` decrypted bytes, and returns their number, which is zero if none are
+  /// available. Errors: as `received`.
+  result<std::size_t> read(std::string& plain, std::size_t max_bytes);
 
-  /// Errors: `invalid_argument` after `close`; that of `received` once that has failed.
+  /// Encrypts bytes for the client. Errors: `invalid_argument` after `close`; the error of
+  /// `received` once that has failed.
   result<void> write(std::string_view plain);
 
-  /// Says that nothing more comes from this end. What the client still says can be read.
+  /// Closes the sending direction. Input from the client can still be read.
   void close();
-  /// The client has said so, and all that it said before was read. A connection that ends without
-  /// it may have been cut off.
+  /// Returns whether the client has closed its direction, and all its data was read. A connection
+  /// that closes without this may have been truncated.
   bool closed_by_peer() const noexcept;
 
 private:
   std::unique_ptr<state> state_;
 };
 
-/// What a server shows of itself and believes of others, as a node does with the same files.
+/// A server's certificate and trusted CAs, used as a node uses the same files.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT secure_server {
 public:
-  /// `protocols` are those that the server speaks behind TLS, as ALPN (RFC 7301) names them, the
-  /// one that it wants most first. Clients that name others only are refused, those that name none
-  /// are taken.
+  /// Loads the TLS files. `protocols` are the server's ALPN names (RFC 7301), in order of
+  /// preference. Clients that offer only other protocols are rejected; clients that offer none are
+  /// accepted.
   ///
   /// Errors: `invalid_argument` if a name is empty or longer than 255 bytes; `tls_unusable`, with
-  /// the file and what is wrong with it.
+  /// the file and the cause.
   static result<secure_server> open(const tls_options& files, std::vector<std::string> protocols);
-  /// Likewise for a server whose users may have passwords instead: who shows no certificate is a
-  /// client without a name.
+  /// As `open`, for a server whose users may log in with passwords: a peer without a certificate is
+  /// accepted as an anonymous client.
   static result<secure_server> open_to_all(const tls_options& files,
                                            std::vector<std::string> protocols);
 
@@ -91,16 +93,16 @@ public:
   secure_server& operator=(secure_server&&) noexcept;
   ~secure_server();
 
-  /// For a client that has connected. The files are read again if they have changed; where the new
-  /// ones can't be used, those before stay in use.
+  /// Creates the TLS state for a new connection. Reloads the files if they have changed, and keeps
+  /// the previous files if the new files are unusable.
   secure_connection accept() const;
 
-  /// Why the newest files aren't used; `none` if they are.
+  /// Returns why the newest files aren't in use; `none` if they are.
   error failure() const;
 
 private:
   class QUORATE_LOCAL state;
-  explicit QUORATE_LOCAL secure_server(std::unique_ptr<state> from);
+  explicit QUORATE_LOCAL secure_server(std::unique_ptr<state> implementation);
   QUORATE_LOCAL static result<secure_server> open(const tls_options& files,
                                                   std::vector<std::string> protocols, bool to_all);
 

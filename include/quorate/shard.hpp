@@ -1,4 +1,4 @@
-// A shard, and a call to it, as its holder has them.
+// A shard, and a call to it, as the owner sees them.
 #pragma once
 
 #include <quorate/export.hpp>
@@ -14,36 +14,39 @@
 
 namespace quorate {
 
-/// A shard as its holder has it.
+/// A shard that this process owns.
 struct shard {
   std::uint32_t number = 0;
-  fencing_token token{};   ///< Of a later holder it is higher.
-  comparison still_held{}; ///< For a transaction that only the holder may do.
+  fencing_token token{};   ///< Increases with each new owner.
+  comparison still_held{}; ///< A transaction condition that holds only for this owner.
 };
 
-/// A call that the holder of its key's shard answers (`shard_callbacks::on_call`).
+/// A call to the owner of a key's shard (`shard_callbacks::on_call`).
 ///
 /// Thread safety: `answer` and `let_next_begin` may be called from any thread.
 class QUORATE_EXPORT incoming_call {
 public:
   class QUORATE_LOCAL state;
-  explicit incoming_call(std::shared_ptr<state> from);
+  explicit incoming_call(std::shared_ptr<state> implementation);
   incoming_call(incoming_call&&) noexcept;
   incoming_call& operator=(incoming_call&&) noexcept;
-  /// Without an answer, its caller gets `outcome_unknown`.
+  /// If the call wasn't answered, the caller gets `outcome_unknown`.
   ~incoming_call();
 
+  /// Returns the key that was called.
   std::string_view key() const noexcept;
+  /// Returns the caller's input.
   std::string_view input() const noexcept;
-  /// The name of the process that asks.
+  /// Returns the name of the calling process.
   std::string_view caller() const noexcept;
-  /// The shard of the key, with what a write needs that only its holder may do.
+  /// Returns the key's shard, whose `still_held` fences writes.
   const shard& held() const noexcept;
 
-  /// Now or later, and once: what comes after it is ignored. An error reaches the caller as it is.
-  void answer(result<std::string> with);
-  /// Calls for one key are made one after the other: the next one when this one is answered, or
-  /// when this is called.
+  /// Sends the reply, immediately or later. Further replies are ignored. An error reaches the
+  /// caller unchanged.
+  void answer(result<std::string> reply);
+  /// Lets the next call for this key start before this call is answered. By default, calls for one
+  /// key run one at a time.
   void let_next_begin();
 
 private:

@@ -1,7 +1,7 @@
-// Work that is cut into numbered shards: each belongs to one process at a time, and all are spread
-// over the processes that are there.
+// Sharding: a fixed number of shards, each owned by one process at a time, and balanced over the
+// running processes.
 //
-//   auto feeds = quorate::shards::join(client, "feeds", {begin, end});
+//   auto feeds = quorate::shards::join(client, "feeds", {on_begin, on_end});
 //   auto answer = feeds->call("customer/17", "what's new?");
 #pragma once
 
@@ -23,127 +23,137 @@
 
 namespace quorate {
 
-/// The first two alternate for each shard and never overlap; those for several shards may. All may
-/// take their time (docs/embedding.md, Callbacks), up to `shards_options::patience`.
+/// `on_begin` and `on_end` alternate for each shard and never overlap; callbacks for different
+/// shards run concurrently. All callbacks may block (docs/embedding.md, Callbacks), for up to
+/// `shards_options::patience`.
 struct shard_callbacks {
-  /// The shard is this process's from now on.
+  /// This process has acquired the shard.
   std::function<void(const shard&)> on_begin{};
-  /// The next holder begins when this has returned. Unless the shard was lost, because this process
-  /// stood still or was cut off: then the next one may be at work already.
+  /// This process must release the shard. The next owner starts when the callback returns, unless
+  /// this process stalled or was partitioned: then the next owner may already be running.
   std::function<void(const shard&)> on_end{};
-  /// Answers `shards::call`, between `on_begin` and `on_end`. Those for one key come one after the
-  /// other, in the order of each caller. It needs a process with a node, which others can reach.
+  /// Handles `shards::call`, between `on_begin` and `on_end`. Calls for one key run one at a time,
+  /// in each caller's order. Needs a process with a node that other processes can reach.
   std::function<void(incoming_call)> on_call{};
 };
 
+/// Options of `shards::join`.
 struct shards_options {
-  /// 1 to 4,096, and the same in all processes. To change it, end all of them first.
+  /// The number of shards: 1 to 4,096, and the same in all processes. To change it, stop all
+  /// processes first.
   std::uint32_t count = 64;
-  /// This process's part beside that of others, up to 1,000,000; 0: it has none, and only looks who
-  /// has what.
+  /// This process's relative share of the shards, up to 1,000,000; 0: it owns none, but can observe
+  /// and call.
   std::uint32_t weight = 1;
-  std::string value{}; ///< What others see of this process: where it is reached, say. Up to 4 KiB.
-  /// A callback that takes longer, or throws, loses its shard to another process.
+  std::string value{}; ///< Published to other processes, such as an address. Up to 4 KiB.
+  /// The callback timeout. A callback that exceeds it, or throws, loses its shard to another
+  /// process.
   std::chrono::milliseconds patience = std::chrono::seconds{30};
 };
 
+/// The owner of a shard.
 struct shard_holder {
-  std::string process{}; ///< Its name.
+  std::string process{}; ///< The process's name.
   std::string value{};
   fencing_token token{};
 };
 
-/// As few shards move as possible when processes come and go. What a process has hangs on its lease
-/// (`node_options::work_lease`): if it dies, others have its shards when that is over. A process
-/// that was cut off or stood still takes part again by itself.
+/// This process's membership in a shard set. As few shards as possible move when processes join and
+/// leave. Ownership is attached to the process's lease (`node_options::work_lease`): after a crash,
+/// other processes take over when the lease expires. A process that stalled or was partitioned
+/// rejoins automatically.
 ///
-/// **Whoever stood still may think that it holds a shard which another process has by now.** So
-/// whatever it changes has to look at the token: in quorate's store by a transaction that needs
-/// `shard::still_held`, elsewhere by refusing a token that is lower than one seen before.
+/// **A stalled process may believe that it owns a shard that has moved.** Fence every write: in
+/// quorate's store with `shard::still_held` as a transaction's condition, elsewhere by rejecting a
+/// token that is lower than a token seen before.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT shards {
 public:
-  /// Returns when the process takes part, or waits for its name: another process may still have it,
-  /// or its own former life until that one's lease is over. Errors: `invalid_argument`, also if
-  /// others have joined with another count, or this process has joined already; those of a call.
-  static result<shards> join(const client& in, std::string name, shard_callbacks work,
-                             const shards_options& how = {});
+  /// Joins the set `name`. Returns when the process has joined, or is waiting for its own name,
+  /// which another process or its previous incarnation may hold until a lease expires. Errors:
+  /// `invalid_argument`, also if other processes use another count, or this process has already
+  /// joined; those of a store request.
+  static result<shards> join(const client& store, std::string name, shard_callbacks callbacks,
+                             const shards_options& options = {});
 
   class QUORATE_LOCAL state;
-  explicit shards(std::shared_ptr<state> from);
+  explicit shards(std::shared_ptr<state> implementation);
   shards(shards&&) noexcept;
   shards& operator=(shards&&) noexcept;
-  /// `drain`, and waits for callbacks (docs/embedding.md, Callbacks).
+  /// Calls `drain`, and waits for running callbacks (docs/embedding.md, Callbacks).
   ~shards();
 
-  /// The shard of a key: the same on all machines and in every build.
+  /// Returns the shard of a key, which is the same on all machines and in every build.
   std::uint32_t of(std::string_view key) const noexcept;
-  /// Who has it, by a copy that is read when this is first called, and stays current. Nothing: it
-  /// is on its way to its next holder, or the cluster can't be reached.
+  /// Returns a shard's owner from a watched cache, which the first call loads. Returns `nullopt`
+  /// while the shard moves, or if the cluster is unreachable.
   std::optional<shard_holder> holder(std::uint32_t number) const;
-  /// What this process holds, by its own clock.
+  /// Returns the shards that this process owns, by its local clock.
   std::vector<shard> mine() const;
-  /// Whether it takes part, or why not at present.
+  /// Succeeds if the process is currently a member of the set; otherwise returns the reason.
   result<void> takes_part() const;
 
-  /// Asks the process that holds the shard of the key. If that is on its way to another one, the
-  /// call waits for it. `at_most`: how long it may take; zero: as long as calls to the store.
+  /// Calls the owner of the key's shard, at most once. If the shard is moving, the call waits for
+  /// the new owner. A zero `timeout` means the client's request timeout.
   ///
-  /// Errors: what `on_call` answers; `deadline_exceeded`, `unreachable` and `overloaded`: no
-  /// `on_call` has seen it; `outcome_unknown`: one may have; `shutting_down`, also within an
-  /// `on_call` whose own shard is to end.
+  /// Errors: those that `on_call` replies with; `deadline_exceeded`, `unreachable` and `overloaded`
+  /// if no handler ran; `outcome_unknown` if a handler may have run; `shutting_down`, also within
+  /// an `on_call` whose own shard is being released.
   result<std::string> call(std::string key, std::string input,
-                           std::chrono::milliseconds at_most = {}) const;
+                           std::chrono::milliseconds timeout = {}) const;
   std::future<result<std::string>> async_call(std::string key, std::string input,
-                                              std::chrono::milliseconds at_most = {}) const;
-  void call(std::string key, std::string input, std::chrono::milliseconds at_most,
+                                              std::chrono::milliseconds timeout = {}) const;
+  void call(std::string key, std::string input, std::chrono::milliseconds timeout,
             client::callback<std::string> done) const;
 
-  /// Gives all shards back, and takes none any more. Returns when that is done; without a majority
-  /// of the cluster, when the lease is over. `node::stop` does that first.
+  /// Hands off all shards, and acquires no more. Returns when that is done or, without a quorum,
+  /// when the lease expires. `node::stop` drains first.
   void drain();
 
 private:
   std::shared_ptr<state> state_;
 };
 
-// -- all of them, for operators -------------------------------------------------------------------
+// -- inspection, for operators --------------------------------------------------------------------
 
-/// A process that takes part in a set of shards.
+/// A process in a shard set.
 struct shard_member {
   std::string process{};
   std::string value{};
-  std::uint32_t weight = 0; ///< 0: it gives back what it has, or only looks.
-  /// It has ended so often without giving its shards back, in the last ten minutes or so. That
-  /// many times it has to wait longer until it gets any.
+  std::uint32_t weight = 0; ///< 0: the process is draining, or only observes.
+  /// How often the process exited without releasing its shards in about the last ten minutes. Each
+  /// time lengthens the backoff before it gets shards again.
   std::uint64_t deaths = 0;
 };
 
-/// Where a shard stands.
+/// The placement of a shard.
 struct shard_place {
-  std::string holder{};   ///< The process that has it; empty: none.
-  std::string assigned{}; ///< The one that is to have it; another one than the holder: it moves.
-  fencing_token token{};  ///< The holder's.
+  std::string holder{}; ///< The current owner; empty: none.
+  /// The intended owner; if it differs from `holder`, the shard is moving.
+  std::string assigned{};
+  fencing_token token{}; ///< The current owner's token.
 
-  /// Nobody has it.
+  /// Returns whether the shard has no owner.
   bool waits() const noexcept {
     return holder.empty();
   }
-  /// Its holder is to give it back.
+  /// Returns whether the current owner has to release the shard.
   bool moves() const noexcept {
     return !waits() && holder != assigned;
   }
 };
 
+/// The state of a shard set.
 struct shard_set {
   std::string name{};
-  std::vector<shard_member> members{}; ///< In the order in which they joined: the first one plans.
-  std::vector<shard_place> shards{};   ///< By number.
+  /// In the order of joining; the first is the coordinator.
+  std::vector<shard_member> members{};
+  std::vector<shard_place> shards{}; ///< Indexed by shard number.
 };
 
-/// Who has which shard of that name, or of all names if it is empty. Errors: those of a range.
-QUORATE_EXPORT result<std::vector<shard_set>> list_shards(client from,
+/// Returns the named shard set, or all sets if `name` is empty. Errors: those of `client::range`.
+QUORATE_EXPORT result<std::vector<shard_set>> list_shards(client store,
                                                           const std::string& name = {});
 
 } // namespace quorate

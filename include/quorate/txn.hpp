@@ -1,4 +1,4 @@
-// Transactions: several writes and reads that take effect as a whole, or not at all.
+// Transactions: several writes and reads that take effect atomically.
 //
 //   quorate::txn claim;
 //   claim.when = {quorate::is_absent("job/7")};
@@ -21,39 +21,42 @@
 
 namespace quorate {
 
-// -- what it does ---------------------------------------------------------------------------------
+// -- steps ----------------------------------------------------------------------------------------
 
+/// Writes one key.
 struct put_request {
   std::string key{};
   std::string value{};
-  lease_id lease{};        ///< The key goes when that ends. Zero: it hangs on none from now on.
-  bool keep_value = false; ///< `value` is empty, and the key keeps what it has. It has to be there.
-  bool keep_lease = false; ///< Likewise.
-  bool previous = false;   ///< What the key had before is wanted.
+  lease_id lease{};        ///< The lease to attach the key to; zero: none.
+  bool keep_value = false; ///< Keep the existing key's value; `value` must be empty.
+  bool keep_lease = false; ///< Keep the existing key's lease; `lease` must be zero.
+  bool previous = false;   ///< Return the previous key and value.
 };
 
+/// Deletes a range of keys.
 struct erase_request {
   key_range keys{};
-  bool previous = false; ///< What was erased is wanted.
+  bool previous = false; ///< Return the deleted keys and values.
 };
 
+/// Reads a range of keys.
 struct range_request {
   key_range keys{};
   range_options how{};
 };
 
 struct txn;
-/// A transaction within one has comparisons of its own, which are looked at before any step, too.
+/// A step of a transaction. A nested transaction's comparisons are also evaluated before any step.
 using txn_step = std::variant<put_request, erase_request, range_request,
                               std::shared_ptr<const txn>>;
 
-// -- on which condition ---------------------------------------------------------------------------
+// -- conditions -----------------------------------------------------------------------------------
 
 enum class compared_field : std::uint8_t { value, version, created, modified, lease };
 enum class relation : std::uint8_t { equal, unequal, less, greater };
 
-/// Holds if it does so for every key of the range. Of a key that isn't there, numbers are zero, and
-/// nothing is true of the value.
+/// A condition that must hold for every key of the range. For a missing key, all numbers are zero,
+/// and every comparison of the value fails.
 struct comparison {
   key_range keys{};
   compared_field field = compared_field::version;
@@ -62,33 +65,38 @@ struct comparison {
   std::string value{}; ///< For the field `value`.
 };
 
+/// Holds if the key doesn't exist.
 QUORATE_EXPORT comparison is_absent(std::string key);
+/// Holds if the key exists.
 QUORATE_EXPORT comparison is_present(std::string key);
+/// Holds if the key has this value.
 QUORATE_EXPORT comparison has_value(std::string key, std::string value);
-/// The key was last written at this revision.
+/// Holds if the key was last written at this revision.
 QUORATE_EXPORT comparison is_unchanged(std::string key, revision since);
-/// The key is there since this revision, whatever was written to it: so it is still the same one.
+/// Holds if the key was created at this revision, and hasn't been deleted since.
 QUORATE_EXPORT comparison is_there_since(std::string key, revision created);
 
-/// Takes one of two branches. Its steps see what those before them did; a key is changed once at
-/// most; each list has up to 128 elements.
+/// Runs one of two branches atomically. Each step sees the effects of earlier steps. A key may be
+/// changed only once, and each list holds up to 128 elements.
 struct txn {
-  std::vector<comparison> when{}; ///< All have to hold.
+  std::vector<comparison> when{}; ///< All comparisons must hold for `then` to run.
   std::vector<txn_step> then{};
   std::vector<txn_step> otherwise{};
-  /// Of the outermost one, if no step writes.
+  /// The consistency of a read-only transaction; ignored in nested transactions.
   read_level level = read_level::linearizable;
 };
 
-// -- what came of it ------------------------------------------------------------------------------
+// -- results --------------------------------------------------------------------------------------
 
+/// The result of a `put_request`.
 struct put_result {
-  revision at{}; ///< Of the store after it.
+  revision at{}; ///< The store's revision afterwards.
   std::optional<key_value> previous{};
 };
 
+/// The result of an `erase_request`.
 struct erase_result {
-  revision at{}; ///< Likewise. Erasing what isn't there changes nothing.
+  revision at{}; ///< The store's revision afterwards; unchanged if no key existed.
   std::uint64_t count = 0;
   std::vector<key_value> previous{};
 };
@@ -97,23 +105,24 @@ struct txn_result;
 using txn_step_result = std::variant<put_result, erase_result, range_result,
                                      std::shared_ptr<const txn_result>>;
 
+/// The result of a transaction, with one result per step of the branch that ran.
 struct txn_result {
-  bool succeeded = false; ///< The comparisons held, and `then` was taken.
-  revision at{};          ///< Of the store after it.
+  bool succeeded = false; ///< The comparisons held, and `then` ran.
+  revision at{};          ///< The store's revision afterwards.
   std::vector<txn_step_result> steps{};
 };
 
-/// How the store of a node stands.
+/// The status of a node's store.
 struct store_status {
   revision current{};
-  revision readable{}; ///< The first revision that can be read: what was before is compacted.
+  revision readable{}; ///< The oldest revision that isn't compacted.
   std::uint64_t keys = 0;
-  std::uint64_t bytes = 0; ///< Of keys and values.
+  std::uint64_t bytes = 0; ///< The size of keys and values.
   std::uint64_t history_events = 0;
   std::uint64_t history_bytes = 0;
-  std::uint64_t history_limit = 0; ///< What is beyond it is compacted.
+  std::uint64_t history_limit = 0; ///< History beyond this size is compacted.
   std::uint64_t leases = 0;
-  std::uint64_t watches = 0; ///< At the asked node.
+  std::uint64_t watches = 0; ///< The watches that the contacted node serves.
 };
 
 } // namespace quorate

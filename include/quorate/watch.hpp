@@ -1,4 +1,4 @@
-// Hearing of changes as they happen: each once, in order, whatever happens to nodes.
+// Watches: every change exactly once and in order, even when nodes fail.
 //
 //   auto jobs = client.watch(quorate::prefix("job/"));
 //   while (auto update = jobs->next())
@@ -19,70 +19,75 @@
 
 namespace quorate {
 
+/// Options of `client::watch`.
 struct watch_options {
-  revision from{};       ///< The first revision that it looks at; zero: the next.
-  bool previous = false; ///< What a key had before is wanted.
+  revision from{};       ///< The first revision to report; zero: the next write.
+  bool previous = false; ///< Also report the previous key and value.
   bool puts = true;
   bool erasures = true;
-  bool progress = false;      ///< Also updates without events, which only say how far it has come.
-  bool interruptions = false; ///< Likewise, when no node serves it for a while, and when one does
-                              ///< again.
+  bool progress = false; ///< Also deliver progress notifications, which have no events.
+  /// Also deliver an update when the watch loses its node for a while, and when it resumes.
+  bool interruptions = false;
 };
 
+/// A put or a deletion of one key.
 struct key_event {
   bool erased = false;
-  key_value now{};                   ///< Of an erasure: the key, and when.
-  std::optional<key_value> before{}; ///< If it was wanted, was there, and isn't compacted.
+  key_value now{};                   ///< For a deletion: only the key and the revision.
+  std::optional<key_value> before{}; ///< If it was requested, existed, and isn't compacted.
 };
 
-/// What one write has changed, as far as it is watched.
+/// The watched changes of one write.
 struct watch_update {
   revision at{};
   std::vector<key_event> events{};
-  bool complete = true;     ///< False: it was a large write, and the next update goes on with it.
-  bool interrupted = false; ///< Without events: no node serves the watch at present, so what is
-                            ///< known may be old. It goes on by itself.
+  bool complete = true; ///< False: the write was large, and the next update continues it.
+  /// No node currently serves the watch, so known data may be stale. Such an update has no events;
+  /// the watch resumes automatically.
+  bool interrupted = false;
 };
 
+/// Receives a batch of updates from `watch::next`.
 using on_watch_updates = std::function<void(result<std::vector<watch_update>>)>;
 
-/// Served by this process's own node, or by any; it goes on elsewhere by itself, without a gap or a
-/// repeat. A slow user costs nobody anything, and finds what it missed in the history. If that is
-/// gone, the last word is `compacted`, whose `at` is the first revision that is still there: read
-/// the keys anew, and watch from the revision behind that.
+/// A watch on a range of keys. If its node fails, it resumes at another node without gaps or
+/// duplicates. A slow reader blocks no one, and catches up from the history. If that history is
+/// gone, the watch fails with `compacted`, whose `at` is the oldest available revision: read the
+/// keys again, and watch from the revision after that read.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.
 class QUORATE_EXPORT watch {
 public:
   class QUORATE_LOCAL state;
-  explicit watch(std::shared_ptr<state> from);
+  explicit watch(std::shared_ptr<state> implementation);
   watch(watch&&) noexcept;
   watch& operator=(watch&&) noexcept;
-  /// Ends it, and waits for its callback (docs/embedding.md, Callbacks).
+  /// Cancels the watch, and waits for a running callback (docs/embedding.md, Callbacks).
   ~watch();
 
-  /// The first revision that it looks at.
+  /// Returns the first revision that the watch reports.
   revision from() const;
 
-  /// Waits for the next update. Errors: `compacted`, `shutting_down`, and `invalid_argument` if
-  /// updates go to a callback.
+  /// Blocks until the next update. Errors: `compacted`, `shutting_down`, and `invalid_argument` if
+  /// the watch delivers to a callback.
   result<watch_update> next();
-  /// Likewise; nothing, if there is none in time.
-  result<std::optional<watch_update>> next(std::chrono::milliseconds wait);
-  /// For event loops: all updates that are there, as soon as there is one. `told` is called once,
-  /// as a client's callback, but not if the watch is destroyed before. One such call at a time.
-  void next(on_watch_updates told);
+  /// As `next()`, but returns `nullopt` after `timeout`.
+  result<std::optional<watch_update>> next(std::chrono::milliseconds timeout);
+  /// For event loops: calls `on_updates` once with all pending updates, as soon as there is one. It
+  /// runs like a client's callback, but not if the watch is destroyed first. Only one such call may
+  /// be outstanding.
+  void next(on_watch_updates on_updates);
 
-  /// Has an update without events come as soon as everything up to that revision has been told:
-  /// nobody else knows of a quiet watch how far it has come.
+  /// Requests a progress notification as soon as all changes up to `reached` have been delivered.
+  /// An idle watch reports no progress otherwise.
   void report_at(revision reached);
 
 private:
   std::shared_ptr<state> state_;
 };
 
-/// One update after the other; it may take its time. An error is the last call: as above, or
-/// `deadline_exceeded` if no node has begun the watch in time.
+/// Receives updates one at a time, and may block. An error is the last call: those of
+/// `watch::next`, or `deadline_exceeded` if no node started the watch in time.
 using on_watch_update = std::function<void(result<watch_update>)>;
 
 } // namespace quorate

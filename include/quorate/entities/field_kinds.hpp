@@ -1,4 +1,4 @@
-// What kinds of types a message to an entity is made of.
+// Type traits for the fields of entity messages.
 #pragma once
 
 #include <array>
@@ -10,7 +10,8 @@
 #include <utility>
 #include <variant>
 
-// CAF's names, so that this header needs nothing of it. Which of them exist depends on its version.
+// Forward declarations, so that this header needs no CAF header. Which of these types exist depends
+// on the CAF version.
 namespace caf {
 
 class actor;
@@ -38,7 +39,7 @@ struct annotation;
 
 namespace quorate::fields {
 
-/// What names an actor or a call within this process.
+/// Whether the type refers to an actor or a request within this process.
 template <class T>
 struct is_handle
   : std::disjunction<std::is_same<T, caf::actor>, std::is_same<T, caf::actor_addr>,
@@ -54,7 +55,7 @@ struct is_handle<caf::typed_actor<Ts...>> : std::true_type {};
 template <class... Ts>
 struct is_handle<caf::typed_response_promise<Ts...>> : std::true_type {};
 
-/// CAF 0.17 mixes them with the fields.
+/// CAF 0.17 passes annotations among the fields.
 template <class T, bool = std::is_class_v<T>>
 struct is_annotation : std::false_type {};
 template <class T>
@@ -106,7 +107,7 @@ struct lists_fields<Inspector, T,
                     std::void_t<decltype(inspect(std::declval<Inspector&>(), std::declval<T&>()))>>
   : std::true_type {};
 
-/// An element as it is made before it is in its container: the key of a map isn't const yet.
+/// The type of a container's element before insertion: a map's key isn't const yet.
 template <class T>
 struct element {
   using type = T;

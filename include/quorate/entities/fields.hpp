@@ -1,10 +1,9 @@
-// How the fields of a message to an entity become bytes, and bytes become fields. CAF's own
-// serializers take no part: these bytes are the same with each version of CAF, and the reader takes
-// any input.
+// Serialization of entity messages. It doesn't use CAF's serializers, so the encoding is the same
+// with every CAF version, and the reader is safe for arbitrary input.
 //
-// What can be sent: bool, numbers, enums, strings, durations and times of the system's clock;
-// optional, variant, pair, tuple, array and every container of the standard library; and each type
-// that lists its fields as messages of CAF do:
+// Supported types: bool, numbers, enums, strings, durations and system-clock times; optional,
+// variant, pair, tuple, array and every standard container; and each type that lists its fields as
+// CAF messages do:
 //
 //   template <class Inspector>                                                  // CAF 0.17
 //   typename Inspector::result_type inspect(Inspector& f, add_item& x) {
@@ -15,8 +14,8 @@
 //     return f.object(x).fields(f.field("sku", x.sku), f.field("count", x.count));
 //   }
 //
-// Names of fields don't travel, only their values, in this order: a message with other fields is
-// another version of it (docs/entities.md).
+// Only the values are sent, in this order, without field names. A message with different fields is
+// therefore a new version (docs/entities.md).
 #pragma once
 
 #include <quorate/entities/field_kinds.hpp>
@@ -35,14 +34,14 @@
 
 namespace quorate::fields {
 
-/// Objects within objects. Only types that contain themselves come so far, and only they make the
-/// functions below call themselves.
+/// The maximum nesting depth. Only recursive types reach it, and only they make the functions below
+/// recursive.
 inline constexpr std::size_t depth_max = 64;
 
 // -- values ---------------------------------------------------------------------------------------
 // NOLINTBEGIN(misc-no-recursion): up to `depth_max`.
 
-/// Small numbers of either sign are short.
+/// Uses a zigzag varint, so small numbers of either sign are short.
 template <class Inspector, class T>
 bool visit_integer(Inspector& f, T& x) {
   if constexpr (sizeof(T) == 1) {
@@ -107,7 +106,7 @@ bool visit_variant(Inspector& f, std::variant<Ts...>& x, std::index_sequence<Ind
   return done;
 }
 
-/// Each element takes a byte at least, so a reader can judge how many there may be.
+/// Each element takes at least one byte, which bounds the count that a reader accepts.
 template <class Inspector, class T>
 bool visit_container(Inspector& f, T& x) {
   std::uint64_t count = x.size();
@@ -138,7 +137,7 @@ bool visit_container(Inspector& f, T& x) {
   }
 }
 
-/// An object without fields is one byte.
+/// An object without fields is encoded as one byte.
 template <class Inspector, class Visit>
 bool visit_at_least_a_byte(Inspector& f, Visit visit_fields) {
   if (f.depth >= depth_max)
@@ -152,7 +151,8 @@ bool visit_at_least_a_byte(Inspector& f, Visit visit_fields) {
   return done;
 }
 
-/// What a user's `inspect` returns: a bool, or with CAF 0.17 an error that may be none.
+/// Interprets the result of a user's `inspect`: a bool or, with CAF 0.17, an error that may be
+/// empty.
 template <class Result>
 bool is_done(const Result& x) {
   if constexpr (std::is_same_v<Result, bool>)
@@ -219,15 +219,15 @@ bool visit(Inspector& f, T& x) {
 
 // -- whole messages -------------------------------------------------------------------------------
 
-/// Appends the value to `out`. False: that would be longer than `bytes_max`, or it has more than
-/// `depth_max` objects within each other.
+/// Appends the encoded value to `out`. Returns false if `out` would exceed `bytes_max`, or the
+/// nesting exceeds `depth_max`.
 template <class T>
 bool write(const T& x, std::string& out, std::size_t bytes_max) {
   writer f{out, bytes_max};
   return visit(f, x);
 }
 
-/// False: `in` isn't exactly what `write` makes of such a value. Takes any input.
+/// Decodes a value. Returns false unless `in` is exactly what `write` produces for such a value.
 template <class T>
 bool read(std::string_view in, T& x) {
   reader f{in};

@@ -1,4 +1,4 @@
-// What the `inspect` of a user's type is called with: it takes the words of both versions of CAF.
+// The inspectors that a user's `inspect` function receives. They support both CAF versions.
 #pragma once
 
 #include <quorate/entities/field_kinds.hpp>
@@ -18,7 +18,7 @@ namespace quorate::fields {
 template <class Inspector, class T>
 bool visit(Inspector& f, T& x);
 
-/// What users call in their `inspect`, in the words of both versions of CAF.
+/// The interface that `inspect` functions use, in the syntax of CAF 0.17 and of CAF 1.x.
 template <class Self>
 class inspector {
 public:
@@ -110,14 +110,14 @@ private:
 
 // NOLINTEND(misc-no-recursion)
 
-/// Appends a value's bytes to a text.
+/// Appends encoded values to a string.
 class writer : public inspector<writer> {
 public:
   static constexpr bool is_loading = false;
   static constexpr bool reads_state = true;
   static constexpr bool writes_state = false;
 
-  /// Fails when there would be more than `bytes_max` bytes.
+  /// Fails when `out` would exceed `bytes_max` bytes.
   writer(std::string& out, std::size_t bytes_max) : out_(out), bytes_max_(bytes_max) {
     // nop
   }
@@ -139,7 +139,7 @@ public:
     std::uint64_t size = x.size();
     return number(size) && raw(x.data(), x.size());
   }
-  /// How many bytes there are on its side.
+  /// Returns the size of the output so far.
   std::size_t position() const noexcept {
     return out_.size();
   }
@@ -150,7 +150,7 @@ private:
   const std::size_t bytes_max_;
 };
 
-/// Reads what `writer` has written, and refuses everything else.
+/// Decodes the output of `writer`, and rejects any other input.
 class reader : public inspector<reader> {
 public:
   static constexpr bool is_loading = true;

@@ -1,5 +1,5 @@
-// The messages that entities and those who ask them send each other, by names of their own: the
-// same in every process, whatever compiler or version of CAF it is built with.
+// The registry of entity message types. Each type has a name that is the same in every process,
+// regardless of compiler and CAF version.
 //
 //   const auto messages = quorate::entity_messages{}
 //                           .add<add_item>("add_item")
@@ -31,31 +31,31 @@
 
 namespace quorate {
 
-/// Has bool, numbers and strings from the beginning. Whoever gets a message that it hasn't, or
-/// another version of one, refuses it, and the sender hears its name.
+/// Contains bool, numbers and strings from the start. A process rejects a message of an unknown
+/// name or version, and the sender's error names the message.
 class QUORATE_EXPORT entity_messages {
 public:
   entity_messages();
 
-  /// `version`: another one for each change of the fields. To change a message while old and new
-  /// processes run, add a type for the new version beside the old one (docs/entities.md).
+  /// Registers a message type. Use a new `version` for each change of its fields. For a rolling
+  /// upgrade, register the new version's type in addition to the old type (docs/entities.md).
   template <class T>
   entity_messages& add(std::string name, std::uint32_t version = 1) {
     static_assert(std::is_default_constructible_v<T> && std::is_copy_constructible_v<T>,
-                  "quorate: a message can be made without arguments, and copied.");
+                  "quorate: a message must be default-constructible and copyable.");
     return add({std::move(name), version, type_of<T>(), write<T>, read<T>});
   }
 
-  /// An enum of errors, as CAF knows them, that entities answer. The asker gets the same value; of
-  /// other errors it gets the text.
+  /// Registers a CAF error enum that entities reply with. The requester receives the same value;
+  /// for unregistered errors it receives only the text.
   template <class Enum>
   entity_messages& add_errors(std::string name) {
     return add({std::move(name), type_of_errors<Enum>(), make<Enum>});
   }
 
-  // -- of the library -----------------------------------------------------------------------------
+  // -- internal -----------------------------------------------------------------------------------
 
-  /// A type as CAF knows it: by a number, or by its C++ type.
+  /// Identifies a type for CAF: by its number, or by its C++ type.
   using caf_type = std::pair<std::uint64_t, std::type_index>;
   using writer = bool(const void* value, std::string& out, std::size_t bytes_max);
   using reader = bool(std::string_view in, caf::message& out);
