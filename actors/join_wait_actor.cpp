@@ -50,7 +50,7 @@ void join_wait_actor::request_from(const std::string& name, const caf::actor& no
           finish({});
       },
       [this, name](const caf::error&) {
-        finish(make_error(errc::unknown_node, "node " + name + " has ended."));
+        finish(make_error(errc::unknown_node, "node " + name + " has stopped."));
       });
 }
 

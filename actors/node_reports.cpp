@@ -37,7 +37,7 @@ node_status node_actor::status() const {
 error node_actor::waits_for() const {
   if (reopens_storage_)
     return make_error(driver_->halted().code,
-                      "The node's storage is tried again every few seconds: "
+                      "The node retries opening its storage every few seconds: "
                         + driver_->halted().message);
   if (disk_waits_for_.code != errc::none)
     return disk_waits_for_;

@@ -17,10 +17,9 @@ namespace quorate::actors {
 namespace {
 
 error no_more(std::size_t wanted, const char* what, const std::string& why, const char* limit) {
-  return make_error(errc::overloaded, "The system doesn't give this process "
-                                        + std::to_string(wanted) + " more " + what + ": " + why
-                                        + ". Raise its limit (" + limit
-                                        + "), or let it have fewer.");
+  return make_error(errc::overloaded, "The system refused this process " + std::to_string(wanted)
+                                        + " more " + what + ": " + why + ". Raise its limit ("
+                                        + limit + "), or configure fewer.");
 }
 
 /// Holds all threads at once, because they are needed at the same time.

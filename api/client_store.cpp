@@ -24,8 +24,8 @@ result<kv::change_result> change_in(client_side::answer from) {
   auto why = make_error(done->outcome);
   if (done->outcome == errc::answer_forgotten && !done->done.blocks.empty()
       && !done->done.blocks.front().succeeded)
-    why.message = "The comparisons didn't hold, so the other steps of the transaction took effect. "
-                  "Their answer was too long to be kept: read at their revision.";
+    why.message = "The comparisons failed, so the transaction's else branch took effect. Its "
+                  "response was too large to be retained: read at its revision.";
   why.at = done->at;
   return why;
 }

@@ -50,8 +50,8 @@ void exit_reporter::exited(const caf::error& reason) {
     has_exited_.notify_all();
     if (expected_)
       return;
-    why_ = make_error(errc::node_halted, "The node has ended by itself: " + caf::to_string(reason)
-                                           + ". Only a new start of its process helps.");
+    why_ = make_error(errc::node_halted, "The node stopped unexpectedly: " + caf::to_string(reason)
+                                           + ". Restart its process.");
     out.why = why_;
   }
   report_(std::move(out));

@@ -110,7 +110,7 @@ inline std::chrono::milliseconds countable(std::chrono::milliseconds wait) {
 }
 
 inline error unexpected_answer() {
-  return make_error(errc::malformed, "the cluster answered something else than was asked.");
+  return make_error(errc::malformed, "the cluster sent an unexpected response.");
 }
 
 } // namespace quorate

@@ -152,7 +152,7 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
     return out;
   }
   return make_error(errc::version_differs,
-                    "the nodes table has changed each time that it was read.");
+                    "the node table changed during every attempt to read it.");
 }
 
 bool all_written(const health_report& x) {

@@ -31,8 +31,9 @@ public:
     // Threads have 8 MiB of stack as a rule, and the end of it is that of the process.
     constexpr std::uintptr_t stack_bytes_max = std::uintptr_t{512} << 10;
     if (const auto here = stack_position(); here < began_at_ && began_at_ - here > stack_bytes_max)
-      turn.fail(make_error(errc::procedure_failed,
-                           "The procedure takes more than 512 KiB of stack: does it call itself?"));
+      turn.fail(make_error(
+        errc::procedure_failed,
+        "The procedure used more than 512 KiB of stack. Check it for unbounded recursion."));
     // A second exception, from a destructor during the unwinding, would terminate the process.
     if (turn.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
       return;
@@ -114,11 +115,11 @@ procedures::timed_answer run_procedure(const procedure& function, procedures::tu
       answer = in.failure();
     } catch (const std::exception& x) {
       answer = make_error(errc::procedure_failed,
-                          "The procedure has thrown: " + std::string{x.what()});
+                          "The procedure threw an exception: " + std::string{x.what()});
     }
   });
   if (!answer)
-    answer = make_error(errc::procedure_failed, "The procedure hasn't returned.");
+    answer = make_error(errc::procedure_failed, "The procedure didn't return.");
   // Rounded up, so that thousands of short runs add up to something.
   const auto took = std::chrono::ceil<std::chrono::microseconds>(std::chrono::steady_clock::now()
                                                                  - began);

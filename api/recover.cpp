@@ -49,7 +49,7 @@ error not_for_this_user(const std::string& directory, const std::error_code& why
                         directory + " can't be read and written: " + why.message() + '.');
   struct stat found {};
   if (why == std::errc::permission_denied && ::stat(directory.c_str(), &found) == 0)
-    out.message += " Run this as root, or as the user that it belongs to, whose number is "
+    out.message += " Run this command as root, or as the directory's owner, whose user id is "
                    + std::to_string(found.st_uid) + '.';
   return out;
 }
@@ -61,10 +61,11 @@ result<void> require_data(const std::string& directory) {
   if (problem)
     return not_for_this_user(directory, problem);
   if (!there)
-    return make_error(errc::storage_unreadable,
-                      directory
-                        + " isn't the data directory of a node: name the one that has "
-                          "`durable_mark` and `table` in it.");
+    return make_error(
+      errc::storage_unreadable,
+      directory
+        + " isn't a node's data directory: name the directory that contains `durable_mark` "
+          "and `table`.");
   if (::access(directory.c_str(), R_OK | W_OK | X_OK) != 0)
     return not_for_this_user(directory, {errno, std::generic_category()});
   return {};
@@ -108,18 +109,18 @@ result<void> require_lost_majority(const report& what) {
   if (!majority_is_left(what))
     return {};
   const auto& newest = what.survivors[*what.newest];
-  return make_error(errc::invalid_argument,
-                    newest.voters.size() == 1
-                      ? newest.name + " is the only voter already: start it."
-                      : "these are a majority of the cluster's voters, and nothing is lost as long "
-                        "as they are: start them.");
+  return make_error(
+    errc::invalid_argument,
+    newest.voters.size() == 1
+      ? newest.name + " is already the only voter: start it."
+      : "these directories hold a majority of the cluster's voters, so no recovery is "
+        "needed: start their nodes.");
 }
 
 error another_phrase(const std::string& directory) {
   return make_error(errc::invalid_argument,
-                    "that isn't the phrase for " + directory
-                      + " as it is. Read what `recover plan` says about it, and confirm with the "
-                        "phrase that it prints.");
+                    "the confirmation phrase doesn't match the current state of " + directory
+                      + ". Run `recover plan` again, and confirm with the phrase that it prints.");
 }
 
 /// A copy that was made before a crash is as good as a new one, if it has the same in it.
@@ -129,17 +130,16 @@ result<std::string> keep_copy(const std::string& directory, const std::string& p
     const auto read = require_usable(open(copy));
     if (!read)
       return read.error();
-    return phrase_of(*read) == phrase
-             ? result<void>{}
-             : make_error(errc::storage_corrupt, "it doesn't hold the same.");
+    return phrase_of(*read) == phrase ? result<void>{}
+                                      : make_error(errc::storage_corrupt, "its content differs.");
   };
   std::error_code problem;
   if (std::filesystem::exists(to, problem)) {
     if (same(to))
       return to;
-    return make_error(errc::invalid_argument, to + " is there already, and isn't a copy of "
+    return make_error(errc::invalid_argument, to + " already exists, and isn't a current copy of "
                                                 + directory
-                                                + " as it is. Move it away, or go without a copy.");
+                                                + ". Move it away, or use --no-backup.");
   }
   if (problem)
     return make_error(errc::storage_unreadable, to + " can't be read: " + problem.message() + '.');
@@ -230,7 +230,7 @@ result<outcome> apply(const std::string& given, const apply_options& options) {
 namespace {
 
 error without_disks() {
-  return make_error(errc::invalid_argument, "this quorate was built without storage on disk.");
+  return make_error(errc::invalid_argument, "this build of quorate has no disk storage.");
 }
 
 } // namespace

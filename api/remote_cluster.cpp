@@ -22,7 +22,7 @@ namespace {
 /// Says why that certificate isn't for a client with these options; empty: it is.
 std::string mismatch_of(const remote_options& options, const tls::identity& certified) {
   if (certified.role == wire::peer_role::node)
-    return "; to connect from outside, take that of a client or an operator";
+    return "; to connect from outside the cluster, use a client or operator certificate";
   if (!options.name.empty() && options.name != certified.name)
     return "; the name given is " + options.name;
   if (!options.cluster_name.empty() && options.cluster_name != certified.cluster_name)
@@ -198,8 +198,9 @@ result<membership_change> remote_cluster::provision(const std::string& address,
 result<membership_change> remote_cluster::provision(const std::string& address,
                                                     const membership_policy& policy, bool force) {
   if (address.empty())
-    return make_error(errc::invalid_argument,
-                      "provision: name the address of the one node that is to found the cluster.");
+    return make_error(
+      errc::invalid_argument,
+      "provision: give the address of the one node that should bootstrap the cluster.");
   const membership::provision_request request{state_->options().cluster_name, policy};
   const auto at_most = state_->options().deadline;
   const auto reply = force ? state_->request<ops::provision_reply>(

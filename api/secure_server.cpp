@@ -104,7 +104,7 @@ result<secure_server> secure_server::open(const tls_options& files,
   };
   if (protocols.empty() || !std::all_of(protocols.begin(), protocols.end(), is_name))
     return make_error(errc::invalid_argument,
-                      "A server speaks one protocol at least, and its name has 1 to 255 bytes.");
+                      "A server needs at least one protocol, whose name has 1 to 255 bytes.");
   auto found = network::tls_files::open(files, {std::move(protocols), true, to_all});
   if (!found)
     return found.error();

@@ -26,9 +26,10 @@ thread_local bool is_actor_thread = false;
 result<void> may_promise() {
   if (current_callback != callback_kind::procedure)
     return {};
-  return make_error(errc::invalid_argument,
-                    "A procedure waits for nobody, because its node waits for it: it reads and "
-                    "writes by its procedure_call.");
+  return make_error(
+    errc::invalid_argument,
+    "A procedure must not make blocking calls, because it blocks its node: read and "
+    "write through its procedure_call.");
 }
 
 result<void> may_wait() {
@@ -36,8 +37,8 @@ result<void> may_wait() {
     return may_promise();
   return make_error(
     errc::invalid_argument,
-    "This call waits, and was made in a callback, on the thread that would bring its "
-    "answer: make it on another thread, or in its form that takes a callback.");
+    "This blocking call was made in a callback, on the thread that would deliver its response. "
+    "Make it on another thread, or use the overload that takes a callback.");
 }
 
 bool within_callback() noexcept {
@@ -91,7 +92,7 @@ struct exceptions_of_thread {
 void call_contained(void (*call)(void*), void* with) noexcept {
   std::jmp_buf next;
   if (_setjmp(next) != 0)
-    return report_callback_failure("ended its thread, which goes on: others need it.");
+    return report_callback_failure("tried to exit its thread, which other callbacks need.");
   try {
     call(with);
   } catch (const std::exception& x) {
@@ -100,7 +101,7 @@ void call_contained(void (*call)(void*), void* with) noexcept {
     reinterpret_cast<exceptions_of_thread*>(abi::__cxa_get_globals())->caught = nullptr;
     std::longjmp(next, 1);
   } catch (...) {
-    report_callback_failure("thrown something that isn't an exception.");
+    report_callback_failure("thrown something that isn't a std::exception.");
   }
 }
 
@@ -118,7 +119,8 @@ void end_elsewhere(void (*end)(void*), void* object) noexcept {
       promise.set_value();
     }}.detach();
   } catch (const std::exception& failure) { // Without a thread, the object is never destroyed.
-    report_callback_failure("destroyed what can't end now: " + std::string{failure.what()});
+    report_callback_failure("destroyed an object that can't be destroyed now: "
+                            + std::string{failure.what()});
   }
 }
 

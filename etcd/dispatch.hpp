@@ -19,7 +19,7 @@ inline constexpr std::size_t request_bytes_max = (std::size_t{1'536} + 512) << 1
 
 /// Clients go on at another member then.
 inline outcome too_many_streams() {
-  return {status_code::unavailable, "etcdserver: no place for another client that stays"};
+  return {status_code::unavailable, "etcdserver: too many long-lived client connections"};
 }
 
 /// Clients know gRPC's own text for this.

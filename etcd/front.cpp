@@ -71,11 +71,11 @@ result<void> front_options::validate() const {
                             "'" + advertise + "' names no host that clients could connect to.");
   }
   if (tls.wanted() && (tls.ca_file.empty() || tls.certificate_file.empty() || tls.key_file.empty()))
-    return invalid_option("tls", "it takes all three files, or none of them.");
+    return invalid_option("tls", "all three files are required, or none of them.");
   if (tokens.ttl < std::chrono::seconds{1} || tokens.ttl > std::chrono::hours{24 * 7})
-    return invalid_option("tokens.ttl", "it is 1 s to 7 days.");
+    return invalid_option("tokens.ttl", "it must be 1 s to 7 days.");
   if (progress_interval < milliseconds{100} || progress_interval > std::chrono::hours{24})
-    return invalid_option("progress_interval", "it is 100 ms to a day.");
+    return invalid_option("progress_interval", "it must be 100 ms to 1 day.");
   return {};
 }
 

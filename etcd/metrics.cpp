@@ -68,54 +68,54 @@ void add_process(metrics_page& to) {
     ++files;
   rlimit most{};
   ::getrlimit(RLIMIT_NOFILE, &most);
-  to.gauge("process_open_fds", problem ? most.rlim_cur : files, "Files that the process has open.");
-  to.gauge("process_max_fds", most.rlim_cur, "Files that it may have open.");
-  to.begin("process_cpu_seconds_total", "counter", "Processor time of the process.");
+  to.gauge("process_open_fds", problem ? most.rlim_cur : files, "Open file descriptors.");
+  to.gauge("process_max_fds", most.rlim_cur, "Maximum number of open file descriptors.");
+  to.begin("process_cpu_seconds_total", "counter", "CPU time of the process in seconds.");
   to.sample({}, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
 }
 
 void add_server(metrics_page& to, const node_status& node, const endpoint_figures& endpoint) {
-  to.begin("etcd_server_version", "gauge", "The version of etcd whose calls there are.");
+  to.begin("etcd_server_version", "gauge", "The etcd version whose API is served.");
   to.sample("{server_version=\"" + std::string{version} + "\"}", 1);
-  to.begin("etcd_cluster_version", "gauge", "The same, without its last number.");
+  to.begin("etcd_cluster_version", "gauge", "The major and minor etcd version.");
   to.sample("{cluster_version=\"" + std::string{minor_version} + "\"}", 1);
-  to.gauge("etcd_server_has_leader", node.leader ? 1 : 0, "Whether there is a leader: 1, or 0.");
-  to.gauge("etcd_server_is_leader", node.leads ? 1 : 0, "Whether this node leads.");
-  to.gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "Whether it has no vote.");
+  to.gauge("etcd_server_has_leader", node.leader ? 1 : 0, "1 if there is a leader.");
+  to.gauge("etcd_server_is_leader", node.leads ? 1 : 0, "1 if this node is the leader.");
+  to.gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "1 if this node has no vote.");
   to.total("etcd_server_leader_changes_seen_total", endpoint.leader_changes,
-           "Terms with a leader that this endpoint has seen.");
+           "Leader changes that this endpoint has seen.");
   to.gauge("etcd_server_proposals_committed_total", node.commit.value, "The committed index.");
   to.gauge("etcd_server_proposals_applied_total", node.applied.value, "The applied index.");
   to.gauge("etcd_server_proposals_pending", endpoint.pending_calls,
-           "Single calls that this endpoint hasn't answered yet.");
+           "Unary requests in flight at this endpoint.");
   to.total("etcd_server_proposals_failed_total", value_of(node, "proposals_refused_total"),
-           "Entries that the leader had no room for.");
-  to.total("etcd_server_health_success", endpoint.health_successes, "Checks of health that held.");
-  to.total("etcd_server_health_failures", endpoint.health_failures, "Those that didn't.");
+           "Proposals that the leader rejected as overloaded.");
+  to.total("etcd_server_health_success", endpoint.health_successes, "Successful health checks.");
+  to.total("etcd_server_health_failures", endpoint.health_failures, "Failed health checks.");
 }
 
 void add_store(metrics_page& to, const node_status& node) {
   for (const auto* name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
         "etcd_debugging_mvcc_db_total_size_in_bytes"})
-    to.gauge(name, database_bytes(node), "What the data and its history take in memory.");
+    to.gauge(name, database_bytes(node), "Memory used by data and history, in bytes.");
   to.gauge("etcd_server_quota_backend_bytes", value_of(node, "memory_limit_bytes"),
-           "What it may take.");
+           "The memory limit, in bytes.");
   for (const auto* name : {"etcd_mvcc_put_total", "etcd_debugging_mvcc_put_total"})
     to.total(name, value_of(node, "kv_puts_total"), "Puts that this member has applied.");
   for (const auto* name : {"etcd_mvcc_delete_total", "etcd_debugging_mvcc_delete_total"})
-    to.total(name, value_of(node, "kv_erasures_total"), "Keys that it has deleted.");
+    to.total(name, value_of(node, "kv_erasures_total"), "Keys that this member has deleted.");
   to.gauge("etcd_debugging_mvcc_keys_total", node.keys, "Keys.");
   to.gauge("etcd_debugging_mvcc_watcher_total", value_of(node, "kv_watches"),
            "Watches that the node serves.");
   to.gauge("etcd_debugging_mvcc_current_revision", node.store.value, "The store's revision.");
   to.gauge("etcd_debugging_mvcc_compact_revision", value_of(node, "kv_readable_revision"),
-           "The first revision that can be read.");
+           "The oldest readable revision.");
 }
 
 /// A node has one kind of sync, where etcd has those of its log and of its database.
 void add_syncs(metrics_page& to, const node_status& node, std::string_view name) {
-  to.begin(name, "histogram", "How long the disk took to make writes durable.");
+  to.begin(name, "histogram", "Latency of disk syncs.");
   for (const auto& each : node.counters) {
     if (each.name != "storage_sync_us_bucket")
       continue;
@@ -140,10 +140,10 @@ void add_calls(metrics_page& to, const call_counts& all) {
     "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
     "DataLoss", "Unauthenticated"};
   static_assert(std::size(codes) == method_counts::codes);
-  to.begin("grpc_server_started_total", "counter", "Calls by gRPC that have begun.");
+  to.begin("grpc_server_started_total", "counter", "Started gRPC calls.");
   for (const auto& each : all)
     to.sample('{' + labels_of(each), each.begun.load());
-  to.begin("grpc_server_handled_total", "counter", "Those that have ended, by their code.");
+  to.begin("grpc_server_handled_total", "counter", "Completed gRPC calls, by status code.");
   for (const auto& each : all)
     for (std::size_t code = 0; code < std::size(codes); ++code)
       if (const auto count = each.ended[code].load(); count != 0 || code == 0)

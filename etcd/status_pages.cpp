@@ -88,7 +88,7 @@ void status_pages::send_health(const web::exchange_ptr& exchange, std::string_vi
   const auto status = failure.empty() ? 200 : 503;
   if (exchange->request().path != "/health")
     return exchange->answer(
-      {status, text, failure.empty() ? "ok" : "no answer from the cluster", {}});
+      {status, text, failure.empty() ? "ok" : "no response from the cluster", {}});
   const std::string verdict = failure.empty() ? "true" : "false";
   exchange->answer({status,
                     "application/json",

@@ -19,7 +19,7 @@ std::int64_t balance(quorate::procedure_call& call, const std::string& owner) {
   return std::stoll(call.get("account/" + owner).value_or("0"));
 }
 
-/// `FROM TO AMOUNT`. Answers with what is left.
+/// The input is `FROM TO AMOUNT`. Returns the remaining balance.
 quorate::result<std::string> transfer(quorate::procedure_call& call) {
   std::string from;
   std::string to;
@@ -27,7 +27,7 @@ quorate::result<std::string> transfer(quorate::procedure_call& call) {
   if (!(std::istringstream{call.input()} >> from >> to >> amount) || amount <= 0)
     return make_error(quorate::errc::invalid_argument, "A transfer is FROM TO AMOUNT.");
   if (balance(call, from) < amount)
-    return make_error(quorate::errc::procedure_failed, from + " hasn't that much.");
+    return make_error(quorate::errc::procedure_failed, from + " has insufficient funds.");
   call.put("account/" + from, std::to_string(balance(call, from) - amount));
   call.put("account/" + to, std::to_string(balance(call, to) + amount));
   return std::to_string(balance(call, from));

@@ -143,7 +143,7 @@ int without_waiting(quorate::client& client) {
   std::future<quorate::result<quorate::revision>> first = client.async_put("a", "1");
   std::promise<bool> done;
   client.put("b", "2", quorate::any, [&](quorate::result<quorate::revision> put) {
-    done.set_value(static_cast<bool>(put)); // On a thread of quorate's: return soon, don't wait.
+    done.set_value(static_cast<bool>(put)); // On quorate's thread: must not block.
   });
   return first.get() && done.get_future().get() ? 0 : 1;
 }
@@ -165,7 +165,7 @@ public:
       const std::lock_guard guard{mutex_};
       last.swap(watch_);
     }
-    last.reset(); // Waits for the callback, which may wait for `mutex_`: so nobody holds it here.
+    last.reset(); // Waits for the callback, which may lock `mutex_`, so it isn't held here.
     return changes_;
   }
 

@@ -8,20 +8,20 @@
 
 namespace {
 
-int failed(const char* what, const quorate::error& why) {
-  std::cerr << what << ": " << to_string(why) << '\n';
+int failed(const char* step, const quorate::error& reason) {
+  std::cerr << step << ": " << to_string(reason) << '\n';
   return 1;
 }
 
-/// Whoever else does this job by now has a later claim, and this one writes nothing.
-quorate::result<std::string> welcome(quorate::client& store, const quorate::job& x) {
+/// The write is fenced: it has no effect if another worker has claimed the job meanwhile.
+quorate::result<std::string> welcome(quorate::client& store, const quorate::job& job) {
   quorate::txn write;
-  write.when = {x.still_claimed};
-  write.then = {quorate::put_request{"welcomed/" + x.value, "yes"}};
+  write.when = {job.still_claimed};
+  write.then = {quorate::put_request{"welcomed/" + job.value, "yes"}};
   const auto done = store.run(write);
   if (!done)
     return done.error();
-  return "attempt " + std::to_string(x.attempt);
+  return "attempt " + std::to_string(job.attempt);
 }
 
 } // namespace
@@ -36,7 +36,7 @@ int main() {
   const auto added = mails.add("welcome/17", "ann@example.org");
   if (!added)
     return failed("add", added.error());
-  auto workers = mails.work(4, [&store](const quorate::job& x) { return welcome(store, x); });
+  auto workers = mails.work(4, [&store](const quorate::job& job) { return welcome(store, job); });
   if (!workers)
     return failed("work", workers.error());
 

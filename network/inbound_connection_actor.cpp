@@ -116,7 +116,8 @@ caf::behavior inbound_connection_actor::make_behavior() {
       if (end_calls())
         return;
       if (link() != nullptr)
-        link()->close(make_error(errc::overloaded, "Its process may open fewer files now."));
+        link()->close(
+          make_error(errc::overloaded, "The process's budget of open files has shrunk."));
       flush_soon();
     },
     // -- the acceptor
@@ -201,7 +202,7 @@ void inbound_connection_actor::hand_over_calls() {
   auto released = network_->calls != nullptr ? release() : std::nullopt;
   if (!released) {
     if (link() != nullptr)
-      link()->close(make_error(errc::overloaded, "There is no room for calls."));
+      link()->close(make_error(errc::overloaded, "There is no free connection slot for calls."));
     return;
   }
   calls_unwanted_ = std::make_shared<std::atomic<bool>>(false);
@@ -305,7 +306,8 @@ void inbound_connection_actor::handle(actors::client_replies& replies) {
     if (bytes < small_value_bytes || !is_open() || (has_room() && answers_.empty())) {
       std::visit([&](auto& content) { send_answer(id, std::move(content)); }, reply.content);
     } else if (waiting_bytes_ + bytes > waiting_bytes_max) {
-      send_answer(id, make_error(errc::overloaded, "The answers before it aren't read yet."));
+      send_answer(
+        id, make_error(errc::overloaded, "The client hasn't read the earlier responses yet."));
     } else {
       waiting_bytes_ += bytes;
       answers_.push_back({id, std::move(reply.content)});

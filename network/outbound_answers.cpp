@@ -53,7 +53,7 @@ void outbound_connection_actor::answer(wire::call_id id, client_side::reply_cont
     auto* refusal = std::get_if<error>(&content);
     call->promise.deliver(actors::node_call_reply{
       refusal != nullptr ? std::move(*refusal)
-                         : make_error(errc::malformed, "The node answered something else.")});
+                         : make_error(errc::malformed, "The node sent an unexpected response.")});
   }
   calls_.erase(id);
 }
@@ -67,7 +67,7 @@ void outbound_connection_actor::answer(wire::call_id id, actors::node_call_reply
   else if (call->reply_to)
     replies_.add(call->reply_to,
                  {call->client, call->attempt,
-                  make_error(errc::malformed, "The node answered something else.")});
+                  make_error(errc::malformed, "The node sent an unexpected response.")});
   else
     call->promise.deliver(std::move(content));
   calls_.erase(id);

@@ -40,7 +40,7 @@ outbound_connection_actor::outbound_connection_actor(
     address_(std::move(address)),
     rng_(seed),
     last_failure_(
-      make_error(errc::unreachable, "The node of this process hasn't read its storage yet.")) {
+      make_error(errc::unreachable, "This process's node is still opening its storage.")) {
   // nop
 }
 
@@ -103,7 +103,8 @@ void outbound_connection_actor::send_or_queue(const caf::strong_actor_ptr& reply
   if (bytes < small_request_bytes || (has_room() && unsent_requests_.empty()))
     return send_request(reply_to, x);
   if (unsent_bytes_ + bytes > unsent_bytes_max)
-    return refuse(reply_to, x, make_error(errc::overloaded, address_ + ": the network is slower."));
+    return refuse(reply_to, x,
+                  make_error(errc::overloaded, address_ + ": the send queue is full."));
   unsent_bytes_ += bytes;
   unsent_requests_.push_back({reply_to, std::move(x)});
 }
@@ -117,7 +118,7 @@ void outbound_connection_actor::on_room() {
       send_request(unsent.reply_to, unsent.request);
     else
       refuse(unsent.reply_to, unsent.request,
-             make_error(errc::overloaded, address_ + ": the network is slower."));
+             make_error(errc::overloaded, address_ + ": the send queue is full."));
   }
   replies_.send_all(*this);
 }
@@ -276,7 +277,7 @@ void outbound_connection_actor::on_end(wire::link_end end, const error& reason) 
   for (auto& [id, call] : std::exchange(calls_, {}))
     if (call.promise.pending())
       call.promise.deliver(actors::node_call_reply{make_error(
-        errc::outcome_unknown, address_ + ": the connection ended before the answer came.")});
+        errc::outcome_unknown, address_ + ": the connection closed before the response arrived.")});
   end_watches();
   unsent_requests_.clear();
   unsent_bytes_ = 0;
@@ -328,7 +329,7 @@ void outbound_connection_actor::on_alarm() {
   if (dialing_) {
     if (link() == nullptr && now_ms() >= connect_until_ms_) // During the handshake, the link
                                                             // watches the time.
-      return connect_failed(make_error(errc::unreachable, "No connection came about in time."));
+      return connect_failed(make_error(errc::unreachable, "The connection attempt timed out."));
     return refuse_overdue();
   }
   if (!has_socket())

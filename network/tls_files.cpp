@@ -31,15 +31,15 @@ bool is_for_others(const struct stat& key) {
 
 result<std::string> content_of(const char* option, const std::string& path, bool is_secret) {
   if (path.empty())
-    return make_error(errc::tls_unusable, std::string{option}
-                                            + ": missing. TLS wants all three: ca_file, "
-                                              "certificate_file and key_file.");
+    return make_error(errc::tls_unusable,
+                      std::string{option}
+                        + ": missing. TLS needs all of ca_file, certificate_file and key_file.");
   const platform::descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   struct stat facts {};
   if (!file.is_open() || ::fstat(file.get(), &facts) != 0)
     return unusable(option, path, "can't be read: " + platform::message_of(errno));
   if (!S_ISREG(facts.st_mode))
-    return unusable(option, path, "is no file");
+    return unusable(option, path, "isn't a regular file");
   std::string out;
   std::array<char, 4'096> piece{};
   for (;;) {
@@ -56,8 +56,8 @@ result<std::string> content_of(const char* option, const std::string& path, bool
   // What is no key, but in its place, is told as that later on.
   if (is_secret && tls::holds_key(out) && is_for_others(facts))
     return unusable(option, path,
-                    "is open to others than its owner: chmod 600 " + path
-                      + " (640 will do for a service's group if root owns it)");
+                    "is readable by other users: chmod 600 " + path
+                      + " (640 is accepted if root owns the file)");
   return out;
 }
 
@@ -102,7 +102,7 @@ std::shared_ptr<const tls::credentials> tls_files::current() {
   seen_ = now_seen;
   if ((*found)->self() != current_->self()) {
     failure_ = unusable("certificate_file", where_.certificate_file,
-                        "is now that of " + tls::to_uri((*found)->self()) + ", and this is "
+                        "now belongs to " + tls::to_uri((*found)->self()) + ", but this process is "
                           + tls::to_uri(current_->self()));
     return current_;
   }

@@ -56,7 +56,8 @@ result<std::vector<given_value>> parse_words(const std::vector<std::string>& wor
     const auto dashes = std::min(word.find_first_not_of('-'), word.size());
     if (dashes == 0 || dashes > 2 || dashes == word.size())
       return make_error(errc::invalid_argument,
-                        "'" + word + "' is no option; values stand behind the names of options.");
+                        "'" + word
+                          + "' isn't an option; a value must follow the name of its option.");
     const auto equals = word.find('=');
     given_value next{word.substr(dashes, equals == std::string::npos ? equals : equals - dashes),
                      std::nullopt};
@@ -65,7 +66,7 @@ result<std::vector<given_value>> parse_words(const std::vector<std::string>& wor
     if (equals != std::string::npos)
       next.value = word.substr(equals + 1);
     else if (!is_flag && i + 1 == words.size())
-      return make_error(errc::invalid_argument, "'" + word + "' lacks its value.");
+      return make_error(errc::invalid_argument, "'" + word + "' needs a value.");
     else
       next.value = is_flag ? "true" : words[++i];
     out.push_back(std::move(next));
@@ -177,8 +178,7 @@ result<application_settings> read_application_options(const std::vector<std::str
   if (!process)
     return process.error();
   if (process->etcd != "off")
-    return make_error(errc::invalid_argument,
-                      "--etcd: this service doesn't speak etcd's protocol by itself.");
+    return make_error(errc::invalid_argument, "--etcd: this service has no etcd server.");
   out.node = std::move(*node);
   out.process = std::move(*process);
   return out;
@@ -195,8 +195,9 @@ std::string describe_application_options(const std::vector<application_option>& 
     add(each.name, each.help
                      + (each.preset.empty() ? " Required." : " Default: " + each.preset + '.')
                      + " [" + variable_of(each.name) + ']');
-  out += "\nOf its node, and of the process:\n";
-  add("config", "A file with lines name = value for any of these. [QUORATE_CONFIG]");
+  out += "\n"
+         "Node and process options:\n";
+  add("config", "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
       add(each.name, each.help + " [" + each.environment + ']');

@@ -154,17 +154,17 @@ private:
     if (!is_method(request.method))
       return error_response(400, "This isn't an HTTP request.");
     if (request.method != "GET" && request.method != "HEAD") {
-      auto out = error_response(405, "Only GET and HEAD are answered here.");
+      auto out = error_response(405, "Only GET and HEAD are supported.");
       out.fields.emplace_back("Allow", "GET, HEAD");
       return out;
     }
     const auto found = routes_.find(request.path);
     if (found == routes_.end())
-      return error_response(404, "There is no page at this path.");
+      return error_response(404, "There is no endpoint at this path.");
     try {
       return uncached(found->second());
     } catch (...) {
-      return error_response(500, "The answer couldn't be created.");
+      return error_response(500, "The response couldn't be created.");
     }
   }
 

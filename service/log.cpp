@@ -197,12 +197,13 @@ public:
       faults = procedure_lines_.new_faults(troubles);
     }
     if (was_founded) // Only an operator can tell whether that is right.
-      write(level::warn, {{"event", "table"},
-                          {"version", 1},
-                          {"nodes", troubles.founders},
-                          {"why", "These nodes have just founded the cluster, because their disks "
-                                  "were empty. If there was one before, stop them and look for "
-                                  "its disks."}});
+      write(level::warn,
+            {{"event", "table"},
+             {"version", 1},
+             {"nodes", troubles.founders},
+             {"why",
+              "These nodes have just bootstrapped a new cluster, because their disks were empty. "
+              "If a cluster existed before, stop them and check their volumes."}});
     if (wait && wait->reason.code == errc::none)
       write(level::info, {{"event", "goes_on"}, {"waited_s", wait->waited.count()}});
     else if (wait)
@@ -342,20 +343,21 @@ void service_log::started(const start_facts& facts) {
   state_->write(level::info, fields);
   const auto address = parse_endpoint(facts.address);
   if (!facts.tls && !(address && is_loopback(*address)))
-    state_->write(
-      level::warn,
-      {{"event", "plain"},
-       {"address", facts.address},
-       {"why", "Connections are plain: everybody who reaches the port has full access."}});
+    state_->write(level::warn,
+                  {{"event", "plain"},
+                   {"address", facts.address},
+                   {"why", "TLS is off: everyone who reaches the port has full access."}});
 }
 
 void service_log::listens(const std::string& address, bool loopback) {
   state_->write(level::info, {{"event", "http"}, {"address", address}});
   if (!loopback)
-    state_->write(level::warn,
-                  {{"event", "http_open"},
-                   {"address", address},
-                   {"why", "Everybody who reaches the address can read the node's status."}});
+    state_->write(
+      level::warn,
+      {{"event", "http_open"},
+       {"address", address},
+       {"why", "Unless auth is enabled, everyone who reaches this address can read the node's "
+               "status."}});
 }
 
 void service_log::serves_etcd(const std::string& url, const std::string& why_refused) {

@@ -127,7 +127,7 @@ void add_join_refusals(families& out, const std::vector<counter>& counters) {
                                         errc::stale_record,  errc::feature_level_too_low,
                                         errc::not_caught_up, errc::above_target};
   auto& made = family(out, "join_refused_total",
-                      "Refusals that keep a node which wants to be a member from being one.",
+                      "Refusals that keep a candidate from becoming a member.",
                       MetricType::Counter);
   for (auto code : of_joining) {
     std::uint64_t value = 0;
@@ -141,11 +141,12 @@ void add_join_refusals(families& out, const std::vector<counter>& counters) {
 // -- status and table
 
 void add_status(families& out, const node_status& status) {
-  auto& info = family(out, "node_info", "Always 1; what the node is, as labels.");
+  auto& info = family(out, "node_info", "Always 1; the labels identify the node.");
   add(info, 1,
       {label("name", status.name), label("id", to_string(status.id)),
        label("cluster", status.cluster_name), label("position", status.position)});
-  gauge(out, "is_leader", "1 while the node leads and its controller is active.", status.leads);
+  gauge(out, "is_leader", "1 while the node is the leader and its controller is active.",
+        status.leads);
   gauge(out, "has_leader", "1 while the node knows a leader.", static_cast<bool>(status.leader));
   gauge(out, "has_log", "1 while the node takes part in consensus.", status.has_log);
   gauge(out, "term", "The node's Raft term.", status.current_term.value);
@@ -160,8 +161,8 @@ void add_status(families& out, const node_status& status) {
         status.version.value);
   gauge(out, "store_revision", "The newest revision of the key-value store.", status.store.value);
   gauge(out, "keys", "Keys in the key-value store.", status.keys);
-  gauge(out, "halted", "1 if the node stopped taking part.", status.halted.code != errc::none);
-  auto& room = family(out, "disk_room", "1 for what the node's disk has room for.");
+  gauge(out, "halted", "1 if the node has halted.", status.halted.code != errc::none);
+  auto& room = family(out, "disk_room", "1 for the current level of free disk space.");
   for (auto one : {disk_room::enough, disk_room::low, disk_room::none})
     add(room, status.room == one, {label("room", to_string(one))});
 }
@@ -183,10 +184,8 @@ void add_table(families& out, const nodes_view& table, const health_report* heal
   gauge(out, "voters", "Nodes that have a vote.", voters);
   gauge(out, "learners", "Nodes that receive the log and have no vote.", learners);
   gauge(out, "lost_members", "Members that have lost their disk and aren't replaced yet.", lost);
-  gauge(out, "target_members", "How many members the cluster should have.",
-        table.policy.target_members);
-  gauge(out, "failure_tolerance",
-        "How many more members may fail, beside those that are silent or have lost their disk.",
+  gauge(out, "target_members", "The target number of members.", table.policy.target_members);
+  gauge(out, "failure_tolerance", "How many more members can fail without a loss of quorum.",
         failure_tolerance(table, health));
   gauge(out, "transition_in_progress", "1 while a joint change is in progress.", table.joint);
   gauge(out, "controller_paused", "1 while automation is paused.",
@@ -222,7 +221,7 @@ std::string metrics_text(const node_status* status, const nodes_view* nodes,
   if (numbers.certificate_expires_seconds) {
     gauge(out, "certificate_expires_seconds", "Seconds until the node's certificate expires.",
           *numbers.certificate_expires_seconds);
-    gauge(out, "certificate_renewal_fails", "1 while renewed certificates can't be used.",
+    gauge(out, "certificate_renewal_fails", "1 while renewed certificate files are unusable.",
           numbers.certificate_renewal_fails);
   }
   if (status != nullptr) {

@@ -120,8 +120,8 @@ public:
       if (!options_.waits_for_address || platform::is_local_address(options_.http))
         return made.error();
       if (!http_waits_.exchange(true) && log_ != nullptr)
-        log_->failed("http", make_error(made.error().code,
-                                        made.error().message + " It is tried again each second."));
+        log_->failed(
+          "http", make_error(made.error().code, made.error().message + " Retrying every second."));
       return {};
     }
     http_.emplace(std::move(*made));

@@ -105,7 +105,7 @@ std::optional<result<node>> start(const node_process& with, process_end& end) {
     }
     node_troubles now;
     now.waits_for = make_error(started.error().code,
-                               started.error().message + " It is tried again each second.");
+                               started.error().message + " Retrying every second.");
     log->looked(now);
     if (const auto cause = end.wait_for(std::chrono::seconds{1})) {
       log->stopping(cause->what);
@@ -127,8 +127,7 @@ result<std::shared_ptr<void>> start_others(const node_process& with, node& of, n
       return made;
     if (!told)
       beside.log().failed(
-        "etcd",
-        make_error(made.error().code, made.error().message + " It is tried again each second."));
+        "etcd", make_error(made.error().code, made.error().message + " Retrying every second."));
     if (end.wait_for(std::chrono::seconds{1}))
       return std::shared_ptr<void>{};
   }

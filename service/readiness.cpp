@@ -21,7 +21,7 @@ health health_of(std::vector<check> checks) {
 
 check not_halted(const node_status& status) {
   const bool ok = status.halted.code == errc::none;
-  return {"not_halted", ok, ok ? "the node works" : to_string(status.halted)};
+  return {"not_halted", ok, ok ? "the node is running" : to_string(status.halted)};
 }
 
 /// Appends the reason, if there is one.
@@ -51,7 +51,7 @@ check applied_is_current(const node_status& status, std::uint64_t lag_max) {
 
 check disk_answers(const node_status& status) {
   const bool ok = !disk_hangs(status);
-  return {"disk_answers", ok, ok ? "the disk answers" : "the disk hangs"};
+  return {"disk_answers", ok, ok ? "the disk responds" : "the disk is stuck"};
 }
 
 check not_parked(const node_status& status, bool started_parked) {
@@ -68,7 +68,7 @@ health liveness_of(const result<node_status>& status) {
   if (!status)
     return health_of(
       {{"process", true, "the node doesn't report its status: " + to_string(status.error())}});
-  return health_of({{"process", true, "the process answers"}, not_halted(*status)});
+  return health_of({{"process", true, "the process responds"}, not_halted(*status)});
 }
 
 health readiness_of(const result<node_status>& status, const readiness_options& options,
@@ -81,7 +81,7 @@ health readiness_of(const result<node_status>& status, const readiness_options& 
       checks.push_back({name, false, "unknown"});
     return health_of(std::move(checks));
   }
-  return health_of({{"answers", true, "the node answers"},
+  return health_of({{"answers", true, "the node responds"},
                     not_halted(*status),
                     joined(*status, waits_for),
                     knows_leader(*status, waits_for),

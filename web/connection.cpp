@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t pipelined_bytes_max = std::size_t{64} << 10;
 
 constexpr const char*
-  no_room_text = "The server can't keep another connection open: the process may open no "
-                 "more files.";
+  no_room_text = "The server can't keep another connection open: the process has reached its limit "
+                 "of open files.";
 
 constexpr std::chrono::milliseconds no_limit = std::chrono::milliseconds::max();
 
@@ -117,7 +117,8 @@ void connection::receive() {
   const auto progress = channel_.receive(input_);
   if (progress == channel::progress::broken) {
     if (channel_.fall_back_to_plain())
-      return refuse(400, "This port speaks TLS: https, with a certificate of the cluster.");
+      return refuse(400,
+                    "This port uses TLS: connect by https, with a certificate of the cluster.");
     channel_.flush(); // TLS may have an alert for the client.
     return close();
   }
@@ -283,7 +284,7 @@ void connection::drop(std::uint64_t number) {
   if (response_begun_)
     close();
   else
-    answer(number, context_.make_error_response(500, "The answer couldn't be created."));
+    answer(number, context_.make_error_response(500, "The response couldn't be created."));
 }
 
 void connection::on_disconnect(std::uint64_t number, std::function<void()> callback) {

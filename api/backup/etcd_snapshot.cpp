@@ -65,10 +65,11 @@ public:
       const auto got = ::pread(file_.get(), &to[to.size() - count], count,
                                static_cast<off_t>(offset));
       if (got == 0)
-        return make_error(errc::malformed, "It has become shorter meanwhile.");
+        return make_error(errc::malformed, "The file shrank while it was being read.");
       if (got < 0 && errno != EINTR)
         return make_error(errc::storage_unreadable,
-                          "It can't be read: " + std::generic_category().message(errno) + '.');
+                          "The file can't be read: " + std::generic_category().message(errno)
+                            + '.');
       offset += static_cast<std::size_t>(std::max<ssize_t>(got, 0));
       count -= static_cast<std::size_t>(std::max<ssize_t>(got, 0));
     }
@@ -97,7 +98,8 @@ result<std::string> check_sum(const bolt::source& from, std::uint64_t database_b
   if (auto read = from(database_bytes, sha256::bytes, piece); !read)
     return read.error();
   if (piece != *found)
-    return make_error(errc::malformed, "It is damaged: its checksum isn't that of its content.");
+    return make_error(errc::malformed,
+                      "The file is damaged: its checksum doesn't match its content.");
   return found;
 }
 
@@ -118,13 +120,14 @@ head head_of(const machine::machine& state, std::string_view sum, std::uint64_t 
 void tell_differences(const etcd::imported& x, const std::function<void(const std::string&)>& to) {
   if (x.keys_without_their_lease != 0)
     to(std::to_string(x.keys_without_their_lease)
-       + " keys name a lease that the snapshot doesn't have. They stay, without one.");
+       + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
+         "lease.");
   for (const auto& [name, user] : x.state.rights().users())
     if (!user.hash.empty() && !password_hash::parse(user.hash))
       to("The user " + name + " needs a new password: its hash isn't bcrypt's with a cost of 4 to "
          + "15.");
   if (x.state.rights().enabled())
-    to("Rights are switched on, so start the nodes with TLS: docs/security.md.");
+    to("Auth is enabled, so start the nodes with TLS: see docs/security.md.");
 }
 
 result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file_bytes,
@@ -143,9 +146,10 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
   if (!layout)
     return layout.error();
   if (!has_sum && (!how.without_checksum || file_bytes % sector_bytes != 0))
-    return make_error(errc::malformed,
-                      "It doesn't end with a checksum, so it is cut off, or more was added. If it "
-                      "is the file db of a stopped etcd, restore it with --without-checksum.");
+    return make_error(
+      errc::malformed,
+      "The file doesn't end with a checksum, so it was truncated or extended. If it is "
+      "the db file of a stopped etcd member, restore it with --without-checksum.");
   const auto sum = check_sum(from, database_bytes, has_sum);
   auto database = sum ? bolt::reader::open(from, *layout) : sum.error();
   if (!database)

@@ -116,10 +116,10 @@ result<void> output_file::open() {
   struct stat found {};
   const bool is_there = ::stat(target_.c_str(), &found) == 0;
   if (name_.empty())
-    return make_error(errc::storage_unreadable, "A file without a name can't be written.");
+    return make_error(errc::storage_unreadable, "The file name is empty.");
   if (target_.back() == '/' || (is_there && S_ISDIR(found.st_mode)))
     return make_error(errc::storage_unreadable,
-                      "'" + name_ + "' is the name of a directory: name a file in it.");
+                      "'" + name_ + "' is a directory: name a file in it.");
   if (to.descriptor >= 0 || (is_there && !S_ISREG(found.st_mode)))
     return open_stream(to.descriptor);
   return make_partial();
@@ -156,7 +156,8 @@ result<void> output_file::make_partial() {
     partial_.clear();
     file_.close();
   }
-  return make_error(errc::storage_unreadable, name_ + " can't be made: others remove it.");
+  return make_error(errc::storage_unreadable,
+                    name_ + " can't be created: another process keeps removing it.");
 }
 
 /// Whoever could read the last backup can read the next one, others than its owner's group never.
@@ -204,8 +205,8 @@ void output_file::sync_names() {
   const platform::descriptor names{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   const bool synced = (names.is_open() && ::fsync(names.get()) == 0) || ::syncfs(file_.get()) == 0;
   if (!synced)
-    warning_ = name_ + " is whole, but " + folder + " can't be synced: " + system_reason()
-               + ". If the machine fails now, the file may lose its name.";
+    warning_ = name_ + " is complete, but " + folder + " can't be synced: " + system_reason()
+               + ". If the machine fails now, the file may be lost.";
 }
 
 } // namespace quorate::backup

@@ -39,16 +39,16 @@ result<loaded_file> load(const std::string& file, const restore_options& how) {
   if (!about)
     return about.error();
   if (out.image.size() > limits::snapshot_bytes_max)
-    return make_error(errc::malformed, file + " has more in it than a node takes.");
+    return make_error(errc::malformed, file + " contains more data than a node can hold.");
   out.about = std::move(*about);
   return out;
 }
 
 error not_empty(const std::string& directory, const storage::marker& owner) {
   return make_error(errc::storage_not_empty,
-                    directory + " has the data of node " + owner.name
+                    directory + " contains the data of node " + owner.name
                       + (owner.cluster ? " of cluster " + to_string(owner.cluster) : "")
-                      + ". Name an empty directory, or move that one away.");
+                      + ". Use an empty directory, or move that directory away.");
 }
 
 /// A node that has been started there, and has never belonged to a cluster, has nothing to lose.
@@ -70,10 +70,10 @@ result<outcome> left_alone(const loaded_file& from, const std::string& directory
   const auto& owner = disk.identity->name;
   if (owner != as.name || (!as.cluster_name.empty() && as.cluster_name != earlier->cluster_name))
     return make_error(errc::storage_not_empty,
-                      directory + " has this backup already, restored for node " + owner
+                      directory + " already contains this backup, restored for node " + owner
                         + " of cluster " + earlier->cluster_name + ", and not for " + as.name
                         + (as.cluster_name.empty() ? "" : " of cluster " + as.cluster_name)
-                        + ". Start " + owner + " there, or name an empty directory.");
+                        + ". Start " + owner + " there, or use an empty directory.");
   outcome out;
   out.what = contents_of(from.about);
   out.cluster = disk.identity->cluster;
@@ -146,7 +146,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
 #else
 
 result<outcome> restore(const std::string&, const std::string&, const restore_options&) {
-  return make_error(errc::invalid_argument, "this quorate was built without storage on disk.");
+  return make_error(errc::invalid_argument, "this build of quorate has no disk storage.");
 }
 
 #endif

@@ -43,9 +43,8 @@ clock::time_point end_of(const save_options& how) {
 }
 
 error out_of_time(const save_options& how) {
-  return make_error(errc::deadline_exceeded, "The backup isn't complete after the "
-                                               + std::to_string(how.at_most.count())
-                                               + " ms that it may take.");
+  return make_error(errc::deadline_exceeded, "The backup didn't finish within its timeout of "
+                                               + std::to_string(how.at_most.count()) + " ms.");
 }
 
 /// The image of one replica, part by part.

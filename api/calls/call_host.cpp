@@ -204,8 +204,8 @@ void call_host::pass_on(calls::caller_id by, call_permits::requests all,
       back->send(wire::call<calls::reply>{each.id, {permitted.error()}});
     else
       back->send(wire::call_refused{
-        each.id, make_error(errc::unreachable, process() + " has no part in '" + each.content.shards
-                                                 + "' at present.")});
+        each.id, make_error(errc::unreachable, process() + " is not currently a participant of '"
+                                                 + each.content.shards + "'.")});
   back->flush();
 }
 

@@ -25,7 +25,7 @@ public:
       from.queue->add([caller = from.events, id = x.id] {
         if (const auto back = caller.lock())
           back->on_answers(
-            {wire::call_refused{id, make_error(errc::unreachable, "It has ended.")}});
+            {wire::call_refused{id, make_error(errc::unreachable, "The process has stopped.")}});
       });
     });
     return true;
@@ -89,7 +89,7 @@ void in_process_transport::connect(const std::string& address, const std::string
   };
   if (to.queue == nullptr || to.events.expired())
     return tell([address](network::call_events& mine) {
-      mine.on_closed(address, make_error(errc::unreachable, "It has ended."));
+      mine.on_closed(address, make_error(errc::unreachable, "The process has stopped."));
     });
   const auto as = others_->next_caller();
   to.queue->add([events = to.events, as, name = process_,

@@ -13,9 +13,9 @@ void incoming_call::state::answer(result<std::string> with) {
     return by_->handled(id_, {with.error()});
   if (with->size() > limits::call_bytes_max)
     return by_->handled(
-      id_, {make_error(errc::answer_too_long, "The call was handled; its answer has "
+      id_, {make_error(errc::answer_too_long, "The call was handled, but its reply has "
                                                 + std::to_string(with->size())
-                                                + " bytes, and up to 4 MiB are taken.")});
+                                                + " bytes; the limit is 4 MiB.")});
   by_->handled(id_, {shared_bytes{std::move(*with)}});
 }
 
@@ -32,7 +32,8 @@ incoming_call& incoming_call::operator=(incoming_call&& other) noexcept {
 
 incoming_call::~incoming_call() {
   if (state_ != nullptr)
-    state_->answer(make_error(errc::outcome_unknown, "The call was dropped without an answer."));
+    state_->answer(
+      make_error(errc::outcome_unknown, "The handler dropped the call without a reply."));
 }
 
 std::string_view incoming_call::key() const noexcept {

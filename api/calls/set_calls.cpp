@@ -100,7 +100,7 @@ bool set_calls::carry_out(calls::shard_calls::effects todo, work& rest, std::uin
 void set_calls::send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms) {
   auto to = host_->transport().find(x.address);
   if (to == nullptr || !to->send(x.what))
-    return calls_.on_refused(x.what.id, make_error(errc::unreachable, "The connection has ended."),
+    return calls_.on_refused(x.what.id, make_error(errc::unreachable, "The connection was closed."),
                              now_ms);
   rest.written.push_back(std::move(to));
 }
@@ -156,10 +156,10 @@ void set_calls::start(std::uint32_t number, std::string key, std::string input,
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::call_bytes_max;
   if (is_too_long)
-    return tell_caller(done, make_error(errc::value_too_large,
-                                        "A call's key and input have " + std::to_string(key.size())
-                                          + " and " + std::to_string(input.size())
-                                          + " bytes; together, 4 MiB are taken."));
+    return tell_caller(
+      done, make_error(errc::value_too_large,
+                       "The call's key and input have " + std::to_string(key.size()) + " and "
+                         + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
   std::optional<error> refused;
   act([&](std::uint64_t now) {
     if (host_->is_closed()) {

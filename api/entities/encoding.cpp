@@ -30,11 +30,11 @@ entity_messages& entity_messages::add(message x) {
     state_ = std::make_shared<state>(*state_);
   const std::pair id{x.name, x.version};
   if (x.name.empty() || x.name.size() > limits::name_bytes_max)
-    state_->mistake = "A message has a name of 1 to 255 bytes.";
+    state_->mistake = "A message name must have 1 to 255 bytes.";
   else if (!state_->names.emplace(x.type, id).second)
-    state_->mistake = "The type of message '" + x.name + "' has a name already.";
+    state_->mistake = "The message type '" + x.name + "' already has a name.";
   else if (!state_->by_name.emplace(id, std::move(x)).second)
-    state_->mistake = "Two messages are called '" + id.first + "' in version "
+    state_->mistake = "Two messages are named '" + id.first + "' in version "
                       + std::to_string(id.second) + '.';
   return *this;
 }
@@ -44,10 +44,10 @@ entity_messages& entity_messages::add(errors x) {
     state_ = std::make_shared<state>(*state_);
   const auto name = x.name;
   if (name.empty() || name.size() > limits::name_bytes_max)
-    state_->mistake = "An enum of errors has a name of 1 to 255 bytes.";
+    state_->mistake = "The name of an error enum must have 1 to 255 bytes.";
   else if (!state_->error_names.emplace(x.category, name).second
            || !state_->errors_by_name.emplace(name, std::move(x)).second)
-    state_->mistake = "The errors '" + name + "' are added twice.";
+    state_->mistake = "The error enum '" + name + "' is added twice.";
   return *this;
 }
 
@@ -108,9 +108,9 @@ constexpr std::uint64_t values_max = 32;
 enum class answer_kind : std::uint64_t { message = 0, error = 1 };
 
 error too_long() {
-  return make_error(errc::value_too_large, "A message to an entity, and its answer, have "
+  return make_error(errc::value_too_large, "An entity message and its reply are limited to "
                                              + std::to_string(limits::call_bytes_max >> 20)
-                                             + " MiB at most.");
+                                             + " MiB each.");
 }
 
 result<void> write_content(const entity_messages::state& known, const mail_content& content,
@@ -118,15 +118,15 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
   writer f{out, limits::call_bytes_max};
   std::uint64_t count = content.size();
   if (count > values_max)
-    return make_error(errc::invalid_argument, "A message to an entity has 32 values at most.");
+    return make_error(errc::invalid_argument, "An entity message is limited to 32 values.");
   f.number(count);
   std::string value;
   for (std::size_t i = 0; i < count; ++i) {
     const auto id = known.names.find(actors::type_at(content, i));
     if (id == known.names.end())
-      return make_error(errc::invalid_argument, "The message '" + actors::type_name_at(content, i)
-                                                  + "' isn't among the entity_messages: add it "
-                                                    "there, with a name.");
+      return make_error(errc::invalid_argument,
+                        "The message '" + actors::type_name_at(content, i)
+                          + "' isn't registered: add it to entity_messages, with a name.");
     auto [name, version] = id->second;
     value.clear();
     std::uint64_t number = version;
@@ -145,14 +145,15 @@ error unknown_message(const entity_messages::state& known, const std::string& na
   for (auto each = known.by_name.lower_bound({name, 0});
        each != known.by_name.end() && each->first.first == name; ++each)
     others += (others.empty() ? "" : ", ") + std::to_string(each->first.second);
-  return make_error(errc::malformed,
-                    others.empty()
-                      ? "The message '" + name.substr(0, limits::name_bytes_max)
-                          + "' isn't known to the other process. Send it once all have the release "
-                            "that knows it."
-                      : "The message '" + name + "' isn't known to the other process in version "
-                          + std::to_string(version) + ", but in " + others
-                          + ". Send that until all processes have the newer release.");
+  return make_error(
+    errc::malformed,
+    others.empty()
+      ? "The message '" + name.substr(0, limits::name_bytes_max)
+          + "' is unknown to the other process. Send it only after all processes run a release "
+            "that knows it."
+      : "The message '" + name + "' is unknown to the other process in version "
+          + std::to_string(version) + "; that process knows version " + others
+          + ". Send that version until all processes are upgraded.");
 }
 
 result<void> read_value(const entity_messages::state& known, reader& f, caf::message& out) {
@@ -160,7 +161,7 @@ result<void> read_value(const entity_messages::state& known, reader& f, caf::mes
   std::uint64_t version = 0;
   std::string value;
   if (!f.text(name) || !f.number(version) || !f.text(value))
-    return make_error(errc::malformed, "A message to an entity is cut off.");
+    return make_error(errc::malformed, "An entity message is truncated.");
   const bool may_be_known = version <= std::numeric_limits<std::uint32_t>::max();
   const auto type = known.by_name.find({name, static_cast<std::uint32_t>(version)});
   if (!may_be_known || type == known.by_name.end())
@@ -168,8 +169,8 @@ result<void> read_value(const entity_messages::state& known, reader& f, caf::mes
   if (!type->second.read(value, out))
     return make_error(errc::malformed,
                       "The message '" + name
-                        + "' has other fields in the other process, though its "
-                        + "version is the same: give it a new version with each change.");
+                        + "' has different fields in the other process, though its "
+                        + "version is the same: give the message a new version with each change.");
   return {};
 }
 
@@ -185,7 +186,7 @@ result<caf::message> read_content(const entity_messages::state& known, reader& f
     out = i == 0 ? std::move(next) : caf::message::concat(out, next);
   }
   if (f.left() != 0)
-    return make_error(errc::malformed, "There is more than a message to an entity.");
+    return make_error(errc::malformed, "An entity message has trailing bytes.");
   return out;
 }
 
@@ -239,9 +240,10 @@ result<entity_mail> decode_mail(const entity_messages::state& known, std::string
   std::uint64_t format = 0;
   std::uint64_t wants_answer = 0;
   if (!f.number(format) || format != mail_format || !f.number(wants_answer) || wants_answer > 1)
-    return make_error(errc::malformed,
-                      "This is no message to an entity: do all processes that join "
-                      "under this name share entities?");
+    return make_error(
+      errc::malformed,
+      "The call is not an entity message. All processes that join under this name must "
+      "use quorate::entities.");
   auto content = read_content(known, f);
   if (!content)
     return content.error();

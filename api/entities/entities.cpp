@@ -153,7 +153,8 @@ result<entities> entities::join(const client& in, caf::actor_system& host, std::
   if (!messages->mistake.empty())
     return make_error(errc::invalid_argument, messages->mistake);
   if (how.quiet_time <= std::chrono::milliseconds::zero())
-    return make_error(errc::invalid_argument, "entities_options::quiet_time: more than zero.");
+    return make_error(errc::invalid_argument,
+                      "entities_options::quiet_time must be greater than zero.");
   auto made = std::make_shared<state>(host, messages, how,
                                       client::state::of(in)->handle().queue_for_user());
   const auto settings = std::make_shared<api::entity_settings>(host, messages, std::move(spawn));

@@ -69,14 +69,14 @@ protected:
 private:
   result<std::string> answer_of(const mail_content& x) const {
     if (actors::is_no_answer(error_in(x)))
-      return make_error(errc::outcome_unknown, "The entity ended before it answered.");
+      return make_error(errc::outcome_unknown, "The entity stopped before it replied.");
     if (!is_wanted_)
       return std::string{};
     auto bytes = encode_answer(*known_, x);
     if (bytes || bytes.error().code != errc::value_too_large)
       return bytes;
-    return make_error(errc::answer_too_long, "The entity has handled the message; its answer has "
-                                             "more than 4 MiB.");
+    return make_error(errc::answer_too_long,
+                      "The entity handled the message, but its reply exceeds 4 MiB.");
   }
 
   incoming_call call_;
@@ -206,8 +206,9 @@ void shard_entities::receive(arrived_mail x) {
 result<std::shared_ptr<live_entity>> shard_entities::begin(std::string key) {
   if (++how_->actors > how_->actors_max) {
     --how_->actors;
-    return make_error(errc::overloaded, "There are as many entities in this process as "
-                                        "entities_options::actors_max allows.");
+    return make_error(
+      errc::overloaded,
+      "This process has reached its limit of entities, entities_options::actors_max.");
   }
   auto out = std::make_shared<live_entity>();
   out->key = std::move(key);

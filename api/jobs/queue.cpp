@@ -33,11 +33,11 @@ std::uint32_t shard_of(std::string_view name) {
 result<void> check_job(const std::string& queue, const std::string& name,
                        const std::string& value) {
   if (queue.empty() || queue.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "A queue has a name of 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "A queue name must have 1 to 255 bytes.");
   if (name.empty() || name.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "A job has a name of 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "A job name must have 1 to 255 bytes.");
   if (value.size() > limits::job_bytes_max)
-    return make_error(errc::value_too_large, "A job has a value of up to 1 MiB.");
+    return make_error(errc::value_too_large, "A job's value is limited to 1 MiB.");
   return {};
 }
 
@@ -187,7 +187,8 @@ result<void> queue::schedule(const std::string& name, const std::string& rule, s
     return parsed.error();
   jobs::timer_record what;
   what.due_ms = parsed->next_after(now_ms()).value_or(0);
-  what.rule = std::string{how.all_missed ? all_turns : ""} + rule;
+  what.rule = std::string{how.all_missed ? all_turns : ""}
+              + jobs::schedule_rule::portable_text(rule);
   what.priority = how.priority;
   what.value = std::move(value);
   const auto done = client_.put(jobs::queue_keys{name_}.timer(shard_of(name), name), to_text(what));
@@ -228,8 +229,8 @@ result<queue_workers> queue::work(std::size_t at_a_time,
     return valid.error();
   if (at_a_time == 0 || at_a_time > limits::jobs_at_a_time_max || !work || how.attempts_max == 0)
     return make_error(errc::invalid_argument,
-                      "queue::work: a function, 1 to 10,000 jobs at a time, and an attempt at "
-                      "least.");
+                      "queue::work needs a handler, a concurrency of 1 to 10,000, and at least one "
+                      "attempt.");
   if (auto may = api::may_wait(); !may)
     return may.error();
   const auto of = client::state::of(client_);

@@ -164,7 +164,8 @@ void queue_workers::state::start(jobs::queue_worker::started_job x, const flag& 
   out.is_wanted = [is_lost] { return !*is_lost; };
   client_->work().count_jobs(queue_, [](api::work_host::job_counts& of) { ++of.running; });
   users_->run([self = shared_from_this(), id = x.id, what = std::move(out)] {
-    result<std::string> outcome = make_error(errc::outcome_unknown, "The work has thrown.");
+    result<std::string> outcome = make_error(errc::outcome_unknown,
+                                             "The handler threw an exception.");
     self->users_->call(api::callback_kind::may_block, [&] { outcome = self->work_(what); });
     self->client_->work().count_jobs(self->queue_, [&](api::work_host::job_counts& of) {
       --of.running;

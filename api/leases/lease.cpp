@@ -71,7 +71,7 @@ void lease::state::handle(const actors::lease_update& what) {
       return;
     }
   }
-  lose(make_error(errc::deadline_exceeded, "The lease's time was over before it was kept alive."));
+  lose(make_error(errc::deadline_exceeded, "The lease expired before a keep-alive succeeded."));
 }
 
 void lease::state::lose(const error& why) {

@@ -123,11 +123,11 @@ void lock::state::act(const client_side::lock_queue_entry::next_step& what) {
     if (!tries_)
       return watch_key(before->key, before->from);
     is_occupied_ = true;
-    return fail(make_error(errc::deadline_exceeded, "Somebody else holds the lock."));
+    return fail(make_error(errc::deadline_exceeded, "Another client holds the lock."));
   }
   if (std::holds_alternative<entry::ask_again>(what))
     return enter_or_query();
-  fail(make_error(errc::key_absent, "Somebody has erased the lock's key, or its lease has ended."));
+  fail(make_error(errc::key_absent, "The lock's key was deleted, or its lease expired."));
 }
 
 /// Called when the lock is granted, and again whenever its watch was interrupted.
@@ -186,7 +186,7 @@ void lock::state::handle(const result<watch_update>& update, std::uint64_t of_wa
   if (update && update->events.empty())
     return;
   if (update && holds)
-    return fail(make_error(errc::key_absent, "Somebody has erased the lock's key."));
+    return fail(make_error(errc::key_absent, "The lock's key was deleted."));
   enter_or_query();
 }
 
@@ -380,7 +380,7 @@ result<quorate::lock> client::lock(std::string name, lock_options how) {
     if (!tried)
       return tried.error();
     if (!*tried)
-      return make_error(errc::deadline_exceeded, "Somebody else holds the lock.");
+      return make_error(errc::deadline_exceeded, "Another client holds the lock.");
     return std::move(**tried);
   }
   if (auto may = api::may_wait(); !may)
@@ -390,7 +390,8 @@ result<quorate::lock> client::lock(std::string name, lock_options how) {
   quorate::lock out{wanted};
   auto held = api::call_async<fencing_token>([&](auto done) { wanted->begin(std::move(done)); });
   if (held.wait_for(wait) != std::future_status::ready)
-    return make_error(errc::deadline_exceeded, "Others hold the lock, or wait for it before.");
+    return make_error(errc::deadline_exceeded,
+                      "Another client holds the lock, or is ahead in its queue.");
   const auto token = held.get();
   return token ? result<quorate::lock>{std::move(out)} : token.error();
 }

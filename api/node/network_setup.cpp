@@ -18,7 +18,7 @@ result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& op
   const auto& self = (*files)->current()->self();
   if (const auto mismatch = check(self); !mismatch.empty())
     return make_error(errc::tls_unusable, "certificate_file: " + options.certificate_file
-                                            + " is that of " + tls::to_uri(self) + mismatch + '.');
+                                            + " belongs to " + tls::to_uri(self) + mismatch + '.');
   return files;
 }
 

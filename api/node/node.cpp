@@ -42,7 +42,7 @@ result<actors::disk> disk_for(const node_options& options) {
 result<std::shared_ptr<network::tls_files>> open_node_tls(const node_options& options,
                                                           const tls::identity& self) {
   return api::open_tls_files(options.tls, [&self](const tls::identity& certified) {
-    return certified == self ? std::string{} : ", and this is " + tls::to_uri(self);
+    return certified == self ? std::string{} : ", but this node is " + tls::to_uri(self);
   });
 }
 
@@ -80,9 +80,9 @@ result<node> node::start_in(caf::actor_system* host, node_options options) {
   const auto address = with_port(options.advertised_address(),
                                  platform::local_endpoint(socket->get()).port);
   if (address.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "advertise: " + address + " is too long; allowed are "
-                                                + std::to_string(limits::name_bytes_max)
-                                                + " bytes with its port.");
+    return make_error(errc::invalid_argument,
+                      "advertise: " + address + " is too long; the limit is "
+                        + std::to_string(limits::name_bytes_max) + " bytes, including the port.");
   auto hello = api::make_hello(self);
   hello.address = address;
   node made{std::make_unique<state>(std::move(options), address,

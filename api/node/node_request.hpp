@@ -28,7 +28,8 @@ result<Reply> request_from_node(system& by, const std::string& address, Request 
     return may.error();
   at_most = std::min(at_most, by.deadline().left());
   if (at_most.count() == 0)
-    return make_error(errc::deadline_exceeded, "No time was left to ask " + address + '.');
+    return make_error(errc::deadline_exceeded,
+                      "The timeout expired before a request could be sent to " + address + '.');
   const auto to = by.find_peer(address);
   if (!to)
     return make_error(errc::shutting_down);
@@ -48,7 +49,7 @@ result<Reply> request_from_node(system& by, const std::string& address, Request 
       },
       [&](const caf::error& why) {
         if (why == caf::sec::request_timeout)
-          out = make_error(errc::deadline_exceeded, address + " didn't answer in time.");
+          out = make_error(errc::deadline_exceeded, address + " didn't respond in time.");
       });
   return out;
 }

@@ -192,9 +192,9 @@ result<void> node::state::stop() {
   system_.close_clients();
   const std::lock_guard guard{mutex_};
   node_ = nullptr;
-  return in_time
-           ? future.get()
-           : make_error(errc::deadline_exceeded, "The node was killed: it didn't end in time.");
+  return in_time ? future.get()
+                 : make_error(errc::deadline_exceeded,
+                              "The node was killed: its graceful shutdown timed out.");
 }
 
 client_side::caller_options node::state::client_options() const {

@@ -28,7 +28,7 @@ namespace quorate {
 namespace api {
 
 inline error node_has_ended() {
-  return make_error(errc::shutting_down, "The node has ended.");
+  return make_error(errc::shutting_down, "The node has stopped.");
 }
 
 /// Those of a node's process. `network`: null if they are only to be checked.

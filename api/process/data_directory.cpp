@@ -106,8 +106,8 @@ result<std::vector<std::string>> nodes_in(const std::string& data_dir) {
     }
   }
   if (problem)
-    return make_error(errc::storage_unreadable,
-                      "data_dir: " + path + " can't be made or read: " + problem.message() + '.');
+    return make_error(errc::storage_unreadable, "data_dir: " + path + " can't be created or read: "
+                                                  + problem.message() + '.');
   std::sort(out.begin(), out.end(), [](const std::string& a, const std::string& b) {
     return a.size() != b.size() ? a.size() < b.size() : a < b;
   });
@@ -152,10 +152,11 @@ bool is_of_etcd(const std::string& directory) {
 
 result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve_bytes) {
   if (is_of_etcd(directory))
-    return make_error(errc::invalid_argument,
-                      "data_dir: " + directory
-                        + " is etcd's. Name an empty directory; 'quorate backup restore' fills one "
-                          "from a snapshot of etcd.");
+    return make_error(
+      errc::invalid_argument,
+      "data_dir: " + directory
+        + " is an etcd data directory. Use an empty directory; 'quorate backup restore' "
+          "imports an etcd snapshot into it.");
   auto threads = engine_threads();
   if (!threads)
     return threads.error();
@@ -170,8 +171,7 @@ result<actors::disk> disk_at(const std::string& directory, std::uint64_t reserve
 #else
 
 result<actors::disk> disk_at(const std::string&, std::uint64_t) {
-  return make_error(errc::invalid_argument,
-                    "data_dir: this quorate was built without storage on disk.");
+  return make_error(errc::invalid_argument, "data_dir: this build of quorate has no disk storage.");
 }
 
 #endif

@@ -80,7 +80,7 @@ result<void> make_copy(const std::string& from, const std::string& partial, cons
     return done;
   if (auto good = check(partial); !good)
     return make_error(good.error().code,
-                      "the copy " + partial + " is of no use: " + good.error().message);
+                      "the copy " + partial + " is unusable: " + good.error().message);
   if (auto done = sync_all(partial); !done) // What was opened may have been written to.
     return done;
   fs::rename(partial, to, problem);

@@ -14,12 +14,12 @@ error few_files(const node_options& of) {
   const auto wanted = wire::files_wanted(of.connections_max);
   if (limit >= wanted)
     return {};
-  return make_error(errc::overloaded,
-                    "The process may open " + std::to_string(limit) + " files, and "
-                      + std::to_string(wanted) + " are needed for "
-                      + std::to_string(of.connections_max)
-                      + " clients (connections_max). Raise the limit (ulimit -n, LimitNOFILE), or "
-                        "want fewer clients.");
+  return make_error(
+    errc::overloaded,
+    "The process may open " + std::to_string(limit) + " files, but " + std::to_string(wanted)
+      + " are needed for " + std::to_string(of.connections_max)
+      + " clients (connections_max). Raise the limit (ulimit -n, LimitNOFILE), or lower "
+        "connections_max.");
 }
 
 void report_few_files(const node_options& of, const std::function<void(notice)>& report) {

@@ -11,8 +11,9 @@ result<void> make_absolute(std::string& path) {
   std::error_code problem;
   auto whole = std::filesystem::absolute(path, problem);
   if (problem)
-    return make_error(errc::storage_unreadable, path + " is relative to a directory that is gone: "
-                                                  + problem.message() + '.');
+    return make_error(errc::storage_unreadable,
+                      path + " is relative to a working directory that no longer exists: "
+                        + problem.message() + '.');
   path = whole.string();
   return {};
 }

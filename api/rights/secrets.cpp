@@ -38,13 +38,14 @@ std::string bcrypt(std::string_view password, const char* setting) {
 
 result<password_hash> password_hash::of(std::string_view password) {
   if (!fits_bcrypt(password))
-    return make_error(errc::invalid_argument, "A password has up to 72 bytes, and none is zero.");
+    return make_error(errc::invalid_argument,
+                      "A password is limited to 72 bytes, and must not contain a zero byte.");
   std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> salt{};
   password_hash out;
   if (crypt_gensalt_rn("$2a$", bcrypt_cost, nullptr, 0, salt.data(), salt.size()) != nullptr)
     out.text_ = bcrypt(password, salt.data());
   if (out.text_.empty())
-    return make_error(errc::tls_unusable, "This system's libcrypt makes no bcrypt hashes.");
+    return make_error(errc::tls_unusable, "This system's libcrypt doesn't support bcrypt.");
   return out;
 }
 
@@ -58,7 +59,8 @@ result<password_hash> password_hash::parse(std::string_view text) {
       || text[6] != '$' || text.find_first_not_of(digits, 7) != std::string_view::npos)
     return make_error(
       errc::invalid_argument,
-      "That is no bcrypt hash with a cost of 4 to 15, like $2a$10$ and 53 characters.");
+      "The hash isn't a bcrypt hash with a cost of 4 to 15, such as $2a$10$ followed by 53 "
+      "characters.");
   password_hash out;
   out.text_ = text;
   return out;
@@ -79,7 +81,7 @@ bool password_matches(std::string_view password, const std::string& hash) {
 result<std::string> draw_token() {
   std::array<unsigned char, 24> bits{};
   if (RAND_bytes(bits.data(), bits.size()) != 1)
-    return make_error(errc::tls_unusable, "OpenSSL has no random numbers.");
+    return make_error(errc::tls_unusable, "OpenSSL can't generate random numbers.");
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   for (const auto each : bits)

@@ -152,7 +152,7 @@ void watch::state::call_user(result<watch_update> x) {
 result<std::optional<watch_update>> watch::state::next(
   std::optional<std::chrono::milliseconds> wait) {
   if (on_update_)
-    return make_error(errc::invalid_argument, "The updates of this watch go to its callback.");
+    return make_error(errc::invalid_argument, "This watch delivers its updates to its callback.");
   if (auto may = api::may_wait(); !may)
     return may.error();
   std::unique_lock lock{mutex_};
@@ -178,14 +178,14 @@ void watch::state::next(on_watch_updates on_update) {
     });
   };
   if (on_update_)
-    return refuse("The updates of this watch go to its callback.");
+    return refuse("This watch delivers its updates to its callback.");
   {
     const std::lock_guard guard{mutex_};
     if (!on_next_)
       on_next_.swap(on_update);
   }
   if (on_update)
-    return refuse("The updates of this watch are waited for already.");
+    return refuse("Another caller is already waiting for this watch's next update.");
   bool ready = false;
   {
     const std::lock_guard guard{mutex_};

@@ -90,8 +90,7 @@ public:
       return make_error(errc::shutting_down);
     if (in_time || failure_.code == errc::none)
       return in_time ? failure_ : make_error(errc::deadline_exceeded);
-    return make_error(errc::deadline_exceeded,
-                      "The copy isn't current at present: " + to_string(failure_));
+    return make_error(errc::deadline_exceeded, "The cache is stale: " + to_string(failure_));
   }
 
   result<void> is_current() const {
@@ -180,7 +179,7 @@ private:
   void note_progress(const watch_update& x) {
     const std::lock_guard guard{mutex_};
     at_ = std::max(at_, x.at);
-    failure_ = x.interrupted ? make_error(errc::unreachable, "No node tells of changes at present.")
+    failure_ = x.interrupted ? make_error(errc::unreachable, "No node currently serves the watch.")
                              : error{};
     news_.notify_all();
   }

@@ -183,12 +183,13 @@ void participant_actor::tell_lease(shard_user& to) const {
 /// Of what a process takes part in: why it doesn't.
 error participant_actor::why_outside(const error& refused) const {
   if (self_.entry().waits_for_name())
-    return make_error(errc::name_taken, "Another process is called '" + self_.entry().name()
-                                          + "', or the lease of the former one isn't over.");
+    return make_error(errc::name_taken,
+                      "Another process is named '" + self_.entry().name()
+                        + "', or the previous process's lease hasn't expired yet.");
   for (const auto& why : {self_.entry().failure(), refused})
     if (why.code != errc::none && !work::may_pass(why.code))
       return why;
-  return make_error(errc::unreachable, "The cluster hasn't answered yet.");
+  return make_error(errc::unreachable, "The cluster hasn't responded yet.");
 }
 
 void participant_actor::report_holders(work::set_id id, const std::vector<std::uint32_t>& moved) {
@@ -243,8 +244,8 @@ void participant_actor::join(join_shards x) {
       waiting_.push_back(std::move(x));
       return;
     }
-    x.user->set_state(make_error(errc::invalid_argument,
-                                 "This process takes part in '" + x.how.name + "' already."));
+    x.user->set_state(
+      make_error(errc::invalid_argument, "This process has already joined '" + x.how.name + "'."));
     return x.user->on_drained();
   }
   come_back();

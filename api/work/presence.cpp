@@ -64,7 +64,7 @@ private:
 
 result<presence> presence::announce(client in, std::string value, on_change changed) {
   if (value.size() > limits::process_value_bytes_max)
-    return make_error(errc::value_too_large, "A process announces up to 4 KiB.");
+    return make_error(errc::value_too_large, "A presence value is limited to 4 KiB.");
   auto of = client::state::of(in);
   watched_map::on_change callback;
   if (changed)

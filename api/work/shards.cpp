@@ -14,15 +14,15 @@ namespace {
 result<void> check_shards(const std::string& name, const shards_options& how) {
   const auto refuse = [](const char* what) { return make_error(errc::invalid_argument, what); };
   if (name.empty() || name.size() > limits::name_bytes_max)
-    return refuse("A set of shards has a name of 1 to 255 bytes.");
+    return refuse("The name of a shard set must have 1 to 255 bytes.");
   if (how.count == 0 || how.count > limits::shards_max)
-    return refuse("shards_options::count: 1 to 4,096 shards.");
+    return refuse("shards_options::count must be 1 to 4,096.");
   if (how.weight > limits::shard_weight_max)
-    return refuse("shards_options::weight: up to 1,000,000.");
+    return refuse("shards_options::weight is limited to 1,000,000.");
   if (how.value.size() > limits::process_value_bytes_max)
-    return refuse("shards_options::value: up to 4 KiB.");
+    return refuse("shards_options::value is limited to 4 KiB.");
   if (how.patience <= std::chrono::milliseconds::zero())
-    return refuse("shards_options::patience: more than zero.");
+    return refuse("shards_options::patience must be greater than zero.");
   return {};
 }
 
@@ -271,9 +271,10 @@ result<shards> shards::join(const client& in, std::string name, shard_callbacks 
   if (auto valid = check_shards(name, how); !valid)
     return valid.error();
   if (work.on_call && client::state::of(in)->work().how().address.empty())
-    return make_error(errc::invalid_argument,
-                      "shard_callbacks::on_call: others can't call this process, because it has no "
-                      "node. Start one, by `node::start`.");
+    return make_error(
+      errc::invalid_argument,
+      "shard_callbacks::on_call: this process has no node, so it can't receive calls. "
+      "Start a node with `node::start`.");
   auto made = std::make_shared<state>(client::state::of(in), std::move(name), std::move(work), how);
   if (auto may = api::may_wait(); !may)
     return may.error();

@@ -76,17 +76,17 @@ po::options_description options_into(cert_settings& settings) {
   po::options_description out{"Options"};
   auto add = out.add_options();
   add("cluster", into(settings.cluster)->value_name("NAME"),
-      "ca: the cluster's name; others: only if the authority doesn't say it");
+      "the cluster name; required for ca, and for a CA whose certificate names no cluster");
   add("ca-dir", po::value(&settings.ca_dir)->default_value(".")->value_name("DIR"),
-      "where ca.pem and ca.key are");
+      "the directory with ca.pem and ca.key");
   add("out", po::value(&settings.out)->default_value(".")->value_name("DIR"),
-      "where the files go; made if it isn't there");
+      "the output directory; created if missing");
   add("days", into(settings.days)->value_name("N"),
-      "how long it is valid: 3650 for an authority and 365 for others, if it isn't said");
+      "the validity in days; default 3650 for a CA, 365 otherwise");
   add("host", po::value(&settings.hosts)->value_name("HOST")->composing(),
-      "a DNS name or IP address to stand in it, too, for other tools; may be said more than once");
-  add("force", po::bool_switch(&settings.force), "replace the files if they are there");
-  add("json", po::bool_switch(&settings.json), "show: one JSON object");
+      "a DNS name or IP address to include, for etcd clients and other tools; may be repeated");
+  add("force", po::bool_switch(&settings.force), "overwrite existing files");
+  add("json", po::bool_switch(&settings.json), "for show: print one JSON object");
   add("help,h", "this text");
   return out;
 }
@@ -104,12 +104,16 @@ void print_cert_help(const po::options_description& options) {
                "       quorate cert node|client|operator NAME [--ca-dir DIR] [--out DIR] [--days "
                "N]\n"
                "       quorate cert show FILE [--json]\n\n"
-               "Makes what the connections of a cluster need: first its authority, ca.pem and\n"
-               "ca.key, then a certificate with its key for each node, client and operator,\n"
-               "NAME.pem and NAME.key. Each end is started with ca.pem and its own two files;\n"
-               "ca.key is needed here only. docs/security.md says who may do what.\n\n"
+               "Creates the files for mutual TLS: first the cluster's certificate authority "
+               "(CA),\n"
+               "ca.pem and ca.key, then a certificate and key for each node, client and "
+               "operator,\n"
+               "NAME.pem and NAME.key. Each process needs ca.pem and its own two files; only "
+               "this\n"
+               "command needs ca.key. See docs/security.md for what each certificate allows.\n\n"
             << options
-            << "\nExit codes: 0 done, 2 wrong options, 3 it can't be done; nothing was written.\n";
+            << "\n"
+               "Exit codes: 0 success, 2 usage error, 3 failure; nothing was written.\n";
 }
 
 int refuse(const error& why, const std::string& next = {}) {
@@ -131,7 +135,8 @@ void warn_of_readable(const std::string& key_path) {
   struct stat found {};
   if (::stat(key_path.c_str(), &found) == 0 && (found.st_mode & (S_IRWXG | S_IRWXO)) != 0)
     std::cerr << "quorate cert: warning: " << key_path
-              << " isn't for its owner only; 'chmod 600' makes it so, where files have owners.\n";
+              << " is readable by other users; run 'chmod 600' on it, if the file system supports "
+                 "that.\n";
 }
 
 /// Key first: a certificate without its key is of no use, and would be in the way.
@@ -154,7 +159,7 @@ result<void> write_pair(const cert_settings& settings, std::string_view stem,
 void tell_pair(const cert_settings& settings, std::string_view stem,
                const certificate_description& made) {
   std::cout << path_in(settings.out, stem, ".pem") << " and " << path_in(settings.out, stem, ".key")
-            << ": " << (made.owner ? to_string(*made.owner) : "the authority " + made.subject)
+            << ": " << (made.owner ? to_string(*made.owner) : "the CA " + made.subject)
             << ", valid until " << utc_text(made.not_after_s) << ".\n";
 }
 
@@ -169,15 +174,15 @@ int make_ca(const cert_settings& settings) {
   if (!written)
     return refuse(written.error());
   tell_pair(settings, authority_stem, *facts);
-  std::cout << "Every end of a connection gets ca.pem. Whoever has ca.key can become anybody in "
-               "the cluster: keep it offline.\n";
+  std::cout << "Distribute ca.pem to all nodes and clients. Keep ca.key offline: it can issue any "
+               "identity in the cluster.\n";
   return exit_ok;
 }
 
 int make_owner(const cert_settings& settings, certificate_role role) {
   const auto key_path = path_in(settings.ca_dir, authority_stem, ".key");
-  const std::string next = "'quorate cert ca --cluster NAME' makes an authority; --ca-dir says "
-                           "where it is.";
+  const std::string
+    next = "'quorate cert ca --cluster NAME' creates a CA; --ca-dir names its directory.";
   auto certificate = read_small_file(path_in(settings.ca_dir, authority_stem, ".pem"),
                                      pem_bytes_max);
   if (!certificate)
@@ -189,10 +194,11 @@ int make_owner(const cert_settings& settings, certificate_role role) {
   const certificate_pem authority{std::move(*certificate), std::move(*key)};
   const auto by = describe_certificate(authority.certificate);
   if (!by)
-    return refuse(by.error(), "It stands in " + path_in(settings.ca_dir, authority_stem, ".pem."));
+    return refuse(by.error(),
+                  "The CA's certificate is " + path_in(settings.ca_dir, authority_stem, ".pem."));
   if (by->cluster_name.empty() && !settings.cluster)
     return refuse_usage("cert",
-                        "the authority doesn't say for which cluster it signs; --cluster does.");
+                        "the CA's certificate names no cluster; give the name with --cluster.");
   const certificate_owner owner{settings.cluster.value_or(by->cluster_name), role,
                                 *settings.operand};
   const auto wanted = validity(settings, owner_days);
@@ -208,7 +214,7 @@ int make_owner(const cert_settings& settings, certificate_role role) {
     return refuse(written.error());
   tell_pair(settings, stem, *facts);
   if (facts->not_after_s == by->not_after_s)
-    std::cout << "That is when its authority expires; it can't be valid longer.\n";
+    std::cout << "The validity was shortened to that of the CA.\n";
   return exit_ok;
 }
 
@@ -233,25 +239,25 @@ int show(const cert_settings& settings) {
 std::optional<std::string> objection(const cert_settings& settings, const po::variables_map& given,
                                      const kind* chosen) {
   if (settings.what.empty())
-    return "what? ca, node, client, operator or show.";
+    return "a subcommand is missing: ca, node, client, operator or show.";
   if (chosen == nullptr)
-    return "'" + settings.what + "' is none of ca, node, client, operator and show.";
+    return "'" + settings.what + "' isn't a subcommand; use ca, node, client, operator or show.";
   for (const auto& [name, value] : given)
     if (!value.defaulted() && name != "what" && name != "operand"
         && chosen->options.count(name) == 0)
-      return "--" + name + " is no option of 'cert " + settings.what + "'.";
+      return "--" + name + " isn't an option of 'cert " + settings.what + "'.";
   if (chosen->operand.empty() && settings.operand)
-    return "'" + *settings.operand + "' is one word too many for 'cert " + settings.what + "'.";
+    return "'" + *settings.operand + "' is an unexpected argument of 'cert " + settings.what + "'.";
   if (!chosen->operand.empty() && (!settings.operand || settings.operand->empty()))
     return "'cert " + settings.what + "' needs a " + std::string{chosen->operand} + '.';
   if (settings.what == authority_stem && !settings.cluster)
     return "'cert ca' needs the name of the cluster: --cluster NAME.";
   if (settings.days && (*settings.days < 1 || *settings.days > 36'500))
-    return "--days is 1 to 36500, not " + std::to_string(*settings.days) + '.';
+    return "--days must be 1 to 36500, not " + std::to_string(*settings.days) + '.';
   if (settings.out.empty() || settings.ca_dir.empty())
-    return "--out and --ca-dir are directories, not nothing; '.' is where you are.";
+    return "--out and --ca-dir must not be empty; '.' is the current directory.";
   if (chosen->role && *settings.operand == authority_stem)
-    return "a " + settings.what + " can't be called ca: ca.pem and ca.key are the authority's.";
+    return "a " + settings.what + " can't be named ca: ca.pem and ca.key belong to the CA.";
   return std::nullopt;
 }
 

@@ -50,7 +50,7 @@ std::vector<std::string> lines_of(const certificate_description& of, std::int64_
   if (of.owner)
     out.push_back("owner    " + to_string(*of.owner));
   else
-    out.push_back("owner    none: an authority"
+    out.push_back("owner    none: a CA"
                   + (of.cluster_name.empty() ? std::string{}
                                              : ", of the cluster " + harmless(of.cluster_name)));
   out.push_back("subject  " + of.subject);

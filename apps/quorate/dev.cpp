@@ -7,12 +7,12 @@
 namespace quorate::app::dev {
 
 const char* const usage =
-  "usage: quorate dev [OPTIONS]\n"
-  "\n"
-  "Runs a cluster of one node, for first steps and for the tests of programs that use it. Its data is\n"
-  "in memory unless --data-dir names a place. When it takes writes, standard output says where it is.\n"
-  "The options are those of 'quorate serve', but --name is dev, and --etcd is 127.0.0.1:2379.\n"
-  "\n";
+  "usage: quorate dev [OPTIONS]\n\n"
+  "Runs a single-node cluster for development and tests. The data is in memory unless --data-dir "
+  "is\n"
+  "given. The node prints its addresses on standard output as soon as it accepts writes.\n"
+  "The options are those of 'quorate serve'; --name defaults to dev, and --etcd to "
+  "127.0.0.1:2379.\n\n";
 
 node_options node_presets() {
   node_options out;

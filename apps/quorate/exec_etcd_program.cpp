@@ -23,7 +23,7 @@ error exec_etcd_program(int argc, const char* const* argv) {
   std::error_code failure;
   const auto own = std::filesystem::read_symlink("/proc/self/exe", failure);
   if (failure)
-    return needs_program("isn't looked for: /proc/self/exe can't be read.");
+    return needs_program("can't be located: /proc/self/exe can't be read.");
   std::vector<char*> words{program_invocation_name};
   for (int i = 0; i < argc; ++i)
     words.push_back(const_cast<char*>(argv[i])); // `execv` changes none of them.
@@ -37,8 +37,8 @@ error exec_etcd_program(int argc, const char* const* argv) {
   if (failure)
     return needs_program("can't be run: " + failure.message() + '.');
   return needs_program(
-    "isn't installed with this one. The Debian package quorate-etcd has it, and so "
-    "have builds by cmake -DQUORATE_BUILD_ETCD=ON.");
+    "isn't installed. Install the Debian package quorate-etcd, or build with cmake "
+    "-DQUORATE_BUILD_ETCD=ON.");
 }
 
 } // namespace quorate::app

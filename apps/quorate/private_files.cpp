@@ -25,10 +25,11 @@ error system_error(const std::string& path, const char* what) {
 }
 
 error exists(const std::string& path) {
-  return make_error(errc::invalid_argument,
-                    path
-                      + " is there already; it is left as it is. Choose another place with "
-                        "--out, or replace it with --force.");
+  return make_error(
+    errc::invalid_argument,
+    path
+      + " already exists, and was not changed. Choose another directory with --out, or "
+        "overwrite it with --force.");
 }
 
 std::string folder_of(const std::string& path) {
@@ -74,7 +75,7 @@ public:
     const auto fd = ::mkostemp(path_.data(), O_CLOEXEC); // O_EXCL, and for the owner only.
     if (fd < 0) {
       path_.clear();
-      return system_error(from.path, "it can't be made");
+      return system_error(from.path, "it can't be created");
     }
     if (!from.secret) // Some file systems have one mode for all files.
       static_cast<void>(::fchmod(fd, mode()));
@@ -100,7 +101,7 @@ public:
       // Not every file system can do that. Then an empty file takes the name, if it is free.
       const auto fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
       if (fd < 0)
-        return errno == EEXIST ? exists(path) : system_error(path, "it can't be made");
+        return errno == EEXIST ? exists(path) : system_error(path, "it can't be created");
       ::close(fd);
     }
     if (::rename(path_.c_str(), path.c_str()) == 0) {
@@ -179,7 +180,7 @@ result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
   if (!std::filesystem::exists(kind))
     return make_error(errc::invalid_argument, path + ": there is no such file.");
   if (!std::filesystem::is_regular_file(kind))
-    return make_error(errc::invalid_argument, path + ": this is no regular file.");
+    return make_error(errc::invalid_argument, path + ": this isn't a regular file.");
   std::ifstream in{path, std::ios::binary};
   std::string out;
   if (in) {
@@ -188,7 +189,8 @@ result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
     out.resize(static_cast<std::size_t>(in.gcount()));
   }
   if (!in.is_open() || in.bad())
-    return make_error(errc::invalid_argument, path + ": it can't be read; are you its owner?");
+    return make_error(errc::invalid_argument,
+                      path + ": it can't be read; check its owner and permissions.");
   if (out.size() > bytes_max)
     return make_error(errc::invalid_argument,
                       path + ": it is too long to be a certificate or a key.");
@@ -197,7 +199,7 @@ result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
 
 result<void> make_directory(const std::string& path) {
   if (::mkdir(path.c_str(), 0700) != 0)
-    return errno == EEXIST ? result<void>{} : system_error(path, "the directory can't be made");
+    return errno == EEXIST ? result<void>{} : system_error(path, "the directory can't be created");
   const auto made = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (made >= 0) {
     give_to_owner_of(path + "/..", made);

@@ -32,8 +32,8 @@ po::options_description options_into(recover_settings& settings) {
         [&settings](const std::string& x) { settings.confirm = x; }),
       "with apply: the phrase that plan printed for this directory");
   add("no-backup", po::bool_switch(&settings.no_backup),
-      "with apply: keep no copy of the directory as it was (DIR~before-recover)");
-  add("json", po::bool_switch(&settings.json), "one JSON object on standard output");
+      "with apply: don't keep a copy of the directory (DIR~before-recover)");
+  add("json", po::bool_switch(&settings.json), "print one JSON object");
   add("help,h", "this text");
   return options;
 }
@@ -43,14 +43,17 @@ void print_recover_help(const po::options_description& options) {
     << "usage: quorate recover inspect DIR... [--json]\n"
        "       quorate recover plan DIR... [--json]\n"
        "       quorate recover apply DIR --confirm PHRASE [--no-backup] [--json]\n\n"
-       "For a cluster that has lost the disks of a majority of its members for good. Works on the\n"
-       "data directories that are left, while no node runs on them.\n\n"
-       "  inspect  what each directory holds, which belong together, and which is the newest\n"
-       "  plan     what would be made of the newest, and what may be lost\n"
-       "  apply    makes that node the only voter of a new cluster with the old one's name and\n"
-       "           data; a crash leaves the directory as it was or as it shall be\n\n"
+       "Disaster recovery for a cluster that has permanently lost the disks of a majority of "
+       "its\n"
+       "members. Works offline, on the surviving data directories.\n\n"
+       "  inspect  show what each directory contains, and which is the newest\n"
+       "  plan     show what apply would do with the newest, and what may be lost\n"
+       "  apply    make that node the only voter of a new cluster with the old cluster's name "
+       "and\n"
+       "           data; the change is atomic\n\n"
     << options
-    << "\nExit codes: 0 done; 1 it can't be done, the sentence says why; 2 wrong usage.\n";
+    << "\n"
+       "Exit codes: 0 success; 1 failure, with the cause; 2 usage error.\n";
 }
 
 int fail(const recover_settings& settings, const error& why) {
@@ -103,15 +106,15 @@ int run_apply(const recover_settings& settings) {
 std::optional<std::string> objection(const recover_settings& x) {
   const bool applies = x.act == "apply";
   if (x.act.empty())
-    return "inspect, plan or apply?";
+    return "a subcommand is missing: inspect, plan or apply.";
   if (!applies && x.act != "inspect" && x.act != "plan")
-    return "there is no '" + x.act + "': inspect, plan or apply?";
+    return "unknown subcommand '" + x.act + "'; use inspect, plan or apply.";
   if (x.directories.empty() || x.directories.size() > recover::directories_max)
     return x.act + " takes 1 to " + std::to_string(recover::directories_max) + " data directories.";
   if (!applies && (x.confirm || x.no_backup))
     return "--confirm and --no-backup are for apply.";
   if (applies && x.directories.size() != 1)
-    return "apply takes one data directory: the one that plan has named.";
+    return "apply takes one data directory: the directory that plan has named.";
   if (applies && !x.confirm)
     return "apply needs --confirm with the phrase that plan prints for this directory.";
   return std::nullopt;

@@ -30,8 +30,8 @@ std::string named(const std::vector<named_node>& nodes) {
 
 std::string log_of(const survivor& disk) {
   auto out = disk.first ? "entries " + number(disk.first.value) + " to " + number(disk.last.value)
-                        : "nothing behind the snapshot";
-  out += ", the last one of term " + number(disk.last_term.value);
+                        : "nothing after the snapshot";
+  out += ", the last of term " + number(disk.last_term.value);
   return out + "; the node is in term " + number(disk.current_term.value);
 }
 
@@ -44,7 +44,7 @@ void add_log(const survivor& disk, lines& to) {
 }
 
 void add_state(const survivor& disk, lines& to) {
-  to.push_back("  nodes     version " + number(disk.version.value) + "; this one is "
+  to.push_back("  nodes     version " + number(disk.version.value) + "; this node is "
                + disk.position + "; voters " + named(disk.voters));
   if (!disk.outgoing.empty())
     to.push_back("            in a joint change away from " + named(disk.outgoing));
@@ -152,11 +152,10 @@ std::vector<std::string> text_of(const recover::plan& what) {
   add_list("What will be done:", what.steps, out);
   add_list("What may be lost:", what.losses, out);
   out.emplace_back();
-  out.emplace_back("No other node of the old cluster may be started again with its old directory: "
-                   "a majority of");
   out.emplace_back(
-    "them would go on as the old cluster, beside this one. Where that is certain, do it "
-    "with:");
+    "Never start another node of the old cluster on its old directory: a majority of "
+    "such nodes");
+  out.emplace_back("would continue as a second cluster. When you have ruled that out, run:");
   out.emplace_back();
   out.push_back("  quorate recover apply " + shell_word(what.from.directory) + " --confirm "
                 + shell_word(what.phrase));
@@ -166,15 +165,15 @@ std::vector<std::string> text_of(const recover::plan& what) {
 std::vector<std::string> text_of(const recover::outcome& what, const std::string& directory) {
   lines out;
   out.push_back(directory
-                + (what.changed ? " is now that of the only voter of cluster "
-                                : " was that already: of the voter of cluster ")
-                + to_string(what.cluster) + ", from version " + number(what.version.value)
-                + " of its nodes config on.");
+                + (what.changed ? " now belongs to the only voter of cluster "
+                                : " was already recovered, as the only voter of cluster ")
+                + to_string(what.cluster) + ", at version " + number(what.version.value)
+                + " of its nodes config.");
   if (!what.backup.empty())
-    out.push_back("As it was, it is kept in " + what.backup + ": never start a node on it.");
+    out.push_back("The previous state is saved in " + what.backup + ": never start a node on it.");
   if (what.changed)
-    out.emplace_back("Start this node, and beside it others with empty directories: they join by "
-                     "themselves.");
+    out.emplace_back(
+      "Start this node, then the others with empty directories: they join automatically.");
   return out;
 }
 

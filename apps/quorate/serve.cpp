@@ -7,6 +7,7 @@
 #include "service/node_process.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/dev.hpp"
+#include "apps/quorate/restored_name.hpp"
 
 #include <iostream>
 #include <memory>
@@ -22,22 +23,21 @@ namespace {
 namespace po = boost::program_options;
 
 constexpr const char* usage =
-  "usage: quorate serve --name NAME [OPTIONS]\n"
-  "\n"
-  "Runs one node in this process. Nodes that are started with the same --initial-nodes found their\n"
-  "cluster together. Any other registers with the nodes that --seeds names and joins by itself.\n"
-  "SIGTERM and SIGINT end it in order: a leader hands over first. A second one ends it at once.\n"
-  "Other signals that programs are told by to read files again are written down, and nothing else.\n"
-  "\n"
+  "usage: quorate serve --name NAME [OPTIONS]\n\n"
+  "Runs one node. Nodes that are started with the same --initial-nodes bootstrap a cluster "
+  "together.\n"
+  "Any other node registers through --seeds and joins automatically.\n"
+  "SIGTERM and SIGINT shut the node down gracefully: a leader transfers leadership first. A "
+  "second\n"
+  "signal exits immediately. Reload signals such as SIGHUP are logged and otherwise ignored.\n\n"
   "Examples:\n"
   "  quorate serve --name n1 --data-dir /var/lib/n1 --initial-nodes n1=db1:7400,n2=db2:7400\n"
-  "  quorate serve --config /etc/quorate/node.conf --name n1\n"
-  "\n";
+  "  quorate serve --config /etc/quorate/node.conf --name n1\n\n";
 
 po::options_description all_options() {
   auto out = node_options_description();
   out.add(process_options_description());
-  out.add_options()("help", "Show this.");
+  out.add_options()("help", "Show this help.");
   return out;
 }
 
@@ -51,16 +51,22 @@ result<void> check_etcd(const serve_options& x) {
     return make_error(
       errc::invalid_argument,
       "--etcd is '" + etcd
-        + "', and with --etcd-tls off anybody on the way reads passwords and values; say --etcd-tls server, or listen on 127.0.0.1, or say --insecure.");
+        + "', and with --etcd-tls off, passwords and values cross the network unencrypted; use "
+          "--etcd-tls server, or listen on 127.0.0.1, or add --insecure.");
   return make_error(
     errc::invalid_argument,
     "--etcd is '" + etcd
-      + "', and without TLS anybody who reaches it may do everything; give --tls-ca, "
-        "--tls-cert and --tls-key, or listen on 127.0.0.1, or say --insecure.");
+      + "', and without TLS every client that reaches it has full access; give --tls-ca, "
+        "--tls-cert and --tls-key, or listen on 127.0.0.1, or add --insecure.");
 }
 
 result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
-  auto node = read_options(line, is_dev ? dev::node_presets() : node_options{});
+  auto presets = is_dev ? dev::node_presets() : node_options{};
+  auto node = read_options(line, presets);
+  if (auto restored = node ? read_restored_name(node->data_dir) : ""; !restored.empty()) {
+    presets.cluster_name = std::move(restored);
+    node = read_options(line, presets);
+  }
   if (!node)
     return node.error();
   auto process = read_options(line, is_dev ? dev::process_presets(*node) : presets_beside(*node));

@@ -25,8 +25,8 @@ std::string objection_to(const std::string& certificate_file, const std::string&
   if (!named || *named)
     return {};
   return "The certificate doesn't name " + at->host
-         + ", so clients of etcd will refuse it; 'quorate cert node NAME --host " + at->host
-         + "' makes one that does.";
+         + ", so etcd clients will reject it; 'quorate cert node NAME --host " + at->host
+         + "' creates a suitable certificate.";
 }
 
 quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,

@@ -33,7 +33,7 @@ shared_bytes command_of(std::uint64_t sequence) {
 
 busy_store::busy_store(bool with_history) {
   if (with_history) {
-    constexpr std::uint64_t history_bytes = std::uint64_t{64} << 20; // As in docs/performance.md.
+    constexpr std::uint64_t history_bytes = std::uint64_t{64} << 20; // The store's default.
     store_.begin_history();
     store_.execute(kv::history_limit{history_bytes});
   }

@@ -112,7 +112,8 @@ result<stored_roster> member_list::read() const {
 
 result<stored_roster> member_list::read(node_id self, read_level level) const {
   if (!cluster_.membership)
-    return make_error(errc::invalid_argument, "This endpoint knows nothing of other nodes.");
+    return make_error(errc::invalid_argument,
+                      "This endpoint has no information about other nodes.");
   auto store = cluster_.clients.front();
   auto stored = store.get(announcements_key, level);
   if (!stored)

@@ -191,9 +191,11 @@ outcome roster::promote(std::uint64_t member) {
     if (!as_learner) // Else it has taken a free place by itself, and its operator isn't done yet.
       return refused(texts::no_learner);
   } else if (row->role != node_role::learner) {
-    return refused(is_awaited || has_place_for_learner()
-                     ? texts::learner_not_ready
-                     : "etcdserver: the node waits for a place: make one with `quorate target`");
+    return refused(
+      is_awaited || has_place_for_learner()
+        ? texts::learner_not_ready
+        : "etcdserver: the cluster has no capacity for the node: raise the target with "
+          "`quorate target`");
   } else if (as_learner || !is_awaited) {
     make_room();
   }

@@ -92,7 +92,7 @@ private:
   result<void> send(std::string_view bytes) {
     while (!bytes.empty()) {
       if (!wait_for_room())
-        return make_error(errc::deadline_exceeded, "The client doesn't take the snapshot.");
+        return make_error(errc::deadline_exceeded, "The client stopped reading the snapshot.");
       const auto blob = bytes.substr(0, blob_bytes_max);
       bytes.remove_prefix(blob.size());
       pb::SnapshotResponse next;

@@ -18,7 +18,7 @@ credentials credentials_of(const grpc_exchange& call) {
 }
 
 outcome unreadable() {
-  return {status_code::internal, "grpc: the request isn't the message that it should be"};
+  return {status_code::internal, "grpc: the request message can't be parsed"};
 }
 
 /// One request and one response. Both live until the call is answered, also when the client has

@@ -44,11 +44,11 @@ int main(int argc, char** argv) {
   if (!node)
     return failed("start", node.error());
 
-  // The initial nodes found their cluster as soon as all of them reach each other.
+  // The initial nodes bootstrap the cluster as soon as they all reach each other.
   if (auto joined = node->wait_until_joined(std::chrono::seconds{30}); !joined)
     return failed("join", joined.error());
 
-  // The service's own work, until it is told to end.
+  // The service's own work, until it is asked to stop.
   auto client = node->client();
   auto put = client.put("greeting/" + node->name(), "hello", quorate::absent);
   if (!put)

@@ -53,25 +53,25 @@ boost::program_options::options_description describe_options(const std::string& 
 /// Options of a node, and `--config FILE`, from which more of them are read.
 inline boost::program_options::options_description node_options_description() {
   namespace po = boost::program_options;
-  auto out = describe_options<node_options>("Options of a node");
+  auto out = describe_options<node_options>("Node options");
   out.add_options()("config", po::value<std::string>()->value_name("FILE"),
-                    "A file with lines name = value for any of these. [QUORATE_CONFIG]");
+                    "A configuration file with lines of the form name = value. [QUORATE_CONFIG]");
   return out;
 }
 
 /// How a node's process is watched, and when it ends by itself. They are read from the same places.
 inline boost::program_options::options_description process_options_description() {
-  return describe_options<process_options>("Options of its process");
+  return describe_options<process_options>("Process options");
 }
 
 /// Options of somebody outside of the cluster.
 inline boost::program_options::options_description remote_options_description() {
-  return describe_options<remote_options>("Options of a connection to a cluster");
+  return describe_options<remote_options>("Connection options");
 }
 
 /// Options of whoever founds a cluster.
 inline boost::program_options::options_description policy_options_description() {
-  return describe_options<membership_policy>("Options of the cluster's policy");
+  return describe_options<membership_policy>("Membership policy options");
 }
 
 /// Parses a command line without its first word. Abbreviations aren't guessed, because they would
@@ -103,7 +103,7 @@ inline result<boost::program_options::variables_map> parse_command_line(
                         + (nearest.empty() ? "." : "; did you mean '" + nearest + "'?"));
   } catch (const po::too_many_positional_options_error&) {
     return make_error(errc::invalid_argument,
-                      "There is a word too many; values of options stand behind their names.");
+                      "Unexpected argument; a value must follow the name of its option.");
   } catch (const po::error& wrong) {
     return make_error(errc::invalid_argument, std::string{wrong.what()} + '.');
   }

@@ -63,8 +63,8 @@ using environment_lookup = std::function<std::optional<std::string>(const std::s
 /// Variables of this process. Not to be called while another thread changes them.
 QUORATE_EXPORT std::optional<std::string> process_environment(const std::string& variable);
 
-/// A duration as options take it: `10m`, up to 30 days. Errors: `invalid_argument`, with the value
-/// and what is allowed.
+/// A duration as options take it: `10m`, `1.5s` or `1m30s`, up to 30 days. Errors:
+/// `invalid_argument`, with the value and what is allowed.
 QUORATE_EXPORT result<std::chrono::milliseconds> parse_duration(std::string_view text);
 
 /// As `parse_duration` reads it, in the largest unit that leaves no rest: `90s`.

@@ -125,7 +125,7 @@ public:
     }
     dialed_.emplace(address, dialed{node, nullptr, {}, {}});
     if (!how_.self->is_known())
-      return fail(address, "This process's node hasn't read its storage yet.");
+      return fail(address, "This process's node is still opening its storage.");
     if (const auto numeric = platform::parse_address(address))
       return resolved(address, numeric);
     resolver_.run([self = shared_from_this(), address] {
@@ -227,7 +227,7 @@ private:
     if (!found)
       return fail(address, found.error().message);
     known->second.others = {found->rbegin(), found->rend()};
-    try_next(address, "It has no address.");
+    try_next(address, "The process has no address.");
   }
 
   void try_next(const std::string& address, const std::string& last) {
@@ -287,9 +287,9 @@ private:
   void greeted(const std::string& address) {
     const auto& x = dialed_.at(address);
     if (const auto who = x.socket->peer().name; who != x.node)
-      return x.socket->close(make_error(errc::untrusted_peer, "The node at " + address + " is "
-                                                                + who + ", not " + x.node
-                                                                + ", which takes calls there."));
+      return x.socket->close(
+        make_error(errc::untrusted_peer, "The node at " + address + " is " + who + ", not " + x.node
+                                           + ", which should receive calls there."));
     x.socket->send(calls::opening{caller_});
     {
       const std::lock_guard guard{mutex_};
@@ -373,9 +373,10 @@ private:
         all[i]->close_if_idle(idle_call_ms);
     }
     for (const auto& x : unwanted)
-      x->close(make_error(errc::overloaded, "The node has ended, or needs the place."));
+      x->close(make_error(errc::overloaded,
+                          "The node has stopped, or closed the connection to free a slot."));
     for (const auto& address : late)
-      try_next(address, "No connection came about in time.");
+      try_next(address, "The connection attempt timed out.");
     if (!dialed_.empty() || !accepted_.empty())
       keep_time();
   }

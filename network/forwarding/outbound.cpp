@@ -34,8 +34,7 @@ void outbound_connection_actor::wake_while_dialing() {
 /// continues.
 void outbound_connection_actor::refuse_overdue() {
   const auto now = now_ms();
-  const auto reason = make_error(errc::unreachable,
-                                 address_ + ": no connection has come about yet.");
+  const auto reason = make_error(errc::unreachable, address_ + ": not connected yet.");
   const auto is_late = [now](std::uint64_t until_ms) { return until_ms != 0 && until_ms <= now; };
   first_connect_deadline_ms_ = actors::never;
   for (auto& waiter : std::exchange(waiting_, {})) {
@@ -63,8 +62,8 @@ void outbound_connection_actor::refuse_overdue() {
 /// The connection has ended. Requests that were sent may have been proposed, and may still take
 /// effect.
 void outbound_connection_actor::refuse_forwarded() {
-  const auto unknown = make_error(errc::outcome_unknown,
-                                  address_ + ": the connection ended before the answer came.");
+  const auto unknown = make_error(
+    errc::outcome_unknown, address_ + ": the connection closed before the response arrived.");
   for (const auto& [id, call] : calls_)
     if (call.forwarded)
       replies_.add(call.reply_to, {call.client, call.attempt, unknown});

@@ -59,14 +59,16 @@ constexpr std::array<packed, 4> packers{{{"\x1F\x8B", "gunzip"},
 error not_a_backup(std::string_view begins) {
   for (const auto& each : packers)
     if (begins.substr(0, each.begins.size()) == each.begins)
-      return make_error(errc::malformed,
-                        "It is compressed: " + std::string{each.unpack} + " unpacks it.");
+      return make_error(errc::malformed, "The file is compressed: " + std::string{each.unpack}
+                                           + " decompresses it.");
   const auto digits = std::min(begins.size(), first_line.size() - 1);
   if (digits == first_line.size() - 1 && begins.substr(0, digits) == first_line.substr(0, digits)
       && begins.substr(digits, 1) == "\r")
-    return make_error(errc::malformed, "It was carried as text, which has changed its bytes: copy "
-                                       "it again, as a binary file.");
-  return make_error(errc::malformed, "It isn't a backup of quorate.");
+    return make_error(
+      errc::malformed,
+      "The file was transferred in text mode, which changed its bytes: copy it again in "
+      "binary mode.");
+  return make_error(errc::malformed, "The file isn't a quorate backup.");
 }
 
 } // namespace
@@ -123,7 +125,7 @@ result<void> part_reader::add(std::string_view bytes) {
       return {};
   }
   if (at_ == place::behind && taken_ < waiting_.size())
-    return damaged("the backup ends here, and something stands behind it.");
+    return damaged("the backup ends here, but the file has trailing bytes.");
   return {};
 }
 
@@ -156,15 +158,14 @@ result<bool> part_reader::take_part() {
     return false;
   const auto size = static_cast<std::size_t>(fixed(left.substr(0, length_bytes)));
   if (size > part_bytes_max)
-    return damaged("it was changed: no part is " + std::to_string(size) + " bytes long.");
+    return damaged("the file was modified: no part is " + std::to_string(size) + " bytes long.");
   const auto whole = length_bytes + size + sum_bytes;
   if (left.size() < whole)
     return false;
   const auto content = left.substr(length_bytes, size);
   const auto sum = sum_of(content, sum_);
   if (sum != fixed(left.substr(length_bytes + size, sum_bytes)))
-    return damaged("the " + std::to_string(whole)
-                   + " bytes from here on aren't as they were written.");
+    return damaged("the " + std::to_string(whole) + " bytes from this offset fail their checksum.");
   sum_ = sum;
   if (auto taken = take_content(content); !taken)
     return taken.error();
@@ -177,9 +178,9 @@ result<void> part_reader::take_content(std::string_view content) {
   if (!head_) {
     auto found = base::decode<head>(content);
     if (!found)
-      return damaged("the head can't be read: " + found.error().message);
+      return damaged("the header can't be read: " + found.error().message);
     if (found->format != 1)
-      return make_error(errc::storage_format_newer, "The backup's head has format "
+      return make_error(errc::storage_format_newer, "The backup's header has format "
                                                       + std::to_string(found->format)
                                                       + ", and this build knows format 1.");
     head_ = std::move(*found);
@@ -203,9 +204,9 @@ result<void> part_reader::finish() const {
     return {};
   const auto size = offset_ + waiting_.size() - taken_;
   if (size == 0)
-    return make_error(errc::malformed, "It is empty.");
+    return make_error(errc::malformed, "The file is empty.");
   return make_error(errc::malformed,
-                    "It ends at byte " + std::to_string(size) + ", and the rest is missing"
+                    "The file ends at byte " + std::to_string(size) + ", and the rest is missing"
                       + (head_ ? ": it has " + std::to_string(image_bytes_) + " of "
                                    + std::to_string(head_->image_bytes) + " bytes of data."
                                : "."));

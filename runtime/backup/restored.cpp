@@ -35,13 +35,13 @@ std::uint64_t hash_of(const head& from) {
 
 result<machine::machine> state_in(const head& from, std::string_view image) {
   if (from.facts.feature_level > membership::this_build.feature_level)
-    return make_error(errc::feature_level_too_low, "the backup is of a cluster of feature level "
+    return make_error(errc::feature_level_too_low, "the backup is from a cluster at feature level "
                                                      + std::to_string(from.facts.feature_level)
-                                                     + ": use a build that is as new.");
+                                                     + ": use a newer build.");
   auto out = machine::machine::load(image, {from.facts.applied, term{1}});
   if (out && out->state_hash() != from.facts.state_hash)
     return make_error(errc::malformed,
-                      "what is in the backup isn't what the node had that gave it.");
+                      "the backup's content doesn't match the state of the node that produced it.");
   return out;
 }
 
@@ -49,7 +49,7 @@ result<membership::nodes_config> nodes_for(const head& from, const machine::mach
                                            const first_node& as) {
   const auto& name = as.cluster_name.empty() ? from.facts.cluster_name : as.cluster_name;
   if (as.name.empty() || as.name.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "a node's name has 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
   // Its level rises again when the node starts, unless an option keeps it there.
   auto versions = membership::this_build;
   versions.feature_level = from.facts.feature_level;

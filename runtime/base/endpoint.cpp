@@ -179,14 +179,30 @@ result<std::string> parse_host(std::string_view text, std::string_view host) {
   if (host.find(':') != std::string_view::npos)
     return refusal(text, "has more than one colon; an IPv6 address is written [::1]:7400.");
   if (!is_host(host))
-    return refusal(text, "names no host: that is a name, an IPv4 address, or an IPv6 address in "
-                         "brackets.");
+    return refusal(text,
+                   "has no valid host: expected a name, an IPv4 address, or an IPv6 address in "
+                   "brackets.");
   return std::string{host};
 }
 
 } // namespace
 
+std::string without_url_scheme(std::string_view text) {
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (text.substr(0, scheme.size()) != scheme)
+      continue;
+    auto address = text.substr(scheme.size());
+    if (!address.empty() && address.back() == '/')
+      address.remove_suffix(1);
+    // An empty address would mean "not set".
+    return std::string{address.empty() ? text : address};
+  }
+  return std::string{text};
+}
+
 result<endpoint> parse_endpoint(std::string_view text) {
+  if (text.find('/') != std::string_view::npos)
+    return refusal(text, "contains a '/'; an address is written host:port.");
   const auto colon = text.rfind(':');
   if (colon == std::string_view::npos || text.back() == ']')
     return refusal(text, "has no port; an address is written host:port.");
@@ -195,7 +211,7 @@ result<endpoint> parse_endpoint(std::string_view text) {
     return host.error();
   const auto port = parse_decimal(text.substr(colon + 1), UINT16_MAX);
   if (!port)
-    return refusal(text, "has no port of 0 to 65535 behind its last colon.");
+    return refusal(text, "has no port of 0 to 65535 after its last colon.");
   return endpoint{std::move(*host), static_cast<std::uint16_t>(*port)};
 }
 

@@ -19,7 +19,7 @@ inline bool is_procedure_name(std::string_view text) noexcept {
 /// The end of a sentence that says so.
 inline std::string procedure_name_rule() {
   return "a name of 1 to " + std::to_string(limits::name_bytes_max)
-         + " letters, digits and punctuation marks of ASCII.";
+         + " ASCII letters, digits and punctuation marks.";
 }
 
 } // namespace quorate::base

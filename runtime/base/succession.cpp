@@ -44,10 +44,10 @@ bool began_with(const fingerprint& cluster, std::uint64_t backup) {
 error two_clusters(const std::string& name, const fingerprint& own, const fingerprint& other) {
   return make_error(
     errc::foreign_cluster,
-    "Both ends' clusters are named " + name + ", but their fingerprints are " + to_string(own)
-      + " and " + to_string(other)
-      + ": each was founded or restored by itself. Keep one of them, and start the nodes of the "
-        "other one on empty storage, with addresses of the first as their seeds.");
+    "Both clusters are named " + name + ", but their fingerprints are " + to_string(own) + " and "
+      + to_string(other)
+      + ": they were bootstrapped or restored separately. Keep one cluster, and start the other "
+        "cluster's nodes on empty storage, with the kept cluster's addresses as seeds.");
 }
 
 } // namespace quorate::base

@@ -11,7 +11,7 @@ namespace {
 
 error lost() {
   return make_error(errc::outcome_unknown,
-                    "The process that handled the call has lost the shard meanwhile.");
+                    "The process that handled the call has since lost the shard.");
 }
 
 std::size_t bytes_of(const request& x) {
@@ -70,9 +70,8 @@ error inbound_calls::refusal_of(const request& what, std::uint64_t now_ms) const
   const bool is_valid = now_ms < valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder);
   if (is_meant && held->second.has_begun && is_valid)
     return {};
-  return make_error(errc::unreachable, "The process that was asked doesn't hold shard "
-                                         + std::to_string(what.number) + " of '" + shards_
-                                         + "' at present.");
+  return make_error(errc::unreachable, "The called process doesn't currently own shard "
+                                         + std::to_string(what.number) + " of '" + shards_ + "'.");
 }
 
 void inbound_calls::refuse(const waiting& x, error why) {
@@ -89,13 +88,13 @@ void inbound_calls::received(caller_id by, wire::call_id id, request what, std::
   const auto round = refused_rounds_.find({by, x.what.number});
   if (round != refused_rounds_.end() && x.what.round <= round->second
       && !mutated(mutant::refused_call_overtaken))
-    return refuse(x, make_error(errc::unreachable, "A call before it was refused."));
+    return refuse(x, make_error(errc::unreachable, "An earlier call was refused."));
   const auto busy = busy_.find({x.what.number, x.what.key});
   if (busy == busy_.end())
     return start(std::move(x), now_ms);
   if (waiting_ >= limits::calls_under_way_max
       || waiting_bytes_ + bytes_of(x.what) > limits::calls_under_way_bytes_max)
-    return refuse(x, make_error(errc::overloaded, "Too many calls wait there for others."));
+    return refuse(x, make_error(errc::overloaded, "Too many calls are queued at the owner."));
   ++waiting_;
   waiting_bytes_ += bytes_of(x.what);
   busy->second.push_back(std::move(x));
@@ -140,7 +139,8 @@ void inbound_calls::start_next(const key_of_shard& key, std::uint64_t now_ms) {
     if (now_ms >= next.until_ms)
       effects_.answers.push_back(
         {next.by,
-         {next.id, {make_error(errc::deadline_exceeded, "Others before it took too long.")}}});
+         {next.id,
+          {make_error(errc::deadline_exceeded, "Earlier calls for the key took too long.")}}});
     else if (auto why = refusal_of(next.what, now_ms); why.code != errc::none)
       refuse(next, std::move(why));
     else

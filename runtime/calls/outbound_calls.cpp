@@ -33,8 +33,9 @@ result<wire::call_id> outbound_calls::start(call_to_shard what, std::uint64_t no
   const auto bytes = bytes_of(what);
   if (calls_.size() >= limits::calls_under_way_max
       || bytes_ + bytes > limits::calls_under_way_bytes_max)
-    return make_error(errc::overloaded, "As many calls to the shards of '" + how_.shards
-                                          + "' are under way as one process may have.");
+    return make_error(errc::overloaded,
+                      "This process has reached its limit of calls in flight to the shards of '"
+                        + how_.shards + "'.");
   const wire::call_id id{next_id_++};
   const auto number = what.number;
   if (what.from)
@@ -107,7 +108,7 @@ void outbound_calls::on_closed(const std::string& address, const error& why, std
     if (mutated(mutant::call_repeated))
       wait_again(each);
     else
-      end(each, unknown("The connection ended before the answer came: " + why.message));
+      end(each, unknown("The connection closed before the reply arrived: " + why.message));
   }
   advance_all(address, now_ms);
 }
@@ -158,9 +159,9 @@ void outbound_calls::advance(std::uint32_t number, lane& x, std::uint64_t now_ms
   if (x.waiting.empty() || !x.has || now_ms < x.not_before_ms)
     return;
   if (x.has->address.empty()) {
-    const auto why = make_error(errc::unreachable, x.has->process + " holds shard "
+    const auto why = make_error(errc::unreachable, x.has->process + " owns shard "
                                                      + std::to_string(number) + " of '"
-                                                     + how_.shards + "', and takes no calls.");
+                                                     + how_.shards + "', but has no call handler.");
     while (!x.waiting.empty())
       end(calls_.find(*x.waiting.begin()), why);
     return;
@@ -255,13 +256,13 @@ std::string outbound_calls::reason_of_wait(const pending& x) const {
   const auto shard = "Shard " + std::to_string(x.what.number) + " of '" + how_.shards + '\'';
   const auto& has = lanes_.at(x.what.number).has;
   if (!x.sent_to.empty())
-    return "No answer came in time.";
+    return "No reply arrived in time.";
   if (!has)
-    return shard + " has no holder at present.";
+    return shard + " currently has no owner.";
   const auto to = connections_.find(has->address);
   if (to != connections_.end() && !to->second.is_open && to->second.failure.code != errc::none)
-    return has->process + ", which holds it, can't be reached: " + to->second.failure.message;
-  return x.refusal.code != errc::none ? x.refusal.message : shard + " was on its way.";
+    return has->process + ", which owns it, is unreachable: " + to->second.failure.message;
+  return x.refusal.code != errc::none ? x.refusal.message : shard + " was moving.";
 }
 
 void outbound_calls::tick(std::uint64_t now_ms) {

@@ -307,16 +307,16 @@ void caller::expire(call_id id, const pending_call& pending) {
   const auto code = sent ? errc::outcome_unknown : errc::deadline_exceeded;
   auto reason = !pending.last_why.empty() ? pending.last_why : opening_.last_why;
   if (doubted_.count(id) != 0)
-    reason = pending.asked + (pending.by.empty() ? "" : ", asked by way of " + pending.by + ',')
-             + " hasn't answered yet.";
+    reason = pending.asked + (pending.by.empty() ? "" : ", contacted through " + pending.by + ',')
+             + " hasn't responded yet.";
   if (reason.empty())
     return finish(id, make_error(code));
   // What the last try says of itself isn't true of those before it.
-  const auto said = sent
-                      ? std::string{"A try got no answer: it may have been proposed, and may take "
-                                    "effect still."}
-                      : std::string{sentence(code)};
-  finish(id, make_error(code, said + " The last try: " + reason));
+  const auto said =
+    sent ? std::
+        string{"An attempt got no response: it may have been proposed, and may still take effect."}
+         : std::string{sentence(code)};
+  finish(id, make_error(code, said + " The last attempt: " + reason));
 }
 
 void caller::tick(std::uint64_t now_ms) {

@@ -81,7 +81,7 @@ answer answer_from(reply_content reply) {
     return std::move(*moved);
   if (auto* err = std::get_if<error>(&reply))
     return std::move(*err);
-  return make_error(errc::malformed, "the node answered something else than was asked.");
+  return make_error(errc::malformed, "the node sent an unexpected response.");
 }
 
 } // namespace quorate::client_side

@@ -202,7 +202,7 @@ void watch_client::tick(std::uint64_t now_ms) {
     auto& watched = found->second;
     if (watched.until_ms != 0 && now_ms >= watched.until_ms) {
       effects_.news.emplace_back(
-        found->first, make_error(errc::deadline_exceeded, "No node has begun the watch in time."));
+        found->first, make_error(errc::deadline_exceeded, "No node started the watch in time."));
       end(found->first);
     } else if (watched.at.empty()) {
       start_attempt(watched, now_ms);

@@ -57,9 +57,8 @@ error disk_space::full_error(const raft::configuration& active, node_id self,
   std::string listed;
   for (const auto& name : names)
     listed += (listed.empty() ? "" : ", ") + name;
-  return make_error(errc::storage_full,
-                    "almost full are the disks of " + listed
-                      + ": what clients write is taken again as soon as there is room.");
+  return make_error(errc::storage_full, "the disks of these nodes are almost full: " + listed
+                                          + ". Writes resume as soon as space is freed.");
 }
 
 void disk_space::handover_tried(bool found, std::uint64_t now_ms,

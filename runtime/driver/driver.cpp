@@ -21,11 +21,11 @@ namespace {
 result<void> validate(const options& from) {
   auto bad = [](const std::string& what) { return make_error(errc::invalid_argument, what); };
   if (from.name.empty() || from.name.size() > limits::name_bytes_max)
-    return bad("a node's name has 1 to 255 bytes.");
+    return bad("a node name must have 1 to 255 bytes.");
   if (from.cluster_name.empty() || from.cluster_name.size() > limits::name_bytes_max)
-    return bad("a cluster's name has 1 to 255 bytes.");
+    return bad("a cluster name must have 1 to 255 bytes.");
   if (from.address.empty() || from.address.size() > limits::name_bytes_max)
-    return bad("a node's address has 1 to 255 bytes.");
+    return bad("a node address must have 1 to 255 bytes.");
   if (from.tick_ms == 0 || from.heartbeat_ms == 0 || from.join_backoff_ms_min == 0
       || from.observe_ms == 0)
     return bad("intervals are at least 1 ms.");
@@ -64,9 +64,9 @@ result<std::unique_ptr<driver>> driver::start(options from, storage::recovered d
   const auto owner = disk.identity ? base::read_marker_name(disk.identity->name)
                                    : base::marker_name{};
   if (disk.identity && disk.identity->name != from.name && owner.plain != from.name)
-    return make_error(errc::storage_id_differs, "this storage belongs to node "
-                                                  + disk.identity->name + ", not to " + from.name
-                                                  + ". Start that one here, or use empty storage.");
+    return make_error(errc::storage_id_differs,
+                      "this storage belongs to node " + disk.identity->name + ", not to "
+                        + from.name + ". Start that node here, or use empty storage.");
   if (from.versions.kind == node_kind::worker && (disk.image != nullptr || !disk.entries.empty()))
     return make_error(
       errc::invalid_argument,
@@ -113,10 +113,9 @@ void driver::restore(storage::recovered disk) {
   if (marker_.name != options_.name) {
     effects_.writes.clear();
     const auto verdict = base::read_marker_name(std::exchange(marker_.name, options_.name)).verdict;
-    return halt(
-      make_error(verdict, "an earlier life of this node was told: " + std::string{sentence(verdict)}
-                            + " What is on this disk never votes again: start the node on "
-                              "empty storage."));
+    return halt(make_error(
+      verdict, "before its last restart this node was told: " + std::string{sentence(verdict)}
+                 + " This storage can never vote again: start the node on empty storage."));
   }
   if (!marker_.id || (disk.image == nullptr && disk.entries.empty()))
     return;
@@ -152,10 +151,10 @@ void driver::check_own_row() {
   if (row == nullptr)
     return;
   if (row->lost && !mutated(mutant::lost_storage_votes))
-    return halt_for_good(make_error(
-      errc::storage_lost, "another node has come with an empty disk under the name " + row->name
-                            + ", and what is on this disk never votes again. Start on empty "
-                              "storage to join anew."));
+    return halt_for_good(
+      make_error(errc::storage_lost,
+                 "another node with an empty disk has taken over the name " + row->name
+                   + ", so this storage can never vote again. Start on empty storage to rejoin."));
   const auto level = nodes.feature_level();
   if (nodes.role_of(marker_.id) != node_role::outsider && level > options_.versions.feature_level)
     halt(membership::below_level(level, options_.versions.feature_level));
@@ -372,10 +371,10 @@ void driver::on(const std::string&, storage_in_use& m) {
     return;
   halt_for_good(make_error(
     errc::storage_in_use,
-    "boot " + std::to_string(m.other.counter) + " of this node's storage speaks at "
+    "boot " + std::to_string(m.other.counter) + " of this node's storage is running at "
       + m.other_address + ", and this is boot " + std::to_string(m.to.counter)
-      + ": two processes run on copies of one disk, or this one was rolled back. Start this node "
-        "on empty storage."));
+      + ": two processes run on copies of one disk, or this disk was rolled back. Start this "
+        "node on empty storage."));
 }
 
 } // namespace quorate::driver

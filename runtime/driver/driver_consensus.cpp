@@ -352,7 +352,7 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   replica_.reset();
   archive_work_.reset();
   archive_.end();
-  watches_.end_all(make_error(errc::no_leader, "This node has no log any more."));
+  watches_.end_all(make_error(errc::no_leader, "This node no longer has a log."));
   auto batch = next_write();
   batch.drop_log = floor_;
   batch.state = kept_state_;

@@ -26,8 +26,8 @@ constexpr std::uint64_t seeds_asked_every_ms = 10'000;
 
 /// To a node whose cluster was recovered without it.
 constexpr const char* what_to_do =
-  " was recovered from another disk. What is on this one is of the past: start the node with an "
-  "empty directory to join anew (docs/recovery.md).";
+  " was recovered from another disk. This storage is obsolete: start the node with an empty "
+  "directory to rejoin (docs/recovery.md).";
 
 } // namespace
 
@@ -252,9 +252,10 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
                    "a majority of this node's cluster was lost, and " + name + what_to_do));
   } else if (refused && replica_ == nullptr
              && !base::is_recovered_from(marker_.cluster, other.cluster)) {
-    halt(make_error(errc::foreign_cluster, name + " isn't the one that this node belongs to, "
-                                             + to_string(marker_.cluster)
-                                             + ". Give it seeds of that one, or empty storage."));
+    halt(make_error(errc::foreign_cluster,
+                    name + " isn't the cluster that this node belongs to, "
+                      + to_string(marker_.cluster)
+                      + ". Give the node seeds of its own cluster, or empty storage."));
   } else if (refused) {
     outsider_.search().on_silence(); // Others are asked next.
   }

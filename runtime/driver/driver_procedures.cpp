@@ -268,9 +268,9 @@ error driver::unknown_procedure(const std::string& name) const {
       others += (others.empty() ? "" : ", ") + row->name;
   }
   return make_error(errc::unknown_procedure,
-                    options_.name + " leads, and has no procedure " + name + ". "
-                      + (others.empty() ? "No other member or learner has said that it has it."
-                                        : "These have it: " + others + '.'));
+                    options_.name + " is the leader, and has no procedure " + name + ". "
+                      + (others.empty() ? "No other member or learner reports having it."
+                                        : "These nodes have it: " + others + '.'));
 }
 
 } // namespace quorate::driver

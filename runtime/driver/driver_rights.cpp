@@ -28,11 +28,11 @@ void driver::change_rights(request_token token, rights::session_change what, con
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
 error driver::refusal_to_enable() const {
   if (const auto code = replica_->state.rights().refusal_to_enable(); code != errc::none)
-    return make_error(code, "Rights are switched on when there is a user root with the role root.");
+    return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
     if (membership::known_level(row.versions) < rights::feature_level)
       return make_error(errc::feature_level_too_low,
-                        row.name + " runs a build that knows no rights: upgrade or remove it.");
+                        row.name + " runs a build without auth support: upgrade or remove it.");
   return options_.has_plain_port ? refusal_without_tls() : error{};
 }
 

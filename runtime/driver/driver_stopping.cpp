@@ -93,7 +93,7 @@ result<node_id> driver::successor(node_id wanted) const {
       return id;
   return make_error(errc::no_successor,
                     (wanted ? row->name + " hasn't" : std::string{"No other member has"})
-                      + " answered for an election timeout.");
+                      + " responded for an election timeout.");
 }
 
 /// With every turn of the node. One that succeeded ended with the leadership (`fail_callers`).

@@ -109,8 +109,8 @@ error driver::below_level(std::uint16_t needed, const char* what) const {
     errc::feature_level_too_low,
     std::string{what} + " need feature level " + std::to_string(needed)
       + ", and the cluster is at level " + std::to_string(nodes.feature_level()) + ": "
-      + (behind.empty() ? "it rises as soon as the present change of members is done."
-                        : "it rises when these run a newer build, and without a lower "
+      + (behind.empty() ? "the level rises as soon as the current membership change completes."
+                        : "the level rises when these nodes run a newer build, without a lower "
                           "--feature-level: "
                             + behind + '.'));
 }

@@ -92,7 +92,7 @@ void driver::end_isolated_watches() {
   const auto silent_ms = now_ms_ - std::max(led_ms_, leader_heard_.at_ms);
   if (silent_ms > isolated_timeouts * election_timeout_ms()
       && !mutated(mutant::watch_survives_isolation))
-    watches_.end_all(make_error(errc::no_leader, "This node hasn't heard a leader for "
+    watches_.end_all(make_error(errc::no_leader, "This node hasn't heard from a leader for "
                                                    + std::to_string(silent_ms) + " ms."));
   if (now_ms_ - marked_ms_ >= mark_every_ms) {
     marked_ms_ = now_ms_;

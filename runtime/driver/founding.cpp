@@ -32,13 +32,14 @@ bool founding::asked_by(const std::string& address) {
 founding::verdict founding::on_answer(const std::string& from, const discover_reply& answer) {
   if (answer.cluster)
     return {decision::give_up,
-            make_error(errc::peer_has_cluster, from + " belongs to cluster " + answer.cluster_name
-                                                 + " (" + to_string(answer.cluster)
-                                                 + "): join that one, or take it off the seeds.")};
+            make_error(errc::peer_has_cluster,
+                       from + " belongs to cluster " + answer.cluster_name + " ("
+                         + to_string(answer.cluster)
+                         + "): join that cluster, or remove the node from the seeds.")};
   if (!answer.cluster_name.empty() && from < address_)
-    return {decision::give_up,
-            make_error(errc::peer_has_cluster, from + " is founding cluster " + answer.cluster_name
-                                                 + " at this moment, and this node joins it.")};
+    return {decision::give_up, make_error(errc::peer_has_cluster,
+                                          from + " is bootstrapping cluster " + answer.cluster_name
+                                            + " right now, and this node joins it.")};
   unanswered_.erase(std::remove(unanswered_.begin(), unanswered_.end(), from), unanswered_.end());
   return {unanswered_.empty() ? decision::found : decision::wait, {}};
 }

@@ -15,9 +15,9 @@ result<void> image_copy::begin(kv::image_id id, std::uint64_t now_ms) {
   if (id == id_)
     return {};
   if (id == gone_)
-    return make_error(errc::deadline_exceeded, "Nobody wants that image any more.");
+    return make_error(errc::deadline_exceeded, "The snapshot download was abandoned.");
   if (id_ && now_ms - asked_ms_ < patience_ms)
-    return make_error(errc::overloaded, "Somebody else copies the state of this node.");
+    return make_error(errc::overloaded, "Another client is downloading this node's state.");
   release(id_);
   id_ = id;
   asked_ms_ = now_ms;
@@ -32,7 +32,7 @@ void image_copy::release(kv::image_id which) {
 result<kv::image_part> image_copy::part(const kv::image_request& request, std::uint64_t now_ms) {
   if (!id_ || request.id != id_) {
     gone_ = request.id;
-    return make_error(errc::deadline_exceeded, "This node doesn't have that image any more.");
+    return make_error(errc::deadline_exceeded, "This node no longer has that snapshot.");
   }
   asked_ms_ = now_ms;
   kv::image_part out;

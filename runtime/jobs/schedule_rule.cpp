@@ -83,8 +83,8 @@ result<void> read_field(Bits& to, const field& of, std::string_view text) {
   for (const auto part : split(text, ','))
     if (!add_part(to, of, part))
       return make_error(errc::invalid_argument,
-                        "'" + std::string{text} + "' is no " + std::string{of.name}
-                          + " for cron: it takes " + std::to_string(of.lowest) + " to "
+                        "'" + std::string{text} + "' isn't a valid cron " + std::string{of.name}
+                          + ": expected " + std::to_string(of.lowest) + " to "
                           + std::to_string(of.highest) + ", *, ranges, steps and lists.");
   return {};
 }
@@ -101,32 +101,46 @@ result<schedule_rule> schedule_rule::parse(std::string_view text, const zone_sou
     if (!interval)
       return interval.error();
     if (*interval < interval_min)
-      return make_error(errc::invalid_argument, "A schedule has a turn each second at most.");
+      return make_error(errc::invalid_argument,
+                        "A schedule's interval must be at least one second.");
     out.interval_ms_ = static_cast<std::uint64_t>(interval->count());
     return out;
   }
   if (kind != "cron")
-    return make_error(errc::invalid_argument,
-                      "A schedule is 'every TIME' or 'cron MINUTE HOUR DAY MONTH WEEKDAY [ZONE]', "
-                      "and not '"
-                        + std::string{text} + "'.");
+    return make_error(
+      errc::invalid_argument,
+      "A schedule must be 'every TIME' or 'cron MINUTE HOUR DAY MONTH WEEKDAY [ZONE]', "
+      "not '"
+        + std::string{text} + "'.");
   auto fields = parse_cron(rest, zones);
   if (!fields)
     return fields.error();
   out.cron_ = std::move(*fields);
   if (!out.next_after(0))
-    return make_error(errc::invalid_argument, "No day is ever as that schedule wants it.");
+    return make_error(errc::invalid_argument, "No date ever matches this schedule.");
   return out;
+}
+
+std::string schedule_rule::portable_text(std::string_view text) {
+  constexpr std::string_view every = "every ";
+  if (text.substr(0, every.size()) != every)
+    return std::string{text};
+  const auto typed = text.substr(every.size());
+  const auto interval = parse_duration(typed);
+  const auto unit = typed.find_first_not_of("0123456789");
+  const bool is_plain = typed.find_first_of("0123456789", unit) == std::string_view::npos;
+  return !interval || is_plain ? std::string{text} : std::string{every} + duration_text(*interval);
 }
 
 result<schedule_rule::cron_fields> schedule_rule::parse_cron(std::string_view text,
                                                              const zone_source& zones) {
   const auto words = split(text, ' ');
   if (words.size() < 5 || words.size() > 6)
-    return make_error(errc::invalid_argument,
-                      "cron has five fields, MINUTE HOUR DAY MONTH WEEKDAY, and a time zone behind "
-                      "them; here are "
-                        + std::to_string(words.size()) + '.');
+    return make_error(
+      errc::invalid_argument,
+      "cron needs five fields, MINUTE HOUR DAY MONTH WEEKDAY, and an optional time zone; "
+      "the number given is "
+        + std::to_string(words.size()) + '.');
   cron_fields out;
   std::bitset<8> weekdays; // 7 is Sunday, too.
   for (const auto& done :
@@ -146,9 +160,8 @@ result<schedule_rule::cron_fields> schedule_rule::parse_cron(std::string_view te
   const std::string zone{words.size() == 6 ? words[5] : "UTC"};
   out.zone = zone == "UTC" ? std::make_shared<const time_zone>() : zones(zone);
   if (out.zone == nullptr)
-    return make_error(errc::invalid_argument, "This machine knows no time zone '" + zone
-                                                + "'; names are like "
-                                                  "Europe/Berlin.");
+    return make_error(errc::invalid_argument, "This machine doesn't know the time zone '" + zone
+                                                + "'; use a name such as Europe/Berlin.");
   return out;
 }
 

@@ -34,6 +34,10 @@ public:
   /// Errors: `invalid_argument`, with what is wrong.
   static result<schedule_rule> parse(std::string_view text, const zone_source& zones);
 
+  /// The text to store for a valid rule: `every 1m30s` becomes `every 90s`, which workers of 0.3.0
+  /// can read.
+  static std::string portable_text(std::string_view text);
+
   /// The first turn behind that time, in milliseconds since 1970. None: there is none any more.
   std::optional<std::uint64_t> next_after(std::uint64_t ms) const;
   /// The last turn at or before `now_ms`, counted on from `due_ms`, which is one: the others were

@@ -45,8 +45,8 @@ bool stands_before(ordering by, const Content& a, const Content& b) {
 }
 
 inline error too_long_to_sort() {
-  return make_error(errc::answer_too_long, "a range in an order other than that of its keys has to "
-                                           "fit into one answer: set a limit.");
+  return make_error(errc::answer_too_long,
+                    "a range that isn't sorted by key must fit into one response: set a limit.");
 }
 
 } // namespace quorate::kv

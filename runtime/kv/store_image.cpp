@@ -261,7 +261,7 @@ bool store::load_with_history(base::decoder& in, bool with_archive) {
     if (!state.now.lease)
       continue;
     if (leases_.find(state.now.lease) == nullptr)
-      return in.fail("a key hangs on a lease that isn't there");
+      return in.fail("a key is attached to a lease that doesn't exist");
     leases_.attach(state.now.lease, key);
   }
   for (const auto& [key, state] : gone_)

@@ -141,10 +141,10 @@ result<void> store::check_revision(revision at) const {
   const auto first = at < kept_from() ? kept_from() : compacted_;
   auto reason = make_error(
     gone ? errc::compacted : errc::future_revision,
-    gone ? "history begins with revision " + std::to_string(first.value) + ", and revision "
-             + std::to_string(at.value) + " was asked for."
+    gone ? "history starts at revision " + std::to_string(first.value) + ", and revision "
+             + std::to_string(at.value) + " was requested."
          : "the store is at revision " + std::to_string(current_.value) + ", and revision "
-             + std::to_string(at.value) + " was asked for.");
+             + std::to_string(at.value) + " was requested.");
   reason.at = gone ? first : current_;
   return reason;
 }
@@ -217,8 +217,9 @@ result<range_result> store::sorted(const range_query& query, std::size_t bytes_m
     return out.count <= limits::keys_per_change_max;
   });
   if (out.count > limits::keys_per_change_max)
-    return make_error(errc::too_many_keys, "at most " + std::to_string(limits::keys_per_change_max)
-                                             + " keys are put in an order other than their own.");
+    return make_error(errc::too_many_keys,
+                      "at most " + std::to_string(limits::keys_per_change_max)
+                        + " keys can be sorted by something other than the key.");
   std::stable_sort(all.begin(), all.end(), [&](const found_key& a, const found_key& b) {
     return query.descending ? stands_before(query.by, *b.has, *a.has)
                             : stands_before(query.by, *a.has, *b.has);

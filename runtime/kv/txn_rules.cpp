@@ -77,7 +77,7 @@ private:
     constexpr std::size_t shown_max = 100;
     return make_error(errc::duplicate_key, "the transaction changes the key "
                                              + std::string{key.substr(0, shown_max)}
-                                             + " twice; it may do so once.");
+                                             + " twice; a key may be changed only once.");
   }
 
   std::size_t step_ = 0;
@@ -96,9 +96,10 @@ result<void> check_range(const key_range& x) {
 
 result<void> check_step(const put_step& x) {
   if (x.keep_value && !x.value.empty())
-    return make_error(errc::invalid_argument, "A put that keeps the value brings none.");
+    return make_error(errc::invalid_argument,
+                      "A put that keeps the value must not contain a value.");
   if (x.keep_lease && x.lease)
-    return make_error(errc::invalid_argument, "A put that keeps the lease brings none.");
+    return make_error(errc::invalid_argument, "A put that keeps the lease must not name a lease.");
   auto key = check_key(x.key);
   return key ? check_value(x.value.view()) : key;
 }
@@ -135,7 +136,7 @@ bool is_simple(const txn& transaction) {
 result<void> check_shape(const txn& transaction) {
   const auto count = transaction.blocks.size();
   if (count == 0)
-    return make_error(errc::invalid_argument, "A transaction has a block at least.");
+    return make_error(errc::invalid_argument, "A transaction needs at least one block.");
   std::vector<bool> named(count, false);
   std::vector<std::size_t> used(count, 0); ///< Steps of the blocks around, and of this one.
   named[0] = true;
@@ -154,9 +155,10 @@ result<void> check_shape(const txn& transaction) {
       for (const auto& step : *branch)
         if (const auto* inner = std::get_if<block_step>(&step)) {
           if (inner->block <= i || inner->block >= count || named[inner->block])
-            return make_error(errc::invalid_argument,
-                              "A step names a block that isn't behind its own, or that another one "
-                              "names.");
+            return make_error(
+              errc::invalid_argument,
+              "A step names a block that doesn't follow its own block, or that another step "
+              "names.");
           named[inner->block] = true;
           used[inner->block] = used[i];
         }

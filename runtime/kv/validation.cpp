@@ -31,12 +31,12 @@ result<void> check_precondition(const precondition& pre) {
   case condition::matches:
     return {};
   }
-  return make_error(errc::invalid_argument, "There is no such kind of precondition.");
+  return make_error(errc::invalid_argument, "Unknown kind of precondition.");
 }
 
 result<void> check_level(consistency level) {
   if (level != consistency::linearizable && level != consistency::local)
-    return make_error(errc::invalid_argument, "There is no such kind of consistency.");
+    return make_error(errc::invalid_argument, "Unknown consistency level.");
   return {};
 }
 
@@ -92,7 +92,7 @@ result<void> check(const txn& x) {
 
 result<void> check(const compaction& x) {
   if (!x.to)
-    return make_error(errc::invalid_argument, "History is compacted up to a revision.");
+    return make_error(errc::invalid_argument, "A compaction needs a revision.");
   return {};
 }
 
@@ -102,11 +102,11 @@ result<void> check(const history_limit&) {
 
 result<void> check(const lease_grant& x) {
   if (!x.lease)
-    return make_error(errc::invalid_argument, "A lease has an id.");
+    return make_error(errc::invalid_argument, "A lease needs an id.");
   if (x.ttl_ms > limits::lease_ttl_ms_max)
-    return make_error(errc::invalid_argument, "A lease lives for "
+    return make_error(errc::invalid_argument, "A lease's TTL is limited to "
                                                 + std::to_string(limits::lease_ttl_ms_max / 1'000)
-                                                + " seconds at most.");
+                                                + " seconds.");
   return {};
 }
 
@@ -150,8 +150,7 @@ result<void> check(const change_request& x, command* read = nullptr) {
 
 result<void> check(const keep_alive_request& x) {
   if (x.leases.size() > limits::leases_kept_at_once_max)
-    return make_error(errc::invalid_argument,
-                      "These are more leases than one request keeps alive.");
+    return make_error(errc::invalid_argument, "The keep-alive request names too many leases.");
   return {};
 }
 
@@ -237,16 +236,16 @@ result<void> check_rights_change(const rights::change& what) {
   const bool has_role = is >= verb::grant_role && is <= verb::revoke_keys;
   if ((has_user && what.user.empty()) || (has_role && what.role.empty())
       || std::max({what.user.size(), what.role.size(), what.hash.size()}) > limits::name_bytes_max)
-    return bad("Users and roles have names of 1 to " + std::to_string(limits::name_bytes_max)
+    return bad("User and role names must have 1 to " + std::to_string(limits::name_bytes_max)
                + " bytes.");
   const auto& keys = what.permission.keys;
   if (std::max(keys.from.size(), keys.to.size()) > limits::permission_key_bytes_max)
     return too_large(errc::key_too_large, "key of a permission",
                      std::max(keys.from.size(), keys.to.size()), limits::permission_key_bytes_max);
   if (is_empty(keys))
-    return bad("The range of a permission ends behind its first key.");
+    return bad("The end of a permission's range must come after its first key.");
   if (what.ttl_ms > limits::token_ttl_ms_max || (is == verb::keep_token && what.hash.empty()))
-    return bad("A token has a hash, and lives for 30 days at most without being used.");
+    return bad("A token needs a hash, and a TTL of at most 30 days.");
   return {};
 }
 

@@ -48,7 +48,7 @@ void watches::begin(watcher_id watcher, watch_begin request, const store& at) {
     return;
   if (count_ >= limits::watches_max)
     return refuse(watcher, id,
-                  make_error(errc::overloaded, "The node has as many watches as it takes."));
+                  make_error(errc::overloaded, "The node has reached its limit of watches."));
   if (request.from < at.events_kept_from())
     return refuse(watcher, id, make_error(errc::compacted), at.events_kept_from());
   auto& watched = holder.all[id];
@@ -73,7 +73,7 @@ watches::watcher& watches::holder_of(watcher_id watcher) {
 bool watches::is_free(watcher& holder, watch_id id) {
   if (holder.all.count(id) == 0 && holder.awaited.count(id) == 0)
     return true;
-  refuse(holder.id, id, make_error(errc::invalid_argument, "There is a watch of this id."));
+  refuse(holder.id, id, make_error(errc::invalid_argument, "A watch with this id already exists."));
   return false;
 }
 

@@ -159,9 +159,9 @@ error lack_of_memory(const machine& of, const shared_bytes& command, std::uint64
   const auto puts = content ? puts_in(std::move(*content)) : std::nullopt;
   if (!puts || is_taken_above(limit, taken - limit, of.store(), *puts))
     return {};
-  return make_error(errc::memory_full, "the data takes " + std::to_string(taken)
-                                         + " bytes of memory and may take " + std::to_string(limit)
-                                         + '.');
+  return make_error(errc::memory_full, "the data uses " + std::to_string(taken)
+                                         + " bytes of memory, and the limit is "
+                                         + std::to_string(limit) + '.');
 }
 
 std::uint64_t own_keys_reserve(std::uint64_t limit) noexcept {

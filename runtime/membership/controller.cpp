@@ -157,7 +157,9 @@ void controller::on(const controller_tick& event, outputs& out) {
     hand_over_failed_ = true;
     if (!intents_.empty())
       refuse(intents_.front().request,
-             make_error(errc::no_successor, "nobody took over in time; the change goes on."), out);
+             make_error(errc::no_successor,
+                        "no member took over leadership in time; the change continues."),
+             out);
   }
   advance(out);
 }

@@ -182,7 +182,7 @@ std::string controller::under_way() const {
     return std::string{to_string(in_flight_->change.op.event)} + " is in flight, to version "
            + std::to_string(in_flight_->change.version().value);
   if (hand_over_until_ms_)
-    return "leadership is being handed over";
+    return "leadership is being transferred";
   return {};
 }
 
@@ -196,11 +196,11 @@ ops::question_reply controller::answer_to(const ops::explain_request& what) cons
 /// Why the intent at this place of the queue isn't proposed.
 std::string controller::waits_for(std::size_t place) const {
   if (place != 0)
-    return "the intents before it";
+    return "earlier requests";
   if (auto first = under_way(); !first.empty())
     return first;
   if (config_.joint())
-    return "a joint change is left first";
+    return "a joint change must complete first";
   if (judge_intent(config_, seen_, intents_[place].request).held)
     return ignorance_text(config_, seen_);
   return "the next tick";
@@ -226,7 +226,7 @@ ops::question_reply controller::answer_to(const ops::dry_run_request& question) 
   auto preview = std::move(told).value();
   auto first = under_way();
   if (first.empty() && !intents_.empty())
-    first = "the intents before it";
+    first = "earlier requests";
   // It is judged by the config as it is, which may be another one when its turn comes.
   if (!first.empty())
     preview.waits_for = preview.waits_for.empty()
@@ -240,7 +240,7 @@ ops::question_reply controller::answer_to(const ops::op_request& question) const
   op_report out;
   out.op = question.op;
   if (!question.op)
-    return ops::op_reply{make_error(errc::invalid_argument, "an op id isn't zero."), {}};
+    return ops::op_reply{make_error(errc::invalid_argument, "an op id must not be zero."), {}};
   const auto pend = [&out](lifecycle_event event, std::string waits_for) {
     out.state = op_state::pending;
     out.event = event;

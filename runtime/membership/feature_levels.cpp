@@ -64,7 +64,7 @@ error below_level(std::uint16_t cluster, std::uint16_t own) {
   return make_error(errc::feature_level_too_low,
                     this_build.feature_level >= cluster
                       ? first + "node was started with --feature-level " + last
-                          + ": leave that out, as no cluster goes back to a lower level."
+                          + ": remove that option, because a cluster's level never decreases."
                       : first + "build only knows level " + last
                           + ": start a build that is as new as the others.");
 }

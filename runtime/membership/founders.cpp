@@ -142,7 +142,7 @@ result<void> founders::force() {
   if (2 * there <= wants_.nodes.size())
     return make_error(errc::initial_nodes_missing,
                       std::to_string(there) + " of " + std::to_string(wants_.nodes.size())
-                        + " initial nodes are there, and a majority is needed. " + silence());
+                        + " initial nodes are reachable, and a majority is needed. " + silence());
   forced_ = true;
   proceed();
   return {};

@@ -124,10 +124,9 @@ error founders::difference(const contact& other) const {
   if (!(theirs.nodes == wants_.nodes))
     return differs("was started with --initial-nodes " + text_of(theirs.nodes)
                    + ", and this node with " + text_of(wants_.nodes)
-                   + ": no cluster is founded before all have the same.");
+                   + ": the bootstrap waits until all lists are equal.");
   return differs(
-    "was started with another --initial-policy: no cluster is founded before all have the "
-    "same.");
+    "was started with another --initial-policy: the bootstrap waits until all policies are equal.");
 }
 
 std::vector<initial_node> founders::missing() const {
@@ -144,7 +143,7 @@ std::string founders::silence() const {
   const auto silent = missing();
   return silent.empty()
            ? std::string{}
-           : text_of(silent) + (silent.size() > 1 ? " haven't answered." : " hasn't answered.");
+           : text_of(silent) + (silent.size() > 1 ? " haven't responded." : " hasn't responded.");
 }
 
 error founders::waits_for() const {
@@ -153,8 +152,8 @@ error founders::waits_for() const {
   if (!has_list())
     return make_error(
       errc::initial_nodes_differ,
-      "This node has agreed to found a cluster with others of --initial-nodes: start it "
-      "with that list, or in an empty directory.");
+      "This node has agreed to bootstrap a cluster with the other --initial-nodes: start it with "
+      "that list, or in an empty directory.");
   for (const auto& [name, other] : contacts_)
     if (names(name) && other.word.cluster)
       return {}; // This node registers there.
@@ -162,10 +161,10 @@ error founders::waits_for() const {
     if (!other.word.cluster)
       if (auto reason = difference(other); reason.code != errc::none)
         return reason;
-  const auto all = names_of(wants_.nodes) + " found the cluster together. ";
+  const auto all = names_of(wants_.nodes) + " bootstrap the cluster together. ";
   if (const auto reason = silence(); !reason.empty())
     return make_error(errc::initial_nodes_missing, all + reason);
-  return make_error(errc::initial_nodes_missing, all + "They are about to.");
+  return make_error(errc::initial_nodes_missing, all + "The bootstrap is in progress.");
 }
 
 } // namespace quorate::membership

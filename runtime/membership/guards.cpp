@@ -266,12 +266,12 @@ error refusal(errc code, const move& subject, const guard_context& context) {
   std::string text = name_of(context, subject.id) + " is " + std::string{to_string(subject.from)}
                      + "; " + std::string{to_string(context.op->event)} + " to "
                      + std::string{to_string(subject.to)}
-                     + " was asked: " + std::string{sentence(code)};
+                     + " was requested: " + std::string{sentence(code)};
   const auto legal = legal_events(subject.from, context.op->by, context.table);
   text += " Legal there: " + (legal.empty() ? "nothing" : legal) + '.';
   if (context.op->event == lifecycle_event::re_register && code == errc::no_live_quorum)
-    text += " The disk that it lost is missing in the quorum: bring the other members back, or see "
-            "`quorate recover` if their disks are gone for good.";
+    text += " Its lost disk is missing from the quorum: bring the other members back, or see "
+            "`quorate recover` if their disks are permanently lost.";
   return make_error(code, std::move(text));
 }
 
@@ -336,7 +336,7 @@ result<void> check_moves(const guard_context& context) {
     return make_error(errc::transition_in_flight,
                       "a joint change is in progress at version "
                         + std::to_string(context.config->version().value)
-                        + "; it is left before anything else changes.");
+                        + "; it must complete before the next change.");
   constexpr std::size_t few = 8;
   auto asked = context;
   std::optional<row_index> index;

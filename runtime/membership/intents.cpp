@@ -116,7 +116,7 @@ reconfigure_reply answer_again(const nodes_config& config, const transition& bef
       return {make_error(errc::op_superseded,
                          "this was done at version " + std::to_string(before.version.value)
                            + ", and version " + std::to_string(later.version.value)
-                           + " has moved on from it; ask anew with another op id."),
+                           + " has superseded it; retry with a new op id."),
               false, before.version};
   }
   return {{}, false, before.version};

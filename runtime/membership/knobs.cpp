@@ -33,14 +33,14 @@ namespace {
 
 result<void> validate_target(const membership_policy& policy) {
   if (policy.target_members < 1 || policy.target_members > limits::members_max)
-    return make_error(errc::target_out_of_range, "a target is 1 to 9, and "
+    return make_error(errc::target_out_of_range, "the target must be 1 to 9, but "
                                                    + std::to_string(policy.target_members)
-                                                   + " was asked.");
+                                                   + " was requested.");
   if (policy.target_members % 2 == 0 && !policy.allow_even)
     return make_error(errc::target_even, "a target of " + std::to_string(policy.target_members)
                                            + " tolerates no more failures than "
                                            + std::to_string(policy.target_members - 1)
-                                           + "; allow even targets if you mean it.");
+                                           + "; allow even targets if this is intended.");
   return {};
 }
 
@@ -58,9 +58,10 @@ result<void> validate_knobs(const membership_policy& policy) {
     const auto most = row.member == "min_members" ? policy.target_members : row.most;
     if (!valid || row.member == "target_members" || (value >= row.least && value <= most))
       return;
-    valid = make_error(errc::policy_out_of_range,
-                       std::string{row.member} + " is " + std::to_string(row.least) + " to "
-                         + std::to_string(most) + ", and " + std::to_string(value) + " was asked.");
+    valid = make_error(errc::policy_out_of_range, std::string{row.member} + " must be "
+                                                    + std::to_string(row.least) + " to "
+                                                    + std::to_string(most) + ", but "
+                                                    + std::to_string(value) + " was requested.");
   });
   return valid;
 }

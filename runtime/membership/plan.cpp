@@ -62,7 +62,8 @@ result<void> check_known(const nodes_config& config, node_id id) {
   case position::standby_leaving:
   case position::removed_leaving:
     return make_error(errc::transition_in_flight,
-                      to_string(id) + " is leaving in a joint change; wait until that is left.");
+                      to_string(id)
+                        + " is leaving in a joint change; wait until that change completes.");
   default:
     return {};
   }
@@ -233,7 +234,7 @@ result<plan> make_plan(const nodes_config& config, const proposal& want, const o
     return plan_moves(config, want, seen);
   default: // These events have functions of their own, so nobody asks a running cluster for them.
     return make_error(errc::illegal_transition,
-                      std::string{to_string(want.event)} + " can't be asked of a cluster.");
+                      std::string{to_string(want.event)} + " can't be requested of a cluster.");
   }
 }
 
@@ -257,7 +258,7 @@ result<delta> make_provision(const cluster_identity& identity, const std::vector
   if (auto valid = validate(policy); !valid)
     return valid.error();
   if (identity.name.empty() || identity.name.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "a cluster's name has 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "a cluster name must have 1 to 255 bytes.");
   std::uint16_t level = UINT16_MAX;
   for (const auto& each : all)
     level = std::min(level, known_level(each.versions));

@@ -31,9 +31,9 @@ node_record registered_row(const nodes_config& config, const register_request& r
 
 result<void> check_request(const register_request& request) {
   if (request.name.empty() || request.name.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "a node's name has 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
   if (request.address.size() > limits::name_bytes_max)
-    return make_error(errc::invalid_argument, "a node's address has at most 255 bytes.");
+    return make_error(errc::invalid_argument, "a node address is limited to 255 bytes.");
   if (!request.storage)
     return make_error(errc::invalid_argument, "a node registers with a storage id.");
   return {};
@@ -49,8 +49,7 @@ result<void> check_last_row(const nodes_config& config, const operation& op,
   if (config.rows().size() + rows.size() > limits::nodes_max)
     return make_error(errc::too_many_nodes,
                       "the cluster has " + number_text(limits::nodes_max)
-                        + " nodes, which is as many as it takes; remove those that are gone for "
-                          "good.");
+                        + " nodes, which is the limit; remove nodes that are permanently gone.");
   const std::vector<move> moves{{rows.back().id, position::unknown, position_of(rows.back())}};
   auto context = context_of(config, moves, op);
   const std::vector<node_record> alone{rows.back()};
@@ -60,9 +59,9 @@ result<void> check_last_row(const nodes_config& config, const operation& op,
     return legal;
   // Storage that isn't fresh and has no row is a removed node's: it never votes again, under no id.
   if (request.cluster)
-    return make_error(errc::node_removed, "the storage of " + request.name
-                                            + " is of a node that was removed; start on empty "
-                                              "storage to join anew.");
+    return make_error(errc::node_removed,
+                      "the storage of " + request.name
+                        + " belongs to a removed node; start on empty storage to rejoin.");
   return {};
 }
 
@@ -93,7 +92,7 @@ node_record returning_row(const nodes_config& config, const register_request& re
 result<void> check_not_joint(const nodes_config& config) {
   if (!config.joint())
     return {};
-  return make_error(errc::transition_in_flight, "a joint change is left first.");
+  return make_error(errc::transition_in_flight, "a joint change must complete first.");
 }
 
 } // namespace

@@ -29,7 +29,7 @@ bool is_utf16(std::string_view text) {
 
 result<file_line> parse_line(std::string_view line, std::size_t number) {
   if (line.front() == '[')
-    return refusal("a section; options stand in none, each in a line name = value.");
+    return refusal("sections aren't supported; write each option as a line name = value.");
   const auto sign = line.find('=');
   if (sign == std::string_view::npos)
     return refusal(in_quotes(line) + " has no '='; an option is written name = value.");
@@ -76,10 +76,10 @@ result<std::string> read_options_file(const std::string& path) {
   if (in)
     in.read(content.data(), static_cast<std::streamsize>(content.size()));
   if (!in.is_open() || in.bad() || (in.fail() && !in.eof()))
-    return refusal("The file of options " + in_quotes(path) + " can't be read.");
+    return refusal("The configuration file " + in_quotes(path) + " can't be read.");
   content.resize(static_cast<std::size_t>(in.gcount()));
   if (content.size() > limits::options_file_bytes_max)
-    return refusal("The file of options " + in_quotes(path) + " is longer than 1 MiB.");
+    return refusal("The configuration file " + in_quotes(path) + " is longer than 1 MiB.");
   return content;
 }
 

@@ -33,7 +33,7 @@ result<void> turn_knob(policy_change& change, std::string_view text) {
   const auto sign = text.find('=');
   if (sign == std::string_view::npos)
     return make_error(errc::invalid_argument,
-                      in_quotes(text) + " has no '='; a knob is written knob=value.");
+                      in_quotes(text) + " has no '='; write setting=value.");
   return turn(change, trimmed(text.substr(0, sign)), trimmed(text.substr(sign + 1)));
 }
 
@@ -64,8 +64,8 @@ result<void> check_founding(const node_options& options, const naming& called) {
   if (nodes.empty())
     return options.initial_policy.empty()
              ? result<void>{}
-             : disagreement(called("initial-policy") + " is for clusters that " + list
-                            + " founds.");
+             : disagreement(called("initial-policy") + " applies only to a cluster that " + list
+                            + " bootstraps.");
   for (auto i = nodes.begin(); i != nodes.end(); ++i)
     for (auto other = nodes.begin(); other != i; ++other)
       if (i->name == other->name || i->address == other->address)
@@ -73,7 +73,7 @@ result<void> check_founding(const node_options& options, const naming& called) {
                             + in_quotes(i->name == other->name ? i->name : i->address) + " twice.");
   if (std::none_of(nodes.begin(), nodes.end(),
                    [&](const auto& node) { return node.name == options.name; }))
-    return disagreement(list + " doesn't have " + in_quotes(options.name)
+    return disagreement(list + " doesn't contain " + in_quotes(options.name)
                         + ", the name of this node.");
   if (options.parked)
     return disagreement(called("parked") + " and " + list

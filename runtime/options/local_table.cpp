@@ -28,8 +28,8 @@ local_rows all_local_rows() {
     option<&local_cluster_options::cluster_name>(
       {"cluster-name", "cluster_name", "The cluster's name."},
       text_between(1, limits::name_bytes_max)),
-    option<&local_cluster_options::nodes>({"nodes", "nodes", "Nodes that are started at once."},
-                                          count_between(0, nodes_max)),
+    option<&local_cluster_options::nodes>(
+      {"nodes", "nodes", "The number of nodes to start initially."}, count_between(0, nodes_max)),
     tick_row<local_cluster_options>(),
     election_ticks_row<local_cluster_options>(),
     heartbeat_row<local_cluster_options>(),
@@ -37,9 +37,9 @@ local_rows all_local_rows() {
     snapshot_log_ratio_row<local_cluster_options>(),
     disk_reserve_row<local_cluster_options>(),
     memory_limit_row<local_cluster_options>(),
-    deadline_row<local_cluster_options>("How long a client or operator call may take."),
+    deadline_row<local_cluster_options>("The timeout of client and operator requests."),
     option<&local_cluster_options::worker_threads>(
-      {"worker-threads", "worker_threads", "Threads that run actors."},
+      {"worker-threads", "worker_threads", "The number of actor threads."},
       count_between(0, limits::worker_threads_max)),
     work_lease_row<local_cluster_options>(),
   };

@@ -21,30 +21,27 @@ using node_rows = std::vector<row<node_options>>;
 
 node_rows who_and_where() {
   return {
-    option<&node_options::name>({"name", "name",
-                                 "The node's name, unique in its cluster; with TLS, the one in its "
-                                 "certificate."},
-                                text_between(1, limits::name_bytes_max)),
+    option<&node_options::name>(
+      {"name", "name",
+       "The node's name, unique in its cluster; with TLS, the name in its certificate."},
+      text_between(1, limits::name_bytes_max)),
     option<&node_options::cluster_name>(
       {"cluster-name", "cluster_name",
-       "The cluster's name; a node of another cluster isn't talked "
-       "to."},
+       "The cluster's name; connections from other clusters are rejected."},
       text_between(1, limits::name_bytes_max)),
     option<&node_options::listen>(
       {"listen", "listen",
-       "Where connections are taken; without a host, on all addresses of the "
-       "machine, and with port 0, on any that is free."},
+       "The listen address; without a host, all interfaces; with port 0, any free port."},
       address(text_form::listen)),
     option<&node_options::advertise>(
       {"advertise", "advertise",
-       "Where other nodes and clients reach this node, if that isn't "
-       "what it listens on; port 0 stands for the one listened on."},
+       "The address that other nodes and clients use, if it differs from the listen address; "
+       "port 0 means the listen port."},
       address(text_form::reachable)),
     option<&node_options::seeds>(
       {"seeds", "seeds",
-       "Addresses of other nodes of the cluster, its own may be among them; "
-       "without any, the node waits to be provisioned, or for what its data "
-       "directory knows.",
+       "Addresses of cluster nodes to join through, which may include this node; without seeds, "
+       "the node uses its data directory or waits to be provisioned.",
        "seed"},
       addresses(0, limits::seeds_max)),
     option<&node_options::parked>(
@@ -57,23 +54,23 @@ node_rows who_and_where() {
       word(text_form::node_role)),
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
-       "The nodes that found the cluster together, the same list on all of them, this one included "
-       "(docs/founding.md); once there is a cluster, they are seeds."},
+       "The nodes that bootstrap the cluster together, including this node; the same list on all "
+       "of them (docs/founding.md). After the bootstrap they serve as seeds."},
       texts(0, limits::members_max, text_form::initial_node)),
     option<&node_options::initial_policy>(
       {"initial-policy", "initial_policy",
-       "What the policy of that cluster has other than by default; the same on all initial nodes."},
+       "Policy settings for the bootstrapped cluster; the same on all initial nodes."},
       texts(0, 32, text_form::knob)),
   };
 }
 
 node_rows security() {
-  auto out = tls_rows<node_options>("PEM file with this node's certificate, and behind it those "
-                                    "between it and the authority.");
+  auto out = tls_rows<node_options>(
+    "PEM file with this node's certificate, followed by any intermediate certificates.");
   out.push_back(option<&node_options::insecure>(
     {"insecure", "insecure",
-     "Take connections from other hosts without TLS: anybody who reaches "
-     "the port may then do everything."},
+     "Accept connections from other hosts without TLS: everyone who reaches the port has full "
+     "access."},
     flag()));
   return out;
 }
@@ -82,24 +79,22 @@ node_rows data() {
   return {
     option<&node_options::data_dir>(
       {"data-dir", "data_dir",
-       "The directory that the node keeps its data in, made if need be; "
-       "without one, data is in memory and each start is that of a new "
-       "node."},
+       "The data directory, created if missing; without it, the data is in memory and every "
+       "start creates a new node."},
       path()),
     disk_reserve_row<node_options>(),
     memory_limit_row<node_options>(),
     option<&node_options::history_on_disk>(
       {"history-on-disk", "history_on_disk",
-       "While a member serves etcd's clients, history that leaves the memory stays on disk for so "
-       "long, in a tenth of the file system at most; 0s: not at all."},
+       "How long history that leaves memory is retained on disk, while a member serves etcd "
+       "clients; limited to a tenth of the file system; 0s: none."},
       duration_between(milliseconds{0}, hours{24})),
     snapshot_entries_row<node_options>(),
     snapshot_log_ratio_row<node_options>(),
     option<&node_options::feature_level>(
       {"feature-level", "feature_level",
-       "The newest feature level that the node takes part in. 4 holds the cluster where each node "
-       "can go back to release 0.3.0; 3, to 0.2.0; 2, to 0.1.0: it has no ranges, transactions, "
-       "watches and leases."},
+       "The highest feature level that the node uses. 4 allows a downgrade to release 0.3.0; 3 "
+       "to 0.2.0; 2 to 0.1.0, which has no ranges, transactions, watches and leases."},
       count_between(2, membership::this_build.feature_level)),
   };
 }
@@ -109,11 +104,10 @@ node_rows timing() {
     tick_row<node_options>(),
     election_ticks_row<node_options>(),
     heartbeat_row<node_options>(),
-    deadline_row<node_options>("How long a client or operator call of this process may take."),
+    deadline_row<node_options>("The timeout of this process's client and operator requests."),
     option<&node_options::slow_request>(
       {"slow-request", "slow_request",
-       "Requests of clients that take longer stand in the log, with where their time went; 0s: "
-       "none."},
+       "Client requests slower than this are logged with a latency breakdown; 0s: off."},
       duration_between(milliseconds{0}, hours{1})),
     work_lease_row<node_options>(),
   };
@@ -121,23 +115,23 @@ node_rows timing() {
 
 node_rows connections() {
   return {
-    option<&node_options::connections_max>({"connections-max", "connections_max",
-                                            "Connections that are taken at a time; fewer if the "
-                                            "process may not open so many files."},
-                                           count_between(16, 65'536)),
-    handshake_timeout_row<node_options>(
-      "How long somebody who connects, or is connected to, may take to say who it is."),
+    option<&node_options::connections_max>(
+      {"connections-max", "connections_max",
+       "The maximum number of client connections; lower if the limit of open files "
+       "requires it."},
+      count_between(16, 65'536)),
+    handshake_timeout_row<node_options>("The timeout of the connection handshake."),
     link_heartbeat_row<node_options>(),
     link_timeout_row<node_options>(),
     option<&node_options::worker_threads>(
-      {"worker-threads", "worker_threads", "Threads that run actors; 0: two, on any machine."},
+      {"worker-threads", "worker_threads", "The number of actor threads; 0: two, on any machine."},
       count_between(0, limits::worker_threads_max)),
   };
 }
 
 node_rows all_node_rows() {
   node_rows out;
-  add_group(out, "Who and where", who_and_where());
+  add_group(out, "Identity and addresses", who_and_where());
   add_group(out, "Security", security());
   add_group(out, "Data", data());
   add_group(out, "Timing", timing());
@@ -166,7 +160,7 @@ result<void> check_tls(const tls_options& tls, const naming& called) {
        {part{"tls-ca", &tls.ca_file}, part{"tls-cert", &tls.certificate_file},
         part{"tls-key", &tls.key_file}})
     if (tls.wanted() && file->empty())
-      return disagreement(called(name) + " is missing: TLS takes all of " + called("tls-ca") + ", "
+      return disagreement(called(name) + " is missing: TLS needs all of " + called("tls-ca") + ", "
                           + called("tls-cert") + " and " + called("tls-key")
                           + ", or none of them.");
   return {};
@@ -176,11 +170,11 @@ result<void> check_silence(milliseconds link_heartbeat, milliseconds link_timeou
                            const naming& called) {
   if (link_timeout > 2 * link_heartbeat)
     return {};
-  return disagreement(
-    called("link-timeout") + " is " + spell_value(option_kind::duration, link_timeout)
-    + ": it has to be more than twice " + called("link-heartbeat") + ", which is "
-    + spell_value(option_kind::duration, link_heartbeat)
-    + ", because a connection that says so seldom that it lives would be taken for ended.");
+  return disagreement(called("link-timeout") + " is "
+                      + spell_value(option_kind::duration, link_timeout)
+                      + ": it must be more than twice " + called("link-heartbeat") + ", which is "
+                      + spell_value(option_kind::duration, link_heartbeat)
+                      + ", or healthy connections would time out.");
 }
 
 result<void> check_together(const node_options& options, const naming& called) {
@@ -201,16 +195,16 @@ result<void> check_together(const node_options& options, const naming& called) {
   if (!listen)
     return listen.error();
   if (is_every_address(*listen) && options.advertise.empty() && options.initial_nodes.empty())
-    return disagreement(called("listen") + " is " + in_quotes(address)
-                        + ", which names no host that others could connect to; say where they "
-                          "reach this node by "
-                        + called("advertise") + '.');
+    return disagreement(
+      called("listen") + " is " + in_quotes(address)
+      + ", which names no host that other nodes could connect to; give that address with "
+      + called("advertise") + '.');
   if (!is_loopback(*listen) && !options.tls.wanted() && !options.insecure)
     return disagreement(called(address == options.listen ? "listen" : "initial-nodes") + " is "
                         + in_quotes(address)
-                        + ", and without TLS anybody who reaches it may do everything; give "
+                        + ", and without TLS everyone who reaches it has full access; give "
                         + called("tls-ca") + ", " + called("tls-cert") + " and " + called("tls-key")
-                        + ", or listen on 127.0.0.1, or say " + called("insecure") + '.');
+                        + ", or listen on 127.0.0.1, or add " + called("insecure") + '.');
   return check_silence(options.link_heartbeat, options.link_timeout, called);
 }
 

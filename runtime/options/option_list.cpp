@@ -320,7 +320,7 @@ result<void> option_list<Options>::read_text(std::string_view content, const std
     const auto most = allowed.kind == option_kind::list ? allowed.max : 1;
     if (texts.size() > most)
       return refusal(texts.back(), most == 1 ? "it is given more than once, and only lists may be."
-                                             : "it is given too often; allowed is "
+                                             : "it is given too often; the limit is "
                                                  + options::range_of(allowed) + '.');
   }
 }
@@ -348,9 +348,9 @@ result<Options> option_list<Options>::finish() const {
     const auto nobody_gave_it = sources_[i] == option_source::preset && text(known[i].name).empty();
     if (known[i].required && nobody_gave_it)
       return make_error(errc::invalid_argument,
-                        on_command_line(known[i].name) + " is missing; it may also stand in "
-                          + known[i].environment + ", or in a file as " + known[i].name
-                          + ". Allowed is " + options::range_of(r.allowed) + '.');
+                        on_command_line(known[i].name) + " is missing; it can also be set in "
+                          + known[i].environment + ", or in a configuration file as "
+                          + known[i].name + ". Allowed is " + options::range_of(r.allowed) + '.');
   }
   if (auto valid = options::check_all(values_, on_command_line); !valid)
     return valid.error();

@@ -71,8 +71,8 @@ result<void> check_together(const membership_policy& x, const naming& called) {
   if (x.target_members % 2 == 0 && !x.allow_even)
     return disagreement(called("target") + " is " + std::to_string(x.target_members)
                         + ", which tolerates no more failures than "
-                        + std::to_string(x.target_members - 1) + "; say " + called("allow-even")
-                        + " if you mean it.");
+                        + std::to_string(x.target_members - 1) + "; add " + called("allow-even")
+                        + " if this is intended.");
   if (x.min_members > x.target_members)
     return disagreement(called("min-members") + " is " + std::to_string(x.min_members)
                         + ", and can't be more than " + called("target") + ", which is "
@@ -117,7 +117,7 @@ result<void> turn(policy_change& change, std::string_view knob, std::string_view
   const auto nearest = nearest_option(knob, names);
   return make_error(
     errc::invalid_argument,
-    "there is no knob " + options::in_quotes(knob)
+    "there is no setting " + options::in_quotes(knob)
       + (nearest.empty() ? "." : "; did you mean " + options::in_quotes(nearest) + "?"));
 }
 

@@ -17,50 +17,47 @@ remote_rows addresses_and_names() {
   return {
     option<&remote_options::addresses>(
       {"addresses", "addresses",
-       "Addresses of nodes of the cluster; any will do, because the "
-       "first that answers says where the others are.",
+       "Addresses of cluster nodes; one reachable node is enough, because the client discovers "
+       "the others.",
        "address"},
       addresses(1, limits::seeds_max)),
     option<&remote_options::cluster_name>(
       {"cluster-name", "cluster_name",
-       "The cluster's name; without one, whatever the first node "
-       "belongs to."},
+       "The expected cluster name; by default, that of the first node that responds."},
       text_between(0, limits::name_bytes_max)),
     option<&remote_options::name>(
       {"name", "name",
-       "As whom to connect; with TLS, the name in the certificate, which is also "
-       "the default then."},
+       "The client's name; with TLS, it must be the name in the certificate, which is the "
+       "default."},
       text_between(0, limits::name_bytes_max)),
   };
 }
 
 remote_rows tls_files() {
   return tls_rows<remote_options>(
-    "PEM file with the certificate of a client or an operator; without "
-    "TLS, connections are plain.");
+    "PEM file with a client or operator certificate; without it, connections are plaintext.");
 }
 
 remote_rows timing_and_threads() {
   return {
-    deadline_row<remote_options>("How long a call may take."),
-    handshake_timeout_row<remote_options>(
-      "How long a node that is connected to may take to say who it is."),
+    deadline_row<remote_options>("The request timeout."),
+    handshake_timeout_row<remote_options>("The timeout of the connection handshake."),
     link_heartbeat_row<remote_options>(),
     link_timeout_row<remote_options>(),
     option<&remote_options::worker_threads>(
-      {"worker-threads", "worker_threads", "Threads that run actors."},
+      {"worker-threads", "worker_threads", "The number of actor threads."},
       count_between(1, limits::worker_threads_max)),
     work_lease_row<remote_options>(),
     option<&remote_options::work_name>(
       {"work-name", "work_name",
-       "The name of this process among those that share work; without one, a new one each time."},
+       "This process's name in shard sets and queues; by default a new random name at each start."},
       text_between(0, limits::name_bytes_max)),
   };
 }
 
 remote_rows all_remote_rows() {
   remote_rows out;
-  add_group(out, "Who and where", addresses_and_names());
+  add_group(out, "Identity and addresses", addresses_and_names());
   add_group(out, "Security", tls_files());
   add_group(out, "Timing and threads", timing_and_threads());
   return out;

@@ -69,7 +69,7 @@ std::optional<std::string> misformed(text_form form, const std::string& text) {
     if (std::find(words.begin(), words.end(), text) != words.end())
       return std::nullopt;
     return in_quotes(text)
-           + (form == text_form::log_format ? " is no form of a log" : " isn't known")
+           + (form == text_form::log_format ? " isn't a log format" : " isn't known")
            + "; allowed is " + one_of(words) + '.';
   }
   if (form == text_form::initial_node) {
@@ -85,6 +85,17 @@ std::optional<std::string> misformed(text_form form, const std::string& text) {
     return in_quotes(text) + " isn't UTF-8.";
   const auto is_address = form != text_form::any && form != text_form::path;
   return is_address ? misaddressed(form, text) : std::nullopt;
+}
+
+/// Addresses may be typed as URLs, but nodes store, send and compare them as `host:port`.
+void strip_url_scheme(text_form form, std::string& text) {
+  if (form == text_form::initial_node) {
+    if (const auto sign = text.rfind('='); sign != std::string::npos)
+      text = text.substr(0, sign + 1) + without_url_scheme(text.substr(sign + 1));
+  } else if (form == text_form::listen || form == text_form::listen_or_off
+             || form == text_form::reachable || form == text_form::seed) {
+    text = without_url_scheme(text);
+  }
 }
 
 /// The value as it stands in a sentence about its range.
@@ -149,7 +160,7 @@ std::string placeholder_of(const rule& allowed) {
            : allowed.form == text_form::path                                 ? "PATH"
                                                                              : "ADDRESS";
   case option_kind::list:
-    return allowed.form == text_form::knob           ? "KNOBS"
+    return allowed.form == text_form::knob           ? "SETTINGS"
            : allowed.form == text_form::initial_node ? "NODES"
                                                      : "ADDRESSES";
   case option_kind::count:
@@ -186,7 +197,7 @@ std::string range_of(const rule& allowed) {
     return spelled(allowed, allowed.min) + " to " + spelled(allowed, allowed.max)
            + " nodes, name=host:port each";
   case text_form::knob:
-    return "knob=value, as 'quorate policy set' takes them";
+    return "setting=value, as for 'quorate policy set'";
   case text_form::path:
     return "a path of up to " + spelled(allowed, allowed.max) + " bytes";
   case text_form::any:
@@ -211,9 +222,9 @@ std::optional<std::string> misaddressed(text_form form, const std::string& text)
   if (form == text_form::listen || form == text_form::listen_or_off)
     return std::nullopt;
   if (is_every_address(*found))
-    return in_quotes(text) + " names no host, so nobody can connect to it.";
+    return in_quotes(text) + " names no host to connect to.";
   if (form == text_form::seed && found->port == 0)
-    return in_quotes(text) + " has port 0, which nobody can connect to.";
+    return in_quotes(text) + " has port 0, which can't be connected to.";
   return std::nullopt;
 }
 
@@ -245,6 +256,11 @@ result<option_value> read_value(const rule& x, std::string_view text) {
   if (!found)
     return make_error(errc::invalid_argument,
                       sentence_of(x, in_quotes(text), found.error().message));
+  if (auto* single = std::get_if<std::string>(&*found))
+    strip_url_scheme(x.form, *single);
+  if (auto* list = std::get_if<std::vector<std::string>>(&*found))
+    for (auto& element : *list)
+      strip_url_scheme(x.form, element);
   return found;
 }
 

@@ -32,55 +32,55 @@ inline result<void> check_procedures(const procedure_table& all) {
 template <class Options>
 row<Options> tick_row() {
   using std::chrono::milliseconds;
-  return option<&Options::tick>({"tick", "tick", "The unit of all election timing."},
+  return option<&Options::tick>({"tick", "tick", "The time unit of elections."},
                                 duration_between(milliseconds{1}, std::chrono::seconds{1}));
 }
 
 template <class Options>
 row<Options> election_ticks_row() {
-  return option<&Options::election_ticks>({"election-ticks", "election_ticks",
-                                           "A follower that hears nothing of a leader for so many "
-                                           "ticks campaigns."},
-                                          count_between(3, 1'000));
+  return option<&Options::election_ticks>(
+    {"election-ticks", "election_ticks", "The election timeout, in ticks."},
+    count_between(3, 1'000));
 }
 
 template <class Options>
 row<Options> heartbeat_row() {
   using std::chrono::milliseconds;
   return option<&Options::heartbeat>(
-    {"heartbeat", "heartbeat", "How often a node outside of consensus says that it lives."},
+    {"heartbeat", "heartbeat", "The heartbeat interval of a node outside of consensus."},
     duration_between(milliseconds{1}, std::chrono::minutes{1}));
 }
 
 template <class Options>
 row<Options> snapshot_entries_row() {
   return option<&Options::snapshot_entries>(
-    {"snapshot-entries", "snapshot_entries", "A snapshot is taken after so many log entries."},
+    {"snapshot-entries", "snapshot_entries",
+     "The minimum number of log entries between snapshots."},
     count_between(1, UINT64_MAX));
 }
 
 template <class Options>
 row<Options> snapshot_log_ratio_row() {
-  return option<&Options::snapshot_log_ratio>({"snapshot-log-ratio", "snapshot_log_ratio",
-                                               "A snapshot waits until the log entries have so "
-                                               "many times its bytes."},
-                                              count_between(0, 1'000));
+  return option<&Options::snapshot_log_ratio>(
+    {"snapshot-log-ratio", "snapshot_log_ratio",
+     "A snapshot waits until the log is this many times the snapshot's size."},
+    count_between(0, 1'000));
 }
 
 template <class Options>
 row<Options> disk_reserve_row() {
-  return option<&Options::disk_reserve_bytes>({"disk-reserve", "disk_reserve_bytes",
-                                               "What is kept free of the file system that the data "
-                                               "directory is on; 0B: nothing."},
-                                              size_up_to(std::uint64_t{1} << 40));
+  return option<&Options::disk_reserve_bytes>(
+    {"disk-reserve", "disk_reserve_bytes",
+     "Free space to reserve on the data directory's file system; 0B: none."},
+    size_up_to(std::uint64_t{1} << 40));
 }
 
 template <class Options>
 row<Options> memory_limit_row() {
   return option<&Options::memory_limit_bytes>(
     {"memory-limit", "memory_limit_bytes",
-     "What the data may take in memory, the next snapshot included; 0B: three quarters of what the "
-     "system lets the process have."},
+     "The memory limit for the data and the next snapshot; 0B: three quarters of the memory "
+     "available to the process."},
     size_up_to(limits::memory_limit_bytes_max));
 }
 
@@ -105,8 +105,7 @@ template <class Options>
 row<Options> link_heartbeat_row() {
   using std::chrono::milliseconds;
   return option<&Options::link_heartbeat>(
-    {"link-heartbeat", "link_heartbeat",
-     "A connection says that it lives after so long without anything else."},
+    {"link-heartbeat", "link_heartbeat", "The heartbeat interval of an idle connection."},
     duration_between(milliseconds{10}, std::chrono::minutes{1}));
 }
 
@@ -114,7 +113,7 @@ template <class Options>
 row<Options> link_timeout_row() {
   using std::chrono::milliseconds;
   return option<&Options::link_timeout>(
-    {"link-timeout", "link_timeout", "A connection that brings nothing for so long has ended."},
+    {"link-timeout", "link_timeout", "A connection that receives nothing for this long is closed."},
     duration_between(milliseconds{21}, std::chrono::minutes{10},
                      "more than twice link-heartbeat, up to 10 min"));
 }
@@ -123,7 +122,8 @@ template <class Options>
 row<Options> work_lease_row() {
   return option<&Options::work_lease>(
     {"work-lease", "work_lease",
-     "When this process has died, others have its part of shared work after so long."},
+     "The TTL of the process's lease: how long after a crash other processes take over its "
+     "shards and jobs."},
     duration_between(std::chrono::seconds{1}, std::chrono::hours{1}));
 }
 
@@ -133,14 +133,13 @@ std::vector<row<Options>> tls_rows(std::string_view certificate_help) {
   return {
     option<&Options::tls, &tls_options::ca_file>(
       {"tls-ca", "tls.ca_file",
-       "PEM file with the certificates of the authorities that sign for this cluster, and for "
-       "nothing else."},
+       "PEM file with the cluster's CA certificates, which should sign nothing else."},
       path()),
     option<&Options::tls, &tls_options::certificate_file>(
       {"tls-cert", "tls.certificate_file", certificate_help}, path()),
     option<&Options::tls, &tls_options::key_file>(
       {"tls-key", "tls.key_file",
-       "PEM file with the key of that certificate, readable by its owner only."},
+       "PEM file with the certificate's private key, readable only by its owner."},
       path()),
   };
 }

@@ -25,9 +25,9 @@ kv::procedure_answer answer_of(result<std::string> returned, const turn& in) {
     return failure_of(returned.error());
   if (returned->size() > limits::procedure_answer_bytes_max)
     return failure_of(
-      make_error(errc::answer_too_long, "A procedure returns "
+      make_error(errc::answer_too_long, "A procedure's result is limited to "
                                           + std::to_string(limits::procedure_answer_bytes_max)
-                                          + " bytes at most; it may put more into a key."));
+                                          + " bytes; store larger results in a key."));
   return {errc::none, std::move(*returned)};
 }
 
@@ -68,7 +68,7 @@ kv::procedure_answer catalog::run(const kv::procedure_request& call, turn& in) {
       make_error(errc::procedure_failed, "This call " + fatal->reason + ", and isn't run again."));
   auto [returned, took_us] = all_->at(call.content.name)(in);
   if (took_us >= fatal_us_)
-    add_fatal(name, "has kept its node busy for longer than an election timeout");
+    add_fatal(name, "blocked its node for longer than an election timeout");
   auto out = answer_of(std::move(returned), in);
   auto& of = records_[call.content.name];
   count_run(of, took_us);

@@ -32,7 +32,7 @@ void object_to_pair(const survivor& a, const survivor& b, std::vector<std::strin
   }
   if (a.storage == b.storage)
     to.push_back(both + " are copies of one storage, " + to_string(a.storage)
-                 + ": keep the one that was used last.");
+                 + ": keep the copy that was used last.");
   else if (a.id == b.id)
     to.push_back(both + " are two storages of one node, " + to_string(a.id)
                  + ": only one of them was ever registered with that id.");

@@ -141,23 +141,23 @@ std::string range_of(log_index first, log_index last) {
 std::vector<std::string> losses_of(const plan& planned) {
   const auto& from = planned.from;
   std::vector<std::string> out;
-  out.push_back("What was acknowledged by the lost nodes alone, behind entry "
+  out.push_back("Writes that only the lost nodes acknowledged, after entry "
                 + std::to_string(from.last.value) + " of term "
                 + std::to_string(from.last_term.value)
-                + ", is gone. Nobody is left who could say whether there was any.");
+                + ", are lost. No surviving node can tell whether there were any.");
   if (planned.forced_first)
     out.push_back("This node knew that everything up to entry " + std::to_string(from.commit.value)
-                  + " was committed. What is behind that, "
+                  + " was committed. The rest, "
                   + range_of(planned.forced_first, planned.forced_last)
-                  + ", becomes so by force: some of it may have been acknowledged; of the rest "
-                    "clients may have heard nothing, or that it failed.");
+                  + ", is committed by force: some of these writes may have been acknowledged, and "
+                    "others may have been reported as failed or unknown.");
   if (from.floor > from.last)
     out.push_back("This node had once applied entry " + std::to_string(from.floor.value)
                   + ", dropped its log and got a new one up to entry "
-                  + std::to_string(from.last.value) + " only: what lies between is gone.");
+                  + std::to_string(from.last.value) + " only: the entries in between are lost.");
   if (from.position != "member/voter")
     out.push_back("This node was " + from.position
-                  + ": nothing that was acknowledged had to be on its disk.");
+                  + ": acknowledged writes may be missing from its disk.");
   return out;
 }
 
@@ -165,15 +165,15 @@ std::vector<std::string> steps_of(const plan& planned) {
   const auto& from = planned.from;
   std::vector<std::string> out;
   out.push_back("Cluster " + from.cluster_name
-                + " gets a new fingerprint: whatever is left of the old one, "
-                + to_string(from.cluster) + ", is of a foreign cluster from then on.");
+                + " gets a new fingerprint: surviving nodes of the old cluster, "
+                + to_string(from.cluster) + ", are rejected as foreign from then on.");
   out.push_back(from.name + " (" + to_string(from.id) + ") becomes its only voter, with "
                 + std::to_string(from.keys) + " keys at revision "
                 + std::to_string(from.store.value) + ", all sessions, and everything up to "
                 + "entry " + std::to_string(from.last.value) + '.');
   if (!planned.removed.empty())
     out.push_back("Removed: " + listed(planned.removed)
-                  + ". They join anew, with empty directories and new ids.");
+                  + ". They rejoin with empty directories and new ids.");
   if (!planned.parked.empty())
     out.push_back("Parked as before: " + listed(planned.parked)
                   + ". They come back with empty directories, under the same names, and stay "
@@ -209,10 +209,10 @@ plan plan_of(const found& from) {
   out.losses = losses_of(out);
   out.steps = steps_of(out);
   if (from.replayed->store().has_history())
-    out.steps.push_back("Revisions go on with "
-                        + std::to_string(out.from.store.value + machine::revisions_skipped)
-                        + ", because clients may have seen writes that this node lacks. What was "
-                          "before can't be read or watched any more.");
+    out.steps.push_back(
+      "Revisions continue at " + std::to_string(out.from.store.value + machine::revisions_skipped)
+      + ", because clients may have seen writes that this node lacks. Earlier revisions "
+        "are compacted.");
   return out;
 }
 

@@ -123,13 +123,15 @@ error objection_to(const survivor& disk, const membership::nodes_config& nodes) 
     return make_error(errc::storage_id_differs,
                       to_string(disk.id) + " registered with another storage.");
   if (row->lost)
-    return make_error(errc::storage_lost, "by its own log, the name of " + to_string(disk.id)
-                                            + " was taken over by a node with an empty disk, and "
-                                              "what is on this one never votes again.");
+    return make_error(
+      errc::storage_lost,
+      "by its own log, the name of " + to_string(disk.id)
+        + " was taken over by a node with an empty disk, so this storage can never vote "
+          "again.");
   if (nodes.feature_level() > membership::this_build.feature_level)
     return make_error(errc::feature_level_too_low, "the cluster is at feature level "
                                                      + std::to_string(nodes.feature_level())
-                                                     + ": use a build that is as new.");
+                                                     + ": use a newer build.");
   return {};
 }
 
@@ -171,9 +173,10 @@ found examine(std::string directory, const storage::recovered& disk) {
     return out;
   }
   if (!about.last) {
-    about.unusable = make_error(errc::invalid_argument,
-                                "this node has no log, because it took no part in consensus: it "
-                                "holds nothing of the cluster's data.");
+    about.unusable = make_error(
+      errc::invalid_argument,
+      "this node has no log, because it wasn't part of consensus: it holds none of the "
+      "cluster's data.");
     return out;
   }
   auto state = replay(disk);

@@ -75,8 +75,8 @@ judge::judge(const registry& rules, const kv::leases& leases, const principal& w
 
 result<void> judge::any_user() const {
   if (refusal_ == errc::not_authorised)
-    return make_error(refusal_, "Rights are switched on, and there is no user "
-                                  + quoted_key(who_.user) + '.');
+    return make_error(refusal_,
+                      "Auth is enabled, and there is no user " + quoted_key(who_.user) + '.');
   return refusal_ == errc::none ? result<void>{} : make_error(refusal_);
 }
 
@@ -84,7 +84,7 @@ result<void> judge::root_only() const {
   if (user_ == nullptr)
     return any_user();
   return make_error(errc::not_authorised,
-                    "The user " + quoted_key(who_.user) + " hasn't the role root.");
+                    "The user " + quoted_key(who_.user) + " doesn't have the role root.");
 }
 
 /// Of the user's permissions that have the key, the one that reaches furthest; null: there is none.
@@ -145,7 +145,7 @@ result<void> judge::keys_on(mode wanted, lease_id lease) const {
       continue;
     }
     if (found == nullptr)
-      return denial(wanted, "all keys that hang on the lease");
+      return denial(wanted, "all keys attached to the lease");
     next = found->to.empty() ? held->keys.end() : held->keys.lower_bound(&found->to);
   }
   return {};
@@ -249,7 +249,7 @@ result<void> judge::of(const change& what) const {
   const bool is_client = who_.by == proof::connection || who_.by == proof::certificate;
   if (what.what == verb::keep_token ? !is_trusted(who_)
                                     : is_client && !rules_.enabled() && what.what != verb::disable)
-    return make_error(errc::not_authorised, "That takes an operator's certificate.");
+    return make_error(errc::not_authorised, "This request needs an operator certificate.");
   return root_only();
 }
 
@@ -282,9 +282,9 @@ result<void> judge::of(const kv::lease_request& what) const {
 
 result<void> judge::of(const question& what) const {
   if (what.about == topic::password || what.about == topic::token)
-    return is_trusted(who_)
-             ? result<void>{}
-             : make_error(errc::not_authorised, "Only nodes and operators see hashes.");
+    return is_trusted(who_) ? result<void>{}
+                            : make_error(errc::not_authorised,
+                                         "Only nodes and operators may read password hashes.");
   const bool is_own = user_ != nullptr
                       && (what.about == topic::user
                             ? what.name == who_.user

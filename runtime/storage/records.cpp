@@ -92,16 +92,16 @@ std::string sealed(std::string_view key, std::string content) {
 
 result<std::string_view> unsealed(std::string_view key, std::string_view record) {
   if (record.size() < 1 + checksum_bytes)
-    return make_error(errc::storage_corrupt, "a record is cut short.");
+    return make_error(errc::storage_corrupt, "a record is truncated.");
   const auto content = record.substr(0, record.size() - checksum_bytes);
   if (fixed_at(record, content.size()) != seal_of(key, content))
-    return make_error(errc::storage_corrupt, "a record's checksum disagrees.");
+    return make_error(errc::storage_corrupt, "a record fails its checksum.");
   const auto format = static_cast<std::uint8_t>(content.front());
   if (format > record_format)
     return make_error(errc::storage_format_newer,
                       "a record has format " + std::to_string(format)
                         + ", and this build knows those up to " + std::to_string(record_format)
-                        + ": start a build as new as the one that wrote it.");
+                        + ": start a build at least as new as the build that wrote it.");
   if (format == 0)
     return make_error(errc::storage_corrupt, "a record has no format.");
   return content.substr(1);
@@ -138,7 +138,7 @@ result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_vi
                                 return x.index.value == expected->value++;
                               });
   if (!consecutive)
-    return make_error(errc::storage_corrupt, "entries stand under the key of another.");
+    return make_error(errc::storage_corrupt, "entries are stored under the wrong key.");
   return out;
 }
 

@@ -84,8 +84,7 @@ result<void> find_owner(const std::vector<std::string>& uris, certificate_facts&
     auto cluster = parse_cluster_uri(uris.front());
     if (!cluster)
       return malformed(
-        "The certificate is an authority's, and names an owner; it has to be the one "
-        "or the other.");
+        "The certificate is a CA certificate, but also names a node, client or operator.");
     out.cluster_name = std::move(*cluster);
     return {};
   }

@@ -50,12 +50,11 @@ result<void> believe(X509_STORE* store, const std::vector<certificate_ptr>& auth
     if (!facts)
       return unusable("ca", facts.error().message);
     if (!facts->authority)
-      return unusable("ca", "There is a certificate in it that may sign no others ("
+      return unusable("ca", "It contains a certificate that isn't a CA certificate ("
                               + facts->subject + ").");
     if (!facts->cluster_name.empty() && facts->cluster_name != cluster_name)
-      return unusable("ca", "It is the authority of the cluster "
-                              + percent_encoded(facts->cluster_name) + "; the certificate is for "
-                              + percent_encoded(cluster_name) + '.');
+      return unusable("ca", "It is the CA of the cluster " + percent_encoded(facts->cluster_name)
+                              + "; the certificate is for " + percent_encoded(cluster_name) + '.');
     if (X509_STORE_add_cert(store, one.get()) != 1)
       return unusable("ca", last_words() + '.');
   }
@@ -64,11 +63,11 @@ result<void> believe(X509_STORE* store, const std::vector<certificate_ptr>& auth
 
 result<void> check_times(const certificate_facts& own, std::int64_t now_s) {
   if (now_s >= own.not_after_s)
-    return unusable("certificate", "It has expired at " + utc(own.not_after_s)
-                                     + "; 'quorate cert' makes a new one.");
+    return unusable("certificate", "It expired at " + utc(own.not_after_s)
+                                     + "; create a new certificate with 'quorate cert'.");
   if (now_s < own.not_before_s)
     return unusable("certificate",
-                    "It isn't valid before " + utc(own.not_before_s) + "; is the clock right?");
+                    "It isn't valid before " + utc(own.not_before_s) + "; check the system clock.");
   return {};
 }
 
@@ -97,7 +96,7 @@ result<void> credentials::configure() {
       || SSL_CTX_set_alpn_protos(context_, bytes_of(offered_),
                                  static_cast<unsigned>(offered_.size()))
            != 0)
-    return make_error(errc::tls_unusable, "TLS 1.3 isn't to be had: " + last_words() + '.');
+    return make_error(errc::tls_unusable, "TLS 1.3 isn't available: " + last_words() + '.');
   SSL_CTX_set_security_level(context_, security_level);
   SSL_CTX_set_options(context_, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
@@ -119,8 +118,7 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
                                                              const protocols& spoken) {
   const clean_errors queue;
   if (are_swapped(from))
-    return unusable("certificate", "This is the key, and the key's file has the certificate: they "
-                                   "are swapped.");
+    return unusable("certificate", "The certificate and key files are swapped.");
   const auto authorities = read_certificates(from.ca);
   if (!authorities)
     return unusable("ca", authorities.error().message);
@@ -135,10 +133,11 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   if (!facts)
     return unusable("certificate", facts.error().message);
   if (!facts->owner)
-    return unusable("certificate", "It is an authority's; connections need one that it has "
-                                   "signed.");
+    return unusable(
+      "certificate",
+      "It is a CA certificate; connections need a certificate that the CA has signed.");
   if (X509_check_private_key(own, key->get()) != 1)
-    return unusable("key", "It belongs to another certificate.");
+    return unusable("key", "The key doesn't match the certificate.");
   const auto valid = check_times(*facts, now_s);
   if (!valid)
     return valid.error();

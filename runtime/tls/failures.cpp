@@ -16,16 +16,16 @@ error untrusted(std::string sentence) {
 
 /// The peer says by an alert that it doesn't believe this end.
 error refused_by_peer(const char* because) {
-  return untrusted(std::string{"The peer refuses this end's certificate: "} + because + '.');
+  return untrusted(std::string{"The peer rejected this process's certificate: "} + because + '.');
 }
 
 /// RFC 8446, section 6.2.
 error failure_of_alert(int alert) {
   switch (alert) {
   case SSL_AD_BAD_CERTIFICATE:
-    return refused_by_peer("it is of another cluster, or doesn't say of whom it is");
+    return refused_by_peer("it belongs to another cluster, or names no owner");
   case SSL_AD_UNSUPPORTED_CERTIFICATE:
-    return refused_by_peer("it isn't meant for connections");
+    return refused_by_peer("its key usage doesn't allow TLS connections");
   case SSL_AD_CERTIFICATE_REVOKED:
     return refused_by_peer("it is revoked");
   case SSL_AD_CERTIFICATE_EXPIRED:
@@ -33,16 +33,16 @@ error failure_of_alert(int alert) {
   case SSL_AD_CERTIFICATE_UNKNOWN:
     return refused_by_peer("no further reason is given");
   case SSL_AD_UNKNOWN_CA:
-    return refused_by_peer("another authority has signed it than the one that the peer trusts");
+    return refused_by_peer("it is signed by a CA that the peer doesn't trust");
   case SSL_AD_ACCESS_DENIED:
     return refused_by_peer("its owner may not connect");
   case SSL_AD_CERTIFICATE_REQUIRED:
-    return refused_by_peer("none was shown");
+    return refused_by_peer("no certificate was presented");
   default:
     break;
   }
   const auto* words = SSL_alert_desc_string_long(alert);
-  return malformed(std::string{"The peer has ended the connection by the TLS alert '"} + words
+  return malformed(std::string{"The peer closed the connection with the TLS alert '"} + words
                    + "'.");
 }
 
@@ -62,15 +62,15 @@ error failure_of(unsigned long code, const peer_check& found) {
     return failure_of_alert(reason - SSL_AD_REASON_OFFSET);
   switch (reason) {
   case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-    return untrusted("The peer has shown no certificate.");
+    return untrusted("The peer presented no certificate.");
   case SSL_R_UNSUPPORTED_PROTOCOL:
   case SSL_R_UNKNOWN_SSL_VERSION:
   case SSL_R_VERSION_TOO_LOW:
-    return malformed("The peer speaks no TLS 1.3.");
+    return malformed("The peer doesn't support TLS 1.3.");
   case SSL_R_NO_APPLICATION_PROTOCOL:
-    return malformed("The peer speaks another protocol behind TLS than quorate's.");
+    return malformed("The peer doesn't speak quorate's protocol over TLS.");
   default:
-    return malformed("The peer's bytes are no proper TLS: " + last_words() + '.');
+    return malformed("The peer sent invalid TLS data: " + last_words() + '.');
   }
 }
 

@@ -39,7 +39,8 @@ result<std::string> decoded(std::string_view segment) {
     const auto high = whole ? digits.find(segment[i + 1]) : digits.npos;
     const auto low = whole ? digits.find(segment[i + 2]) : digits.npos;
     if (high == digits.npos || low == digits.npos)
-      return malformed("An identity has a '%' without two capital hexadecimal digits behind it.");
+      return malformed(
+        "An identity has a '%' that isn't followed by two uppercase hexadecimal digits.");
     const auto byte = static_cast<char>(high * 16 + low);
     if (unreserved(byte))
       return malformed("An identity escapes a character that needs no escape.");
@@ -99,7 +100,7 @@ std::string to_uri(const identity& who) {
 result<std::string> parse_cluster_uri(std::string_view uri) {
   const auto rest = behind_scheme(uri);
   if (!rest)
-    return malformed("An authority's URI is quorate://CLUSTER.");
+    return malformed("A CA's URI must be quorate://CLUSTER.");
   return decoded(*rest); // A slash in it has to be escaped.
 }
 
@@ -131,10 +132,10 @@ result<void> validate(const identity& owner) {
     return !x.empty() && x.size() <= limits::name_bytes_max;
   };
   if (!good(owner.cluster_name))
-    return make_error(errc::invalid_argument, "The name of a cluster has 1 to 255 bytes.");
+    return make_error(errc::invalid_argument, "A cluster name must have 1 to 255 bytes.");
   if (!good(owner.name))
     return make_error(errc::invalid_argument,
-                      "The name of a node, client or operator has 1 to 255 bytes.");
+                      "The name of a node, client or operator must have 1 to 255 bytes.");
   if (to_string(owner.role).empty())
     return make_error(errc::invalid_argument, "A role is node, client or operator.");
   return {};

@@ -18,9 +18,9 @@ int no_password(char*, int, int, void*) {
 
 result<bio_ptr> reader_of(std::string_view pem) {
   if (pem.size() > limits::pem_bytes_max)
-    return make_error(errc::malformed, "A PEM file has 256 KiB at most.");
+    return make_error(errc::malformed, "A PEM file is limited to 256 KiB.");
   if (pem.empty())
-    return make_error(errc::malformed, "There is nothing in it.");
+    return make_error(errc::malformed, "The file is empty.");
   // Some editors write it in front, and OpenSSL would overlook the first line.
   constexpr std::string_view mark_of_utf8 = "\xEF\xBB\xBF";
   if (pem.substr(0, mark_of_utf8.size()) == mark_of_utf8)
@@ -77,16 +77,16 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
     if (!next)
       break;
     if (out.size() == limits::pem_certificates_max)
-      return make_error(errc::malformed, "There are more than 16 certificates in it.");
+      return make_error(errc::malformed, "It contains more than 16 certificates.");
     out.push_back(std::move(next));
   }
   // The end is told as the absence of a further one.
   const auto code = ERR_peek_last_error();
   if (ERR_GET_LIB(code) != ERR_LIB_PEM || ERR_GET_REASON(code) != PEM_R_NO_START_LINE)
     return make_error(errc::malformed,
-                      "There is a certificate in it that can't be read: " + last_words() + '.');
+                      "It contains a certificate that can't be parsed: " + last_words() + '.');
   if (out.empty())
-    return make_error(errc::malformed, std::string{"There is no certificate in it"}
+    return make_error(errc::malformed, std::string{"It contains no certificate"}
                                          + (holds_key(pem) ? ", but a key." : "."));
   return out;
 }
@@ -97,14 +97,15 @@ result<key_ptr> read_key(std::string_view pem) {
   if (!in)
     return in.error();
   if (!holds_key(pem))
-    return make_error(errc::malformed, "There is no private key in it.");
+    return make_error(errc::malformed, "It contains no private key.");
   if (holds_whole_key(*in->get()))
     if (key_ptr out{PEM_read_bio_PrivateKey(in->get(), nullptr, no_password, nullptr)})
       return out;
   if (pem.find("ENCRYPTED") != pem.npos)
-    return make_error(errc::malformed,
-                      "The key is encrypted; it has to be plain, in a file that only its owner "
-                      "reads.");
+    return make_error(
+      errc::malformed,
+      "The key is encrypted; store it unencrypted, in a file that only its owner can "
+      "read.");
   return make_error(errc::malformed, "The private key in it can't be read: " + last_words() + '.');
 }
 

@@ -84,7 +84,7 @@ void session::judge(int returned) {
   case SSL_ERROR_ZERO_RETURN:
     my.closed_by_peer = true;
     if (!my.established)
-      fail(errc::malformed, "The peer has closed the connection within the TLS handshake.");
+      fail(errc::malformed, "The peer closed the connection during the TLS handshake.");
     return;
   default:
     failure_ = failure_of(ERR_peek_error(), my.found);
@@ -107,7 +107,7 @@ void session::shake() {
   SSL_get0_alpn_selected(my.ssl.get(), &name, &size);
   my.protocol.assign(name, name + size);
   if (!own_->speaks(my.protocol))
-    return fail(errc::malformed, "The peer speaks another protocol behind TLS than quorate's.");
+    return fail(errc::malformed, "The peer doesn't speak quorate's protocol over TLS.");
   my.established = true;
 }
 
@@ -150,7 +150,7 @@ result<void> session::received(std::string_view ciphertext) {
     ciphertext.remove_prefix(some.size());
     shake();
     if (!my.established && !ciphertext.empty() && failure_.code == errc::none)
-      fail(errc::malformed, "The peer says too much before the TLS handshake is done.");
+      fail(errc::malformed, "The peer sent too much data during the TLS handshake.");
   }
   if (failure_.code != errc::none)
     return failure_;

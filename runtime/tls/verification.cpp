@@ -31,9 +31,9 @@ std::string untimely(X509_STORE_CTX* chain) {
     return {};
   const auto subject = X509_STORE_CTX_get_error_depth(chain) == 0
                          ? std::string{"it"}
-                         : "the authority " + facts->subject + " that it rests on";
+                         : "the CA " + facts->subject + " in its chain";
   return code == X509_V_ERR_CERT_HAS_EXPIRED
-           ? subject + " has expired at " + utc(facts->not_after_s)
+           ? subject + " expired at " + utc(facts->not_after_s)
            : subject + " isn't valid before " + utc(facts->not_before_s) + ": compare the clocks";
 }
 
@@ -49,7 +49,7 @@ result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certi
   if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, between) != 1
       || X509_STORE_CTX_set_purpose(check.get(), purpose) != 1)
     return make_error(errc::tls_unusable,
-                      "certificate: it can't be checked: " + last_words() + '.');
+                      "certificate: it can't be verified: " + last_words() + '.');
   auto* parameters = X509_STORE_CTX_get0_param(check.get());
   X509_VERIFY_PARAM_set_time(parameters, now_s);
   X509_VERIFY_PARAM_set_depth(parameters, limits::tls_chain_between_max);
@@ -57,7 +57,7 @@ result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certi
   if (X509_verify_cert(check.get()) != 1) {
     if (const auto time = untimely(check.get()); !time.empty())
       return make_error(errc::tls_unusable, "certificate: " + time + '.');
-    return make_error(errc::tls_unusable, "certificate: the authority in ca doesn't vouch for it ("
+    return make_error(errc::tls_unusable, "certificate: it isn't signed by the CA in ca ("
                                             + why_refused(check.get()) + ").");
   }
   auto expires_s = std::numeric_limits<std::int64_t>::max();
@@ -81,7 +81,7 @@ int verify_peer(X509_STORE_CTX* chain, void* own) {
   if (X509_verify_cert(chain) != 1) {
     if (X509_STORE_CTX_get_error(chain) == X509_V_OK)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_UNSPECIFIED);
-    found.refusal = "The peer's certificate is refused: " + why_refused(chain) + '.';
+    found.refusal = "The peer's certificate is rejected: " + why_refused(chain) + '.';
     // There is one alert for both (RFC 8446, section 6.2); OpenSSL would say bad_certificate.
     if (X509_STORE_CTX_get_error(chain) == X509_V_ERR_CERT_NOT_YET_VALID)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_HAS_EXPIRED);
@@ -89,12 +89,12 @@ int verify_peer(X509_STORE_CTX* chain, void* own) {
   }
   auto facts = facts_of(*X509_STORE_CTX_get0_cert(chain));
   if (!facts)
-    return refuse(chain, found, "The peer's certificate is refused: " + facts.error().message);
+    return refuse(chain, found, "The peer's certificate is rejected: " + facts.error().message);
   if (!facts->owner)
-    return refuse(chain, found, "The peer's certificate is an authority's, and nobody's.");
+    return refuse(chain, found, "The peer presented a CA certificate, which names no owner.");
   if (facts->owner->cluster_name != self.cluster_name)
     return refuse(chain, found,
-                  "The peer is " + to_uri(*facts->owner) + "; this end belongs to the cluster "
+                  "The peer is " + to_uri(*facts->owner) + "; this process belongs to the cluster "
                     + percent_encoded(self.cluster_name) + '.');
   found.peer = std::move(facts->owner);
   return 1;

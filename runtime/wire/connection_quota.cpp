@@ -101,8 +101,8 @@ error connection_quota::full(peer_role role) const {
   const auto why = shared_ >= sizes_.clients
                      ? "all its " + std::to_string(sizes_.clients)
                          + " connections for clients are in use (connections_max)."
-                     : std::string{"its process may open no more files for them (ulimit -n)."};
-  return make_error(errc::overloaded, "It takes no more " + who + ": " + why);
+                     : std::string{"its process has reached the limit of open files (ulimit -n)."};
+  return make_error(errc::overloaded, "It accepts no more " + who + ": " + why);
 }
 
 } // namespace quorate::wire

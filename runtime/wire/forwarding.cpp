@@ -67,12 +67,11 @@ error refusal_of(const message& request, peer_role role, const std::string& name
       && !std::holds_alternative<ops::plan_request>(question->content)
       && !std::holds_alternative<ops::page_request>(question->content))
     return may_not(role, name,
-                   "query more than status and members: that takes an operator's certificate.");
+                   "query more than status and members: that needs an operator certificate.");
   // A copy of the whole state has the nodes, and all clients' sessions.
   if (const auto* asked = std::get_if<call<kv::store_request>>(&request);
       asked != nullptr && std::holds_alternative<kv::image_request>(asked->content))
-    return may_not(role, name,
-                   "copy the state of the cluster: that takes an operator's certificate.");
+    return may_not(role, name, "back up the cluster: that needs an operator certificate.");
   return {};
 }
 

@@ -48,7 +48,7 @@ result<void> frame_writer::finish() {
     const auto what = static_cast<kind>((*out_)[start + kind_at]);
     out_->resize(start);
     return make_error(errc::invalid_argument, std::string{to_string(what)} + " has "
-                                                + number(length) + " bytes; the peer takes "
+                                                + number(length) + " bytes; the peer accepts "
                                                 + number(payload_max_) + " at most.");
   }
   for (std::size_t i = 0; i < length_bytes; ++i)
@@ -104,6 +104,11 @@ error frame_reader::open() {
 /// The length comes first, because it tells what isn't a frame at all: text and TLS records have a
 /// length there that nobody allows.
 error frame_reader::refusal_of_header(std::uint64_t length) const {
+  constexpr std::string_view http_reply = "HTTP";
+  if (std::equal(http_reply.begin(), http_reply.end(), header_.begin()))
+    return make_error(errc::malformed,
+                      "This port speaks HTTP. Use the node's own port (its --listen address), not "
+                      "that of --http or --etcd.");
   if (length > payload_max_)
     return make_error(errc::malformed, "A frame announces " + number(length) + " bytes; "
                                          + number(payload_max_) + " are allowed.");

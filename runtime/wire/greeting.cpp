@@ -41,12 +41,12 @@ bool of_two_clusters(const hello& a, const hello& b) noexcept {
 error refusal_of(const hello& theirs, const hello& own, bool they_dialed) {
   if (theirs.versions.protocol_max < own.versions.protocol_min
       || own.versions.protocol_max < theirs.versions.protocol_min)
-    return make_error(errc::protocol_unsupported, "One end speaks protocols " + range(own.versions)
-                                                    + ", the other " + range(theirs.versions)
-                                                    + ": upgrade the older one.");
+    return make_error(errc::protocol_unsupported,
+                      "One side supports protocol versions " + range(own.versions) + ", the other "
+                        + range(theirs.versions) + ": upgrade the older side.");
   if (!theirs.cluster_name.empty() && !own.cluster_name.empty()
       && theirs.cluster_name != own.cluster_name)
-    return make_error(errc::cluster_name_differs, "One end belongs to cluster " + own.cluster_name
+    return make_error(errc::cluster_name_differs, "One side belongs to cluster " + own.cluster_name
                                                     + ", the other to " + theirs.cluster_name
                                                     + '.');
   if (of_two_clusters(theirs, own) && !is_succession(theirs, own))
@@ -54,7 +54,7 @@ error refusal_of(const hello& theirs, const hello& own, bool they_dialed) {
   if (is_same_life(theirs, own))
     return make_error(errc::invalid_argument, "The node " + own.name + " has connected to itself.");
   if (!they_dialed && theirs.role != peer_role::node)
-    return make_error(errc::invalid_argument, "What answered isn't a node.");
+    return make_error(errc::invalid_argument, "The peer isn't a node.");
   return {};
 }
 
@@ -64,7 +64,7 @@ error refusal_of(const hello& theirs, const tls::identity& certified) {
   if (theirs.role == certified.role && theirs.name == certified.name && same_cluster)
     return {};
   return make_error(errc::untrusted_peer,
-                    "It says that it is " + std::string{tls::to_string(theirs.role)} + ' '
+                    "The peer claims to be " + std::string{tls::to_string(theirs.role)} + ' '
                       + theirs.name + " of cluster " + theirs.cluster_name + "; its certificate is "
                       + tls::to_uri(certified) + '.');
 }
@@ -72,7 +72,8 @@ error refusal_of(const hello& theirs, const tls::identity& certified) {
 error refusal_of(const node_mail& mail, const hello& from) {
   if (mail.from != from.address)
     return make_error(errc::untrusted_peer, "The node " + from.name + " at " + from.address
-                                              + " sends mail in the name of " + mail.from + '.');
+                                              + " sends messages in the name of " + mail.from
+                                              + '.');
   const auto* joiner = std::get_if<membership::register_request>(&mail.message);
   if (joiner != nullptr && joiner->name != from.name)
     return make_error(errc::untrusted_peer,

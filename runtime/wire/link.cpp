@@ -72,7 +72,7 @@ void link::received(std::string_view bytes, std::uint64_t now_ms) {
     return take_in_sealed(bytes);
   if (phase_ == link_phase::greeting && !options_.dialed && !reader_.within_frame()
       && bytes.front() == tls_handshake_record)
-    return refuse(make_error(errc::malformed, "The other end speaks TLS, and this one doesn't."));
+    return refuse(make_error(errc::malformed, "The peer uses TLS, but this process doesn't."));
   take_in(bytes);
 }
 
@@ -116,13 +116,13 @@ void link::lost() {
   output_.clear();
   unsealed_from_ = 0;
   sealed_.clear();
-  end(
-    link_end::cut_off,
-    make_error(errc::unreachable, phase_ == link_phase::greeting
-                                    ? "The connection closed before both ends had greeted: is TLS "
-                                      "on at one of them only, or has the other end no room for "
-                                      "more?"
-                                    : "The connection closed."));
+  end(link_end::cut_off,
+      make_error(
+        errc::unreachable,
+        phase_ == link_phase::greeting
+          ? "The connection closed during the handshake. Check whether only one side uses TLS, "
+            "or the peer has reached its connection limit."
+          : "The connection closed."));
 }
 
 void link::tick(std::uint64_t now_ms) {
@@ -131,12 +131,12 @@ void link::tick(std::uint64_t now_ms) {
   now_ms_ = now_ms;
   if (phase_ == link_phase::greeting) {
     if (now_ms >= began_ms_ + options_.handshake_ms)
-      end(link_end::silent, make_error(errc::unreachable, "The other end didn't greet in time."));
+      end(link_end::silent, make_error(errc::unreachable, "The handshake timed out."));
     return;
   }
   if (now_ms >= heard_ms_ + options_.timeout_ms)
     return end(link_end::silent,
-               make_error(errc::unreachable, "Nothing came from the other end for "
+               make_error(errc::unreachable, "Nothing was received from the peer for "
                                                + std::to_string(options_.timeout_ms) + " ms."));
   // Nothing is added to what the other end doesn't take: that tells it nothing, and would pile up.
   if (now_ms >= said_ms_ + options_.heartbeat_ms) {
@@ -168,7 +168,7 @@ void link::on_frame(const frame& x) {
   if (phase_ == link_phase::greeting && !greets)
     return refuse(
       make_error(errc::malformed,
-                 "The first frame is a " + std::string{to_string(x.what)} + ", not a greeting."));
+                 "The first frame is a " + std::string{to_string(x.what)} + ", not a handshake."));
   auto what = read(x);
   if (!what)
     return refuse(what.error());
@@ -179,7 +179,7 @@ void link::on_frame(const frame& x) {
   if (auto* last = std::get_if<closing>(&*what))
     return end(link_end::closed, std::move(last->why));
   if (std::holds_alternative<hello>(*what) || std::holds_alternative<hello_ack>(*what))
-    return refuse(make_error(errc::malformed, "The other end greets again."));
+    return refuse(make_error(errc::malformed, "The peer repeated its handshake."));
   if (auto* mail = std::get_if<node_mail>(&*what)) {
     if (auto refusal = refusal_of(*mail, peer_); refusal.code != errc::none)
       return refuse(std::move(refusal));
@@ -308,7 +308,8 @@ result<void> link::send(const T& x) {
   const auto payload_max = std::min<std::uint64_t>(peer_.limits.frame_bytes, own_max);
   frame_writer out{output_, static_cast<std::size_t>(payload_max), reads_late_fields(peer_)};
   const auto too_much = [this] {
-    return make_error(errc::overloaded, "More is under way to " + peer_.name + " than it takes.");
+    return make_error(errc::overloaded,
+                      "More data is in flight to " + peer_.name + " than it accepts.");
   };
   if (under_way() >= window)
     return too_much();

@@ -28,21 +28,20 @@ error too_old_because(const hello& peer, const std::string& lack) {
 } // namespace
 
 error too_old(const hello& peer, std::uint16_t required) {
-  return too_old_because(peer, "doesn't know the question: that takes feature level "
+  return too_old_because(peer, "doesn't support this request: it needs feature level "
                                  + std::to_string(required) + '.');
 }
 
 error too_old_to_forward(const hello& peer) {
   return too_old_because(
-    peer, "forwards no requests to nodes that can't be reached from here. Upgrade it, "
-          "or name an address at which the leader is reached.");
+    peer, "doesn't forward requests to nodes that are unreachable from here. Upgrade it, or give "
+          "an address at which the leader is reachable.");
 }
 
 error too_old_for_forwarded(const hello& peer) {
-  return too_old_because(peer,
-                         "takes no requests that other nodes forward. Upgrade it, or connect to it "
-                         "directly, at "
-                           + peer.address + '.');
+  return too_old_because(
+    peer, "doesn't accept forwarded requests. Upgrade it, or connect to it directly, at "
+            + peer.address + '.');
 }
 
 } // namespace quorate::wire

@@ -33,7 +33,7 @@ inline result<kv::change_result> change_in(answer&& from) {
     return from.error();
   auto* done = std::get_if<kv::change_result>(&*from);
   if (done == nullptr)
-    return make_error(errc::malformed, "The answer is of another kind.");
+    return make_error(errc::malformed, "The response has an unexpected type.");
   return done->outcome == errc::none ? result<kv::change_result>{std::move(*done)}
                                      : make_error(done->outcome);
 }

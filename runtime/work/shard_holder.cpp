@@ -297,10 +297,11 @@ void shard_holder::on_joined(const kv::change_result& done) {
   }
   may_be_member_ = false;
   const auto count = found != nullptr ? std::string{found->value.view()} : "?";
-  refusal_ = make_error(errc::invalid_argument,
-                        "The processes of '" + how_.name + "' share " + count
-                          + " shards, and this one wants " + std::to_string(how_.count)
-                          + ". All need the same count; to change it, end all of them first.");
+  refusal_ = make_error(
+    errc::invalid_argument,
+    "The processes of '" + how_.name + "' share " + count + " shards, but this process requests "
+      + std::to_string(how_.count)
+      + ". All processes need the same count; to change it, stop all of them first.");
 }
 
 void shard_holder::on_exchanged(const kv::change_result& done, std::uint64_t now_ms) {

@@ -74,7 +74,7 @@ void live_feed::open(const web::exchange_ptr& exchange) {
   }
   if (!added)
     return exchange->answer(
-      {503, "text/plain; charset=utf-8", "Too many clients watch this page.\n", {}});
+      {503, "text/plain; charset=utf-8", "Too many clients are connected to the dashboard.\n", {}});
   // Proxies shouldn't buffer the events, nor compress them, for which they would have to buffer
   // them.
   exchange->begin({200,

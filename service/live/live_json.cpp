@@ -157,7 +157,7 @@ std::string trouble_of(const live_facts& facts) {
   if (facts.node->halted.code != errc::none)
     return "This node has halted: " + facts.node->halted.message;
   if (disk_hangs(*facts.node))
-    return "This node's disk hangs.";
+    return "This node's disk is stuck.";
   return facts.waits_for.code != errc::none ? facts.waits_for.message : std::string{};
 }
 

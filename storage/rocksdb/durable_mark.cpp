@@ -42,8 +42,8 @@ result<durable_mark> durable_mark::load(rocksdb_engine& from, bool fresh) {
   if (!first && !second && !fresh)
     return make_error(
       errc::storage_corrupt,
-      "the durable mark is unreadable, so nothing tells whether the end of what was "
-      "written is missing: start this node with empty storage.");
+      "the durable mark is unreadable, so lost writes can't be ruled out: start this node with "
+      "empty storage.");
   const bool second_counts = second && (!first || second->number > first->number);
   if (first || second) {
     out.newest_ = second_counts ? *second : *first;

@@ -52,10 +52,11 @@ result<void> rocksdb_engine::parts::open_mark() {
     return mark_there.error();
   const bool fresh = !*table_there;
   if (!*mark_there && !fresh)
-    return make_error(errc::storage_corrupt,
-                      "the durable mark in " + directory
-                        + " is missing, so nothing tells whether the end of the log is, too: "
-                          "start this node with empty storage.");
+    return make_error(
+      errc::storage_corrupt,
+      "the durable mark in " + directory
+        + " is missing, so lost writes can't be ruled out: start this node with empty "
+          "storage.");
   std::unique_ptr<rocksdb::FSWritableFile> made;
   if (!*mark_there)
     if (auto s = files->NewWritableFile(path(mark_name), {}, &made, nullptr); !s.ok())

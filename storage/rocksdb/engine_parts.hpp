@@ -58,8 +58,8 @@ bool lacks_files(const Status& why) {
 template <class Status>
 error without_files(const std::string& what, const Status& why) {
   return make_error(errc::overloaded,
-                    what + " needs another open file, and there is none (ulimit -n): "
-                      + why.ToString() + ". The node goes on by itself once there is one.");
+                    what + " can't open another file (ulimit -n): " + why.ToString()
+                      + ". The node resumes automatically when a file can be opened.");
 }
 
 template <class Status>
@@ -68,8 +68,8 @@ error unreadable(const std::string& what, const Status& why) {
     return without_files(what, why);
   if (lacks_room(why))
     return make_error(errc::storage_unreadable,
-                      what + " can't be opened without some room on the disk: " + why.ToString()
-                        + ". Make room: the node then goes on by itself.");
+                      what + " can't be opened without free disk space: " + why.ToString()
+                        + ". Free some space: the node then resumes automatically.");
   if (is_newer_format(why.ToString()))
     return make_error(errc::storage_format_newer,
                       what
@@ -84,9 +84,9 @@ error failed(const std::string& what, const Status& why) {
   if (lacks_files(why))
     return without_files(what, why);
   if (lacks_room(why))
-    return make_error(errc::storage_full, what + " found no room: " + why.ToString() + '.');
+    return make_error(errc::storage_full, what + " ran out of disk space: " + why.ToString() + '.');
   return make_error(errc::storage_failed, what + " failed: " + why.ToString()
-                                            + ". The node has stopped; nothing is tried again.");
+                                            + ". The node has halted, and doesn't retry.");
 }
 
 /// Tables are written in portions of what their pace allows in so many microseconds.

@@ -191,7 +191,7 @@ result<void> rocksdb_store::life::expect_all_acknowledged() const {
   if (last && last->number >= acknowledged)
     return {};
   return make_error(errc::storage_failed, "write " + std::to_string(acknowledged)
-                                            + " was durable, and is gone since the disk was full.");
+                                            + " was durable, but was lost when the disk was full.");
 }
 
 result<void> rocksdb_store::life::flush() {
@@ -259,8 +259,9 @@ bool rocksdb_store::life::lacks_room_for_received() const {
 /// Where it can't be kept, nothing of it is begun, and nothing is left.
 result<void> rocksdb_store::life::write_received() {
   if (lacks_room_for_received())
-    return make_error(errc::storage_full, "a snapshot of " + std::to_string(received_->image.size())
-                                            + " bytes was received, which is more than is free.");
+    return make_error(errc::storage_full,
+                      "a snapshot of " + std::to_string(received_->image.size())
+                        + " bytes was received, which exceeds the free disk space.");
   auto made = make_file(received_file_);
   auto done = made ? engine_->append_file(received_->image.view()) : result<void>{made.error()};
   if (done)

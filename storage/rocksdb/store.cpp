@@ -22,7 +22,7 @@ error without_life(error why) {
   if (why.code != errc::storage_full)
     return why;
   return make_error(errc::storage_unreadable,
-                    why.message + " Make room: the node then goes on by itself.");
+                    why.message + " Free some space: the node then resumes automatically.");
 }
 
 } // namespace

@@ -13,7 +13,7 @@ result<std::shared_ptr<rocksdb_threads>> make_threads() {
     return std::make_shared<rocksdb_threads>();
   } catch (const std::exception& why) {
     return make_error(errc::storage_unreadable,
-                      "the system gives the storage engine no thread: " + std::string{why.what()});
+                      "the storage engine can't start a thread: " + std::string{why.what()});
   }
 }
 

@@ -35,7 +35,7 @@ TEST(membership_client, turns_knobs) {
   const auto refused = membership.set_policy(change);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::policy_out_of_range);
-  EXPECT_NE(refused.error().message.find("warm_spares is 0 to 9"), std::string::npos)
+  EXPECT_NE(refused.error().message.find("warm_spares must be 0 to 9"), std::string::npos)
     << refused.error().message;
 }
 

@@ -59,7 +59,7 @@ TEST(backup_verbs, say_what_is_wrong) {
   std::ofstream{where / "other"} << "something else";
   const auto other = quorate.run({"backup", "verify", where / "other"});
   EXPECT_EQ(other.code, exit_refused);
-  EXPECT_THAT(other.err, HasSubstr("isn't a backup of quorate"));
+  EXPECT_THAT(other.err, HasSubstr("isn't a quorate backup"));
   EXPECT_EQ(quorate.run({"backup", "restore", where / "other"}).code, exit_usage);
 }
 

@@ -85,11 +85,11 @@ TEST(json_lines, become_a_key_each) {
 
 TEST(json_lines, that_are_malformed_are_refused_with_the_line) {
   const auto cut = refusal(parse_json_lines("{\"key\":\"a\",\"value\":1}\n{\"key\"\n"));
-  EXPECT_THAT(cut, StartsWith("line 2: this is no JSON, or not the whole object: column "));
+  EXPECT_THAT(cut, StartsWith("line 2: this isn't a complete JSON object: column "));
   EXPECT_THAT(cut, HasSubstr("unexpected end of input"));
-  EXPECT_THAT(refusal(parse_json_lines("[1]")), HasSubstr("line 1: this is no object"));
+  EXPECT_THAT(refusal(parse_json_lines("[1]")), HasSubstr("line 1: this isn't an object"));
   EXPECT_THAT(refusal(parse_json_lines("{\"value\": 1}")), HasSubstr("'key' is missing"));
-  EXPECT_THAT(refusal(parse_json_lines("{\"key\": 1, \"value\": 1}")), HasSubstr("no string"));
+  EXPECT_THAT(refusal(parse_json_lines("{\"key\": 1, \"value\": 1}")), HasSubstr("isn't a string"));
   EXPECT_THAT(refusal(parse_json_lines("{\"key\": \"a\"}")), HasSubstr("'value' is missing"));
   EXPECT_THAT(refusal(parse_json_lines("{\"key\": \"a\", \"value\": 1, \"ttl\": 2}")),
               HasSubstr("unknown member 'ttl'"));
@@ -161,8 +161,8 @@ TEST(input, of_another_kind_is_called_by_its_name) {
 }
 
 TEST(input, without_anything_is_refused) {
-  EXPECT_EQ(refusal(parse_input("")), "there is nothing in it to load.");
-  EXPECT_EQ(refusal(parse_input(" \n\n")), "there is nothing in it to load.");
+  EXPECT_EQ(refusal(parse_input("")), "the file contains nothing to load.");
+  EXPECT_EQ(refusal(parse_input(" \n\n")), "the file contains nothing to load.");
 }
 
 TEST(input, is_read_from_a_file_that_its_refusals_name) {
@@ -176,7 +176,7 @@ TEST(input, is_read_from_a_file_that_its_refusals_name) {
   EXPECT_THAT(refusal(read_input(path)), HasSubstr(path + ": line 1: neither"));
   std::filesystem::remove(path);
   EXPECT_EQ(refusal(read_input(path)), path + ": there is no such file.");
-  EXPECT_THAT(refusal(read_input(folder.string())), HasSubstr("this is no regular file."));
+  EXPECT_THAT(refusal(read_input(folder.string())), HasSubstr("this isn't a regular file."));
 }
 
 } // namespace

@@ -82,7 +82,8 @@ TEST(kv_watch, runs_a_command_for_each_change) {
   const auto seen = quorate.run({"kv", "watch", "job/1", "--rev", quorate.first, "--events", "3",
                                  "--previous", "--exec", words});
   EXPECT_EQ(seen.code, exit_failed) << seen;
-  EXPECT_THAT(seen.err, HasSubstr("revision " + quorate.first + ": the command ended with 1."));
+  EXPECT_THAT(seen.err,
+              HasSubstr("revision " + quorate.first + ": the command exited with code 1."));
   EXPECT_EQ(seen.out, "");
   std::ifstream in{path};
   const std::string written{std::istreambuf_iterator<char>{in}, {}};
@@ -96,7 +97,7 @@ TEST(kv_watch, of_what_is_compacted_says_where_history_begins) {
   ASSERT_EQ(quorate.run({"kv", "compact", last}).code, exit_ok);
   const auto seen = quorate.run({"kv", "watch", "job/1", "--rev", quorate.first});
   EXPECT_EQ(seen.code, exit_refused) << seen;
-  EXPECT_THAT(seen.err, HasSubstr("History begins with revision " + last));
+  EXPECT_THAT(seen.err, HasSubstr("History starts at revision " + last));
 }
 
 TEST(kv_status, shows_the_store_and_its_history) {

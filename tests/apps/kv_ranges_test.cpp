@@ -113,16 +113,17 @@ TEST(kv_ranges, that_no_cluster_is_needed_to_refuse) {
     EXPECT_EQ(ended.code, exit_usage) << ended;
     EXPECT_THAT(ended.err, HasSubstr(sentence));
   };
-  refused({"kv", "get", "a", "--prefix", "--to", "b"}, "--prefix and --to exclude each other");
-  refused({"kv", "get", "b", "--to", "a"}, "--to names a key behind 'b'");
-  refused({"kv", "get", "a", "--rev", "x"}, "--rev: a number from 1");
-  refused({"kv", "ls", "--sort-by", "size"}, "--sort-by is one of key, version");
-  refused({"kv", "put", "a", "b", "--lease", "xyz"}, "--lease: a lease has up to 16 hexadecimal");
-  refused({"kv", "put", "a", "b", "--lease", "1", "--keep-lease"}, "exclude each other");
-  refused({"kv", "erase", "a", "--prefix", "--cas", "7"}, "--cas is for one key");
-  refused({"kv", "compact", "0"}, "REVISION: a number from 1");
+  refused({"kv", "get", "a", "--prefix", "--to", "b"}, "--prefix and --to are mutually exclusive");
+  refused({"kv", "get", "b", "--to", "a"}, "--to must be a key after 'b'");
+  refused({"kv", "get", "a", "--rev", "x"}, "--rev: expected a number from 1");
+  refused({"kv", "ls", "--sort-by", "size"}, "--sort-by must be key, version");
+  refused({"kv", "put", "a", "b", "--lease", "xyz"},
+          "--lease: a lease id has up to 16 hexadecimal");
+  refused({"kv", "put", "a", "b", "--lease", "1", "--keep-lease"}, "are mutually exclusive");
+  refused({"kv", "erase", "a", "--prefix", "--cas", "7"}, "--cas applies to one key");
+  refused({"kv", "compact", "0"}, "REVISION: expected a number from 1");
   refused({"kv", "limit-history", "64"}, "SIZE: '64' has no unit");
-  refused({"kv", "watch", "a", "--events", "0"}, "--events: a number from 1");
+  refused({"kv", "watch", "a", "--events", "0"}, "--events: expected a number from 1");
 }
 
 } // namespace

@@ -65,25 +65,25 @@ TEST(txn_lines, that_are_wrong_are_named) {
     ASSERT_FALSE(what) << text;
     EXPECT_THAT(what.error().message, HasSubstr(sentence));
   };
-  refused("put a b\n", "line 1: a comparison begins with value(");
-  refused("size(a) = 1\n", "line 1: a comparison begins with");
-  refused("version(a = 1\n", "behind the key comes ')'");
+  refused("put a b\n", "line 1: a comparison starts with value(");
+  refused("size(a) = 1\n", "line 1: a comparison starts with");
+  refused("version(a = 1\n", "expected ')' after the key");
   refused("version(a) == 1\n", "a comparison ends with one value");
   refused("version(a) = one\n", "a number from 0");
   refused("version(a) ~ 1\n", "=, !=, < or >");
-  refused("value(a) = b c\n", "blanks in it need quotes");
-  refused("value(a) =\n", "something is missing");
+  refused("value(a) = b c\n", "quote a value that contains spaces");
+  refused("value(a) =\n", "the line is incomplete");
   refused("lease(a) = x\n", "hexadecimal");
-  refused("\nputt a b\n", "line 2: a step is put, get or erase, not 'putt'");
-  refused("\nput a\n", "something is missing; usage: quorate kv put KEY");
-  refused("\nput a b --json\n", "--json is no part of a step");
-  refused("\nput a b --cas 7\n", "--cas is no part of a step");
-  refused("\nget a --local\n", "--local is no part of a step");
-  refused("\nget a --address b\n", "--address is no part of a step");
+  refused("\nputt a b\n", "line 2: a step must be put, get or erase, not 'putt'");
+  refused("\nput a\n", "an argument is missing; usage: quorate kv put KEY");
+  refused("\nput a b --json\n", "--json isn't allowed in a step");
+  refused("\nput a b --cas 7\n", "--cas isn't allowed in a step");
+  refused("\nget a --local\n", "--local isn't allowed in a step");
+  refused("\nget a --address b\n", "--address isn't allowed in a step");
   refused("\nget --help\n", "'quorate kv get --help'");
-  refused("\nerase '' --prefix\n", "say --all, too");
+  refused("\nerase '' --prefix\n", "add --all to confirm");
   refused("\nput a \"b\n", "a quote isn't closed");
-  refused("\n\n\nget a\n", "there are three parts");
+  refused("\n\n\nget a\n", "has three parts");
 }
 
 TEST(kv_txn, takes_one_of_two_branches_as_a_whole) {
@@ -120,7 +120,7 @@ TEST(kv_txn, from_a_file_that_is_not_there_is_refused) {
   command_line quorate;
   const auto refused = quorate.run({"kv", "txn", "/nowhere/claim.txt"});
   EXPECT_EQ(refused.code, exit_usage) << refused;
-  EXPECT_THAT(refused.err, HasSubstr("there is no such file to read"));
+  EXPECT_THAT(refused.err, HasSubstr("no such readable file"));
   EXPECT_EQ(quorate.run({"kv", "txn", "/"}).code, exit_usage);
 }
 

@@ -63,14 +63,14 @@ outcome run_while_held(const std::string& name, const std::vector<std::string>& 
 TEST(kv_lock, that_others_hold_is_waited_for_as_long_as_wanted) {
   const auto late = run_while_held("job", {"kv", "lock", "job", "--wait", "200ms", "true"});
   EXPECT_EQ(late.code, exit_failed) << late;
-  EXPECT_THAT(late.err, HasSubstr("others hold it"));
+  EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
 TEST(kv_elect, that_others_have_won_ends_as_a_lock_that_they_hold) {
   const auto late = run_while_held("scheduler",
                                    {"kv", "elect", "scheduler", "n2", "--wait", "200ms"});
   EXPECT_EQ(late.code, exit_failed) << late;
-  EXPECT_THAT(late.err, HasSubstr("others hold it"));
+  EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
 /// Runs `kv lock job` with this command, and takes the lock away while it runs.

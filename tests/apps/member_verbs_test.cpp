@@ -27,7 +27,7 @@ TEST(provision, founds_a_cluster_once) {
   EXPECT_EQ(again.object()["changed"], false);
   EXPECT_EQ(again.object()["fingerprint"], first.object()["fingerprint"]);
   EXPECT_EQ(quorate.run({"provision", "alpha", "--dry-run", "--json"}).object()["changed"], false);
-  EXPECT_THAT(quorate.run({"provision", "alpha"}).out, HasSubstr("founded already"));
+  EXPECT_THAT(quorate.run({"provision", "alpha"}).out, HasSubstr("already bootstrapped"));
   EXPECT_EQ(quorate.run({"provision", "nobody"}).code, exit_refused);
 }
 
@@ -53,7 +53,7 @@ TEST(park, makes_a_node_standby_once) {
   EXPECT_EQ(again.object()["changed"], false);
   EXPECT_THAT(quorate.run({"node", "park", "3", "--dry-run"}).out,
               HasSubstr("nothing would change"));
-  EXPECT_THAT(quorate.run({"node", "park", "3"}).out, StartsWith("n3 gamma is parked already"));
+  EXPECT_THAT(quorate.run({"node", "park", "3"}).out, StartsWith("n3 gamma is already parked"));
 }
 
 TEST(park, below_min_members_is_refused_unless_forced) {
@@ -64,7 +64,7 @@ TEST(park, below_min_members_is_refused_unless_forced) {
     EXPECT_EQ(refused.code, exit_refused) << refused;
     EXPECT_EQ(refused.object()["error"]["code"], "below_min_members");
     EXPECT_THAT(refused.err, HasSubstr("quorate node park: below_min_members: "));
-    EXPECT_THAT(refused.err, HasSubstr("next: Add a node that can take the place, or use --force"));
+    EXPECT_THAT(refused.err, HasSubstr("next: Add a replacement node first, or use --force"));
   }
   EXPECT_EQ(quorate.row("beta").record.state, node_state::member);
   const auto forced = quorate.run({"node", "park", "beta", "--force"});
@@ -113,7 +113,7 @@ TEST(activate, while_automation_is_paused_says_what_it_waits_for) {
   EXPECT_EQ(active.object()["changed"], true);
   EXPECT_EQ(active.object()["settled"], false);
   EXPECT_THAT(active.object()["instead"].get<std::string>(), HasSubstr("automation is paused"));
-  EXPECT_THAT(active.err, HasSubstr("done, but not what --wait waits for, within 300ms: "));
+  EXPECT_THAT(active.err, HasSubstr("the change is committed, but --wait timed out after 300ms: "));
   ASSERT_EQ(quorate.run({"controller", "resume"}).code, exit_ok);
   EXPECT_EQ(quorate.run({"node", "activate", "delta"}).code, exit_ok);
 }
@@ -157,7 +157,7 @@ TEST(replace, puts_a_learner_in_a_members_place) {
   const auto replaced = quorate.run(
     {"node", "replace", "beta", "delta", "--old-becomes", "removed"});
   EXPECT_EQ(replaced.code, exit_ok) << replaced;
-  EXPECT_THAT(replaced.out, HasSubstr("n4 delta has taken the place of n2 beta"));
+  EXPECT_THAT(replaced.out, HasSubstr("n4 delta has replaced n2 beta"));
   EXPECT_EQ(quorate.row("delta").record.state, node_state::member);
   EXPECT_FALSE(quorate.row("beta").record.id);
   const auto refused = quorate.run({"node", "replace", "alpha", "nobody"});
@@ -230,7 +230,7 @@ TEST(leader, is_moved_to_whom_the_operator_names) {
   const std::string to = led == "beta" ? "gamma" : "beta";
   const auto dry = quorate.run({"leader", "transfer", to, "--dry-run"});
   EXPECT_EQ(dry.code, exit_ok) << dry;
-  EXPECT_THAT(dry.out, HasSubstr(to + " would be asked to lead"));
+  EXPECT_THAT(dry.out, HasSubstr(to + " would become the leader"));
   EXPECT_EQ(quorate.leader(), led);
   const auto moved = quorate.run({"leader", "transfer", to, "--json"});
   ASSERT_EQ(moved.code, exit_ok) << moved;

@@ -91,7 +91,7 @@ TEST(narrator, uses_colour_only_where_there_is_some) {
   plain.says.judged(bad, 1500ms);
   EXPECT_THAT(plain.out.str(), Not(HasSubstr("\x1b")));
   EXPECT_THAT(plain.out.str(), HasSubstr("  FAILED  2 members, target 3\n"));
-  EXPECT_THAT(plain.out.str(), HasSubstr("Not all of it held, after 1.5 s.\n"));
+  EXPECT_THAT(plain.out.str(), HasSubstr("A check failed, after 1.5 s.\n"));
   narration terminal{colourful_terminal()};
   terminal.says.judged(bad, 1500ms);
   EXPECT_THAT(terminal.out.str(), HasSubstr("\x1b[1;31mFAILED\x1b[0m"));

@@ -1,6 +1,7 @@
 #include "apps/quorate/command/parser.hpp"
 
 #include "quorate/certificates.hpp"
+#include "apps/quorate/command/aliases.hpp"
 #include "tests/apps/command_cluster.hpp"
 
 #include <gmock/gmock.h>
@@ -46,25 +47,84 @@ void expect_refused(const words_list& words, const std::string& sentence) {
 }
 
 TEST(usage, of_no_verb_or_an_unknown_one_names_the_nearest) {
-  expect_refused({}, "which verb?");
-  expect_refused({"statsu"}, "unknown verb 'statsu'. Did you mean 'status'?");
-  expect_refused({"node"}, "'node' what? One of: ls, status, explain, park");
-  expect_refused({"node", "prak", "n3"}, "unknown verb 'node prak'. Did you mean 'park'?");
-  expect_refused({"--timeout", "1s", "status"}, "'--timeout' is no verb, and the verb comes first");
-  expect_refused({""}, "unknown verb ''");
-  expect_refused({"a\x1b[2J"}, "unknown verb 'a?[2J'");
+  expect_refused({}, "a command is missing");
+  expect_refused({"statsu"}, "unknown command 'statsu'. Did you mean 'status'?");
+  expect_refused({"node"}, "'node' needs a subcommand: ls, status, explain, park");
+  expect_refused({"node", "prak", "n3"}, "unknown command 'node prak'. Did you mean 'park'?");
+  expect_refused({"--check", "status"}, "'--check' isn't a command; the command comes before");
+  expect_refused({""}, "unknown command ''");
+  expect_refused({"a\x1b[2J"}, "unknown command 'a?[2J'");
+}
+
+TEST(usage, errors_refer_to_the_help_of_their_own_command) {
+  expect_refused({"kv", "put", "key"}, "next: 'quorate kv put --help' shows the usage.");
+  expect_refused({"kv", "pot"}, "next: 'quorate kv --help' shows the usage.");
+  expect_refused({"status", "--timeout", "10"}, "next: 'quorate status --help' shows the usage.");
+  expect_refused({"statsu"}, "next: 'quorate --help' shows the usage.");
+}
+
+TEST(aliases, resolve_to_the_standard_command) {
+  const auto table = all_verbs({});
+  const auto resolved = [&table](const words_list& typed) {
+    return resolve_aliases(table, typed).arguments;
+  };
+  EXPECT_THAT(resolved({"kv", "del", "list"}), ElementsAre("kv", "erase", "list"));
+  EXPECT_THAT(resolved({"put", "del", "v"}), ElementsAre("kv", "put", "del", "v"));
+  EXPECT_THAT(resolved({"lease", "list"}), ElementsAre("kv", "lease", "ls"));
+  EXPECT_THAT(resolved({"member", "list"}), ElementsAre("node", "ls"));
+  EXPECT_THAT(resolved({"user", "delete", "ann"}), ElementsAre("user", "rm", "ann"));
+  EXPECT_THAT(resolved({"node", "rm", "n3"}), ElementsAre("node", "remove", "n3"));
+  EXPECT_THAT(resolved({"status"}), ElementsAre("status"));
+  EXPECT_THAT(resolved({"shards", "list"}), ElementsAre("shards", "list"));
+  EXPECT_THAT(resolved({"--endpoints", "a:1", "--json", "get", "--", "-k"}),
+              ElementsAre("kv", "get", "--endpoints", "a:1", "--json", "--", "-k"));
+}
+
+TEST(aliases, for_help_and_version_print_the_same) {
+  unconnected quorate;
+  EXPECT_EQ(quorate.run({"help", "kv", "put"}).out, quorate.run({"kv", "put", "--help"}).out);
+  EXPECT_THAT(quorate.run({"help", "kv", "put"}).out, StartsWith("usage: quorate kv put"));
+  EXPECT_EQ(quorate.run({"version"}).out, quorate.run({"--version"}).out);
+  const auto help = quorate.run({"--help"}).out;
+  EXPECT_THAT(help, StartsWith("quorate is a fault-tolerant key-value store"));
+  EXPECT_LT(help.find("  kv put"), help.find("  node ls"));
+}
+
+TEST(aliases, of_options_set_the_standard_option) {
+  const auto table = all_verbs({});
+  const auto read = parse(table, {"queue", "work", "q", "--concurrency=4", "--endpoints=a:1", "x"});
+  ASSERT_TRUE(read) << read.error().message;
+  EXPECT_EQ(read->value("at-a-time"), "4");
+  EXPECT_EQ(read->value("address"), "a:1");
+  expect_refused({"status", "--concurrency", "4"}, "unknown option '--concurrency'");
+}
+
+TEST(addresses, may_be_urls_but_https_needs_tls) {
+  command_line quorate;
+  words_list addresses;
+  quorate.connect = [&](const remote_options& x) -> result<std::unique_ptr<cluster_access>> {
+    addresses = x.addresses;
+    return make_error(errc::unreachable);
+  };
+  quorate.run({"status", "--endpoints", "http://a:1/,b:2"});
+  EXPECT_THAT(addresses, ElementsAre("a:1", "b:2"));
+  quorate.run({"provision", "http://c:3"});
+  EXPECT_THAT(addresses, ElementsAre("c:3"));
+  expect_refused({"status", "--address", "https://a:1"}, "an https address needs TLS");
+  expect_refused({"provision", "https://a:1"}, "an https address needs TLS");
+  expect_refused({"status", "--address", "http://a:1/v3"}, "contains a '/'");
 }
 
 TEST(usage, of_unknown_options_names_the_nearest) {
   expect_refused({"status", "--chekc"}, "unknown option '--chekc'. Did you mean '--check'?");
   expect_refused({"status", "--force"}, "unknown option '--force'");
   expect_refused({"node", "park", "n3", "--forc"}, "Did you mean '--force'?");
-  expect_refused({"status", "-x"}, "stands behind '--'");
+  expect_refused({"status", "-x"}, "Put '--' before");
 }
 
 TEST(usage, of_options_is_strict_about_values) {
-  expect_refused({"status", "--timeout"}, "--timeout wants a value");
-  expect_refused({"status", "--timeout="}, "--timeout wants TIME");
+  expect_refused({"status", "--timeout"}, "--timeout needs a value");
+  expect_refused({"status", "--timeout="}, "--timeout needs TIME");
   expect_refused({"status", "--timeout", "1s", "--timeout=2s"}, "--timeout is given twice");
   expect_refused({"status", "--check=yes"}, "--check takes no value");
   expect_refused({"status", "--timeout", "10"}, "--timeout: '10' has no unit");
@@ -72,29 +132,31 @@ TEST(usage, of_options_is_strict_about_values) {
   expect_refused({"status", "--timeout", "0"}, "--timeout: '0' is out of range; allowed is 1 ms");
   expect_refused({"node", "park", "n3", "--wait=soon"}, "--wait: 'soon' isn't a duration");
   expect_refused({"node", "park", "n3", "--op-id", "7"}, "an op id has 32 hexadecimal digits");
-  expect_refused({"target", "3", "--wait", "--no-wait"}, "--wait and --no-wait exclude each other");
+  expect_refused({"target", "3", "--wait", "--no-wait"},
+                 "--wait and --no-wait are mutually exclusive");
 }
 
 TEST(usage, of_operands_counts_them) {
-  expect_refused({"status", "here"}, "'here' is too much; usage: quorate status");
+  expect_refused({"status", "here"}, "'here' is an unexpected argument; usage: quorate status");
   expect_refused({"node", "park"}, "usage: quorate node park NODE");
   expect_refused({"node", "replace", "n1"}, "usage: quorate node replace OLD NEW");
   expect_refused({"kv", "put", "key"}, "usage: quorate kv put KEY VALUE|-");
-  expect_refused({"target", "five"}, "a number from 0 to 4294967295 is wanted, not 'five'");
+  expect_refused({"target", "five"}, "expected a number from 0 to 4294967295, not 'five'");
 }
 
 TEST(usage, of_values_that_no_cluster_is_needed_to_refuse) {
-  expect_refused({"history", "--event", "parking"}, "--event is one of provision, register");
-  expect_refused({"history", "--by", "me"}, "--by is one of operator, policy, node");
-  expect_refused({"history", "--count", "0"}, "--count: a number from 1 to 1000");
-  expect_refused({"history", "--after", "x"}, "--after: a number");
+  expect_refused({"history", "--event", "parking"}, "--event must be one of provision, register");
+  expect_refused({"history", "--by", "me"}, "--by must be one of operator, policy, node");
+  expect_refused({"history", "--count", "0"}, "--count: expected a number from 1 to 1000");
+  expect_refused({"history", "--after", "x"}, "--after: expected a number");
   expect_refused({"op", "show", "7"}, "an op id has 32 hexadecimal digits");
   expect_refused({"policy", "set", "replace_aftr=1m"}, "did you mean 'replace_after'?");
-  expect_refused({"kv", "put", "k", "v", "--cas", "maybe"}, "--cas is 'absent' or a revision");
-  expect_refused({"kv", "erase", "k", "--cas", "0"}, "--cas is 'absent' or a revision");
+  expect_refused({"kv", "put", "k", "v", "--cas", "maybe"}, "--cas must be 'absent' or a revision");
+  expect_refused({"kv", "erase", "k", "--cas", "0"}, "--cas must be 'absent' or a revision");
   expect_refused({"controller", "pause", "--for", "long"}, "--for: 'long' isn't a duration");
-  expect_refused({"node", "replace", "a", "b", "--old-becomes", "x"}, "--old-becomes is standby");
-  expect_refused({"completion", "fish"}, "completion for bash only");
+  expect_refused({"node", "replace", "a", "b", "--old-becomes", "x"},
+                 "--old-becomes must be standby");
+  expect_refused({"completion", "fish"}, "available for bash only");
   expect_refused({"manual", "pdf"}, "man, markdown or errors");
   expect_refused({"status", "--tls-ca", "ca.pem"}, "--tls-cert is missing");
 }
@@ -279,17 +341,18 @@ TEST(connection, passes_over_the_certificate_of_the_node_in_whose_environment_it
     {"QUORATE_TLS_CA", "ca"}, {"QUORATE_TLS_CERT", of_a_node}, {"QUORATE_TLS_KEY", "key"}};
   const auto ended = quorate.run({"status"});
   EXPECT_FALSE(quorate.seen.tls.wanted());
-  EXPECT_THAT(ended.err, StartsWith("quorate status: QUORATE_TLS_CERT names the certificate of a "
-                                    "node, which is passed over"));
+  EXPECT_THAT(
+    ended.err,
+    StartsWith("quorate status: QUORATE_TLS_CERT names a node's certificate, which is ignored"));
   quorate.environment["QUORATE_CLIENT_TLS_CERT"] = of_a_client;
   quorate.environment["QUORATE_CLIENT_TLS_KEY"] = "own";
-  EXPECT_THAT(quorate.run({"status"}).err, Not(HasSubstr("passed over")));
+  EXPECT_THAT(quorate.run({"status"}).err, Not(HasSubstr("ignored")));
   EXPECT_EQ(quorate.seen.tls.ca_file, "ca"); // The authority is the same for all.
   EXPECT_EQ(quorate.seen.tls.certificate_file, of_a_client);
   EXPECT_EQ(quorate.seen.tls.key_file, "own");
   quorate.environment = {
     {"QUORATE_TLS_CA", "ca"}, {"QUORATE_TLS_CERT", of_a_client}, {"QUORATE_TLS_KEY", "key"}};
-  EXPECT_THAT(quorate.run({"status"}).err, Not(HasSubstr("passed over")));
+  EXPECT_THAT(quorate.run({"status"}).err, Not(HasSubstr("ignored")));
   EXPECT_EQ(quorate.seen.tls.certificate_file, of_a_client);
   std::remove(of_a_node.c_str());
   std::remove(of_a_client.c_str());

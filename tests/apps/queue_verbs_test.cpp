@@ -40,9 +40,9 @@ TEST(a_jobs_command, hands_on_what_it_prints_byte_by_byte) {
 
 TEST(a_jobs_command, that_fails_says_why_in_one_line) {
   EXPECT_EQ(reason_of("echo 'no route' >&2; echo 'to  host' >&2; exit 3"),
-            "it ended with 3: no route to host");
-  EXPECT_EQ(reason_of("exit 4"), "it ended with 4");
-  EXPECT_EQ(reason_of("kill -9 $$"), "it ended with 137");
+            "it exited with code 3: no route to host");
+  EXPECT_EQ(reason_of("exit 4"), "it exited with code 4");
+  EXPECT_EQ(reason_of("kill -9 $$"), "it exited with code 137");
   EXPECT_THAT(
     run_job_command({{"/no/such/command"}, {}, {}, [] { return true; }, {}}).error().message,
     HasSubstr("can't be started"));
@@ -93,7 +93,7 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
   const auto again = quorate.run({"queue", "add", "mails", "a b", "x", "--json"});
   EXPECT_EQ(again.code, exit_failed) << again;
   EXPECT_EQ(again.object()["changed"], false);
-  EXPECT_THAT(again.err, HasSubstr("is there already"));
+  EXPECT_THAT(again.err, HasSubstr("already exists"));
   EXPECT_EQ(quorate.run({"queue", "add", "mails", "later", "x", "--delay", "1h"}).code, exit_ok);
   EXPECT_THAT(quorate.run({"queue", "ls", "mails"}).out,
               AllOf(HasSubstr("a b    -3        0         -"), HasSubstr(" UTC  x\n")));
@@ -103,7 +103,7 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "a b"}).out, "cancelled.\n");
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "a b"}).code, exit_failed);
   EXPECT_EQ(quorate.run({"queue", "retry", "mails", "later"}).code, exit_failed);
-  EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "1 job taken out.\n");
+  EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "1 job removed.\n");
   for (const auto& wrong : std::vector<std::vector<std::string>>{
          {"queue", "ls", "mails", "lost"},
          {"queue", "clear", "mails", "done"},
@@ -125,14 +125,14 @@ TEST(queue_work, gives_each_job_to_a_command_and_records_what_it_prints) {
                                    "exit 7; }; test $QUORATE_TOKEN -gt 1 || exit 1; "
                                    "echo \"$QUORATE_ATTEMPT $(cat)\""});
   EXPECT_EQ(worked.code, exit_failed) << "one was put aside" << worked;
-  EXPECT_THAT(worked.out,
-              AllOf(HasSubstr("done good\n"), HasSubstr("failed bad: it ended with 7: no bad\n")));
+  EXPECT_THAT(worked.out, AllOf(HasSubstr("done good\n"),
+                                HasSubstr("failed bad: it exited with code 7: no bad\n")));
   EXPECT_EQ(worked.err, "no bad\n");
   EXPECT_THAT(quorate.run({"queue", "ls", "mails", "done"}).out, HasSubstr("good  1 some value\n"));
   const auto failed = quorate.run({"queue", "ls", "mails", "failed", "--json"}).object();
-  EXPECT_EQ(failed["jobs"][0]["why"], "it ended with 7: no bad");
+  EXPECT_EQ(failed["jobs"][0]["why"], "it exited with code 7: no bad");
   EXPECT_EQ(failed["jobs"][0]["value"], "x");
-  EXPECT_EQ(quorate.run({"queue", "retry", "mails", "bad"}).out, "it waits again.\n");
+  EXPECT_EQ(quorate.run({"queue", "retry", "mails", "bad"}).out, "the job is waiting again.\n");
   const auto better = quorate.run({"queue", "work", "mails", "--once", "--json", "cat"});
   EXPECT_EQ(better.code, exit_ok);
   EXPECT_EQ(better.object()["outcome"], "done") << better;
@@ -150,7 +150,7 @@ TEST(queue_work, ends_the_command_of_a_job_that_is_cancelled) {
   while (jobs.list(job_state::running).value().jobs.empty())
     std::this_thread::sleep_for(10ms);
   EXPECT_THAT(quorate.run({"queue", "ls", "mails", "running"}).out, HasSubstr("long  "));
-  EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "0 jobs taken out.\n");
+  EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "0 jobs removed.\n");
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "long"}).code, exit_ok);
   EXPECT_EQ(working.get().out, "lost long\n");
 }

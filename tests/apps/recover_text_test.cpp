@@ -50,14 +50,15 @@ recover::survivor damaged() {
 TEST(inspected_directories, are_shown_with_what_they_hold_and_the_newest_is_marked) {
   EXPECT_THAT(
     text_of(recover::report{{damaged(), third()}, 1, {}}),
-    ElementsAre("data/n2: node n2", "  UNUSABLE  storage_corrupt: entry 7 is unreadable.",
-                "data/n3: node n3 (n3) - the newest",
-                "  cluster   orders, fingerprint 00000000000000010000000000000002",
-                "  storage   00000000000000070000000000000003, boot 4",
-                "  log       entries 401 to 512, the last one of term 5; the node is in term 6",
-                "  commit    entry 510 is known to be committed; snapshot up to entry 400",
-                "  nodes     version 7; this one is member/voter; voters n1 (n1), n2 (n2), n3 (n3)",
-                "  store     500 keys at revision 507"));
+    ElementsAre(
+      "data/n2: node n2", "  UNUSABLE  storage_corrupt: entry 7 is unreadable.",
+      "data/n3: node n3 (n3) - the newest",
+      "  cluster   orders, fingerprint 00000000000000010000000000000002",
+      "  storage   00000000000000070000000000000003, boot 4",
+      "  log       entries 401 to 512, the last of term 5; the node is in term 6",
+      "  commit    entry 510 is known to be committed; snapshot up to entry 400",
+      "  nodes     version 7; this node is member/voter; voters n1 (n1), n2 (n2), n3 (n3)",
+      "  store     500 keys at revision 507"));
 }
 
 TEST(inspected_directories, that_do_not_belong_together_are_named) {
@@ -85,7 +86,7 @@ TEST(a_recovered_directory, is_told_with_its_copy_and_what_to_do_next) {
   EXPECT_THAT(text[0], HasSubstr("only voter of cluster 00000000000000010000000000000002"));
   EXPECT_THAT(text[1], HasSubstr("data/n3.old"));
   EXPECT_THAT(text_of(recover::outcome{false, {1, 2}, config_version{8}, ""}, "data/n3")[0],
-              HasSubstr("was that already"));
+              HasSubstr("was already recovered"));
 }
 
 TEST(recovery_as_json, is_one_line_whatever_bytes_are_in_the_names) {

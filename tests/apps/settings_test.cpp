@@ -45,7 +45,7 @@ TEST(settings, with_too_few_nodes_name_the_range) {
 TEST(settings, with_an_empty_data_dir_say_what_it_is) {
   demo_settings settings;
   settings.data_dir = "";
-  EXPECT_THAT(objection(settings).value_or(""), HasSubstr("--data-dir is a directory"));
+  EXPECT_THAT(objection(settings).value_or(""), HasSubstr("--data-dir must not be empty"));
   settings.data_dir = "data";
   EXPECT_FALSE(objection(settings));
 }

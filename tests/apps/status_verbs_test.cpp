@@ -52,7 +52,7 @@ TEST(status, with_fewer_members_than_wanted_is_degraded) {
   command_cluster quorate{1};
   const auto seen = quorate.run({"status", "--check"});
   EXPECT_EQ(seen.code, exit_degraded) << seen;
-  EXPECT_THAT(seen.out, HasSubstr("1 of 3 members that are wanted."));
+  EXPECT_THAT(seen.out, HasSubstr("1 of 3 target members."));
   ASSERT_EQ(quorate.run({"target", "1"}).code, exit_ok);
   EXPECT_EQ(quorate.run({"status", "--check"}).code, exit_ok);
 }
@@ -61,7 +61,7 @@ TEST(status, of_an_unprovisioned_node_says_so_and_ends_with_5) {
   command_cluster quorate{1, {false, std::chrono::milliseconds{300}}};
   const auto seen = quorate.run({"status", "--json"});
   EXPECT_EQ(seen.code, exit_unreachable) << seen;
-  EXPECT_THAT(seen.err, HasSubstr("alpha at alpha belongs to no cluster yet"));
+  EXPECT_THAT(seen.err, HasSubstr("alpha at alpha isn't part of a cluster yet"));
   const auto node = quorate.run({"node", "status", "--json"});
   EXPECT_EQ(node.code, exit_ok) << node;
   EXPECT_EQ(node.object()["cluster"], "");
@@ -94,7 +94,7 @@ TEST(node_ls, hides_those_that_wait_unless_all_are_asked_for) {
     EXPECT_EQ(node["health"], node["role"] == "outsider" ? "-" : "ok") << some;
   const auto all = quorate.run({"node", "ls", "--all"});
   EXPECT_THAT(all.out, HasSubstr("epsilon  auto_join  outsider"));
-  EXPECT_THAT(quorate.run({"node", "ls"}).out, HasSubstr("1 more wait for room"));
+  EXPECT_THAT(quorate.run({"node", "ls"}).out, HasSubstr("1 more nodes are waiting to join"));
 }
 
 TEST(node_explain, says_what_a_node_waits_for) {
@@ -163,7 +163,7 @@ TEST(health, counts_who_is_halted_lost_silent_or_somebody_else_as_dead) {
   seen.page.nodes.rows[1].record.lost = true;
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "lost");
   EXPECT_EQ(seen.health().tolerates, -1);
-  EXPECT_THAT(seen.health().reasons, Contains("There is no majority of live members."));
+  EXPECT_THAT(seen.health().reasons, Contains("There is no quorum of live members."));
   seen.of(3).id = node_id{7};
   EXPECT_EQ(health_of(seen.page.nodes.rows[2], seen.heard), "mistaken");
   seen.of(3).id = node_id{}; // It has nothing on its disk, as after a re-imaging.
@@ -192,7 +192,7 @@ TEST(health, of_data_that_has_almost_filled_its_memory_is_degraded_before_writes
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "memory_low");
   EXPECT_EQ(seen.health().members_live, 3U);
   EXPECT_THAT(seen.health().reasons,
-              ElementsAre("The data of n2 m2 takes 85 % of the memory that it may take."));
+              ElementsAre("The data of n2 m2 uses 85 % of its memory limit."));
 }
 
 TEST(health, warns_of_a_member_in_memory_among_others_on_disk) {
@@ -220,7 +220,7 @@ TEST(health, counts_on_members_that_have_written_what_the_leader_sent_since_the_
   seen.heard.proof->nodes[1] = {node_id{2}, true, false, 7, 0};
   EXPECT_EQ(health_of(seen.page.nodes.rows[1], seen.heard), "silent");
   EXPECT_EQ(seen.health().members_live, 2U);
-  EXPECT_THAT(seen.health().reasons, Contains(HasSubstr("it lacks 7 entries")));
+  EXPECT_THAT(seen.health().reasons, Contains(HasSubstr("it lags by 7 entries")));
   // Its leader doesn't know it as one that takes part any more.
   seen.heard.proof->nodes.pop_back();
   EXPECT_EQ(seen.health().members_live, 1U);

@@ -168,7 +168,7 @@ TEST(provision, by_somebody_who_may_not_ends_with_7_and_of_another_cluster_with_
   };
   const auto unauthorised = quorate.run({"provision", "a:1"});
   EXPECT_EQ(unauthorised.code, exit_unauthorised) << unauthorised;
-  EXPECT_THAT(unauthorised.err, HasSubstr("need an operator's, --tls-cert"));
+  EXPECT_THAT(unauthorised.err, HasSubstr("an operator certificate with --tls-cert"));
   why = errc::foreign_cluster;
   EXPECT_EQ(quorate.run({"node", "status", "a:1"}).code, exit_identity);
   why = errc::peer_has_cluster;

@@ -55,7 +55,7 @@ TEST(verdict, needs_as_many_members_as_the_target) {
 TEST(verdict, needs_the_fresh_node_as_a_member) {
   auto found = all_is_well();
   found.fresh_is_member = false;
-  EXPECT_EQ(failing(found), "fresh_node: n6, the fresh node, is no member");
+  EXPECT_EQ(failing(found), "fresh_node: n6, the fresh node, is not a member");
 }
 
 TEST(verdict, needs_every_act) {
@@ -78,7 +78,7 @@ evidence of_a_continuation() {
 TEST(verdict, needs_no_acts_of_a_run_that_goes_on) {
   const auto result = judge(of_a_continuation());
   EXPECT_TRUE(result.ok);
-  EXPECT_EQ(result.checks[1].text, "the nodes went on with what is on their disks");
+  EXPECT_EQ(result.checks[1].text, "the nodes resumed from their disks");
   EXPECT_EQ(result.checks[2].text, "700 keys were there, all equal to the input");
 }
 
@@ -91,7 +91,7 @@ TEST(verdict, needs_every_value_that_was_there_to_be_equal) {
 TEST(verdict, needs_nodes_that_went_on) {
   auto found = of_a_continuation();
   found.continued = continuation{false, 0, 0, "nobody leads"};
-  EXPECT_EQ(failing(found), "continuation: the nodes didn't go on: nobody leads");
+  EXPECT_EQ(failing(found), "continuation: the nodes didn't resume: nobody leads");
   EXPECT_EQ(judge(found).checks.size(), 1u) << "nothing else was looked at";
   EXPECT_FALSE(judge(found).hashes_equal);
 }

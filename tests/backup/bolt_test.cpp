@@ -74,7 +74,7 @@ TEST(a_bolt_database, has_no_branch_with_one_child) {
 TEST(a_bolt_database, is_refused_wherever_it_is_cut_off) {
   const auto file = file_of(numbered_records(20, 10), small_page);
   for (std::size_t size = 0; size < file.size(); ++size)
-    EXPECT_THAT(records_in(file.substr(0, size)).error().message, testing::HasSubstr("cut off"));
+    EXPECT_THAT(records_in(file.substr(0, size)).error().message, testing::HasSubstr("truncated"));
 }
 
 TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {

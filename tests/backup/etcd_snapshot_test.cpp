@@ -166,7 +166,7 @@ TEST(an_etcd_snapshot, is_refused_beyond_a_limit_with_the_revision) {
 
 TEST(an_etcd_snapshot, is_not_any_bolt_database) {
   const auto refusal = imported_from(file_of(database{{"logs", {{"1", "entry"}}}})).error();
-  EXPECT_THAT(refusal.message, testing::HasSubstr("not one of etcd"));
+  EXPECT_THAT(refusal.message, testing::HasSubstr("not etcd's"));
 }
 
 TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {

@@ -78,7 +78,7 @@ TEST(a_backup, that_was_changed_anywhere_is_refused_with_the_place) {
       if (at < first_part)
         continue;
       const auto place = place_in(got.done.error().message);
-      const bool cut = got.done.error().message.find("It ends at") != std::string::npos;
+      const bool cut = got.done.error().message.find("The file ends at") != std::string::npos;
       EXPECT_TRUE(cut || (place <= at && at < place + 600))
         << at << ": " << got.done.error().message; // No part of it is longer.
     }
@@ -99,7 +99,7 @@ TEST(a_backup, whose_parts_were_swapped_or_left_out_is_refused) {
   EXPECT_FALSE(read(begins + one + ends).done);
   EXPECT_FALSE(read(begins + one + one + two + ends).done);
   EXPECT_THAT(read(begins + one + two + ends + "x").done.error().message,
-              HasSubstr("stands behind it"));
+              HasSubstr("trailing bytes"));
 }
 
 std::string refusal_of(const std::string& file) {
@@ -109,12 +109,13 @@ std::string refusal_of(const std::string& file) {
 
 TEST(whatever_else, is_called_by_its_name) {
   const auto file = saved_store{}.file();
-  EXPECT_THAT(refusal_of("\x1F\x8B\x08 …"), HasSubstr("gunzip unpacks it"));
+  EXPECT_THAT(refusal_of("\x1F\x8B\x08 …"), HasSubstr("gunzip decompresses it"));
   EXPECT_THAT(refusal_of("\x28\xB5\x2F\xFD …"), HasSubstr("unzstd"));
-  EXPECT_THAT(refusal_of("quorate backup 1\r\n" + file.substr(17)), HasSubstr("carried as text"));
+  EXPECT_THAT(refusal_of("quorate backup 1\r\n" + file.substr(17)),
+              HasSubstr("transferred in text mode"));
   EXPECT_THAT(refusal_of("quorate backup 12\n…"), HasSubstr("storage_format_newer"));
-  EXPECT_THAT(refusal_of("\xEF\xBB\xBF" + file), HasSubstr("isn't a backup"));
-  EXPECT_THAT(refusal_of("{\"key\": 1}\n"), HasSubstr("isn't a backup"));
+  EXPECT_THAT(refusal_of("\xEF\xBB\xBF" + file), HasSubstr("isn't a quorate backup"));
+  EXPECT_THAT(refusal_of("{\"key\": 1}\n"), HasSubstr("isn't a quorate backup"));
 }
 
 // -- the golden file: every later build has to read it --------------------------------------------

@@ -117,9 +117,9 @@ TEST(endpoints, that_are_none_are_told_what_is_wrong) {
   EXPECT_EQ(parse_endpoint("::1:7400").error().message,
             "'::1:7400' has more than one colon; an IPv6 address is written [::1]:7400.");
   EXPECT_EQ(parse_endpoint("n1:70000").error().message,
-            "'n1:70000' has no port of 0 to 65535 behind its last colon.");
+            "'n1:70000' has no port of 0 to 65535 after its last colon.");
   EXPECT_EQ(parse_endpoint("a\nb:1").error().message,
-            "'a?b:1' names no host: that is a name, an IPv4 address, or an IPv6 address in "
+            "'a?b:1' has no valid host: expected a name, an IPv4 address, or an IPv6 address in "
             "brackets.");
 }
 

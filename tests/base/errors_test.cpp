@@ -77,7 +77,7 @@ TEST(errors, are_made_with_their_own_or_another_sentence) {
 
 TEST(errors_death, abort_whoever_takes_their_value) {
   result<int> failed = make_error(errc::no_leader);
-  EXPECT_DEATH(static_cast<void>(*failed), "no_leader: Nobody leads");
+  EXPECT_DEATH(static_cast<void>(*failed), "no_leader: The cluster has no leader");
 }
 
 TEST(names, are_those_of_the_enumerators) {

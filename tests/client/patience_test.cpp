@@ -202,7 +202,7 @@ TEST_F(a_patient_caller, says_who_did_not_answer) {
   ASSERT_EQ(done.size(), 1u);
   const auto& why = std::get<error>(done.front().content);
   EXPECT_EQ(why.code, errc::outcome_unknown);
-  EXPECT_NE(why.message.find("a hasn't answered yet."), std::string::npos) << why.message;
+  EXPECT_NE(why.message.find("a hasn't responded yet."), std::string::npos) << why.message;
 }
 
 TEST_F(a_patient_caller, comes_back_ever_more_seldom_where_nobody_has_room) {

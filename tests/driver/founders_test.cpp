@@ -96,7 +96,7 @@ TEST(founders, wait_for_each_other) {
   EXPECT_FALSE(c.id(0));
   EXPECT_EQ(c.waits_for(0).code, errc::initial_nodes_missing);
   EXPECT_EQ(c.waits_for(0).message,
-            "n0, n1, n2 found the cluster together. n1=n1 hasn't answered.");
+            "n0, n1, n2 bootstrap the cluster together. n1=n1 hasn't responded.");
   const auto refused = c.provision(0);
   EXPECT_EQ(refused.refusal.code, errc::initial_nodes_missing);
   EXPECT_EQ(refused.refusal.message, c.waits_for(0).message);
@@ -154,7 +154,7 @@ TEST(founders, with_different_lists_found_nothing_and_both_say_so) {
     EXPECT_EQ(c.waits_for(i).code, errc::initial_nodes_differ) << i;
   EXPECT_EQ(c.waits_for(1).message,
             "n0 at n0 was started with --initial-nodes n0=n0,n1=n1,n2=n2, and this node with "
-            "n0=n0,n1=n1,n2=elsewhere: no cluster is founded before all have the same.");
+            "n0=n0,n1=n1,n2=elsewhere: the bootstrap waits until all lists are equal.");
   c.world.crash(1, true);
   c.world.at(1).options = c.options_of(1);
   c.world.start(1);
@@ -216,8 +216,9 @@ TEST(founders, by_force_have_to_be_a_majority) {
   const auto refused = c.force(1);
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->refusal.code, errc::initial_nodes_missing);
-  EXPECT_EQ(refused->refusal.message, "1 of 3 initial nodes are there, and a majority is needed. "
-                                      "n0=n0,n2=n2 haven't answered.");
+  EXPECT_EQ(refused->refusal.message,
+            "1 of 3 initial nodes are reachable, and a majority is needed. n0=n0,n2=n2 haven't "
+            "responded.");
 }
 
 TEST(founders, by_force_join_the_cluster_that_there_is) {

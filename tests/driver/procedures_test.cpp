@@ -196,8 +196,7 @@ TEST_F(a_called_leader, doesnt_run_again_what_took_longer_than_an_election) {
   slow_us_ = 5'000'000;
   found();
   put("k", "x"); // So the first run doesn't count.
-  EXPECT_THAT(said(call("dawdle", "k")),
-              HasSubstr("procedure_failed: This call has kept its node"));
+  EXPECT_THAT(said(call("dawdle", "k")), HasSubstr("procedure_failed: This call blocked its node"));
   EXPECT_EQ(runs_, 1U);
   EXPECT_EQ(said(call("dawdle", "k")), "x+") << "other calls of it run";
   const auto slow = c_.world.at(leader_).node->slow_procedures();
@@ -225,9 +224,10 @@ TEST_F(a_called_leader, without_the_procedure_names_those_that_have_it) {
   c_.restart(other);
   c_.world.run_for(sim::seconds(2));
   ASSERT_EQ(c_.leader(), leader_);
-  EXPECT_THAT(said(call("append", "k")),
-              testing::AllOf(HasSubstr("unknown_procedure"),
-                             HasSubstr("These have it: " + c_.world.at(other).options.name + '.')));
+  EXPECT_THAT(
+    said(call("append", "k")),
+    testing::AllOf(HasSubstr("unknown_procedure"),
+                   HasSubstr("These nodes have it: " + c_.world.at(other).options.name + '.')));
   EXPECT_THAT(said(call("misspelt", "k")), HasSubstr("No other member"));
   c_.world.at(other).options.procedures = nullptr;
   c_.restart(other);

@@ -23,8 +23,8 @@ constexpr std::size_t bytes_each_max = 700;
 /// The log keeps what was written for a while, and there are a few entries for each.
 constexpr std::size_t bytes_written_max = 1'500;
 
-/// Makes and drops `count` of them twice. What is let go a little later has its time, on a busy
-/// machine too; what stays, stays.
+/// Makes and drops `count` of them repeatedly. What is let go a little later has its time, on a
+/// busy machine too; what stays, stays.
 template <class Use>
 void expect_to_leave_nothing(const char* what, std::size_t count, const Use& use,
                              std::size_t bytes_max = bytes_each_max) {
@@ -34,11 +34,16 @@ void expect_to_leave_nothing(const char* what, std::size_t count, const Use& use
   };
   use_all();
   std::this_thread::sleep_for(500ms); // Less in use at the beginning makes the test stricter only.
-  const auto before = bytes_in_use();
-  use_all();
-  const auto most = before + count * bytes_max;
-  if (soon([&] { return bytes_in_use() <= most; }))
-    return;
+  // A busy machine can raise the high-water mark of threads and caches once more. A leak grows in
+  // every round.
+  std::size_t before = 0;
+  for (int round = 0; round < 2; ++round) {
+    before = bytes_in_use();
+    use_all();
+    const auto most = before + count * bytes_max;
+    if (soon([&] { return bytes_in_use() <= most; }))
+      return;
+  }
   std::fprintf(stderr, "%s: each leaves %zu bytes\n", what, (bytes_in_use() - before) / count);
   std::_Exit(1);
 }

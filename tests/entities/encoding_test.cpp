@@ -40,12 +40,13 @@ TEST(entity_mail, that_the_other_end_does_not_know_is_refused_by_name) {
   const auto nobody = api::decode_mail(*entity_messages{}.all(), bytes);
   ASSERT_FALSE(nobody);
   EXPECT_EQ(nobody.error().code, errc::malformed);
-  EXPECT_NE(nobody.error().message.find("'add' isn't known"), std::string::npos);
+  EXPECT_NE(nobody.error().message.find("'add' is unknown"), std::string::npos);
 
   const auto newer = entity_messages{}.add<add_to>("add", 2);
   const auto older = api::decode_mail(*newer.all(), bytes);
   ASSERT_FALSE(older);
-  EXPECT_NE(older.error().message.find("in version 1, but in 2"), std::string::npos);
+  EXPECT_NE(older.error().message.find("in version 1; that process knows version 2"),
+            std::string::npos);
 }
 
 TEST(entity_mail, with_other_fields_in_the_same_version_is_refused) {
@@ -53,14 +54,15 @@ TEST(entity_mail, with_other_fields_in_the_same_version_is_refused) {
   const auto changed = entity_messages{}.add<ask_sum>("add");
   const auto mail = api::decode_mail(*changed.all(), bytes);
   ASSERT_FALSE(mail);
-  EXPECT_NE(mail.error().message.find("give it a new version"), std::string::npos);
+  EXPECT_NE(mail.error().message.find("give the message a new version"), std::string::npos);
 }
 
 TEST(entity_mail, of_a_type_without_a_name_is_not_sent) {
   const auto bytes = api::encode_mail(*entity_messages{}.all(), caf::make_message(add_to{7}), true);
   ASSERT_FALSE(bytes);
   EXPECT_EQ(bytes.error().code, errc::invalid_argument);
-  EXPECT_NE(bytes.error().message.find("add it there, with a name"), std::string::npos);
+  EXPECT_NE(bytes.error().message.find("add it to entity_messages, with a name"),
+            std::string::npos);
 }
 
 TEST(entity_mail, that_is_damaged_is_refused_or_understood) {

@@ -138,7 +138,7 @@ TEST_F(called_processes, that_take_no_calls_are_named) {
   const auto answer = join_as_caller().call("a", "");
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, errc::unreachable);
-  EXPECT_NE(answer.error().message.find("takes no calls"), std::string::npos);
+  EXPECT_NE(answer.error().message.find("has no call handler"), std::string::npos);
 }
 
 TEST_F(called_processes, that_wait_for_each_other_end_by_their_deadlines) {
@@ -157,7 +157,7 @@ TEST_F(called_processes, without_a_holder_are_waited_for_until_the_deadline) {
   const auto answer = join_as_caller().call("a", "", 100ms);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, errc::deadline_exceeded);
-  EXPECT_NE(answer.error().message.find("no holder"), std::string::npos);
+  EXPECT_NE(answer.error().message.find("no owner"), std::string::npos);
 }
 
 } // namespace

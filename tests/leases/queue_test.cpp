@@ -179,5 +179,15 @@ TEST_F(queue_of_jobs, is_filled_by_schedules) {
   EXPECT_TRUE(mails.unschedule("tick").value());
 }
 
+TEST_F(queue_of_jobs, stores_intervals_in_a_form_that_older_workers_can_read) {
+  auto mails = jobs();
+  for (const auto& [typed, stored] : {std::pair{"every 1m30s", "every 90s"},
+                                      {"every 1.5h", "every 90m"},
+                                      {"every 60s", "every 60s"}}) {
+    ASSERT_TRUE(mails.schedule("tick", typed, "x"));
+    EXPECT_EQ(mails.schedules().value().front().rule, stored);
+  }
+}
+
 } // namespace
 } // namespace quorate

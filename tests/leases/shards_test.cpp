@@ -153,8 +153,8 @@ TEST_F(processes, have_to_agree_on_the_number_of_shards) {
   const auto refused = shards::join(cluster_->client(), "jobs", {}, other);
   ASSERT_FALSE(refused);
   EXPECT_EQ(to_string(refused.error()),
-            "invalid_argument: The processes of 'jobs' share 12 shards, and this one wants 5. All "
-            "need the same count; to change it, end all of them first.");
+            "invalid_argument: The processes of 'jobs' share 12 shards, but this process "
+            "requests 5. All processes need the same count; to change it, stop all of them first.");
 }
 
 TEST_F(processes, join_once) {
@@ -165,7 +165,7 @@ TEST_F(processes, join_once) {
     const auto second = shards::join(client, "jobs", {});
     ASSERT_FALSE(second);
     EXPECT_EQ(to_string(second.error()),
-              "invalid_argument: This process takes part in 'jobs' already.");
+              "invalid_argument: This process has already joined 'jobs'.");
   }
   EXPECT_TRUE(shards::join(client, "jobs", {}));
 }

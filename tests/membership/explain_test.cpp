@@ -109,7 +109,7 @@ TEST(explain, says_that_a_node_was_never_heard_of_or_knows_an_old_record) {
   silent.dead = {6};
   silent.for_ms = 20'000;
   expect_fails(explained(usual(), 6, silent), "stable", errc::not_stable,
-               "not heard of since this leadership began, 20 s ago");
+               "no contact since this leader was elected, 20 s ago");
   sight old;
   old.outdated = {6};
   expect_fails(explained(usual(), 6, old), "record_current", errc::stale_record,
@@ -126,7 +126,7 @@ TEST(explain, says_of_an_outsider_that_may_be_silent_for_long_that_its_word_is_a
   seen.advance(20'000);
   const auto x = explain(config, seen, node_id{6}).value();
   EXPECT_TRUE(guard_of(x, "stable").holds);
-  expect_fails(x, "heard_lately", errc::none, "heard of 20 s ago, of 3 s at most");
+  expect_fails(x, "heard_lately", errc::none, "last contact 20 s ago, of 3 s allowed");
 }
 
 TEST(explain, says_whose_turn_comes_first) {
@@ -268,7 +268,7 @@ TEST(plan, says_that_there_is_nothing_to_do_or_nobody_to_do_it_with) {
   EXPECT_EQ(planned(written_cluster{}.members({1, 2, 3}).learners({4})).summary,
             "3 of 3 members, 1 learner; nothing to do.");
   EXPECT_EQ(planned(written_cluster{}.members({1, 2}).parked({3})).summary,
-            "2 of 3 members, 0 learners; no other node wants to be a member.");
+            "2 of 3 members, 0 learners; no other node is waiting to become a member.");
 }
 
 TEST(plan, says_that_what_comes_next_is_refused) {
@@ -297,7 +297,7 @@ TEST(plan, lists_what_is_under_way_and_what_waits) {
   EXPECT_EQ(x.intents[0].event, e::activate);
   EXPECT_EQ(x.intents[0].op, (op_id{1, 2}));
   EXPECT_EQ(x.intents[0].waits_for, "park is in flight, to version 41");
-  EXPECT_EQ(x.intents[1].waits_for, "the intents before it");
+  EXPECT_EQ(x.intents[1].waits_for, "earlier requests");
   EXPECT_EQ(x.registrations_waiting, 1U);
 }
 
@@ -309,7 +309,8 @@ TEST(plan, says_whom_a_new_leader_has_not_heard_of_while_it_holds_an_intent) {
   const auto x = plan_of(driver);
   ASSERT_EQ(x.intents.size(), 1U);
   EXPECT_EQ(x.intents[0].waits_for,
-            "this leader hasn't heard of n2 and n3 yet; it is judged in 2 s at the latest");
+            "this leader hasn't heard from n2 and n3 yet; the request is evaluated in 2 s at the "
+            "latest");
   const auto tried = preview_of(driver, reconfigure_intent{ids({1, 3}), true});
   EXPECT_FALSE(tried.changes);
   EXPECT_NE(tried.waits_for.find("n2 and n3"), std::string::npos) << tried.waits_for;

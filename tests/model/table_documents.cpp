@@ -125,7 +125,7 @@ std::string promela_of(table_view table) {
 }
 
 std::string markdown_of(table_view table) {
-  std::string text = "| event | from | to | asked by | guards |\n|---|---|---|---|---|\n";
+  std::string text = "| Event | From | To | Initiator | Guards |\n|---|---|---|---|---|\n";
   for (const auto& rule : table) {
     std::vector<std::string> guards;
     for (auto g : rule.guards)
@@ -146,14 +146,13 @@ std::string refusals_of(table_view table) {
     for (auto g : rule.guards)
       if (g != guard::none && (events[g].empty() || events[g].back() != rule.event))
         events[g].push_back(rule.event);
-  std::string
-    text = "| guard | judged | refuses with | which says | guards |\n|---|---|---|---|---|\n";
+  std::string text = "| Guard | Evaluated | Error | Message | Events |\n|---|---|---|---|---|\n";
   for (const auto& [g, used_by] : events) {
     std::vector<std::string> names;
     for (auto event : used_by)
       names.push_back(code(to_string(event)));
     const auto refusal = refusal_of(g);
-    text += "| " + code(to_string(g)) + " | " + (structural(g) ? "by config" : "by the leader")
+    text += "| " + code(to_string(g)) + " | " + (structural(g) ? "on the config" : "by the leader")
             + " | " + code(to_string(refusal)) + " (" + std::to_string(static_cast<int>(refusal))
             + ") | " + std::string{sentence(refusal)} + " | " + joined(names, ", ") + " |\n";
   }

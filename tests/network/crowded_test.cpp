@@ -88,7 +88,7 @@ TEST_F(a_crowded_node, answers_an_operator_and_sends_a_client_elsewhere) {
   const auto put = clients->client().put("k", "v");
   ASSERT_FALSE(put);
   EXPECT_EQ(put.error().code, errc::deadline_exceeded);
-  EXPECT_NE(put.error().message.find("takes no more clients"), std::string::npos)
+  EXPECT_NE(put.error().message.find("accepts no more clients"), std::string::npos)
     << put.error().message;
   peers_.clear();
   options.deadline = milliseconds{20'000};

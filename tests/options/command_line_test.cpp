@@ -70,7 +70,7 @@ TEST(command_lines, win_over_the_environment_and_that_over_a_file) {
   ASSERT_TRUE(found) << found.error().message;
   EXPECT_EQ(found->tick.count(), 1);
   EXPECT_EQ(error_of({"--config", "no/such"}, {{"QUORATE_CONFIG", file}}),
-            "The file of options 'no/such' can't be read.");
+            "The configuration file 'no/such' can't be read.");
   std::remove(file.c_str());
 }
 
@@ -84,7 +84,7 @@ TEST(command_lines, with_mistakes_are_told_what_is_wrong) {
   EXPECT_EQ(error_of({"--insecure", "n1"}),
             "--insecure: 'n1' is neither true nor false; allowed is true or false.");
   EXPECT_EQ(error_of({"--name", "n1", "n2"}),
-            "There is a word too many; values of options stand behind their names.");
+            "Unexpected argument; a value must follow the name of its option.");
   EXPECT_EQ(error_of({"--tick", "1ms", "--tick", "2ms"}),
             "--tick: it is given more than once, and only lists may be.");
   EXPECT_EQ(error_of({"--tick", "5"}),
@@ -127,10 +127,11 @@ TEST(helps, say_what_is_allowed_and_what_holds_otherwise) {
         return help_of(x);
     return std::string{};
   };
-  EXPECT_EQ(help_of_option("tick"), "The unit of all election timing. Allowed: 1 ms to 1 s. "
-                                    "Default: 100ms. [QUORATE_TICK]");
-  EXPECT_EQ(help_of_option("name"), "The node's name, unique in its cluster; with TLS, the one in "
-                                    "its certificate. Required. [QUORATE_NAME]");
+  EXPECT_EQ(help_of_option("tick"),
+            "The time unit of elections. Allowed: 1 ms to 1 s. Default: 100ms. [QUORATE_TICK]");
+  EXPECT_EQ(help_of_option("name"),
+            "The node's name, unique in its cluster; with TLS, the name in its certificate. "
+            "Required. [QUORATE_NAME]");
   EXPECT_EQ(help_of_option("parked"), "Register as standby: the node waits until an operator "
                                       "activates it. [QUORATE_PARKED]");
 }

@@ -28,7 +28,7 @@ std::string tables_of() {
     if (x.group != group) {
       group = x.group;
       out += "\n### " + group
-             + "\n\n| option | variable | allowed | default | what it is |\n"
+             + "\n\n| Option | Variable | Allowed | Default | Meaning |\n"
                "|---|---|---|---|---|\n";
     }
     out += line_of(x);

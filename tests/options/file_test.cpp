@@ -131,11 +131,10 @@ TEST(files, with_a_mistake_are_told_the_line) {
   EXPECT_EQ(error_of("tick"), "f:1: 'tick' has no '='; an option is written name = value.");
   EXPECT_EQ(error_of("\n= 5"), "f:2: '= 5' has no name before its '='.");
   EXPECT_EQ(error_of("[node]\n"),
-            "f:1: a section; options stand in none, each in a line name = value.");
-  EXPECT_EQ(
-    error_of("name = \"n1\"\n"),
-    "f:1: name: '\"n1\"' stands in quotes, which would belong to it; write it without them; "
-    "allowed is 1 to 255 bytes.");
+            "f:1: sections aren't supported; write each option as a line name = value.");
+  EXPECT_EQ(error_of("name = \"n1\"\n"),
+            "f:1: name: '\"n1\"' is in quotes, which would become part of the value; remove them; "
+            "allowed is 1 to 255 bytes.");
   EXPECT_EQ(error_of("--tick = 5s\n"), "f:1: there is no option '--tick'; did you mean 'tick'?");
 }
 
@@ -148,8 +147,9 @@ TEST(files, of_nothing_but_seeds_are_not_read_to_their_end) {
   std::string content;
   for (int i = 0; i < 100'000; ++i)
     content += "seed=a:1\n";
-  EXPECT_EQ(error_of(content), "f:65: seed: it is given too often; allowed is 0 to 64 addresses, "
-                               "host:port or [ipv6]:port.");
+  EXPECT_EQ(error_of(content),
+            "f:65: seed: it is given too often; the limit is 0 to 64 addresses, host:port or "
+            "[ipv6]:port.");
 }
 
 TEST(files, have_lines_of_a_bounded_length) {
@@ -160,7 +160,7 @@ TEST(files, have_lines_of_a_bounded_length) {
 
 TEST(files, with_control_characters_in_a_value_are_refused) {
   EXPECT_EQ(error_of(std::string{"name = n\0001\n", 11}),
-            "f:1: name: 'n?1' has a control character in it; allowed is 1 to 255 bytes.");
+            "f:1: name: 'n?1' contains a control character; allowed is 1 to 255 bytes.");
   EXPECT_EQ(error_of("na\x1b[2Jme = n\n"), "f:1: there is no option 'na?[2Jme'.");
 }
 
@@ -186,14 +186,14 @@ TEST(files, of_a_mib_are_read_and_longer_ones_are_not) {
   const auto read = node_list{}.read_file(file.path());
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().message,
-            "The file of options '" + file.path() + "' is longer than 1 MiB.");
+            "The configuration file '" + file.path() + "' is longer than 1 MiB.");
 }
 
 TEST(files, that_can_not_be_read_are_told_by_name) {
   const auto read = node_list{}.read_file("no/such.conf");
   ASSERT_FALSE(read);
   EXPECT_EQ(to_string(read.error()),
-            "invalid_argument: The file of options 'no/such.conf' can't be read.");
+            "invalid_argument: The configuration file 'no/such.conf' can't be read.");
   EXPECT_FALSE(node_list{}.read_file(testing::TempDir())) << "a directory is read";
   EXPECT_FALSE(node_list{}.read_file("/dev/zero")) << "a file without an end is read";
 }

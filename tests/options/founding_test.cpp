@@ -58,7 +58,7 @@ TEST(initial_nodes, are_refused_with_what_is_wrong_with_them) {
     std::string sentence;
   };
   const std::vector<wrong> all{
-    {[](auto& x) { x.name = "n4"; }, "initial_nodes doesn't have 'n4', the name of this node."},
+    {[](auto& x) { x.name = "n4"; }, "initial_nodes doesn't contain 'n4', the name of this node."},
     {[](auto& x) { x.initial_nodes[2] = "n1=db3:7400"; }, "initial_nodes has 'n1' twice."},
     {[](auto& x) { x.initial_nodes[2] = "n3=db1:7400"; }, "initial_nodes has 'db1:7400' twice."},
     {[](auto& x) { x.initial_nodes[2] = "db3:7400"; },
@@ -66,18 +66,20 @@ TEST(initial_nodes, are_refused_with_what_is_wrong_with_them) {
     {[](auto& x) { x.initial_nodes[2] = "=db3:7400"; },
      "initial_nodes: '=db3:7400' has no name of 1 to 255 bytes before its '='."},
     {[](auto& x) { x.initial_nodes[2] = "n3=:7400"; },
-     "initial_nodes: ':7400' names no host, so nobody can connect to it."},
+     "initial_nodes: ':7400' names no host to connect to."},
     {[](auto& x) { x.parked = true; },
      "parked and initial_nodes contradict each other: initial nodes are members."},
-    {[](auto& x) { x.initial_policy = {"targt=5"}; }, "initial_policy: there is no knob 'targt'."},
+    {[](auto& x) { x.initial_policy = {"targt=5"}; },
+     "initial_policy: there is no setting 'targt'."},
     {[](auto& x) {
        x.initial_policy = {"target_members=5"};
        x.initial_nodes.clear();
      },
-     "initial_policy is for clusters that initial_nodes founds."},
+     "initial_policy applies only to a cluster that initial_nodes bootstraps."},
     {[](auto& x) { x.insecure = false; },
-     "initial_nodes is 'db2:7400', and without TLS anybody who reaches it may do everything; give "
-     "tls.ca_file, tls.certificate_file and tls.key_file, or listen on 127.0.0.1, or say insecure."},
+     "initial_nodes is 'db2:7400', and without TLS everyone who reaches it has full access; give "
+     "tls.ca_file, tls.certificate_file and tls.key_file, or listen on 127.0.0.1, or add "
+     "insecure."},
   };
   for (const auto& each : all) {
     auto x = one_of_three();

@@ -261,8 +261,7 @@ TEST(errors, name_where_the_value_is_from) {
             "QUORATE_TICK: '5 s' is out of range; allowed is 1 ms to 1 s.");
   EXPECT_EQ(
     sentence_of(list.set_from_command_line("tick", {"x"})),
-    "--tick: 'x' isn't a duration; one is written 250ms, 2s, 5m, 1h or 30d; allowed is 1 ms "
-    "to 1 s.");
+    "--tick: 'x' isn't a duration such as 250ms, 1.5s, 1m30s, 1h or 30d; allowed is 1 ms to 1 s.");
   EXPECT_EQ(sentence_of(list.set("disk-reserve", "2TiB")),
             "disk-reserve: '2TiB' is out of range; allowed is 0 B to 1 TiB.");
   EXPECT_EQ(sentence_of(list.set("deadline", "99999999999999999999d")),
@@ -286,12 +285,12 @@ TEST(errors, leave_the_list_as_it_was) {
 TEST(errors, tell_what_is_missing_and_where_it_may_stand) {
   EXPECT_EQ(
     node_list{}.finish().error().message,
-    "--name is missing; it may also stand in QUORATE_NAME, or in a file as name. Allowed is "
-    "1 to 255 bytes.");
+    "--name is missing; it can also be set in QUORATE_NAME, or in a configuration file as name. "
+    "Allowed is 1 to 255 bytes.");
   EXPECT_EQ(
     option_list<remote_options>{}.finish().error().message,
-    "--addresses is missing; it may also stand in QUORATE_CLIENT_ADDRESSES, or in a file as "
-    "addresses. Allowed is 1 to 64 addresses, host:port or [ipv6]:port.");
+    "--addresses is missing; it can also be set in QUORATE_CLIENT_ADDRESSES, or in a "
+    "configuration file as addresses. Allowed is 1 to 64 addresses, host:port or [ipv6]:port.");
 }
 
 TEST(errors, about_options_that_do_not_go_together_name_them_as_on_a_command_line) {
@@ -300,8 +299,8 @@ TEST(errors, about_options_that_do_not_go_together_name_them_as_on_a_command_lin
   EXPECT_EQ(sentence_of(list.set("listen", "10.0.0.1:7400")), "");
   EXPECT_EQ(
     list.finish().error().message,
-    "--listen is '10.0.0.1:7400', and without TLS anybody who reaches it may do everything; "
-    "give --tls-ca, --tls-cert and --tls-key, or listen on 127.0.0.1, or say --insecure.");
+    "--listen is '10.0.0.1:7400', and without TLS everyone who reaches it has full access; give "
+    "--tls-ca, --tls-cert and --tls-key, or listen on 127.0.0.1, or add --insecure.");
 }
 
 TEST(typos, are_told_with_what_was_probably_meant) {

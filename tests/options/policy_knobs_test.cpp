@@ -63,7 +63,7 @@ TEST(knobs, have_the_names_and_numbers_of_the_struct) {
 TEST(knobs, that_do_not_exist_or_get_no_value_are_refused) {
   policy_change change;
   EXPECT_EQ(sentence_of(change, "warm_spare", "1"),
-            "there is no knob 'warm_spare'; did you mean 'warm_spares'?");
+            "there is no setting 'warm_spare'; did you mean 'warm_spares'?");
   EXPECT_EQ(sentence_of(change, "replace_after", "5"),
             "replace_after: '5' has no unit; a duration is written 250ms, 2s, 5m, 1h or 30d; "
             "allowed is 0 s to 30 d.");

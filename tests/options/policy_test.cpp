@@ -71,8 +71,8 @@ TEST(policy_options, that_do_not_go_together_are_told_by_name) {
   policy_list list;
   ASSERT_TRUE(list.set("target", "4"));
   EXPECT_EQ(list.finish().error().message,
-            "--target is 4, which tolerates no more failures than 3; say --allow-even if you mean "
-            "it.");
+            "--target is 4, which tolerates no more failures than 3; add --allow-even if this is "
+            "intended.");
   ASSERT_TRUE(list.set("allow-even", "yes"));
   EXPECT_TRUE(list.finish());
   ASSERT_TRUE(list.set("min-members", "5"));

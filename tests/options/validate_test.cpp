@@ -149,7 +149,7 @@ TEST(node_options, say_the_value_and_the_range) {
   EXPECT_EQ(sentence_of(x), "connections_max: '70000' is out of range; allowed is 16 to 65,536.");
   x = some_node();
   x.seeds = {":7400"};
-  EXPECT_EQ(sentence_of(x), "seeds: ':7400' names no host, so nobody can connect to it.");
+  EXPECT_EQ(sentence_of(x), "seeds: ':7400' names no host to connect to.");
 }
 
 TEST(node_options, that_others_reach_without_tls_are_refused_unless_that_is_said) {
@@ -157,10 +157,11 @@ TEST(node_options, that_others_reach_without_tls_are_refused_unless_that_is_said
   for (const char* listen : {"10.0.0.1:7400", "n1:7400", "[2001:db8::1]:7400"}) {
     x = some_node();
     x.listen = listen;
-    EXPECT_EQ(sentence_of(x), "listen is '" + std::string{listen}
-                                + "', and without TLS anybody who reaches it may do everything; "
-                                  "give tls.ca_file, tls.certificate_file and tls.key_file, or "
-                                  "listen on 127.0.0.1, or say insecure.");
+    EXPECT_EQ(
+      sentence_of(x),
+      "listen is '" + std::string{listen}
+        + "', and without TLS everyone who reaches it has full access; give tls.ca_file, "
+          "tls.certificate_file and tls.key_file, or listen on 127.0.0.1, or add insecure.");
     x.insecure = true;
     EXPECT_EQ(sentence_of(x), "");
     x.insecure = false;
@@ -179,9 +180,11 @@ TEST(node_options, that_listen_everywhere_say_where_they_are_reached) {
     auto x = some_node();
     x.listen = listen;
     x.insecure = true;
-    EXPECT_EQ(sentence_of(x), "listen is '" + std::string{listen}
-                                + "', which names no host that others could connect to; say where "
-                                  "they reach this node by advertise.");
+    EXPECT_EQ(
+      sentence_of(x),
+      "listen is '" + std::string{listen}
+        + "', which names no host that other nodes could connect to; give that address with "
+          "advertise.");
     x.advertise = "n1:0";
     EXPECT_EQ(sentence_of(x), "");
     x.insecure = false;
@@ -197,9 +200,10 @@ TEST(node_options, have_all_files_of_tls_or_none) {
     x.tls.certificate_file = (given & 2) != 0 ? "b" : "";
     x.tls.key_file = (given & 4) != 0 ? "c" : "";
     const auto missing = (given & 1) == 0 ? 0 : (given & 2) == 0 ? 1 : 2;
-    const auto expected = std::string{files[missing]}
-                          + " is missing: TLS takes all of tls.ca_file, tls.certificate_file and "
-                            "tls.key_file, or none of them.";
+    const auto expected =
+      std::string{files[missing]}
+      + " is missing: TLS needs all of tls.ca_file, tls.certificate_file and tls.key_file, "
+        "or none of them.";
     EXPECT_EQ(sentence_of(x), expected);
     auto client = some_client();
     client.tls = x.tls;
@@ -211,8 +215,8 @@ TEST(node_options, wait_longer_for_silence_than_two_heartbeats) {
   auto x = some_node();
   x.link_heartbeat = milliseconds{1'500};
   EXPECT_EQ(sentence_of(x),
-            "link_timeout is 3 s: it has to be more than twice link_heartbeat, which is 1500 ms, "
-            "because a connection that says so seldom that it lives would be taken for ended.");
+            "link_timeout is 3 s: it must be more than twice link_heartbeat, which is 1500 ms, "
+            "or healthy connections would time out.");
   x.link_timeout = milliseconds{3'001};
   EXPECT_EQ(sentence_of(x), "");
 }
@@ -230,9 +234,10 @@ TEST(process_options, say_where_clients_of_etcd_find_the_node) {
   for (const char* all : {":2379", "0.0.0.0:2379", "[::]:0"}) {
     x.etcd = all;
     x.etcd_advertise.clear();
-    EXPECT_EQ(sentence_of(x), "etcd is '" + x.etcd
-                                + "', which names no host that clients could connect to; say where "
-                                  "they reach this node by etcd_advertise.");
+    EXPECT_EQ(sentence_of(x),
+              "etcd is '" + x.etcd
+                + "', which names no host that clients could connect to; give that address with "
+                  "etcd_advertise.");
     x.etcd_advertise = "n1.example.org:0";
     EXPECT_EQ(sentence_of(x), "");
   }

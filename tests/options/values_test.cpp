@@ -48,6 +48,10 @@ TEST(durations, are_numbers_with_units) {
                                       {"5 min", milliseconds{300'000}},
                                       {"100 ms", milliseconds{100}},
                                       {"007s", milliseconds{7'000}},
+                                      {"1.5s", milliseconds{1'500}},
+                                      {"0.25h", milliseconds{900'000}},
+                                      {"1m30s", milliseconds{90'000}},
+                                      {"1h2m3.5s", milliseconds{3'723'500}},
                                       {"9223372036854775807ms", most}});
   EXPECT_EQ(*parse_value(option_kind::duration, "99999999999999999999999d"), option_value{most})
     << "an overflow isn't the largest duration";
@@ -55,8 +59,9 @@ TEST(durations, are_numbers_with_units) {
 
 TEST(durations, that_are_none_are_refused) {
   expect_refused(option_kind::duration,
-                 {"", " ", "5", "00", "ms", "5  s", "-5s", "+5s", "5.5s", "5S", "5sec", "5m5s",
-                  "5MiB", "1e3s", "0x5s", "5\ns", "five"});
+                 {"",      " ",    "5",    "00",   "ms",     "5  s",       "-5s",  "+5s",
+                  "0.5ms", "1,5s", "1.s",  ".5s",  "1.2.3s", "1.0000001s", "5S",   "5sec",
+                  "5s5m",  "5s5s", "1m30", "5MiB", "1e3s",   "0x5s",       "5\ns", "five"});
 }
 
 TEST(durations, without_a_unit_are_told_so) {
@@ -83,10 +88,14 @@ TEST(sizes, are_numbers_with_units) {
                                   {"128 MiB", std::uint64_t{128} << 20},
                                   {"1GiB", std::uint64_t{1} << 30},
                                   {"1TiB", std::uint64_t{1} << 40},
+                                  {"100MB", std::uint64_t{100'000'000}},
+                                  {"2kB", std::uint64_t{2'000}},
+                                  {"512Mi", std::uint64_t{512} << 20},
+                                  {"1.5GiB", std::uint64_t{3} << 29},
                                   {"18446744073709551615B", UINT64_MAX},
                                   {"99999999999TiB", UINT64_MAX}});
-  expect_refused(option_kind::size,
-                 {"", "5", "00", "B", "5MB", "5M", "5mib", "-5B", "1.5GiB", "5ms", "5  MiB"});
+  expect_refused(option_kind::size, {"", "5", "00", "B", "5Mb", "5M", "5mib", "-5B", "1.5B",
+                                     "1GiB1B", "5ms", "5  MiB"});
   EXPECT_EQ(show_value(option_kind::size, std::uint64_t{1536}), "1536B");
   EXPECT_EQ(spell_value(option_kind::size, std::uint64_t{3} << 20), "3 MiB");
 }

@@ -21,12 +21,12 @@ def main(url: str, mood: pathlib.Path, others: int) -> None:
             return int(page.execute_script("return document.querySelectorAll('#others:not([hidden]) a').length"))
 
         def is_good() -> bool:
-            return verdict().startswith("All 3 members answer")
+            return verdict().startswith("All 3 members respond")
 
         within(10, "three members answer", is_good)
         for each in ("502", "404", "200", "hang-up"):
             mood.write_text(each)
-            within(15, f"the page says that nothing comes, with {each}", lambda: "from before" in verdict())
+            within(15, f"the page says that nothing comes, with {each}", lambda: "is stale" in verdict())
             within(5, "it names those who show it, too", lambda: links() == others)
             mood.write_text("pass")
             within(20, f"the page goes on after {each}", is_good)

@@ -64,7 +64,7 @@ def main(url: str, node: str, process: int, folder: str) -> None:
             )
             return sorted(map(str, cards))
 
-        within(10, "three members answer", lambda: text("#verdict").startswith("All 3 members answer"))
+        within(10, "three members answer", lambda: text("#verdict").startswith("All 3 members respond"))
         assert names("members") == ["n1", "n2", "n3"], names("members")
         assert "3 of 3" in text("#facts"), text("#facts")
         assert "founded" in text("#history") or "provision" in text("#history"), text("#history")
@@ -80,9 +80,9 @@ def main(url: str, node: str, process: int, folder: str) -> None:
         if not node:
             return
         os.kill(process, signal.SIGKILL)
-        took = within(3, f"{node} doesn't answer", lambda: text("#verdict").startswith(f"{node} doesn't answer"))
+        took = within(3, f"{node} is missed", lambda: text("#verdict").startswith(f"{node} doesn't respond"))
         print(f"{took:.2f} s until the page said so")
-        within(2, f"{node} is shown as silent", lambda: "silent" in text(".members .node.silent"))
+        within(2, f"{node} is shown as silent", lambda: "unresponsive" in text(".members .node.silent"))
         if folder:
             take_pictures(page, folder)
         complaints = [x["message"] for x in page.get_log("browser") if x["level"] == "SEVERE"]

@@ -149,7 +149,7 @@ std::vector<misdeed> beyond_limits() {
   const std::string large(std::size_t{2} << 20, 'x');
   return {
     {doing([](auto& call) { follow(call, "circle"); }),
-     "procedure_failed: The procedure takes more"},
+     "procedure_failed: The procedure used more"},
     {doing([](auto& call) {
        while (!call.get("never")) {
          // nop
@@ -190,7 +190,7 @@ std::vector<misdeed> beyond_limits() {
 TEST(a_procedure, that_goes_wrong_writes_nothing_and_harms_no_other_call) {
   auto all = beyond_limits();
   all.push_back({doing([](auto&) { throw std::runtime_error{"no stock"}; }),
-                 "procedure_failed: The procedure has thrown: no stock"});
+                 "procedure_failed: The procedure threw an exception: no stock"});
   all.push_back({doing([](auto&) { throw 7; }), "procedure_failed"});
   all.push_back({[](procedure_call&) { return make_error(errc::not_leader, "Its own."); },
                  "not_leader: Its own."});
@@ -219,8 +219,9 @@ TEST(a_procedure, is_refused_to_wait_for_a_client) {
   auto cluster = cluster_with({{"recurse", recurse}});
   own = cluster.client();
   EXPECT_THAT(said(own->call("recurse", "")),
-              testing::MatchesRegex("invalid_argument: A procedure waits for nobody.*\n"
-                                    "invalid_argument: A procedure waits for nobody.*"));
+              testing::MatchesRegex(
+                "invalid_argument: A procedure must not make blocking calls.*\ninvalid_argument: A "
+                "procedure must not make blocking calls.*"));
 }
 
 TEST(a_procedure, that_is_slow_stands_in_troubles_and_metrics) {

@@ -117,7 +117,7 @@ TEST_F(a_real_disk, that_fills_up_refuses_writes_in_time_and_goes_on_by_itself) 
   // with it.
   const auto why = fill_by_puts(3);
   EXPECT_EQ(why.code, errc::storage_full) << to_string(why);
-  EXPECT_THAT(why.message, HasSubstr("almost full are the disks of n"));
+  EXPECT_THAT(why.message, HasSubstr("are almost full: n"));
   std::size_t crowded = 0; // One free byte less, and the third has heard of it, too.
   for (const auto& name : names()) {
     crowded += status(name).room != disk_room::enough ? 1 : 0;

@@ -169,7 +169,7 @@ TEST_F(a_lost_majority, is_recovered_once_however_often_it_is_confirmed) {
   EXPECT_EQ(again->version, done->version);
   const auto next = recover::plan_for({directory("n3")});
   ASSERT_FALSE(next);
-  EXPECT_NE(next.error().message.find("only voter already"), std::string::npos);
+  EXPECT_NE(next.error().message.find("already the only voter"), std::string::npos);
 }
 
 TEST_F(a_lost_majority, is_not_recovered_by_a_wrong_phrase) {
@@ -209,7 +209,7 @@ TEST_F(a_lost_majority, uses_the_copy_that_a_crash_has_left_and_no_other) {
   const auto taken = recover::apply(directory("n3"), {plan.phrase, true});
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, errc::invalid_argument);
-  EXPECT_NE(taken.error().message.find("~before-recover is there already"), std::string::npos);
+  EXPECT_NE(taken.error().message.find("~before-recover already exists"), std::string::npos);
   EXPECT_EQ(planned().phrase, plan.phrase);
   fs::remove_all(backup);
   fs::copy(directory("n3"), backup, fs::copy_options::recursive);
@@ -245,7 +245,7 @@ TEST_F(a_lost_majority, chooses_the_newest_of_what_is_left) {
   EXPECT_EQ(plan->from.name, "n5");
   const auto most = recover::plan_for({directory("n3"), directory("n4"), directory("n5")});
   ASSERT_FALSE(most) << "three of five are a majority";
-  EXPECT_NE(most.error().message.find("start them"), std::string::npos);
+  EXPECT_NE(most.error().message.find("start their nodes"), std::string::npos);
 }
 
 } // namespace

@@ -224,7 +224,7 @@ findings check_figures(const std::string& path, std::string_view text, std::stri
   for (const auto& line : lines_of(text)) {
     ++number;
     if (starts_with(line, "## "))
-      inside = line == "## Figures";
+      inside = line == "## Performance";
     const auto row = inside ? matches_in(line, figure) : std::vector<std::string>{};
     const auto has_all = [&row](const std::set<std::string>& numbers) {
       return std::all_of(row.begin(), row.end(),

@@ -108,8 +108,8 @@ TEST(anchors, that_no_heading_has_are_found) {
 TEST(figures, that_their_source_does_not_have_are_found) {
   const std::string source = "| puts | 5,449 | 51,755 |\n| reads | 7,438 |\n";
   const auto found = [&source](const std::string& row) {
-    return check_figures("README.md", "## Limits\n| 1 |\n## Figures\n" + row + "\n## End\n| 2 |\n",
-                         source)
+    return check_figures("README.md",
+                         "## Limits\n| 1 |\n## Performance\n" + row + "\n## End\n| 2 |\n", source)
       .size();
   };
   EXPECT_EQ(found("| puts of 64 | 51,755 | 5,449 us |"), 0U);

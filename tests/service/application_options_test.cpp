@@ -60,8 +60,8 @@ TEST_F(application_options, are_taken_from_the_line_before_variables_and_files) 
 TEST_F(application_options, that_are_wrong_are_named) {
   EXPECT_EQ(failure({"--nmae", "n1"}), "There is no option '--nmae'; did you mean '--name'?");
   EXPECT_EQ(failure({"--wbe", "x"}), "There is no option '--wbe'; did you mean '--web'?");
-  EXPECT_EQ(failure({"--name"}), "'--name' lacks its value.");
-  EXPECT_EQ(failure({"n1"}), "'n1' is no option; values stand behind the names of options.");
+  EXPECT_EQ(failure({"--name"}), "'--name' needs a value.");
+  EXPECT_EQ(failure({"n1"}), "'n1' isn't an option; a value must follow the name of its option.");
   EXPECT_NE(failure({"--name", "n1", "--tick", "x"}).find("--tick"), std::string::npos);
   EXPECT_NE(failure({"--name", "n1", "--etcd", ":1"}).find("--etcd"), std::string::npos);
   EXPECT_NE(failure({"--config", "/nowhere"}).find("/nowhere"), std::string::npos);

@@ -112,7 +112,7 @@ TEST(log, warns_of_a_cluster_that_was_founded_on_empty_disks_and_not_at_a_restar
   EXPECT_THAT(texts_of(start),
               ElementsAre("level=info event=table version=1 nodes=5",
                           AllOf(HasSubstr("level=warning event=table version=1 nodes=5 why="),
-                                HasSubstr("look for its disks"))));
+                                HasSubstr("check their volumes"))));
 }
 
 TEST(log, names_a_few_of_many_nodes) {

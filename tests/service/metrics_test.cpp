@@ -98,7 +98,7 @@ TEST(metrics, are_all_in_the_documentation_and_nothing_else_is) {
 TEST(metrics, have_all_that_an_alarm_looks_at) {
   std::ifstream in{"docs/operating.md"};
   const std::string text{std::istreambuf_iterator<char>{in}, {}};
-  const auto begin = text.find("## Alarms");
+  const auto begin = text.find("## Alerts");
   const auto alarms = text.substr(begin, text.find("## The log") - begin);
   const auto shown = described(whole_page());
   const std::regex name{"quorate_[a-z_]+"};

@@ -177,7 +177,7 @@ TEST(a_node_without_http, says_that_its_storage_is_that_of_another) {
 
 TEST(a_node_without_http, says_that_it_has_ended_by_itself) {
   lines_on(std::make_shared<network::throwing_store>(),
-           "level=error event=halted code=node_halted why=\"The node has ended by itself: ");
+           "level=error event=halted code=node_halted why=\"The node stopped unexpectedly: ");
 }
 
 TEST(a_node_service, does_not_start_where_something_listens_already) {

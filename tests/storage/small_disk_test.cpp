@@ -144,7 +144,8 @@ TEST_F(a_small_disk, that_has_no_room_to_begin_a_life_says_so) {
   const auto loaded = store->load();
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().code, errc::storage_unreadable);
-  EXPECT_THAT(loaded.error().message, HasSubstr("Make room: the node then goes on by itself"));
+  EXPECT_THAT(loaded.error().message,
+              HasSubstr("Free some space: the node then resumes automatically"));
   disk->set_capacity(64 * mib);
   EXPECT_EQ(open().entries.size(), 1u);
 }

@@ -157,7 +157,7 @@ TEST(certificates, for_another_cluster_are_not_issued) {
   const auto made = issue(by.certificate, by.key, {"d", wire::peer_role::node, "a"}, now_s(), 1);
   ASSERT_FALSE(made);
   EXPECT_EQ(to_string(made.error()),
-            "invalid_argument: The authority signs for the cluster c, not for d.");
+            "invalid_argument: The CA signs for the cluster c, not for d.");
 }
 
 TEST(certificates, are_issued_by_other_tools_authorities_too) {
@@ -177,11 +177,11 @@ TEST(certificates, are_issued_by_authorities_with_their_own_keys_only) {
     const auto made = issue(certificate, key, node("b"), now_s(), 1);
     return made ? std::string{"issued"} : made.error().message;
   };
-  EXPECT_EQ(refused(by.certificate, leaf.key), "The authority's key is another certificate's.");
+  EXPECT_EQ(refused(by.certificate, leaf.key), "The CA key doesn't match the CA certificate.");
   EXPECT_EQ(refused(leaf.certificate, leaf.key),
-            "The authority's certificate is none: it may sign nothing.");
-  EXPECT_EQ(refused("", by.key), "The authority's certificate: There is nothing in it.");
-  EXPECT_EQ(refused("x", by.key), "The authority's certificate: There is no certificate in it.");
+            "The CA certificate isn't allowed to sign certificates.");
+  EXPECT_EQ(refused("", by.key), "The CA certificate: The file is empty.");
+  EXPECT_EQ(refused("x", by.key), "The CA certificate: It contains no certificate.");
   EXPECT_NE(refused(by.certificate, by.certificate).find("no private key"), std::string::npos);
 }
 

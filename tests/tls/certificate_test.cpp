@@ -30,11 +30,10 @@ TEST(facts, are_those_of_the_first_certificate) {
 }
 
 TEST(facts, need_a_certificate) {
-  EXPECT_EQ(refusal(""), "malformed: There is nothing in it.");
-  EXPECT_EQ(refusal("words"), "malformed: There is no certificate in it.");
-  EXPECT_EQ(refusal(files_of(node("a")).key),
-            "malformed: There is no certificate in it, but a key.");
-  EXPECT_EQ(refusal(std::string(300'000, 'x')), "malformed: A PEM file has 256 KiB at most.");
+  EXPECT_EQ(refusal(""), "malformed: The file is empty.");
+  EXPECT_EQ(refusal("words"), "malformed: It contains no certificate.");
+  EXPECT_EQ(refusal(files_of(node("a")).key), "malformed: It contains no certificate, but a key.");
+  EXPECT_EQ(refusal(std::string(300'000, 'x')), "malformed: A PEM file is limited to 256 KiB.");
 }
 
 TEST(facts, need_a_certificate_that_can_be_read) {
@@ -53,7 +52,7 @@ TEST(facts, are_of_16_certificates_at_most) {
   for (int i = 0; i < 16; ++i)
     many += files_of(node("a")).certificate;
   EXPECT_TRUE(facts_of(many));
-  EXPECT_EQ(refusal(many + many), "malformed: There are more than 16 certificates in it.");
+  EXPECT_EQ(refusal(many + many), "malformed: It contains more than 16 certificates.");
 }
 
 TEST(facts, need_exactly_one_owner) {
@@ -82,8 +81,8 @@ TEST(facts, of_an_authority_name_no_owner) {
   EXPECT_TRUE(facts_of(odd("", authority))->authority);
   EXPECT_EQ(facts_of(odd("URI:quorate://c", authority))->cluster_name, "c");
   EXPECT_EQ(refusal(odd("URI:quorate://c/node/x", authority)),
-            "malformed: The certificate is an authority's, and names an owner; it has to be the "
-            "one or the other.");
+            "malformed: The certificate is a CA certificate, but also names a node, client or "
+            "operator.");
 }
 
 TEST(facts, are_printable) {

@@ -49,7 +49,7 @@ TEST(handshakes, that_are_closed_by_the_peer_are_refused) {
   auto y = dialer();
   y.start();
   EXPECT_EQ(to_string(reaction(y, std::string_view{"\x15\x03\x03\0\2\1\0", 7})),
-            "malformed: The peer has closed the connection within the TLS handshake.");
+            "malformed: The peer closed the connection during the TLS handshake.");
   EXPECT_TRUE(y.closed_by_peer());
 }
 
@@ -57,7 +57,7 @@ TEST(handshakes, that_are_ended_by_an_alert_say_which) {
   auto y = dialer();
   y.start();
   EXPECT_EQ(to_string(reaction(y, std::string_view{"\x15\x03\x03\0\2\2\x28", 7})),
-            "malformed: The peer has ended the connection by the TLS alert 'handshake failure'.");
+            "malformed: The peer closed the connection with the TLS alert 'handshake failure'.");
 }
 
 TEST(handshakes, that_are_replayed_establish_nothing) {

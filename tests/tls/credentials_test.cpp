@@ -47,31 +47,36 @@ TEST(credentials, say_who_they_are_and_when_they_expire) {
 
 TEST(credentials, need_three_files_that_can_be_read) {
   const auto good = files_of(node("a"));
+  const auto names_content = [](const std::string& message, const std::string& file) {
+    return begins(message, file + ": The file is empty")
+           || begins(message, file + ": It contains ");
+  };
   for (const auto* wrong : {"", "words", "-----BEGIN CERTIFICATE-----\nAAAA\n"}) {
     auto x = good;
     x.ca = wrong;
-    EXPECT_TRUE(begins(refusal(x), "ca: There is ")) << refusal(x);
+    EXPECT_TRUE(names_content(refusal(x), "ca")) << refusal(x);
     x = good;
     x.certificate = wrong;
-    EXPECT_TRUE(begins(refusal(x), "certificate: There is ")) << refusal(x);
+    EXPECT_TRUE(names_content(refusal(x), "certificate")) << refusal(x);
     x = good;
     x.key = wrong;
-    EXPECT_TRUE(begins(refusal(x), "key: There is ")) << refusal(x);
+    EXPECT_TRUE(names_content(refusal(x), "key")) << refusal(x);
   }
 }
 
 TEST(credentials, need_the_certificates_own_key) {
   auto x = files_of(node("a"));
   x.key = files_of(node("a")).key;
-  EXPECT_EQ(refusal(x), "key: It belongs to another certificate.");
+  EXPECT_EQ(refusal(x), "key: The key doesn't match the certificate.");
 }
 
 TEST(credentials, say_that_certificate_and_key_are_swapped) {
   auto x = files_of(node("a"));
   std::swap(x.certificate, x.key);
-  EXPECT_TRUE(begins(refusal(x), "certificate: This is the key, and")) << refusal(x);
+  EXPECT_TRUE(begins(refusal(x), "certificate: The certificate and key files are swapped"))
+    << refusal(x);
   x.key = x.certificate;
-  EXPECT_EQ(refusal(x), "certificate: There is no certificate in it, but a key.");
+  EXPECT_EQ(refusal(x), "certificate: It contains no certificate, but a key.");
 }
 
 TEST(credentials, may_begin_with_the_mark_of_an_editor) {
@@ -102,16 +107,15 @@ TEST(credentials, find_the_key_behind_other_things) {
 TEST(credentials, need_an_authority_that_has_signed_them) {
   auto x = files_of(node("a"));
   x.ca = make_authority("c", now_s(), 10)->certificate;
-  EXPECT_TRUE(begins(refusal(x), "certificate: the authority in ca doesn't vouch for it"))
-    << refusal(x);
+  EXPECT_TRUE(begins(refusal(x), "certificate: it isn't signed by the CA in ca")) << refusal(x);
   x.ca = authority_of("d").certificate;
-  EXPECT_EQ(refusal(x), "ca: It is the authority of the cluster d; the certificate is for c.");
+  EXPECT_EQ(refusal(x), "ca: It is the CA of the cluster d; the certificate is for c.");
 }
 
 TEST(credentials, believe_nothing_but_authorities) {
   auto x = files_of(node("a"));
   x.ca += files_of(node("b")).certificate;
-  EXPECT_TRUE(begins(refusal(x), "ca: There is a certificate in it that may sign no others"))
+  EXPECT_TRUE(begins(refusal(x), "ca: It contains a certificate that isn't a CA certificate"))
     << refusal(x);
   x.ca = x.certificate;
   EXPECT_TRUE(begins(refusal(x), "ca: ")) << refusal(x);
@@ -119,14 +123,14 @@ TEST(credentials, believe_nothing_but_authorities) {
 
 TEST(credentials, are_not_the_authority_itself) {
   const auto& by = authority_of("c");
-  EXPECT_TRUE(
-    begins(refusal({by.certificate, by.certificate, by.key}), "certificate: It is an authority's"));
+  EXPECT_TRUE(begins(refusal({by.certificate, by.certificate, by.key}),
+                     "certificate: It is a CA certificate"));
 }
 
 TEST(credentials, are_valid_at_the_time) {
   const auto files = files_of(node("a"), 30);
   EXPECT_EQ(refusal(files, now_s() + 29 * day_s), "made");
-  EXPECT_TRUE(begins(refusal(files, now_s() + 31 * day_s), "certificate: It has expired at 20"));
+  EXPECT_TRUE(begins(refusal(files, now_s() + 31 * day_s), "certificate: It expired at 20"));
   EXPECT_TRUE(begins(refusal(files, now_s() - day_s), "certificate: It isn't valid before 20"));
 }
 
@@ -143,7 +147,7 @@ TEST(credentials, are_for_both_ends_of_a_connection) {
   EXPECT_EQ(refusal(make_odd(x)), "made");
   for (const auto* half : {"clientAuth", "serverAuth", "codeSigning"}) {
     x.extended_usage = half;
-    EXPECT_TRUE(begins(refusal(make_odd(x)), "certificate: the authority in ca doesn't vouch"))
+    EXPECT_TRUE(begins(refusal(make_odd(x)), "certificate: it isn't signed by the CA in ca"))
       << half;
   }
 }
@@ -174,7 +178,7 @@ TEST(credentials, may_have_authorities_between_them_and_the_trusted_one) {
     EXPECT_TRUE(both.dialer.established()) << to_string(both.dialer_error);
     EXPECT_TRUE(both.acceptor.established()) << to_string(both.acceptor_error);
   }
-  EXPECT_TRUE(begins(refusal(files_below(4)), "certificate: the authority in ca doesn't vouch"));
+  EXPECT_TRUE(begins(refusal(files_below(4)), "certificate: it isn't signed by the CA in ca"));
 }
 
 /// Its root signs for others, too, which aren't to be trusted.
@@ -192,13 +196,13 @@ TEST(credentials, may_trust_an_authority_that_another_one_has_signed_for) {
   EXPECT_TRUE(both.dialer.established()) << to_string(both.dialer_error);
   EXPECT_TRUE(both.acceptor.established()) << to_string(both.acceptor_error);
   EXPECT_TRUE(begins(refusal(files("c", further_authority("other", &root))),
-                     "certificate: the authority in ca doesn't vouch"));
+                     "certificate: it isn't signed by the CA in ca"));
 }
 
 TEST(credentials, need_the_authorities_between) {
   auto x = files_below(1);
   x.certificate.erase(x.certificate.find("-----BEGIN", 10));
-  EXPECT_TRUE(begins(refusal(x), "certificate: the authority in ca doesn't vouch"));
+  EXPECT_TRUE(begins(refusal(x), "certificate: it isn't signed by the CA in ca"));
 }
 
 TEST(credentials, expire_with_the_first_that_they_rest_on) {

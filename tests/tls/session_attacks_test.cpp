@@ -43,13 +43,14 @@ std::shared_ptr<const credentials> impostor() {
 TEST(peers, of_another_authority_are_not_believed) {
   connection x{impostor(), credentials_of(node("b"))};
   // The dialer judges first.
-  expect_distrust(x, "another authority has signed it", "The peer's certificate is refused: ");
+  expect_distrust(x, "signed by a CA that the peer doesn't trust",
+                  "The peer's certificate is rejected: ");
 }
 
 TEST(peers, of_another_cluster_are_not_believed) {
   EXPECT_EQ(to_string(judgement(make_odd({"URI:quorate://other/node/a"}))),
-            "untrusted_peer: The peer is quorate://other/node/a; this end belongs to the cluster "
-            "c.");
+            "untrusted_peer: The peer is quorate://other/node/a; this process belongs to the "
+            "cluster c.");
   EXPECT_EQ(judgement(make_odd({"URI:quorate://other/node/a"}), side::dialer).code,
             errc::untrusted_peer);
 }
@@ -87,15 +88,15 @@ TEST(peers, whose_certificate_isnt_for_connections_are_not_believed) {
 
 TEST(peers, whose_certificate_has_expired_are_not_believed) {
   connection x{credentials_of(node("a"), 10, 20), credentials_of(node("b"))};
-  expect_distrust(x, "refused: it has expired at 20", "it has expired, or isn't valid yet");
+  expect_distrust(x, "rejected: it expired at 20", "it has expired, or isn't valid yet");
   connection y{credentials_of(node("a")), credentials_of(node("b"), 10, 20)};
-  expect_distrust(y, "it has expired, or isn't valid yet", "refused: it has expired at 20");
+  expect_distrust(y, "it has expired, or isn't valid yet", "rejected: it expired at 20");
 }
 
 TEST(peers, whose_certificate_isnt_valid_yet_are_not_believed) {
   odd_certificate x{"URI:quorate://c/node/a"};
   x.age_days = -2;
-  EXPECT_NE(judgement(make_odd(x)).message.find("refused: it isn't valid before 20"),
+  EXPECT_NE(judgement(make_odd(x)).message.find("rejected: it isn't valid before 20"),
             std::string::npos);
   // It is told so, and not that it is another cluster's: there its clock would be overlooked.
   const auto files = make_odd(x);
@@ -109,13 +110,13 @@ TEST(credentials, whose_authority_has_expired_are_told_so) {
   x.days = 100;
   const auto late = credentials::make(make_odd(x, &root), now_s() + 60 * day_s);
   ASSERT_FALSE(late);
-  EXPECT_NE(late.error().message.find("the authority CN=root that it rests on has expired at 20"),
+  EXPECT_NE(late.error().message.find("the CA CN=root in its chain expired at 20"),
             std::string::npos)
     << late.error().message;
 }
 
 TEST(peers, without_a_certificate_are_not_believed) {
-  EXPECT_EQ(to_string(judgement({})), "untrusted_peer: The peer has shown no certificate.");
+  EXPECT_EQ(to_string(judgement({})), "untrusted_peer: The peer presented no certificate.");
 }
 
 TEST(peers, that_show_the_authority_itself_are_not_believed) {
@@ -163,8 +164,8 @@ TEST(peers, that_refuse_this_end_are_heard) {
     return *credentials::make({by.certificate, made->certificate, made->key}, now_s());
   };
   connection x{of_cluster("c"), of_cluster("other")};
-  expect_distrust(x, "it is of another cluster, or doesn't say of whom it is",
-                  "The peer is quorate://other/node/n; this end belongs to the cluster c.");
+  expect_distrust(x, "it belongs to another cluster, or names no owner",
+                  "The peer is quorate://other/node/n; this process belongs to the cluster c.");
 }
 
 TEST(peers, that_refuse_the_dialer_are_heard_once_it_is_established) {
@@ -182,7 +183,7 @@ TEST(peers, that_speak_older_tls_are_refused) {
   for (const auto version : {TLS1_2_VERSION, TLS1_1_VERSION, TLS1_VERSION})
     EXPECT_EQ(judgement(files_of(node("a")), side::acceptor, version).code, errc::malformed);
   EXPECT_EQ(to_string(judgement(files_of(node("a")), side::acceptor, TLS1_2_VERSION)),
-            "malformed: The peer speaks no TLS 1.3.");
+            "malformed: The peer doesn't support TLS 1.3.");
   EXPECT_EQ(judgement(files_of(node("a")), side::dialer, TLS1_2_VERSION).code, errc::malformed);
 }
 
@@ -193,7 +194,7 @@ TEST(peers, that_speak_another_protocol_behind_tls_are_refused) {
     dials.speaks(protocol);
     auto accepts = acceptor();
     EXPECT_EQ(to_string(meets(dials, accepts)),
-              "malformed: The peer speaks another protocol behind TLS than quorate's.")
+              "malformed: The peer doesn't speak quorate's protocol over TLS.")
       << protocol;
     EXPECT_FALSE(accepts.established());
     foreign_end listens{side::acceptor, files_of(node("a"))};

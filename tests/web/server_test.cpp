@@ -194,7 +194,7 @@ TEST(web_server, answers_what_nobody_has_answered) {
     const auto answer = client.get(path);
     ASSERT_TRUE(answer);
     EXPECT_EQ(answer->status, 500);
-    EXPECT_EQ(answer->body, "\"The answer couldn't be created.\"");
+    EXPECT_EQ(answer->body, "\"The response couldn't be created.\"");
   }
   EXPECT_FALSE(client.get("/cut"));
 }

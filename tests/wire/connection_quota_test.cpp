@@ -82,7 +82,7 @@ TEST(rooms, take_shared_places_for_clients_beyond_their_own) {
     EXPECT_EQ(x.admit(connection_id{i}, peer_role::client).code, errc::none) << i;
   const auto refusal = x.admit(connection_id{6}, peer_role::client);
   EXPECT_EQ(refusal.code, errc::overloaded);
-  EXPECT_NE(refusal.message.find("may open no more files"), std::string::npos);
+  EXPECT_NE(refusal.message.find("reached the limit of open files"), std::string::npos);
   EXPECT_EQ(x.admit(connection_id{7}, peer_role::node).code, errc::none);
   EXPECT_EQ(x.newest_client(), connection_id{5});
   x.release(connection_id{1});

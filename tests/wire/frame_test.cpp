@@ -212,7 +212,7 @@ TEST(frames, that_are_too_long_for_the_peer_leave_the_buffer_as_it_was) {
   const auto done = writer.finish();
   ASSERT_FALSE(done);
   EXPECT_EQ(to_string(done.error()),
-            "invalid_argument: nodes_reply has 5 bytes; the peer takes 4 at most.");
+            "invalid_argument: nodes_reply has 5 bytes; the peer accepts 4 at most.");
   EXPECT_EQ(out, "before");
   writer.begin(kind::nodes_reply).append("1234");
   EXPECT_TRUE(writer.finish());

@@ -132,8 +132,8 @@ TEST_F(some_processes, refuse_one_that_wants_another_count) {
   wrong.answered(
     kv::store_reply{world_.store().execute(kv::change{std::get<kv::change>(wish->content)})}, 0);
   EXPECT_EQ(to_string(wrong.refusal()),
-            "invalid_argument: The processes of 'jobs' share 16 shards, and this one wants 8. All "
-            "need the same count; to change it, end all of them first.");
+            "invalid_argument: The processes of 'jobs' share 16 shards, but this process "
+            "requests 8. All processes need the same count; to change it, stop all of them first.");
 }
 
 /// What the others do for it doesn't grow with them.

@@ -1,5 +1,6 @@
 #include "apps/quorate/command/call.hpp"
 
+#include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -31,14 +32,21 @@ json_object head(const std::string& schema, const std::string& path, int code) {
   return x;
 }
 
-json_object error_object(const std::string& path, const quorate::error& reason, op_id op,
-                         const std::string& ask) {
+/// The remedy for an error of the subcommand or group `path`.
+std::string advice_in(const std::string& path, errc code) {
+  if (code == errc::invalid_argument)
+    return "'quorate " + (path.empty() ? path : path + ' ') + "--help' shows the usage.";
+  return std::string{advice_for(code)};
+}
+
+json_object error_object(const std::string& path, const quorate::error& reason,
+                         const std::string& advice, op_id op, const std::string& ask) {
   auto out = head("cli-error", path, exit_code_of(reason.code));
   auto& inner = out["error"];
   inner["code"] = to_string(reason.code);
   inner["number"] = static_cast<unsigned>(reason.code);
   inner["message"] = reason.message;
-  inner["advice"] = advice_for(reason.code);
+  inner["advice"] = advice;
   if (reason.leader)
     inner["leader"] = to_string(reason.leader);
   if (!reason.leader_address.empty())
@@ -52,10 +60,11 @@ json_object error_object(const std::string& path, const quorate::error& reason, 
   return out;
 }
 
-void write_error(std::ostream& err, const std::string& path, const quorate::error& why) {
+void write_error(std::ostream& err, const std::string& path, const quorate::error& why,
+                 const std::string& advice) {
   err << "quorate" << (path.empty() ? "" : " " + path) << ": " << to_string(why.code) << ": "
       << printable(why.message) << '\n';
-  if (const auto advice = advice_for(why.code); !advice.empty())
+  if (!advice.empty())
     err << "  next: " << advice << '\n';
 }
 
@@ -80,8 +89,11 @@ result<cluster_access*> call::cluster(const std::string& at) {
     auto wanted = connection();
     if (!wanted)
       return wanted.error();
-    if (!at.empty())
-      wanted->addresses = {at};
+    if (!at.empty()) {
+      if (auto secure = check_url_scheme(at, *wanted); !secure)
+        return secure.error();
+      wanted->addresses = {without_url_scheme(at)};
+    }
     auto made = around_.connect(*wanted);
     if (!made)
       return made.error();
@@ -147,9 +159,10 @@ int call::fail(const quorate::error& why, const std::string& ask, const std::str
   const auto question = unknown ? "quorate " + ask + connection_words()
                                     + (about.front() == '-' ? " -- " : " ") + about
                                 : "";
+  const auto advice = advice_in(path, why.code);
   if (json())
-    write(error_object(path, why, op, question));
-  write_error(around_.err, path, why);
+    write(error_object(path, why, advice, op, question));
+  write_error(around_.err, path, why, advice);
   if (!unknown)
     return exit_code_of(why.code);
   if (op)
@@ -158,15 +171,24 @@ int call::fail(const quorate::error& why, const std::string& ask, const std::str
   return exit_code_of(why.code);
 }
 
+int call::fail_with_advice(const quorate::error& why, const std::string& advice) {
+  const auto& path = given_.which->path;
+  if (json())
+    write(error_object(path, why, advice, {}, ""));
+  write_error(around_.err, path, why, advice);
+  return exit_code_of(why.code);
+}
+
 int call::misuse(const std::string& sentence) {
   return fail(make_error(errc::invalid_argument, sentence));
 }
 
 int report_error(const surroundings& around, const std::string& path, bool json,
-                 const quorate::error& why) {
+                 const quorate::error& why, const std::string& help_path) {
+  const auto advice = advice_in(help_path, why.code);
   if (json)
-    around.out << line_of_json(error_object(path, why, {}, ""));
-  write_error(around.err, path, why);
+    around.out << line_of_json(error_object(path, why, advice, {}, ""));
+  write_error(around.err, path, why, advice);
   return exit_code_of(why.code);
 }
 

@@ -79,6 +79,8 @@ public:
   /// command that tells it. `op`: the intent's, or none.
   int fail(const quorate::error& why, const std::string& ask, const std::string& about,
            op_id op = {});
+  /// As `fail`, for an error to which the usual advice for its code doesn't apply.
+  int fail_with_advice(const quorate::error& why, const std::string& advice);
   int misuse(const std::string& sentence);
 
 private:
@@ -90,8 +92,9 @@ private:
   std::unique_ptr<cluster_access> cluster_;
 };
 
-/// What `call::fail` writes, for an error that was made before there was a verb.
+/// What `call::fail` writes, for an error that was made before there was a verb. The hint refers to
+/// the help of `help_path`.
 int report_error(const surroundings& around, const std::string& path, bool json,
-                 const quorate::error& why);
+                 const quorate::error& why, const std::string& help_path);
 
 } // namespace quorate::app

@@ -1,5 +1,6 @@
 #include "apps/quorate/command/command.hpp"
 
+#include "apps/quorate/command/aliases.hpp"
 #include "apps/quorate/command/manual.hpp"
 
 #include <algorithm>
@@ -18,8 +19,10 @@ bool asks_for_json(const std::vector<std::string>& words) {
 int run_own(const invocation& given, const std::vector<std::string>& words,
             const surroundings& around) {
   if (given.which->reads_itself == nullptr)
-    return report_error(around, given.which->path, false,
-                        make_error(errc::invalid_argument, "this build can't do that."));
+    return report_error(
+      around, given.which->path, false,
+      make_error(errc::invalid_argument, "this build doesn't include this command."),
+      given.which->path);
   std::vector<const char*> argv;
   for (auto at = given.own_words; at < words.size(); ++at)
     argv.push_back(words[at].c_str());
@@ -29,14 +32,15 @@ int run_own(const invocation& given, const std::vector<std::string>& words,
 
 } // namespace
 
-int run_command(const std::vector<std::string>& words, const surroundings& around) {
+int run_command(const std::vector<std::string>& typed, const surroundings& around) {
+  const auto [words, path] = resolve_aliases(around.table, typed);
   if (words.size() == 1 && words[0] == "--version") {
     around.out << "quorate " QUORATE_VERSION "\n";
     return exit_ok;
   }
   const auto given = parse(around.table, words);
   if (!given) {
-    const int code = report_error(around, "", asks_for_json(words), given.error());
+    const int code = report_error(around, "", asks_for_json(typed), given.error(), path);
     if (words.empty())
       around.err << '\n' << help_text(around.table);
     return code;

@@ -8,7 +8,7 @@
 
 namespace quorate::app {
 
-/// `words`: without the program's name. Returns the exit code. Throws nothing of its own.
-int run_command(const std::vector<std::string>& words, const surroundings& around);
+/// `typed`: without the program's name. Returns the exit code. Throws nothing of its own.
+int run_command(const std::vector<std::string>& typed, const surroundings& around);
 
 } // namespace quorate::app

@@ -28,18 +28,17 @@ int exit_code_of(errc code) noexcept {
 
 const std::vector<exit_meaning>& exit_meanings() {
   static const std::vector<exit_meaning> meanings{
-    {exit_ok, "done, or so already"},
-    {exit_failed, "the answer is no: a key without a value, comparisons that don't hold, or what "
-                  "--wait waited for hasn't come"},
-    {exit_usage, "words, options or input that can't be used"},
-    {exit_refused, "refused; nothing happened. The code is on standard error"},
-    {exit_unknown, "timed out, and it may have happened; the op id and the question are shown"},
-    {exit_unreachable, "no leader, or nobody reached; nothing happened"},
-    {exit_identity, "another cluster or a stranger answers there"},
+    {exit_ok, "success, or nothing to change"},
+    {exit_failed, "a negative result: a missing key, a failed comparison, or --wait timed out"},
+    {exit_usage, "usage error or invalid input"},
+    {exit_refused, "refused, and nothing was changed; the error code is on standard error"},
+    {exit_unknown, "timed out with an unknown outcome; the message shows how to check it"},
+    {exit_unreachable, "no leader or no reachable node; nothing was changed"},
+    {exit_identity, "the address belongs to another cluster or to an untrusted peer"},
     {exit_unauthorised, "not authorised"},
     {exit_degraded, "degraded ('status --check' only)"},
-    {exit_unwritten, "what was asked is done, but its answer is lost: standard output can't be "
-                     "written, or the answer to a write was too long to be kept"},
+    {exit_unwritten, "the request succeeded, but its result is lost: standard output can't be "
+                     "written, or a write's response was too large to be retained"},
   };
   return meanings;
 }

@@ -27,7 +27,7 @@ constexpr std::array<own_name, 6> own_names{
    {"tls-cert", "tls-cert", "QUORATE_TLS_CERT"},
    {"tls-key", "tls-key", "QUORATE_TLS_KEY"},
    {"deadline", "timeout", "QUORATE_TIMEOUT",
-    "How long the command may take to reach the cluster and get all answers."}}};
+    "The timeout of the whole command, including connecting."}}};
 
 own_name own_name_of(std::string_view option) {
   for (const auto& x : own_names)
@@ -130,7 +130,7 @@ std::vector<option> with_connection(std::vector<option> own) {
     auto all = options_of(preset_connection());
     for (auto& each : all)
       each.seldom = own_name_of(each.alias.empty() ? each.name : each.alias).variable.empty();
-    all.push_back(plain("json", "one object on standard output, as docs/schemas describes it"));
+    all.push_back(plain("json", "print one JSON object, as described in docs/schemas"));
     for (auto& each : all)
       each.shared = true;
     return all;
@@ -144,21 +144,27 @@ std::vector<option> policy_options() {
 }
 
 std::vector<option> with_intent(std::vector<option> own) {
-  own.push_back(plain("dry-run", "say what it would do now, and do nothing"));
-  own.push_back(with_value("op-id", "ID",
-                           "the intent's id, to repeat one whose outcome is unknown; "
-                           "drawn anew if none is given"));
+  own.push_back(plain("dry-run", "show what would happen, and change nothing"));
+  own.push_back(with_value(
+    "op-id", "ID", "an idempotency key, for retrying after an unknown outcome; random by default"));
   return with_connection(std::move(own));
 }
 
 std::vector<option> wait_options(const std::string& what) {
-  auto wait = with_value("wait", "DURATION", "how long to wait until " + what + "; 1m");
+  auto wait = with_value("wait", "DURATION", "how long to wait until " + what + "; default 1m");
   wait.value_optional = true;
-  return {wait, plain("no-wait", "don't wait for that")};
+  return {wait, plain("no-wait", "return as soon as the change is committed")};
 }
 
 option force_option() {
-  return plain("force", "also if fewer than min_members remain");
+  return plain("force", "even if fewer than min_members remain");
+}
+
+result<void> check_url_scheme(const std::string& addresses, const remote_options& options) {
+  if (options.tls.wanted() || addresses.find("https://") == std::string::npos)
+    return {};
+  return make_error(errc::invalid_argument,
+                    "an https address needs TLS: give --tls-ca, --tls-cert and --tls-key.");
 }
 
 result<remote_options> connection_of(const invocation& given, const environment_lookup& environment,
@@ -175,8 +181,8 @@ result<remote_options> connection_of(const invocation& given, const environment_
   const bool of_a_node = is_open("tls-cert") && !found.empty() && is_of_a_node(found);
   if (of_a_node)
     note =
-      "QUORATE_TLS_CERT names the certificate of a node, which is passed over: a client's or an "
-      "operator's is named by --tls-cert or QUORATE_CLIENT_TLS_CERT.";
+      "QUORATE_TLS_CERT names a node's certificate, which is ignored. Give a client or operator "
+      "certificate with --tls-cert or QUORATE_CLIENT_TLS_CERT.";
   for (const auto& each : own_names) {
     const auto value = environment(std::string{each.variable}).value_or("");
     const bool is_passed_over = of_a_node && each.option.substr(0, 4) == "tls-";
@@ -188,7 +194,17 @@ result<remote_options> connection_of(const invocation& given, const environment_
         !read)
       return read.error();
   }
-  return list.finish();
+  auto options = list.finish();
+  if (!options)
+    return options;
+  auto typed = given.values("address");
+  if (typed.empty())
+    typed = {environment("QUORATE_CLIENT_ADDRESSES")
+               .value_or(environment("QUORATE_ADDRESS").value_or(""))};
+  for (const auto& addresses : typed)
+    if (auto secure = check_url_scheme(addresses, *options); !secure)
+      return secure.error();
+  return options;
 }
 
 result<membership_policy> policy_of(const invocation& given,

@@ -27,6 +27,10 @@ std::vector<option> wait_options(const std::string& what);
 
 option force_option();
 
+/// Refuses an `https://` address without TLS files, so that the connection isn't silently
+/// plaintext.
+result<void> check_url_scheme(const std::string& addresses, const remote_options& options);
+
 /// What was typed and what the environment says of the connection. `note` gets a sentence about
 /// what there is and can't be used. Errors: `invalid_argument`.
 result<remote_options> connection_of(const invocation& given, const environment_lookup& environment,

@@ -1,6 +1,7 @@
 #include "apps/quorate/command/parser.hpp"
 
 #include "quorate/option_list.hpp"
+#include "apps/quorate/command/aliases.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <algorithm>
@@ -39,7 +40,7 @@ result<invocation> find_in_group(const verb_table& table, const words_list& word
   for (std::size_t at = 1;; ++at) {
     const auto names = names_in(table, found.group);
     if (words.size() <= at)
-      return misuse("'" + found.group + "' what? One of: " + list_of(names) + '.');
+      return misuse("'" + found.group + "' needs a subcommand: " + list_of(names) + '.');
     if (asks_for_help(words[at])) {
       found.help = true;
       return found;
@@ -52,7 +53,7 @@ result<invocation> find_in_group(const verb_table& table, const words_list& word
         return found;
       }
     if (words[at].empty() || verbs_of(table, path).empty())
-      return misuse("unknown verb '" + found.group + ' ' + printable(words[at]) + "'."
+      return misuse("unknown command '" + found.group + ' ' + printable(words[at]) + "'."
                     + did_you_mean(words[at], names));
     found.group = path;
   }
@@ -62,13 +63,14 @@ result<invocation> find_in_group(const verb_table& table, const words_list& word
 result<invocation> find_verb(const verb_table& table, const words_list& words, std::size_t& used) {
   invocation found;
   if (words.empty())
-    return misuse("which verb?");
+    return misuse("a command is missing.");
   if (asks_for_help(words[0]) || words[0] == "help") {
     found.help = true;
     return found;
   }
   if (words[0].compare(0, 1, "-") == 0)
-    return misuse("'" + printable(words[0]) + "' is no verb, and the verb comes first.");
+    return misuse("'" + printable(words[0])
+                  + "' isn't a command; the command comes before its options.");
   for (const auto& each : table)
     if (each.path == words[0]) {
       found.which = &each;
@@ -77,7 +79,7 @@ result<invocation> find_verb(const verb_table& table, const words_list& words, s
     }
   // An empty word isn't the group of all.
   if (words[0].empty() || verbs_of(table, words[0]).empty())
-    return misuse("unknown verb '" + printable(words[0]) + "'."
+    return misuse("unknown command '" + printable(words[0]) + "'."
                   + did_you_mean(words[0], first_words(table)));
   return find_in_group(table, words, used);
 }
@@ -87,14 +89,12 @@ result<void> read_option(invocation& into, const words_list& words, std::size_t&
   const auto& typed = words[at];
   if (typed.compare(0, 2, "--") != 0)
     return misuse("unknown option '" + printable(typed)
-                  + "'. An operand that begins with '-' stands behind '--'.");
+                  + "'. Put '--' before an argument that starts with '-'.");
   const auto equals = typed.find('=');
   const auto name = typed.substr(2, equals == std::string::npos ? equals : equals - 2);
   const auto& known = into.which->options;
-  const auto found = std::find_if(known.begin(), known.end(), [&](const option& x) {
-    return x.name == name || (x.alias == name && !name.empty());
-  });
-  if (found == known.end()) {
+  const auto* found = find_option(*into.which, name);
+  if (found == nullptr) {
     words_list names{"--help"};
     for (const auto& each : known)
       names.push_back("--" + each.name);
@@ -108,10 +108,10 @@ result<void> read_option(invocation& into, const words_list& words, std::size_t&
       return misuse("--" + name + " takes no value.");
     given = typed.substr(equals + 1);
     if (given.empty())
-      return misuse("--" + name + " wants " + found->value + " behind '='.");
+      return misuse("--" + name + " needs " + found->value + " after '='.");
   } else if (!found->value.empty() && !found->value_optional) {
     if (at + 1 == words.size())
-      return misuse("--" + name + " wants a value: " + found->value + ".");
+      return misuse("--" + name + " needs a value: " + found->value + ".");
     given = words[++at];
   }
   into.options.emplace_back(found->name, std::move(given));
@@ -123,9 +123,10 @@ result<void> count_operands(const invocation& given) {
   const auto usage = "usage: quorate " + which.path
                      + (which.operands.empty() ? "" : " " + which.operands) + " [OPTIONS]";
   if (given.operands.size() < which.operands_min)
-    return misuse("something is missing; " + usage);
+    return misuse("an argument is missing; " + usage);
   if (given.operands.size() > which.operands_max)
-    return misuse("'" + printable(given.operands[which.operands_max]) + "' is too much; " + usage);
+    return misuse("'" + printable(given.operands[which.operands_max])
+                  + "' is an unexpected argument; " + usage);
   return {};
 }
 

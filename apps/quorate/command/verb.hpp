@@ -41,6 +41,7 @@ struct verb {
   std::vector<option> options; ///< All of them, but for `--help`.
   int (*run)(call&) = nullptr;
   own_main reads_itself = nullptr; ///< Where there is no `run`.
+  std::string section{};           ///< The heading under which the main help lists it.
 };
 
 /// All verbs, in the order in which they are shown.

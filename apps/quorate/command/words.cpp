@@ -45,8 +45,8 @@ std::size_t character_bytes(std::string_view text) {
 result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, std::uint64_t most) {
   const auto number = digits(text);
   if (!number || *number < least || *number > most)
-    return make_error(errc::invalid_argument, "a number from " + std::to_string(least) + " to "
-                                                + std::to_string(most) + " is wanted, not '"
+    return make_error(errc::invalid_argument, "expected a number from " + std::to_string(least)
+                                                + " to " + std::to_string(most) + ", not '"
                                                 + printable(text) + "'.");
   return *number;
 }
@@ -66,7 +66,7 @@ result<op_id> parse_op_id(std::string_view text) {
     }
   if (!op)
     return make_error(errc::invalid_argument, "an op id has 32 hexadecimal digits, not all of them "
-                                              "0; this is none: '"
+                                              "0; got '"
                                                 + printable(text) + "'.");
   return op;
 }
@@ -76,9 +76,10 @@ result<lease_id> parse_lease_id(std::string_view text) {
   const auto* last = text.data() + text.size();
   const auto [end, why] = std::from_chars(text.data(), last, number, 16);
   if (why != std::errc{} || end != last || number == 0)
-    return make_error(errc::invalid_argument, "a lease has up to 16 hexadecimal digits, not all of "
-                                              "them 0; this is none: '"
-                                                + printable(text) + "'.");
+    return make_error(errc::invalid_argument,
+                      "a lease id has up to 16 hexadecimal digits, not all of "
+                      "them 0; got '"
+                        + printable(text) + "'.");
   return lease_id{number};
 }
 

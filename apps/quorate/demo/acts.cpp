@@ -94,13 +94,13 @@ result<void> grow(stage& on, const demo_settings& settings, const entries& all) 
   on.out().node("node_started", *first, *first + " starts, unprovisioned");
   if (auto founded = on.cluster().provision(*first); !founded)
     return founded.error();
-  on.out().node("provisioned", *first, *first + " is provisioned: the cluster is founded on it");
+  on.out().node("provisioned", *first, *first + " is provisioned: it bootstraps the cluster");
   on.load(all);
   // One after the other, so that a node's id says when it came; nobody waits for anybody to join.
   for (std::int64_t i = 1; i < settings.nodes; ++i)
     if (auto registered = start_and_register(on); !registered)
       return registered.error();
-  auto grown = on.until("there are as many members as wanted, and a spare",
+  auto grown = on.until("the cluster has its target of members, and a spare",
                         [&](const nodes_view& now) { return complete_with_spare(now, settings); });
   if (!grown)
     return grown.error();
@@ -118,7 +118,7 @@ result<void> park_a_member(stage& on, const demo_settings& settings, cast& roles
   // The demo's `min_members` is the target: this is refused until the spare can take the place.
   if (auto parked = on.insist([&] { return on.operators().park(roles.parked); }); !parked)
     return parked.error();
-  auto after = on.until("another spare stands ready",
+  auto after = on.until("another spare is ready",
                         [&](const nodes_view& now) { return complete_with_spare(now, settings); });
   if (!after)
     return after.error();
@@ -199,7 +199,7 @@ result<void> reconfigure_the_others(stage& on, const demo_settings& settings, ca
   on.out().note("the operator takes " + gone + " out of service: it is removed");
   if (auto removed = on.insist([&] { return on.operators().remove(*dropped); }); !removed)
     return removed.error();
-  auto settled = on.until("the next spare stands ready", [&](const nodes_view& now) {
+  auto settled = on.until("the next spare is ready", [&](const nodes_view& now) {
     return complete_with_spare(now, settings) && find(now, *dropped) == nullptr;
   });
   if (!settled)

@@ -39,7 +39,7 @@ result<void> found_if_nobody_did(stage& on) {
   const auto& first = names.front();
   if (auto done = on.cluster().provision(first); !done)
     return done.error();
-  on.out().node("provisioned", first, first + " is provisioned: the cluster is founded on it");
+  on.out().node("provisioned", first, first + " is provisioned: it bootstraps the cluster");
   return {};
 }
 
@@ -50,7 +50,7 @@ result<void> check_target(const nodes_view& view, const demo_settings& settings)
     return {};
   const auto text = std::to_string(target);
   return make_error(errc::invalid_argument, "the cluster in " + settings.data_dir.value_or("")
-                                              + " has a target of " + text + ": say --target "
+                                              + " has a target of " + text + ": use --target "
                                               + text + '.');
 }
 
@@ -85,7 +85,7 @@ result<nodes_view> until_all_are_back(stage& on, const demo_settings& settings) 
       trouble = trouble_of(*status);
     return trouble.code != errc::none;
   };
-  auto back = on.until("there are as many members as wanted, and every node is back",
+  auto back = on.until("the cluster has its target of members, and every node is back",
                        [&](const nodes_view& now) {
                          const auto names = on.cluster().running();
                          return std::all_of(names.begin(), names.end(),
@@ -121,7 +121,7 @@ result<void> take_up_all(stage& on, const demo_settings& settings, const entries
 } // namespace
 
 continuation go_on(stage& on, const demo_settings& settings, const entries& all, entries& missing) {
-  on.out().act(0, "Continuation: the nodes go on with what is on their disks");
+  on.out().act(0, "Continuation: the nodes resume from their disks");
   continuation found;
   if (const auto done = take_up_all(on, settings, all, missing, found); !done)
     found.trouble = to_string(done.error());

@@ -50,7 +50,7 @@ local_cluster_options options_for(const demo_settings& settings) {
 std::vector<act_outcome> play(stage& on, const demo_settings& settings, cast& roles,
                               const entries& all) {
   std::vector<act_outcome> outcomes;
-  on.out().act(0, "Growth: nodes join by themselves up to the target, while the keys are loaded");
+  on.out().act(0, "Growth: nodes join automatically up to the target, while the keys are loaded");
   if (auto grown = grow(on, settings, all); !grown) {
     outcomes.push_back({"growth", false, to_string(grown.error())});
     return outcomes;

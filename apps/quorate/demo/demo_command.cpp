@@ -17,19 +17,19 @@ po::options_description options_into(demo_settings& settings) {
   po::options_description options{"Options"};
   auto add = options.add_options();
   add("nodes", po::value(&settings.nodes)->default_value(settings.nodes)->value_name("N"),
-      "nodes at the beginning, at least two more than the target, at most 16; one more is started "
-      "later");
+      "the initial number of nodes: the target plus 2, up to 16; one more is started later");
   add("target", po::value(&settings.target)->default_value(settings.target)->value_name("N"),
-      "how many of them become members: 3, 5, 7 or 9");
+      "the number of members: 3, 5, 7 or 9");
   add("input", po::value(&settings.input)->default_value(settings.input)->value_name("FILE"),
-      "what is loaded: a package database like the default, or lines of "
-      "{\"key\": \"...\", \"value\": ...}");
+      "the data to load: a Debian package database, or lines of {\"key\": \"...\", \"value\": "
+      "...}");
   add("data-dir",
       po::value<std::string>()->value_name("DIR")->notifier(
         [&settings](const std::string& x) { settings.data_dir = x; }),
-      "where the nodes keep their data, in place of memory; a cluster that is there already goes "
-      "on, and the acts aren't played again");
-  add("json", po::bool_switch(&settings.json), "one JSON object a line, the verdict last");
+      "keep the data in this directory instead of in memory; an existing cluster resumes, and "
+      "the acts are skipped");
+  add("json", po::bool_switch(&settings.json),
+      "print one JSON object per line, with the verdict last");
   add("help,h", "this text");
   return options;
 }
@@ -37,12 +37,15 @@ po::options_description options_into(demo_settings& settings) {
 void print_demo_help(const po::options_description& options) {
   std::cout
     << "usage: quorate demo [--nodes N] [--target N] [--input FILE] [--data-dir DIR] [--json]\n\n"
-       "Runs a cluster in this process: nodes join by themselves while real metadata is\n"
-       "loaded; a member is parked; the members are reconfigured beside a node that has\n"
-       "just registered; the leader is killed; the parked node is activated. Shows every\n"
-       "transition, and says at the end whether all of it held. With --data-dir it may be\n"
-       "killed at any moment: the next run goes on with what is on the disk.\n\n"
-    << options << "\nExit codes: 0 all of it held, 1 something didn't, 2 wrong options or input.\n";
+       "Runs a cluster in this process. Nodes join automatically while data is loaded; a\n"
+       "member is parked; the members are reconfigured just after a new node registers;\n"
+       "the leader is killed; the parked node is activated. The demo prints every\n"
+       "transition, and finally verifies the data. With --data-dir you can kill it at any\n"
+       "moment: the next run resumes from the disk.\n\n"
+    << options
+    << "\n"
+       "Exit codes: 0 all checks passed, 1 a check failed, 2 usage error or invalid "
+       "input.\n";
 }
 
 } // namespace

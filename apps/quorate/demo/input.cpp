@@ -59,7 +59,7 @@ std::optional<error> over_limit(const std::string& key, const std::string& value
                                 std::size_t line) {
   const auto where = "line " + std::to_string(line) + ": ";
   if (key.empty())
-    return make_error(errc::key_empty, where + "the key is empty; it has at least one byte.");
+    return make_error(errc::key_empty, where + "the key is empty; a key needs at least one byte.");
   if (key.size() > key_bytes_max)
     return make_error(errc::key_too_large, where + "the key '" + shortened(key) + "' has "
                                              + std::to_string(key.size()) + " bytes; the limit is "
@@ -171,7 +171,7 @@ result<nlohmann::json> parse_line(std::string_view line, std::size_t number) {
     if (!too_deep)
       return out;
   } catch (const nlohmann::json::parse_error& failure) {
-    return at_line(number, "this is no JSON, or not the whole object: " + flaw_of(failure) + '.');
+    return at_line(number, "this isn't a complete JSON object: " + flaw_of(failure) + '.');
   }
   return at_line(number, "its value has more than " + std::to_string(depth_max)
                            + " objects and arrays within each other.");
@@ -183,14 +183,14 @@ result<std::pair<std::string, std::string>> read_object(std::string_view line, s
     return parsed.error();
   const auto& object = *parsed;
   if (!object.is_object())
-    return at_line(number, "this is no object; expected {\"key\": \"...\", \"value\": ...}.");
+    return at_line(number, "this isn't an object; expected {\"key\": \"...\", \"value\": ...}.");
   // What would be left out is refused instead: nobody would miss it until it is needed.
   for (const auto& member : object.items())
     if (member.key() != "key" && member.key() != "value")
       return at_line(number, "unknown member '" + shortened(member.key())
                                + "'; expected 'key' and 'value' only.");
   if (!object.contains("key") || !object["key"].is_string())
-    return at_line(number, "'key' is missing, or is no string.");
+    return at_line(number, "'key' is missing, or isn't a string.");
   if (!object.contains("value"))
     return at_line(number, "'value' is missing.");
   const auto& value = object["value"];
@@ -241,14 +241,15 @@ result<entries> parse_input(std::string_view text) {
     text.remove_prefix(mark_of_utf8.size());
   // Text has no zeros, and UTF-16 has one in each second byte of what stands here.
   if (text.substr(0, 100).find('\0') != std::string_view::npos)
-    return make_error(errc::malformed, "this is UTF-16 or no text at all; save it as UTF-8.");
+    return make_error(errc::malformed, "this is UTF-16 or binary data; save it as UTF-8.");
   const auto first = text.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos)
-    return make_error(errc::malformed, "there is nothing in it to load.");
+    return make_error(errc::malformed, "the file contains nothing to load.");
   if (text[first] == '[')
-    return make_error(errc::malformed,
-                      "this is one JSON array; its objects have to stand alone, one a line: "
-                      "'jq -c .[]' writes them so.");
+    return make_error(
+      errc::malformed,
+      "this is one JSON array, but one object per line is expected: convert it with 'jq "
+      "-c .[]'.");
   return text[first] == '{' ? parse_json_lines(text) : parse_packages(text);
 }
 
@@ -264,7 +265,7 @@ result<entries> read_input(const std::string& path) {
     return wrong(failed.message() + '.');
   // It is read once more at the end, so a pipe won't do.
   if (!std::filesystem::is_regular_file(kind))
-    return wrong("this is no regular file.");
+    return wrong("this isn't a regular file.");
   const auto size = std::filesystem::file_size(path, failed);
   if (!failed && size > input_bytes_max)
     return wrong("this has " + std::to_string(size >> 20) + " MiB; the limit is "

@@ -140,7 +140,7 @@ void narrator::judged(const verdict& x, std::chrono::milliseconds took) {
          + one.text);
   line("  transitions: " + kinds_of(x));
   line("");
-  line((x.ok ? painted(tone::good, "All of it held") : painted(tone::bad, "Not all of it held"))
+  line((x.ok ? painted(tone::good, "All checks passed") : painted(tone::bad, "A check failed"))
        + ", after " + seconds(took) + '.');
 }
 

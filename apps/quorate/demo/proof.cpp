@@ -35,7 +35,7 @@ void compare_keys(stage& on, const demo_settings& settings, evidence& found) {
     trouble("the load stopped: " + to_string(loaded.error()));
   const auto anew = read_input(settings.input);
   if (!anew)
-    return trouble("the input can't be read anew: " + anew.error().message);
+    return trouble("the input can't be read again: " + anew.error().message);
   found.keys_in_input = anew->size();
   const auto compared = compare(on.cluster().client(), *anew, [&on] { on.pump(); });
   if (compared)
@@ -95,7 +95,7 @@ void compare_replicas(stage& on, evidence& found) {
       }
       found.replica_trouble = "no common revision: " + to_string(states.error());
     } else {
-      found.replica_trouble = "nobody says who has a replica";
+      found.replica_trouble = "no node reports the replicas";
     }
     if (clock::now() >= give_up)
       return;

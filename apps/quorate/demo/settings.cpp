@@ -4,7 +4,7 @@ namespace quorate::app {
 
 std::optional<std::string> objection(const demo_settings& settings) {
   if (settings.data_dir && settings.data_dir->empty())
-    return "--data-dir is a directory, or the name of one that is to be made, not nothing.";
+    return "--data-dir must not be empty.";
   const auto target = std::to_string(settings.target);
   if (settings.target < 1 || settings.target > target_max)
     return "--target is 3, 5, 7 or 9, not " + target + ": a cluster has 1 to 9 members.";
@@ -19,7 +19,8 @@ std::optional<std::string> objection(const demo_settings& settings) {
   if (settings.nodes < least || settings.nodes > nodes_max)
     return "--nodes is " + std::to_string(least) + " to " + std::to_string(nodes_max)
            + " with --target " + target + ", not " + std::to_string(settings.nodes)
-           + ": the acts need two spares beside the members, and each further one costs a leader.";
+           + ": the acts need two spares in addition to the members, and each further node adds "
+             "load on the leader.";
   return std::nullopt;
 }
 

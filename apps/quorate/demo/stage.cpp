@@ -98,7 +98,7 @@ result<nodes_view> stage::until(const std::string& what,
     if (view && seen >= view->version && holds(*view))
       return view;
     if (clock::now() >= give_up)
-      return make_error(errc::deadline_exceeded, "waited in vain until " + what
+      return make_error(errc::deadline_exceeded, "timed out waiting until " + what
                                                    + (view ? "." : ": " + to_string(view.error())));
     pause();
   }

@@ -22,7 +22,7 @@ check members_check(const evidence& found) {
 check fresh_check(const evidence& found) {
   const auto name = found.fresh.empty() ? "the fresh node" : found.fresh + ", the fresh node,";
   return {"fresh_node", found.fresh_is_member,
-          name + (found.fresh_is_member ? " is a member" : " is no member")};
+          name + (found.fresh_is_member ? " is a member" : " is not a member")};
 }
 
 check acts_check(const evidence& found) {
@@ -41,8 +41,8 @@ check acts_check(const evidence& found) {
 
 check continuation_check(const continuation& found) {
   return {"continuation", found.trouble.empty(),
-          found.trouble.empty() ? "the nodes went on with what is on their disks"
-                                : "the nodes didn't go on: " + found.trouble};
+          found.trouble.empty() ? "the nodes resumed from their disks"
+                                : "the nodes didn't resume: " + found.trouble};
 }
 
 check found_check(const continuation& found) {
@@ -56,7 +56,7 @@ check found_check(const continuation& found) {
 check keys_check(const evidence& found) {
   const auto all = found.keys_in_input;
   auto text = std::to_string(found.keys_equal) + " of " + std::to_string(all)
-              + " keys equal to the input read anew";
+              + " keys equal to the input, read again";
   // Every key of the input, and no other.
   if (found.keys_in_store != all)
     text += "; the store has " + std::to_string(found.keys_in_store);

@@ -47,10 +47,11 @@ void add_call_verb(verb_table& to) {
      "PROCEDURE [INPUT|-]",
      1,
      2,
-     "run a procedure of the service, as one step of the store",
-     "The leader runs it, and it takes effect once. Prints its answer as it is, without "
-     "a newline. Procedures are functions of a service that links quorate; nodes of "
-     "'quorate serve' have none. With '-', the input is read from standard input.\n",
+     "call a stored procedure",
+     "The leader runs the procedure atomically, and the call takes effect exactly once. Prints "
+     "the result without a trailing newline. Procedures are functions of a service that embeds "
+     "quorate; nodes of 'quorate serve' have none. With '-', the input is read from standard "
+     "input.\n",
      {{"kv call transfer 'ann bob 450'", "with an input"}, {"kv call next_id", "without one"}},
      with_connection(),
      call_procedure});

@@ -93,7 +93,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 result<int> run_child(const child_command& what) {
   const int input = file_with(what.input);
   if (input < 0)
-    return system_refuses("the command's input can't be made", errno);
+    return system_refuses("the command's input can't be created", errno);
   pid_t child = 0;
   const int why = start(child, input, {"/bin/sh", "-c", what.words},
                         environment_with(what.environment));

@@ -24,7 +24,7 @@ result<std::uint64_t> size_from(const std::string& typed, const std::string& cal
 
 int tell_compacted(call& in, bool changed, revision readable) {
   return in.answer("cli-kv-compaction", {{"changed", changed}, {"readable", readable.value}},
-                   "what was before revision " + std::to_string(readable.value) + " is gone"
+                   "history before revision " + std::to_string(readable.value) + " is compacted"
                      + (changed ? ".\n" : " already.\n"));
 }
 
@@ -55,7 +55,7 @@ int limit_history(call& in) {
   if (!done)
     return in.fail(done.error());
   return in.answer("cli-kv-history-limit", {{"history_limit", *bytes}},
-                   "history has up to " + std::to_string(*bytes) + " bytes from now on.\n");
+                   "history is now limited to " + std::to_string(*bytes) + " bytes.\n");
 }
 
 int show_store(call& in) {
@@ -80,49 +80,47 @@ int show_store(call& in) {
   };
   return in.answer("cli-kv-status", body,
                    table_text({row("revision", "of the last write"),
-                               row("readable", "the first revision that can be read"),
-                               row("keys", ""), row("bytes", "of keys and values"),
-                               row("history_events", "changes that can be watched"),
-                               row("history_bytes", "what they take"),
-                               row("history_limit", "what is beyond it is compacted"),
-                               row("leases", ""), row("watches", "at the asked node")}));
+                               row("readable", "the oldest readable revision"), row("keys", ""),
+                               row("bytes", "of keys and values"),
+                               row("history_events", "events that can be watched"),
+                               row("history_bytes", "memory used by these events"),
+                               row("history_limit", "older history is compacted"),
+                               row("leases", ""), row("watches", "at the queried node")}));
 }
 
 } // namespace
 
 void add_history_verbs(verb_table& to) {
-  to.push_back(
-    {"kv compact",
-     "REVISION",
-     1,
-     1,
-     "forget what was before a revision",
-     "It can't be read or watched any more. The cluster does this by itself with what is "
-     "beyond the limit that 'kv limit-history' sets.",
-     {{"kv compact 17", "revision 17 is the first that can be read"}},
-     with_connection(),
-     compact});
+  to.push_back({"kv compact",
+                "REVISION",
+                1,
+                1,
+                "discard the history before a revision",
+                "Compacted revisions can no longer be read or watched. The cluster also compacts "
+                "automatically, down to the limit that 'kv limit-history' sets.",
+                {{"kv compact 17", "make 17 the oldest readable revision"}},
+                with_connection(),
+                compact});
   to.push_back(
     {"kv limit-history",
      "SIZE",
      1,
      1,
-     "say how much history is kept",
-     "By the whole cluster, from now on. Unless it is set, that is 64 MiB while somebody "
-     "watches or lists keys, and for a minute longer. Otherwise it is a quarter of the data, but "
-     "at least 1 MiB.",
-     {{"kv limit-history 256MiB", "four times as much"}},
+     "set how much history is retained",
+     "Applies to the whole cluster. The default is 64 MiB while a client watches or lists keys, "
+     "and for a minute afterwards. Otherwise it is a quarter of the data, but at least 1 MiB.",
+     {{"kv limit-history 256MiB", "four times the default"}},
      with_connection(),
      limit_history});
   to.push_back({"kv status",
                 "",
                 0,
                 0,
-                "revisions, keys, history, leases and watches",
-                "Revisions before the first readable one are compacted.",
+                "show revisions and counts of keys, events, leases and watches",
+                "Revisions before the oldest readable revision are compacted.",
                 {{"kv status", "as a table"}},
-                with_connection(
-                  {with_value("local", "", "what the asked node has applied, which may be stale")}),
+                with_connection({with_value(
+                  "local", "", "read the queried node's local state, which may be stale")}),
                 show_store});
 }
 

@@ -33,7 +33,7 @@ result<sort_by> sorting_from(const invocation& given) {
   for (const auto& each : sortings)
     if (each.name == typed)
       return each.by;
-  return wrong("--sort-by is one of key, version, created, modified, value, not '"
+  return wrong("--sort-by must be key, version, created, modified or value, not '"
                + printable(typed) + "'.");
 }
 
@@ -45,28 +45,29 @@ std::vector<option> joined(std::vector<option> first, std::vector<option> second
 }
 
 std::vector<option> range_options_of_keys() {
-  return {flag("prefix", "all keys that begin with KEY"),
-          with_value("to", "END", "the keys from KEY on and before END; '' for all from KEY on")};
+  return {
+    flag("prefix", "all keys with the prefix KEY"),
+    with_value("to", "END", "the keys from KEY up to, but excluding, END; '' for no upper bound")};
 }
 
 std::vector<option> reading_options() {
-  return {with_value("rev", "REVISION", "as it was at that revision"),
-          with_value("limit", "N", "N keys at most"),
+  return {with_value("rev", "REVISION", "read at this past revision"),
+          with_value("limit", "N", "return at most N keys"),
           with_value("sort-by", "WHAT", "key, version, created, modified or value; default key"),
-          flag("descending", "the last one first"),
-          flag("count-only", "only how many keys there are"),
-          flag("local", "what the asked node has applied, which may be stale")};
+          flag("descending", "sort in descending order"),
+          flag("count-only", "print only the number of keys"),
+          flag("local", "read the queried node's local state, which may be stale")};
 }
 
 std::vector<option> erasing_options() {
-  return {flag("previous", "show what was erased"),
-          flag("all", "confirms that no key is to remain, where an empty KEY says so")};
+  return {flag("previous", "print the deleted keys and values"),
+          flag("all", "confirm that an empty KEY should delete all keys")};
 }
 
 std::vector<option> putting_options() {
-  return {with_value("lease", "ID", "the key goes when this lease ends"),
-          flag("keep-lease", "the key stays on the lease that it has"),
-          flag("previous", "show what the key had before")};
+  return {with_value("lease", "ID", "attach the key to this lease"),
+          flag("keep-lease", "keep the key's current lease"),
+          flag("previous", "print the previous value")};
 }
 
 bool names_range(const invocation& given) {
@@ -77,11 +78,11 @@ result<key_range> keys_from(const invocation& given) {
   const auto key = given.operands.empty() ? std::string{} : given.operands[0];
   const auto end = given.value("to");
   if (end && given.has("prefix"))
-    return wrong("--prefix and --to exclude each other.");
+    return wrong("--prefix and --to are mutually exclusive.");
   if (given.has("prefix"))
     return prefix(key);
   if (end && !end->empty() && *end <= key)
-    return wrong("--to names a key behind '" + printable(key) + "'.");
+    return wrong("--to must be a key after '" + printable(key) + "'.");
   if (end)
     return key_range{key, *end};
   if (key.empty())
@@ -135,7 +136,7 @@ result<erase_request> erasure_from(const invocation& given) {
   if (!keys)
     return keys.error();
   if (keys->from.empty() && keys->to.empty() && !given.has("all"))
-    return wrong("that would erase every key there is; if it is meant, say --all, too.");
+    return wrong("this would delete all keys; add --all to confirm.");
   return erase_request{std::move(*keys), given.has("previous")};
 }
 
@@ -150,7 +151,7 @@ result<put_request> put_from(const invocation& given) {
     if (!lease)
       return wrong("--lease: " + lease.error().message);
     if (request.keep_lease)
-      return wrong("--lease and --keep-lease exclude each other.");
+      return wrong("--lease and --keep-lease are mutually exclusive.");
     request.lease = *lease;
   }
   if (request.key.empty())

@@ -160,7 +160,7 @@ bool line_reader::take(std::string_view text) {
 
 result<std::string> line_reader::word(std::string_view ends) {
   if (left_.empty())
-    return misspelt("something is missing at the end.");
+    return misspelt("the line is incomplete.");
   const auto until = std::string{blanks} + std::string{ends};
   std::string out;
   if (left_.front() == '"') {
@@ -180,7 +180,7 @@ result<std::string> line_reader::word(std::string_view ends) {
     left_.remove_prefix(end);
   }
   if (!left_.empty() && until.find(left_.front()) == std::string::npos)
-    return misspelt("behind a quoted word comes a blank, not '" + printable(left_) + "'.");
+    return misspelt("a quoted word must be followed by a space, not '" + printable(left_) + "'.");
   skip_blanks();
   return out;
 }
@@ -195,8 +195,7 @@ result<std::string> line_reader::quoted() {
     else
       out += left_.front();
     if (used == 0)
-      return misspelt("'" + printable(left_.substr(0, 2))
-                      + "' begins no escape of JSON, nor \\xHH.");
+      return misspelt("'" + printable(left_.substr(0, 2)) + "' isn't a JSON escape or \\xHH.");
     left_.remove_prefix(used);
   }
   if (left_.empty())

@@ -25,7 +25,7 @@ result<condition> condition_from(const invocation& given) {
   const auto number = parse_number(*typed, 1, UINT64_MAX);
   if (!number)
     return make_error(errc::invalid_argument,
-                      "--cas is 'absent' or a revision: " + number.error().message);
+                      "--cas must be 'absent' or a revision: " + number.error().message);
   return matches(quorate::revision{*number});
 }
 
@@ -184,7 +184,7 @@ int erase(call& in) {
   if (!names_range(given) && !request->previous)
     return erase_one(in, *pre);
   if (given.has("cas"))
-    return in.misuse("--cas is for one key, and 'quorate kv txn' for more.");
+    return in.misuse("--cas applies to one key; use 'quorate kv txn' for several keys.");
   auto reached = in.cluster();
   if (!reached)
     return in.fail(reached.error());
@@ -210,16 +210,17 @@ void add_reading(verb_table& to) {
      "KEY",
      1,
      1,
-     "print a key's value, or many keys",
-     "The value's bytes as they are, without a newline behind them. A key without a value "
-     "ends with 1.\nOf several keys, each has a line: the key, a blank, the value. What isn't plain "
-     "text stands in quotes, as 'kv txn' reads it.",
+     "read a key, or a range of keys",
+     "Prints the value's bytes without a trailing newline. Exits with code 1 if the key doesn't "
+     "exist.\n"
+     "For a range, prints one line per key: the key, a space, the value. Anything but plain text "
+     "is quoted as 'kv txn' expects it.",
      {{"kv get greeting", "the value"},
-      {"kv get greeting --json", "and its revision; base64 if it isn't UTF-8"},
-      {"kv get greeting --rev 17", "as it was at revision 17"},
-      {"kv get job/ --prefix", "all that begin with job/"},
+      {"kv get greeting --json", "with its revision; base64 if the value isn't UTF-8"},
+      {"kv get greeting --rev 17", "the value at revision 17"},
+      {"kv get job/ --prefix", "all keys with the prefix job/"},
       {"kv get job/ --prefix --sort-by modified --descending --limit 3", "the three newest"},
-      {"kv get greeting --keys-only --json", "since when it is there, its version and its lease"}},
+      {"kv get greeting --keys-only --json", "its creation revision, version and lease"}},
      with_connection(joined(joined(range_options_of_keys(), reading_options()),
                             {with_value("keys-only", "", "without values")})),
      get});
@@ -228,11 +229,11 @@ void add_reading(verb_table& to) {
                 0,
                 1,
                 "list keys",
-                "One on each line; none at all is an answer, too. Without --timeout, many keys "
-                "take as long as they need.",
+                "Prints one key per line, and succeeds even if there is none. Without --timeout, a "
+                "long listing has no time limit.",
                 {{"kv ls", "all"},
-                 {"kv ls job/", "those that begin with job/"},
-                 {"kv ls job/ --count-only", "how many they are"}},
+                 {"kv ls job/", "the keys with the prefix job/"},
+                 {"kv ls job/ --count-only", "their number"}},
                 with_connection(reading_options()),
                 ls});
 }
@@ -246,17 +247,18 @@ void add_kv_verbs(verb_table& to) {
      "KEY VALUE|-",
      2,
      2,
-     "write a key's value",
-     "With - the value is read from standard input, 2 MiB at most. A value that begins "
-     "with '-' stands behind '--'.",
-     {{"kv put greeting hello", "write in any case"},
-      {"kv put greeting hello --cas absent", "only if it has no value"},
+     "write a key",
+     "With '-', the value is read from standard input, up to 2 MiB. Put '--' before a value that "
+     "starts with '-'.",
+     {{"kv put greeting hello", "write unconditionally"},
+      {"kv put greeting hello --cas absent", "only if the key doesn't exist"},
       {"kv put greeting bye --cas 17", "only if it was last written at revision 17"},
       {"kv put image - <image.png", "from a file"},
-      {"kv put greeting bye --previous", "and show what it replaces"}},
+      {"kv put greeting bye --previous", "also print the previous value"}},
      with_connection(
        joined({compare_option(
-                "write only if the value is of this revision, or with 'absent' if there is none")},
+                "compare-and-swap: write only if the key was last written at this revision, or "
+                "with 'absent' if it doesn't exist")},
               putting_options())),
      put});
   to.push_back(
@@ -264,12 +266,15 @@ void add_kv_verbs(verb_table& to) {
      "KEY",
      1,
      1,
-     "take the value of a key, or of many, away",
-     "A key without a value stays as it is. At most 100,000 keys go at a time.",
-     {{"kv erase greeting", "in any case"}, {"kv erase job/ --prefix", "all that begin with job/"}},
-     with_connection(joined(
-       joined({compare_option("only if the value is of this revision")}, range_options_of_keys()),
-       erasing_options())),
+     "delete a key, or a range of keys",
+     "Deleting a missing key succeeds. With --previous, at most 100,000 keys can be deleted at "
+     "once.",
+     {{"kv erase greeting", "delete unconditionally"},
+      {"kv erase job/ --prefix", "all keys with the prefix job/"}},
+     with_connection(
+       joined(joined({compare_option("delete only if the key was last written at this revision")},
+                     range_options_of_keys()),
+              erasing_options())),
      erase});
 }
 

@@ -31,7 +31,7 @@ json_object object_of_lease(const lease_state& x) {
 /// One that is gone: that is the answer, and no error of the cluster.
 int tell_gone(call& in, lease_id which) {
   in.around().err << "quorate " << in.given().which->path << ": there is no lease "
-                  << lease_text(which) << ", or it has ended.\n";
+                  << lease_text(which) << ", or it has expired.\n";
   return in.answer(exit_failed, "cli-kv-lease", object_of_lease({which, {}, {}, {}}), "");
 }
 
@@ -95,7 +95,7 @@ int keep_lease_alive(call& in) {
         return tell_gone(in, *id);
       if (in.given().has("once"))
         return in.answer("cli-kv-lease", object_of_lease(lease),
-                         "it lives for " + duration_text(lease.ttl) + ".\n");
+                         "its TTL is " + duration_text(lease.ttl) + ".\n");
       lives_until = began + lease.ttl;
       pause = lease.ttl / 3;
     } else if (kept && (clock::now() >= lives_until || !may_be_over_soon(kept->error().code))) {
@@ -117,7 +117,7 @@ int revoke_lease(call& in) {
   if (!ended)
     return in.fail(ended.error(), "kv lease show", lease_text(*id));
   return in.answer("cli-kv-lease", object_of_lease({*id, {}, {}, {}}),
-                   "it has ended at revision " + std::to_string(ended->value) + ".\n");
+                   "revoked at revision " + std::to_string(ended->value) + ".\n");
 }
 
 int show_lease(call& in) {
@@ -169,26 +169,26 @@ void add_lease_verbs(verb_table& to) {
                 "TTL",
                 1,
                 1,
-                "grant a lease, on which keys can hang",
-                "Its id is printed, which 'kv put --lease' takes. It ends after that time, 1s at "
-                "least, and its keys with it, unless somebody keeps it alive.",
+                "grant a lease with a TTL",
+                "Prints the lease id, for 'kv put --lease'. Without keep-alives the lease expires "
+                "after its TTL (at least 1s), and its keys are deleted.",
                 {{"kv lease grant 1m", "a new id"}},
-                with_connection({with_value("id", "ID", "under this id; drawn if none is given")}),
+                with_connection({with_value("id", "ID", "the lease id; random by default")}),
                 grant_lease});
   to.push_back({"kv lease keep-alive",
                 "ID",
                 1,
                 1,
                 "keep a lease alive",
-                "Until a signal ends this command. It ends with 1 if the lease has ended.",
-                {{"kv lease keep-alive 4f8a12c09b7d3e65", "as long as it runs"}},
-                with_connection({with_value("once", "", "give it its full time again, and end")}),
+                "Runs until it receives a signal. Exits with code 1 if the lease has expired.",
+                {{"kv lease keep-alive 4f8a12c09b7d3e65", "until interrupted"}},
+                with_connection({with_value("once", "", "renew the lease once, and exit")}),
                 keep_lease_alive});
   to.push_back({"kv lease revoke",
                 "ID",
                 1,
                 1,
-                "end a lease, and erase its keys",
+                "revoke a lease, and delete its keys",
                 "",
                 {{"kv lease revoke 4f8a12c09b7d3e65", "at once"}},
                 with_connection(),
@@ -197,9 +197,9 @@ void add_lease_verbs(verb_table& to) {
                 "ID",
                 1,
                 1,
-                "show a lease's time and its keys",
+                "show a lease's TTL and keys",
                 "",
-                {{"kv lease show 4f8a12c09b7d3e65", "a line for each key"}},
+                {{"kv lease show 4f8a12c09b7d3e65", "one line per key"}},
                 with_connection(),
                 show_lease});
   to.push_back({"kv lease ls",
@@ -207,8 +207,8 @@ void add_lease_verbs(verb_table& to) {
                 0,
                 0,
                 "list all leases",
-                "Each has a line: its id, and the time for which it was granted.",
-                {{"kv lease ls", "in the order of their ids"}},
+                "Prints one line per lease: its id and its granted TTL.",
+                {{"kv lease ls", "sorted by id"}},
                 with_connection(),
                 list_leases});
 }

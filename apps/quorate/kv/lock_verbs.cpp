@@ -91,7 +91,7 @@ private:
       cluster_ = client_.async_status();
     if (cluster_.wait_for(answers_within) != std::future_status::ready)
       return make_error(errc::deadline_exceeded,
-                        "The cluster doesn't answer, so nobody knows who holds it.");
+                        "The cluster doesn't respond, so the lock's holder is unknown.");
     const auto answer = cluster_.get();
     return answer ? result<wait_end>{wait_end::others_hold_it} : answer.error();
   }
@@ -112,13 +112,14 @@ std::optional<int> code_without_lock(call& in, const result<wait_end>& how) {
   if (*how == wait_end::others_hold_it)
     in.around().err << "quorate " << in.given().which->path << ": '"
                     << printable(in.given().operands[0])
-                    << "': others hold it, or wait for it before.\n";
+                    << "': another client holds the lock, or is ahead in its queue.\n";
   return *how == wait_end::held ? std::nullopt : std::optional{exit_failed};
 }
 
 int tell_loss(call& in) {
   in.around().err << "quorate " << in.given().which->path << ": '"
-                  << printable(in.given().operands[0]) << "' is lost; others may have it by now.\n";
+                  << printable(in.given().operands[0])
+                  << "' is lost; another client may hold it now.\n";
   return exit_failed;
 }
 
@@ -241,9 +242,9 @@ int run_election(call& in) {
 }
 
 std::vector<option> lock_option_list() {
-  return {
-    with_value("ttl", "DURATION", "so long others wait for a holder that has died; default 10s"),
-    with_value("wait", "DURATION", "for its turn; else as long as it takes")};
+  return {with_value("ttl", "DURATION",
+                     "the lease TTL: how long others wait after the holder crashes; default 10s"),
+          with_value("wait", "DURATION", "how long to wait for the lock; default: no limit")};
 }
 
 } // namespace
@@ -254,32 +255,33 @@ void add_lock_verbs(verb_table& to) {
      "NAME [COMMAND...]",
      1,
      1'000,
-     "run a command while no other process holds the lock",
-     "Waits for its turn, runs COMMAND, and ends as that does. If the lock is lost meanwhile, "
-     "because the cluster can't be reached for the lock's time or somebody has erased its key, "
-     "COMMAND gets SIGTERM, and SIGKILL 10 seconds later; then this never ends with 0.\nCOMMAND "
-     "finds QUORATE_LOCK_TOKEN in its environment, a number that is higher for each later holder: "
-     "let what it changes refuse a lower one than it has seen. QUORATE_LOCK_KEY is the lock's key "
-     "in the store. Without COMMAND, the token is printed, and the lock held until a signal comes. "
-     "A COMMAND with options stands behind '--'.",
-     {{"kv lock jobs/backup -- backup --full", "one backup at a time, wherever it is started"},
-      {"kv lock jobs/backup --wait 1s -- backup", "or not at all: then it ends with 1"}},
+     "run a command under a distributed lock",
+     "Acquires the lock, runs COMMAND, and exits with its exit code. The lock is lost if the "
+     "cluster is unreachable for the TTL, or if its key is deleted. COMMAND then gets SIGTERM, "
+     "and SIGKILL 10 seconds later, and the exit code is never 0.\n"
+     "COMMAND gets the fencing token in QUORATE_LOCK_TOKEN, which increases with each new "
+     "holder: the resources that COMMAND changes should reject a lower token than they have "
+     "seen. QUORATE_LOCK_KEY is the lock's key. Without COMMAND, prints the token and holds the "
+     "lock until a signal arrives. Put '--' before a COMMAND that has options.",
+     {{"kv lock jobs/backup -- backup --full", "one backup at a time, across all machines"},
+      {"kv lock jobs/backup --wait 1s -- backup",
+       "exit with code 1 if the lock isn't free within 1s"}},
      with_connection(lock_option_list()),
      take_lock});
   auto options = lock_option_list();
-  options.push_back(with_value("once", "", "without VALUE: say who is elected now, and end"));
+  options.push_back(with_value("once", "", "without VALUE: print the current leader, and exit"));
   to.push_back(
     {"kv elect",
      "NAME [VALUE]",
      1,
      2,
-     "be elected, or say who is",
-     "With VALUE, it waits until it is elected, and stays so until a signal comes; VALUE is what "
-     "others see. Without, each change has a line: the elected one's token and its value, or '-' "
-     "if there is none.",
-     {{"kv elect scheduler n1:8080", "a candidate, and then the elected one"},
-      {"kv elect scheduler", "who it is, now and from now on"},
-      {"kv elect scheduler --once", "now; ends with 1 if there is none"}},
+     "campaign in a leader election, or observe it",
+     "With VALUE, waits until it is elected, and stays the leader until a signal arrives; "
+     "observers see VALUE. Without VALUE, prints one line per change: the leader's fencing token "
+     "and value, or '-' if there is no leader.",
+     {{"kv elect scheduler n1:8080", "campaign"},
+      {"kv elect scheduler", "observe the leader"},
+      {"kv elect scheduler --once", "print the leader; exit with code 1 if there is none"}},
      with_connection(std::move(options)),
      run_election});
 }

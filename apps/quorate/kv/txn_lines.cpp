@@ -41,8 +41,8 @@ result<compared_field> field_from(line_reader& in) {
       if (each.name == *name)
         return each.field;
   return unclear(
-    "a comparison begins with value(, version(, created(, modified( or lease(. Without "
-    "comparisons, the first line is empty.");
+    "a comparison starts with value(, version(, created(, modified( or lease(. For a transaction "
+    "without comparisons, start with an empty line.");
 }
 
 result<relation> relation_from(line_reader& in) {
@@ -54,7 +54,7 @@ result<relation> relation_from(line_reader& in) {
     return relation::less;
   if (in.take(">"))
     return relation::greater;
-  return unclear("behind the key comes =, !=, < or >.");
+  return unclear("expected =, !=, < or > after the key.");
 }
 
 result<std::uint64_t> compared_number(compared_field field, const std::string& typed) {
@@ -74,7 +74,7 @@ result<comparison> comparison_from(line_reader in) {
     return key.error();
   const bool several = in.take("--prefix");
   if (!in.take(")"))
-    return unclear("behind the key comes ')'.");
+    return unclear("expected ')' after the key.");
   const auto related = relation_from(in);
   if (!related)
     return related.error();
@@ -82,7 +82,7 @@ result<comparison> comparison_from(line_reader in) {
   if (!value)
     return value.error();
   if (!in.at_end())
-    return unclear("a comparison ends with one value; blanks in it need quotes.");
+    return unclear("a comparison ends with one value; quote a value that contains spaces.");
   comparison out{
     several ? prefix(std::move(*key)) : only(std::move(*key)), *field, *related, 0, {}};
   if (*field == compared_field::value) {
@@ -122,15 +122,15 @@ result<txn_step> step_from(line_reader in, const verb_table& table) {
   if (words[1] == "del") // As etcdctl calls it.
     words[1] = "erase";
   if (words[1] != "put" && words[1] != "get" && words[1] != "erase")
-    return unclear("a step is put, get or erase, not '" + printable(words[1]) + "'.");
+    return unclear("a step must be put, get or erase, not '" + printable(words[1]) + "'.");
   const auto given = parse(table, words);
   if (!given)
     return given.error();
   if (given->help)
-    return unclear("'quorate kv " + words[1] + " --help' has the words of this step.");
+    return unclear("'quorate kv " + words[1] + " --help' shows the arguments of this step.");
   for (const auto& [name, value] : given->options)
     if (!is_for_steps(*given, name))
-      return unclear("--" + name + " is no part of a step.");
+      return unclear("--" + name + " isn't allowed in a step.");
   if (words[1] == "put")
     return as_step(put_from(*given));
   return words[1] == "get" ? as_step(range_from(*given)) : as_step(erasure_from(*given));
@@ -151,7 +151,7 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
     return {};
   }
   if (part > 2)
-    return unclear("there are three parts, and this is behind the last one.");
+    return unclear("a transaction has three parts, and this line follows the last part.");
   if (part == 2 && into.when.empty())
     return unclear("this step can never run: the empty line above starts the branch for failed "
                    "comparisons, and the transaction has no comparison. Remove that empty line.");

@@ -23,7 +23,7 @@ result<std::string> text_from(call& in) {
     return read_all(in.around().in, text_bytes_max, "standard input");
   std::ifstream file{operands[0], std::ios::binary};
   if (!file)
-    return make_error(errc::invalid_argument, operands[0] + ": there is no such file to read.");
+    return make_error(errc::invalid_argument, operands[0] + ": no such readable file.");
   return read_all(file, text_bytes_max, operands[0]);
 }
 
@@ -114,32 +114,28 @@ void add_txn_verb(verb_table& to) {
      "[FILE|-]",
      0,
      1,
-     "write and read several keys as a whole, on conditions",
-     "Reads a file or standard input. Its three parts, each ended by an empty line, are those of "
-     "etcdctl: comparisons, what is done if all of them hold, and what is done otherwise. Steps are "
-     "put, get and erase, with the operands and options of those verbs; each sees what those before "
-     "it did. A key may be changed once. If a comparison doesn't hold, the command ends with 1.\n"
-     "Blanks part words, and quotes keep them together; '\\' begins an escape within double quotes, "
-     "as in JSON, or \\xHH for any byte. A line that begins with # is a comment.\n"
-     "\n"
-     "  # Takes a job, if nobody has it and the node is ready for one.\n"
+     "run an atomic transaction over several keys",
+     "Reads a file or standard input in etcdctl's format: three parts, each ended by an empty "
+     "line. They are the comparisons, the steps to run if all comparisons hold, and the steps to "
+     "run otherwise. Steps are put, get and erase (or del), with the arguments and options of "
+     "those subcommands. Each step sees the effects of earlier steps. A key may be changed only "
+     "once. Exits with code 1 if a comparison fails.\n"
+     "Spaces separate words, and quotes group them. Within double quotes, '\\' starts a JSON "
+     "escape, or \\xHH for any byte. A line that starts with # is a comment.\n\n"
+     "  # Takes a job, if it is unclaimed and the node is ready.\n"
      "  version(job/7) = 0\n"
-     "  value(node/n1) = ready\n"
-     "\n"
+     "  value(node/n1) = ready\n\n"
      "  put job/7 n1\n"
-     "  put node/n1 \"works on 7\"\n"
-     "\n"
-     "  get job/7\n"
-     "\n"
-     "  comparison            of the key\n"
-     "  value(KEY) = VALUE    its value; also !=, < and >\n"
-     "  version(KEY) > 0      writes since it was created; 0: it has no value\n"
-     "  created(KEY) < 17     the revision at which it was created\n"
-     "  modified(KEY) = 17    the revision of its last write\n"
-     "  lease(KEY) = ID       its lease; 0: none\n"
-     "  ... (KEY --prefix)    of all keys that begin so\n",
-     {{"kv txn claim.txt", "from a file"},
-      {"kv txn <claim.txt", "from standard input, where it can be typed, too"}},
+     "  put node/n1 \"works on 7\"\n\n"
+     "  get job/7\n\n"
+     "  comparison            compares\n"
+     "  value(KEY) = VALUE    the value; also !=, < and >\n"
+     "  version(KEY) > 0      the number of writes since creation; 0: the key doesn't exist\n"
+     "  created(KEY) < 17     the creation revision\n"
+     "  modified(KEY) = 17    the revision of the last write\n"
+     "  lease(KEY) = ID       the lease; 0: none\n"
+     "  ... (KEY --prefix)    all keys with the prefix\n",
+     {{"kv txn claim.txt", "from a file"}, {"kv txn <claim.txt", "from standard input"}},
      with_connection(),
      run_txn});
 }

@@ -65,7 +65,7 @@ bool run_for(call& in, const std::string& words, const key_event& event) {
   if (ended && *ended == 0)
     return true;
   in.around().err << "quorate kv watch: revision " << event.now.modified.value << ": "
-                  << (ended ? "the command ended with " + std::to_string(*ended) + '.'
+                  << (ended ? "the command exited with code " + std::to_string(*ended) + '.'
                             : ended.error().message)
                   << '\n';
   return false;
@@ -74,8 +74,8 @@ bool run_for(call& in, const std::string& words, const key_event& event) {
 /// The sentence of the code says nothing of where to go on.
 quorate::error with_revision(quorate::error why) {
   if (why.code == errc::compacted && why.at)
-    why.message = "History begins with revision " + std::to_string(why.at.value)
-                  + "; what was before can't be watched any more.";
+    why.message = "History starts at revision " + std::to_string(why.at.value)
+                  + "; earlier revisions are compacted.";
   return why;
 }
 
@@ -130,23 +130,25 @@ void add_watch_verb(verb_table& to) {
      "KEY",
      1,
      1,
-     "print changes as they happen",
-     "Each change of the key has a line: its revision, put or erase, the key and the value. It goes "
-     "on until a signal or --events ends it, also when nodes fail; no change is left out or told "
-     "twice.\nWith --exec, a shell runs COMMAND for each change instead, one after the other. It "
-     "finds QUORATE_WATCH_EVENT, _REVISION, _KEY, _VALUE and, with --previous, _PREVIOUS in its "
-     "environment, and the value on standard input: a variable has no zero bytes, and 100 KiB at "
-     "most. If a COMMAND fails, that is told, the watch goes on, and ends with 1.",
+     "watch a key or a range for changes",
+     "Prints one line per change: the revision, put or erase, the key and the value. Runs until "
+     "a signal arrives or --events is reached, and survives node failures. No change is skipped "
+     "or repeated.\n"
+     "With --exec, a shell runs COMMAND for each change instead, sequentially. COMMAND gets "
+     "QUORATE_WATCH_EVENT, _REVISION, _KEY, _VALUE and, with --previous, _PREVIOUS in its "
+     "environment. The value is also on standard input, because a variable holds no zero bytes "
+     "and at most 100 KiB. If COMMAND fails, the watch reports that, continues, and finally "
+     "exits with code 1.",
      {{"kv watch job/ --prefix", "from now on"},
-      {"kv watch job/ --prefix --rev 17 --json", "from revision 17 on, one object a line"},
+      {"kv watch job/ --prefix --rev 17 --json", "from revision 17, one JSON object per line"},
       {"kv watch maintenance --events 1", "wait for a change"},
       {"kv watch site.conf --exec 'cat >site.conf && systemctl reload site'",
        "keep a file up to date"}},
      with_connection(joined(range_options_of_keys(),
-                            {with_value("rev", "REVISION", "the first revision that is looked at"),
-                             with_value("previous", "", "also what the key had before"),
-                             with_value("events", "N", "end after N changes"),
-                             with_value("exec", "COMMAND", "run this for each change")})),
+                            {with_value("rev", "REVISION", "the revision to start from"),
+                             with_value("previous", "", "also print the previous value"),
+                             with_value("events", "N", "exit after N changes"),
+                             with_value("exec", "COMMAND", "run this command for each change")})),
      watch_keys});
 }
 

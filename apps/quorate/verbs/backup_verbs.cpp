@@ -6,6 +6,7 @@
 #include "apps/quorate/command/text.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/host_name.hpp"
+#include "apps/quorate/restored_name.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
 #include <sys/stat.h>
@@ -43,7 +44,7 @@ std::string text_of_backup(const backup::contents& x) {
   const bool is_own = x.format == backup::file_format::quorate;
   return table_text({{"saved", is_own ? time_text(x.made_ms) : "-", ""},
                      {"cluster", is_own ? printable(x.cluster_name) : "-",
-                      is_own ? to_string(x.cluster) : "a snapshot of etcd"},
+                      is_own ? to_string(x.cluster) : "an etcd snapshot"},
                      {"revision", number(x.store.value), "of the last write"},
                      {"keys", number(x.keys), ""},
                      {"bytes", number(x.bytes), "of keys and values"},
@@ -85,7 +86,8 @@ int save_backup(call& in) {
   const auto& file = given.operands[0];
   const bool to_output = is_standard_output(file);
   if (to_output && in.json())
-    return in.misuse("--json writes to standard output, and so does '" + file + "': name a file.");
+    return in.misuse("--json writes to standard output, and so does '" + file
+                     + "': give a file name.");
   auto connection = in.connection();
   if (!connection)
     return in.fail(connection.error());
@@ -117,8 +119,7 @@ int tell_backup(call& in, const result<backup::contents>& found, const std::stri
 }
 
 int verify_backup(call& in) {
-  return tell_backup(in, backup::verify(in.given().operands[0]),
-                     "All of it is as it was written.\n");
+  return tell_backup(in, backup::verify(in.given().operands[0]), "The backup is intact.\n");
 }
 
 int show_backup(call& in) {
@@ -168,15 +169,17 @@ std::string text_of_restored(const backup::outcome& x, const std::string& direct
   const auto where = printable(directory);
   const auto name = printable(node);
   if (x.changed)
-    return where + " is that of " + name + ", the only member of a new cluster " + cluster
+    return where + " now belongs to " + name + ", the only member of a new cluster " + cluster
            + " with " + std::to_string(x.what.keys) + " keys at revision "
            + std::to_string(x.store.value)
-           + ".\nStart it, and then others with empty directories: they join by themselves.\n";
-  return "Nothing was changed: " + where + " has this backup already, restored for " + name
+           + ".\n"
+             "Start this node, then the others with empty directories: they join automatically.\n";
+  return "Nothing was changed: " + where + " already contains this backup, restored for " + name
          + " of cluster " + cluster + ".\n"
-         + (x.has_begun ? "That cluster has begun, and may have changed its keys since. To go back "
-                          "to the backup, restore it to an empty directory.\n"
-                        : "Start " + name + " there.\n");
+         + (x.has_begun
+              ? "That cluster has started, and its keys may have changed. To return to the backup, "
+                "restore it to an empty directory.\n"
+              : "Start " + name + " there.\n");
 }
 
 /// A line every second: so a short run says nothing, and a log isn't flooded.
@@ -198,7 +201,7 @@ int restore_backup(call& in) {
     return in.fail(node.error());
   const auto& directory = node->values().data_dir;
   if (node->values().name.empty() || directory.empty())
-    return in.misuse("restore needs --data-dir, or --config with a file that has it.");
+    return in.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
   auto as = first_node_from(*node);
   as.nothing_followed = given.has("nothing-followed");
   as.without_checksum = given.has("without-checksum");
@@ -209,6 +212,9 @@ int restore_backup(call& in) {
   const auto done = backup::restore(given.operands[0], directory, as);
   if (!done)
     return in.fail(done.error());
+  if (done->cluster_name != node_options{}.cluster_name
+      && !write_restored_name(directory, done->cluster_name))
+    as.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
   json_object body{{"changed", done->changed},
                    {"data_dir", directory},
                    {"node", as.name},
@@ -224,18 +230,20 @@ int restore_backup(call& in) {
 
 std::vector<option> restore_options() {
   return {
-    with_value("config", "FILE", "the node's own file of options, as 'quorate serve' reads it"),
-    with_value("name", "NAME", "the node's name; default: the machine's"),
-    with_value("data-dir", "PATH", "its data directory: empty, or not there yet"),
-    with_value("cluster-name", "NAME", "of the new cluster; default: as the old one's"),
-    with_value("listen", "HOST:PORT", "where the node listens"),
-    with_value("advertise", "HOST:PORT", "where others reach it, if that isn't --listen"),
+    with_value("config", "FILE", "the node's configuration file, as for 'quorate serve'"),
+    with_value("name", "NAME", "the node's name; default: the host name"),
+    with_value("data-dir", "PATH", "its data directory, which must be empty or missing"),
+    with_value("cluster-name", "NAME", "the new cluster's name; default: the old cluster's name"),
+    with_value("listen", "HOST:PORT", "the node's listen address"),
+    with_value("advertise", "HOST:PORT",
+               "the node's advertised address, if it differs from --listen"),
     with_value("nothing-followed", "",
-               "nobody wrote after the backup: revisions go on with the next one, and "
-               "history stays"),
-    with_value("memory-limit", "SIZE", "the node's; a snapshot of etcd with more data is refused"),
-    with_value("without-checksum", "", "take the file member/snap/db of a stopped etcd"),
-    with_value("json", "", "one object on standard output, as docs/schemas describes it")};
+               "assert that nothing was written after the backup: revisions continue without a "
+               "jump, and history is kept"),
+    with_value("memory-limit", "SIZE",
+               "the node's memory limit; an etcd snapshot with more data is refused"),
+    with_value("without-checksum", "", "accept the file member/snap/db of a stopped etcd member"),
+    with_value("json", "", "print one JSON object, as described in docs/schemas")};
 }
 
 option json_option() {
@@ -250,31 +258,33 @@ void add_backup_verbs(verb_table& to) {
      "FILE|-",
      1,
      1,
-     "write the whole store to a file",
-     "All that was acknowledged before, of one moment, while everybody goes on. The file gets its "
-     "name when all of it is on the disk. With - it goes to standard output. --timeout is for all "
-     "of it; without, it takes as long as it needs. docs/backup.md says what is in it.",
+     "save a consistent backup of the store",
+     "The backup contains every write that was acknowledged before it started. Clients continue "
+     "meanwhile. The file gets its final name only when it is complete and synced. With '-', the "
+     "backup goes to standard output. --timeout limits the whole backup; by default there is no "
+     "limit. See docs/backup.md.",
      {{"backup save monday.backup", "from any replica"},
       {"backup save - | zstd >monday.backup.zst", "compressed"}},
-     with_connection({with_value("from", "ADDRESS", "the node that gives it; default: any")}),
+     with_connection(
+       {with_value("from", "ADDRESS", "the node to read from; default: any replica")}),
      save_backup});
   to.push_back({"backup verify",
                 "FILE",
                 1,
                 1,
-                "read a backup, and say whether it is whole and unchanged",
-                "Else it names the place in the file. 'zstd -dc FILE | quorate backup verify "
-                "/dev/stdin' reads a compressed one.",
-                {{"backup verify monday.backup", "ends with 0 if it is"}},
+                "verify a backup's checksums",
+                "Reports the offset of any damage. For a compressed backup, use 'zstd -dc FILE | "
+                "quorate backup verify /dev/stdin'.",
+                {{"backup verify monday.backup", "exit with code 0 if the backup is intact"}},
                 {json_option()},
                 verify_backup});
   to.push_back({"backup show",
                 "FILE",
                 1,
                 1,
-                "say what is in a backup",
-                "It reads the beginning only; of a snapshot of etcd, all.",
-                {{"backup show monday.backup", "of which cluster, when, and how much"}},
+                "show a backup's metadata",
+                "Reads only the header of a backup, but all of an etcd snapshot.",
+                {{"backup show monday.backup", "its cluster, time and size"}},
                 {json_option()},
                 show_backup});
   to.push_back(
@@ -282,13 +292,14 @@ void add_backup_verbs(verb_table& to) {
      "FILE",
      1,
      1,
-     "make the first node of a new cluster from a backup, or a snapshot of etcd",
-     "Offline: it writes the data directory of a node that isn't running yet. Doing it twice changes "
-     "nothing. The node doesn't begin beside a living cluster: stop that one first.",
+     "restore a backup or an etcd snapshot as a new cluster",
+     "Works offline: writes the data directory of the new cluster's first node. The command is "
+     "idempotent. The node refuses to start while the old cluster is running: stop the old "
+     "cluster first.",
      {{"backup restore monday.backup --config /etc/quorate/node.conf", "then start that node"},
-      {"backup restore monday.backup --name n1 --data-dir data/n1", "without a file of options"},
+      {"backup restore monday.backup --name n1 --data-dir data/n1", "without a configuration file"},
       {"backup restore etcd.db --name n1 --data-dir data/n1 --nothing-followed",
-       "move over from etcd, with the same revisions"}},
+       "migrate from etcd, keeping the revisions"}},
      restore_options(),
      restore_backup});
 }

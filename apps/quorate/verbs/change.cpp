@@ -38,7 +38,7 @@ result<intent_options> options_of(const call& in) {
   const auto typed = in.given().value("wait");
   found.waits = !in.given().has("no-wait");
   if (typed && !found.waits)
-    return make_error(errc::invalid_argument, "--wait and --no-wait exclude each other.");
+    return make_error(errc::invalid_argument, "--wait and --no-wait are mutually exclusive.");
   if (!typed)
     return found;
   found.patience = default_wait;
@@ -113,9 +113,9 @@ int settle(call& in, membership_client& membership, const intent& wanted,
   if (!seen) {
     const auto instead = found ? found->instead : to_string(found.error());
     body["instead"] = instead;
-    in.around().err << "quorate " << in.given().which->path << ": done, but not what --wait waits "
-                    << "for, within " << duration_text(*patience) << ": " << printable(instead)
-                    << '\n';
+    in.around().err << "quorate " << in.given().which->path
+                    << ": the change is committed, but --wait timed out "
+                    << "after " << duration_text(*patience) << ": " << printable(instead) << '\n';
   }
   return in.answer(seen ? exit_ok : exit_failed, "cli-change", std::move(body), text);
 }

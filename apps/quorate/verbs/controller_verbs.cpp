@@ -27,7 +27,7 @@ int pause(call& in) {
   const auto who = in.given().value("by").value_or("");
   intent what;
   what.done = "automation is paused for " + duration_text(*lasts);
-  what.already = "automation is paused already";
+  what.already = "automation is already paused";
   what.ask = [&](auto& to, op_id op) { return to.pause(*lasts, who, op); };
   what.preview = [&](auto& to) { return to.pause(*lasts, who); };
   return carry_out(in, what);
@@ -35,7 +35,7 @@ int pause(call& in) {
 
 int resume(call& in) {
   intent what;
-  what.done = "automation goes on";
+  what.done = "automation is resumed";
   what.already = "automation isn't paused";
   what.ask = [](auto& to, op_id op) { return to.resume(op); };
   what.preview = [](auto& to) { return to.resume(); };
@@ -48,28 +48,28 @@ void add_controller_verbs(verb_table& to) {
   option lasts;
   lasts.name = "for";
   lasts.value = "DURATION";
-  lasts.help = "how long, 1ms to 24h; 1h";
+  lasts.help = "the duration, 1ms to 24h; default 1h";
   option by;
   by.name = "by";
   by.value = "WORDS";
-  by.help = "who asks for it, or why; status and plan repeat it";
+  by.help = "the requester or the reason, shown by status and plan";
   to.push_back({"controller plan",
                 "",
                 0,
                 0,
-                "what automation would do now, and why not",
-                "The next transition, or the one that lacks least, with every guard; what is in "
-                "flight; and which intents wait for what.",
-                {{"controller plan", "when nothing seems to go on, or too much"}},
+                "show what automation does next, or what it waits for",
+                "Shows the next transition, or the transition that is closest to possible, with "
+                "all its guards; the change in flight; and the queued operator requests.",
+                {{"controller plan", "find out why membership does or doesn't change"}},
                 with_connection(),
                 plan});
   to.push_back({"controller pause",
                 "",
                 0,
                 0,
-                "let automation stand still",
-                "Nobody is admitted, promoted, replaced, released or given up. Operators and "
-                "registrations go on. It ends by itself.",
+                "pause membership automation",
+                "No node is admitted, promoted, replaced, released or given up automatically. "
+                "Operator requests and registrations continue. The pause expires automatically.",
                 {{"controller pause --for 30m --by 'rack 7 is moved'", "for a maintenance window"}},
                 with_intent({lasts, by}),
                 pause});
@@ -77,7 +77,7 @@ void add_controller_verbs(verb_table& to) {
                 "",
                 0,
                 0,
-                "end a pause before its time",
+                "resume membership automation",
                 "",
                 {{"controller resume", "go on"}},
                 with_intent(),

@@ -52,12 +52,12 @@ std::string words_for_silence(const std::string& label, const node_row& row, con
   const auto& said = heard.said.at(row.record.id);
   if (!said && said.error().code != errc::unreachable
       && said.error().code != errc::deadline_exceeded)
-    return label + " can't be asked: " + said.error().message;
+    return label + " can't be queried: " + said.error().message;
   if (!said)
     return label + " doesn't answer.";
   const auto* proof = proof_of(row.record.id, heard);
-  return label + " hasn't written to its disk what its leader sent it just now"
-         + (proof == nullptr ? "" : ": it lacks " + std::to_string(proof->lacks) + " entries")
+  return label + " hasn't persisted the leader's latest probe"
+         + (proof == nullptr ? "" : ": it lags by " + std::to_string(proof->lacks) + " entries")
          + '.';
 }
 
@@ -79,14 +79,14 @@ void judge_node(cluster_health& of, const node_row& row, const nodes_view& view,
     of.reasons.push_back(words_for_silence(label, row, heard));
   else if (health == "disk_hangs")
     of.reasons.push_back("The disk of " + label
-                         + " hangs: it does nothing of what it is given, and doesn't fail.");
+                         + " is stuck: operations neither complete nor fail.");
   else if (health == "mistaken")
-    of.reasons.push_back("Another node answers at the address of " + label
+    of.reasons.push_back("A different node responds at the address of " + label
                          + ", or its disk is empty.");
   else if (health == "memory_low")
-    of.reasons.push_back("The data of " + label + " takes "
+    of.reasons.push_back("The data of " + label + " uses "
                          + std::to_string(percent_of_memory(*status_of(row.record.id, heard)))
-                         + " % of the memory that it may take.");
+                         + " % of its memory limit.");
   else if (health != "-")
     of.reasons.push_back("The disk of " + label + " is almost full.");
 }
@@ -131,9 +131,10 @@ void warn_of_memory(cluster_health& of, const nodes_view& view, const answers& h
                              : std::nullopt;
     others_on_disk = others_on_disk || in_memory == false;
     if (in_memory == true)
-      of.warnings.push_back(label_of(view, row.record.id)
-                            + " keeps its data in memory, and others on disk: with its process, a "
-                              "member is lost. Start it with --data-dir.");
+      of.warnings.push_back(
+        label_of(view, row.record.id)
+        + " keeps its data in memory, unlike other members: when its process exits, the "
+          "member is lost. Start it with --data-dir.");
   }
   if (!others_on_disk)
     of.warnings.clear();
@@ -207,13 +208,13 @@ cluster_health health_of_cluster(const nodes_page& page, const membership_plan& 
   of.tolerates = std::int64_t{of.members_live} - std::int64_t{majority};
   if (of.members != plan.target_members)
     of.reasons.push_back(std::to_string(of.members) + " of " + std::to_string(plan.target_members)
-                         + " members that are wanted. " + plan.summary);
+                         + " target members. " + plan.summary);
   const auto wanted = std::int64_t{plan.target_members} - std::int64_t{plan.target_members / 2 + 1};
   if (of.tolerates < wanted)
     of.reasons.push_back(of.tolerates < 0
-                           ? "There is no majority of live members."
-                           : "It tolerates " + std::to_string(of.tolerates) + " more failures, not "
-                               + std::to_string(wanted) + '.');
+                           ? "There is no quorum of live members."
+                           : "The cluster tolerates " + std::to_string(of.tolerates)
+                               + " more failures, not " + std::to_string(wanted) + '.');
   return of;
 }
 

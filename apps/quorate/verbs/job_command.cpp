@@ -103,7 +103,7 @@ public:
   result<std::string> run() {
     const pipe_end input{file_with(what_.input)};
     if (!input.is_open() || !output_.open() || !errors_.open())
-      return system_refuses("the command's input and output can't be made", errno);
+      return system_refuses("the command's input and output can't be created", errno);
     const auto begun = start_guarded(what_.words, what_.environment,
                                      {input.get(), output_.to.get(), errors_.to.get(), true});
     if (!begun)
@@ -189,7 +189,7 @@ private:
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
       return std::move(printed_);
     const auto said = last_words(said_);
-    return make_error(errc::invalid_argument, "it ended with "
+    return make_error(errc::invalid_argument, "it exited with code "
                                                 + std::to_string(code_of_ended(status))
                                                 + (said.empty() ? "" : ": " + said));
   }

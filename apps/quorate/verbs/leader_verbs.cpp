@@ -34,9 +34,9 @@ int transfer(call& in) {
   body["leader"] = service::id_json(moved->leader);
   body["dry_run"] = dry;
   const auto leader = label_of(*view, moved->leader);
-  const auto text = !moved->changed ? leader + " leads already"
-                    : dry           ? leader + " would be asked to lead"
-                                    : leader + " leads now";
+  const auto text = !moved->changed ? leader + " is already the leader"
+                    : dry           ? leader + " would become the leader"
+                                    : leader + " is now the leader";
   return in.answer("cli-leader", std::move(body), text + ".\n");
 }
 
@@ -45,16 +45,16 @@ int transfer(call& in) {
 void add_leader_verbs(verb_table& to) {
   option dry;
   dry.name = "dry-run";
-  dry.help = "say who would be asked to lead, and do nothing";
+  dry.help = "show which node would become the leader, and change nothing";
   to.push_back({"leader transfer",
                 "[NODE]",
                 0,
                 1,
-                "let another member lead",
-                "NODE, or whoever has most of the leader's log. Writes wait meanwhile, as a rule "
-                "for less than an election timeout; if nobody takes over within one, everything "
-                "stays as it was.",
-                {{"leader transfer", "before the leader's machine is worked on"},
+                "transfer leadership to another member",
+                "Transfers leadership to NODE, or to the most up-to-date member. Writes pause "
+                "meanwhile, usually for less than an election timeout. If no member takes over "
+                "within an election timeout, the leader stays.",
+                {{"leader transfer", "before maintenance of the leader's machine"},
                  {"leader transfer n2", "n2 leads"}},
                 with_connection({dry}),
                 transfer});

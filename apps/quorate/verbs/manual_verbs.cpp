@@ -13,7 +13,7 @@ namespace {
 int completion(call& in) {
   const auto& shell = in.given().operands.front();
   if (shell != "bash")
-    return in.misuse("there is completion for bash only, not for '" + printable(shell) + "'.");
+    return in.misuse("completion is available for bash only, not for '" + printable(shell) + "'.");
   in.around().out << bash_completion(in.around().table);
   return exit_ok;
 }
@@ -27,8 +27,7 @@ int manual(call& in) {
   else if (form == "errors")
     in.around().out << errors_markdown();
   else
-    return in.misuse("the manual's form is man, markdown or errors, not '" + printable(form)
-                     + "'.");
+    return in.misuse("the format must be man, markdown or errors, not '" + printable(form) + "'.");
   return exit_ok;
 }
 
@@ -39,7 +38,7 @@ void add_manual_verbs(verb_table& to) {
                 "bash",
                 1,
                 1,
-                "a script that completes verbs and options",
+                "print a shell completion script",
                 "",
                 {{"completion bash >/etc/bash_completion.d/quorate", "for all users"}},
                 {},
@@ -48,10 +47,10 @@ void add_manual_verbs(verb_table& to) {
                 "man|markdown|errors",
                 1,
                 1,
-                "this manual, or a list of all errors",
+                "print this manual, or the list of errors",
                 "",
                 {{"manual man | man -l -", "read it"},
-                 {"manual errors", "each error code, what it means and what to do"}},
+                 {"manual errors", "each error code, its meaning and its remedy"}},
                 {},
                 manual});
 }

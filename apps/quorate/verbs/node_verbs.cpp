@@ -88,14 +88,14 @@ int park(call& in) {
   intent wanted;
   wanted.node = id;
   wanted.done = label + " is parked";
-  wanted.already = label + " is parked already";
+  wanted.already = label + " is already parked";
   wanted.ask = [id = id, force](auto& to, op_id op) { return to.park(id, force, op); };
   wanted.preview = [id = id, force](auto& to) { return to.park(id, force); };
   wanted.look = [id = id](auto& membership, const auto& change) {
     return look_at_table(
       membership, change, {id},
       [id](const auto& view) { return is_at(view, id, node_state::standby); },
-      "It isn't parked any more.");
+      "The node is no longer parked.");
   };
   return carry_out(in, wanted);
 }
@@ -126,13 +126,13 @@ int remove(call& in) {
   intent wanted;
   wanted.node = id;
   wanted.done = label + " is removed";
-  wanted.already = label + " is removed already";
+  wanted.already = label + " is already removed";
   wanted.ask = [id = id, force](auto& to, op_id op) { return to.remove(id, force, op); };
   wanted.preview = [id = id, force](auto& to) { return to.remove(id, force); };
   wanted.look = [id = id](auto& membership, const auto& change) {
     return look_at_table(
       membership, change, {id}, [id](const auto& view) { return find_row(view, id) == nullptr; },
-      "It still has a row.");
+      "The node is still in the node table.");
   };
   return carry_out(in, wanted);
 }
@@ -144,8 +144,9 @@ result<replaced_becomes> fate_of(const std::string& word) {
     return replaced_becomes::auto_join;
   if (word == "removed")
     return replaced_becomes::removed;
-  return make_error(errc::invalid_argument, "--old-becomes is standby, auto_join or removed, not '"
-                                              + printable(word) + "'.");
+  return make_error(errc::invalid_argument,
+                    "--old-becomes must be standby, auto_join or removed, not '" + printable(word)
+                      + "'.");
 }
 
 int replace(call& in) {
@@ -159,7 +160,7 @@ int replace(call& in) {
   const auto [to, to_label] = nodes->back();
   intent wanted;
   wanted.node = from;
-  wanted.done = to_label + " has taken the place of " + from_label;
+  wanted.done = to_label + " has replaced " + from_label;
   wanted.already = wanted.done + " already";
   wanted.ask = [from = from, to = to, fate = *fate](auto& membership, op_id op) {
     return membership.replace(from, to, fate, op);
@@ -185,7 +186,7 @@ int target(call& in) {
   const auto wanted = static_cast<std::uint32_t>(*number);
   const bool even = in.given().has("allow-even");
   intent change;
-  change.done = "the cluster wants " + std::to_string(wanted) + " members";
+  change.done = "the target is " + std::to_string(wanted) + " members";
   change.already = change.done + " already";
   change.ask = [=](auto& to, op_id op) { return to.set_target(wanted, even, op); };
   change.preview = [=](auto& to) { return to.set_target(wanted, even); };
@@ -211,8 +212,9 @@ int explain(call& in) {
   return in.answer("cli-explanation", object_of(*why), text_of(*why));
 }
 
-constexpr const char* naming = "A node is named by its id, n3 or 3, or by its name; where a name "
-                               "looks like an id, say id:3 or name:n3.";
+constexpr const char*
+  naming = "Name a node by its id (n3 or 3) or by its name. If a name looks like an id, write "
+           "id:3 or name:n3.";
 
 std::vector<option> with(std::vector<option> a, const std::vector<option>& b) {
   a.insert(a.end(), b.begin(), b.end());
@@ -223,14 +225,14 @@ option old_becomes() {
   option x;
   x.name = "old-becomes";
   x.value = "STATE";
-  x.help = "what OLD becomes: standby, auto_join or removed; standby";
+  x.help = "the new state of OLD: standby, auto_join or removed; default standby";
   return x;
 }
 
 option allow_even() {
   option x;
   x.name = "allow-even";
-  x.help = "also an even number, which tolerates no more failures than one less";
+  x.help = "allow an even target, which tolerates no more failures than the next lower number";
   return x;
 }
 
@@ -240,25 +242,27 @@ void add_parking(verb_table& to) {
      "NODE",
      1,
      1,
-     "park a node: only an operator moves it then",
-     std::string{"The node becomes standby. A member's place is taken in the same change "
-                 "by a caught-up spare, if there is one. "}
+     "park a node, so that automation leaves it out",
+     std::string{
+       "The node becomes standby. If it is a member, a caught-up spare replaces it in the "
+       "same change, if one is available. "}
        + naming,
-     {{"node park n3", "park n3"}, {"node park gamma --dry-run", "say what that would change"}},
-     with_intent(with({force_option()}, wait_options("it is seen as standby"))),
+     {{"node park n3", "park n3"}, {"node park gamma --dry-run", "show what would change"}},
+     with_intent(with({force_option()}, wait_options("the node is standby"))),
      park});
-  to.push_back({"node activate",
-                "NODE",
-                1,
-                1,
-                "let a parked node join again",
-                std::string{"The node becomes auto_join, and the controller takes it in when there "
-                            "is room. Ends when it is a learner, a member or a spare; else says "
-                            "why not. "}
-                  + naming,
-                {{"node activate n3", "activate n3, and wait until it takes part"}},
-                with_intent(wait_options("it is a learner, a member or a spare")),
-                activate});
+  to.push_back(
+    {"node activate",
+     "NODE",
+     1,
+     1,
+     "let a parked node join again",
+     std::string{"The node becomes auto_join, and the controller admits it when there is capacity. "
+                 "The command waits until the node is a learner, a member or a spare, or else "
+                 "reports why it isn't. "}
+       + naming,
+     {{"node activate n3", "activate n3, and wait until it has joined"}},
+     with_intent(wait_options("the node is a learner, a member or a spare")),
+     activate});
 }
 
 void add_replacing(verb_table& to) {
@@ -267,36 +271,39 @@ void add_replacing(verb_table& to) {
      "NODE",
      1,
      1,
-     "take a node out for good",
-     std::string{"Its id and its storage never come back. "} + naming,
-     {{"node remove n3", "remove n3"}, {"node remove n3 --force", "also below min_members"}},
-     with_intent(with({force_option()}, wait_options("it is gone"))),
+     "remove a node permanently",
+     std::string{"Its id and its data directory can never rejoin. "} + naming,
+     {{"node remove n3", "remove n3"}, {"node remove n3 --force", "even below min_members"}},
+     with_intent(with({force_option()}, wait_options("the node is removed"))),
      remove});
-  to.push_back({"node replace",
-                "OLD NEW",
-                2,
-                2,
-                "put a caught-up learner in a member's place",
-                std::string{"One joint change: there is never one voter fewer. "} + naming,
-                {{"node replace n1 n4", "n4 becomes a member, n1 standby"},
-                 {"node replace n1 n4 --old-becomes removed", "and n1 is gone"}},
-                with_intent(with({old_becomes()}, wait_options("both are where they are to be"))),
-                replace});
+  to.push_back(
+    {"node replace",
+     "OLD NEW",
+     2,
+     2,
+     "replace a member with a caught-up learner",
+     std::string{"Uses one joint consensus change, so the number of voters never drops. "} + naming,
+     {{"node replace n1 n4", "n4 becomes a member, n1 standby"},
+      {"node replace n1 n4 --old-becomes removed", "also remove n1"}},
+     with_intent(with({old_becomes()}, wait_options("both nodes have their new states"))),
+     replace});
 }
 
 } // namespace
 
 void add_node_verbs(verb_table& to) {
   add_node_list(to);
-  to.push_back({"node explain",
-                "NODE",
-                1,
-                1,
-                "why a node is where it is",
-                std::string{"What it waits for, and every guard with its present value. "} + naming,
-                {{"node explain n3", "why n3 isn't a member"}},
-                with_connection(),
-                explain});
+  to.push_back(
+    {"node explain",
+     "NODE",
+     1,
+     1,
+     "explain a node's state",
+     std::string{"Shows what the node waits for, and every guard with its current value. "}
+       + naming,
+     {{"node explain n3", "why n3 isn't a member"}},
+     with_connection(),
+     explain});
   add_parking(to);
   add_replacing(to);
   to.push_back(
@@ -304,11 +311,12 @@ void add_node_verbs(verb_table& to) {
      "N",
      1,
      1,
-     "how many members the cluster wants, 1 to 9",
-     "The controller lets nodes in, or releases them, one change after the other. Waits "
-     "for that only if --wait is given.",
-     {{"target 5", "want five members"}, {"target 5 --wait=5m", "and wait until there are five"}},
-     with_intent(with({allow_even()}, wait_options("there are so many members"))),
+     "set the target number of members, 1 to 9",
+     "The controller adds or releases members, one change at a time. The command waits for that "
+     "only with --wait.",
+     {{"target 5", "grow or shrink to five members"},
+      {"target 5 --wait=5m", "also wait until there are five"}},
+     with_intent(with({allow_even()}, wait_options("the cluster has that many members"))),
      target});
 }
 

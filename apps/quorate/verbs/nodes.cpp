@@ -39,7 +39,7 @@ result<node_id> node_named(std::string_view typed, const nodes_view& view) {
   if (by_id && by_name && by_id != by_name)
     return make_error(errc::invalid_argument,
                       "'" + printable(typed) + "' is the name of " + to_string(by_name)
-                        + " and the id of another node: say 'name:" + printable(typed)
+                        + " and the id of another node: write 'name:" + printable(typed)
                         + "' or 'id:" + std::to_string(by_id.value) + "'.");
   if (by_id || by_name)
     return by_id ? by_id : by_name;

@@ -35,8 +35,8 @@ result<typename List::value_type> one_of(const List& list, const std::string& op
       return each;
     names += (names.empty() ? "" : ", ") + std::string{to_string(each)};
   }
-  return make_error(errc::invalid_argument, "--" + option_name + " is one of " + names + ", not '"
-                                              + printable(typed) + "'.");
+  return make_error(errc::invalid_argument, "--" + option_name + " must be one of " + names
+                                              + ", not '" + printable(typed) + "'.");
 }
 
 /// All of the filter but the node, for which the table has to be asked.
@@ -179,12 +179,12 @@ int show_op(call& in) {
 }
 
 std::vector<option> history_options() {
-  return {with_value("node", "NODE", "only those that name this node"),
-          with_value("event", "EVENT", "only this event, like park or promote"),
-          with_value("by", "WHO", "only those asked for by operator, policy or node"),
+  return {with_value("node", "NODE", "only entries that name this node"),
+          with_value("event", "EVENT", "only this event, such as park or promote"),
+          with_value("by", "WHO", "only changes requested by operator, policy or node"),
           with_value("after", "VERSION", "only later versions"),
-          with_value("count", "N", "the newest so many, 1 to 1000; 256"),
-          with_value("registrations", "", "batches of registrations, too")};
+          with_value("count", "N", "the number of newest entries, 1 to 1000; default 256"),
+          with_value("registrations", "", "include batches of registrations")};
 }
 
 } // namespace
@@ -194,19 +194,20 @@ void add_op_verbs(verb_table& to) {
                 "",
                 0,
                 0,
-                "what operators have asked for",
-                "Those that wait in the leader's queue, and those done among the last 256 "
-                "transitions.",
-                {{"op ls", "all of them"}},
+                "list operator requests",
+                "Lists the requests in the leader's queue, and the completed requests among the "
+                "last 256 transitions.",
+                {{"op ls", "list them"}},
                 with_connection(),
                 list_ops});
   to.push_back({"op show",
                 "ID",
                 1,
                 1,
-                "what has become of one intent",
-                "What to ask when a verb has ended with 4. Unknown is no proof that it won't "
-                "happen: only a retry with the same --op-id makes sure, and takes effect once.",
+                "show the outcome of an operator request",
+                "Use it after a membership command has exited with code 4. The state unknown "
+                "doesn't prove that the request will never take effect. To be sure, retry with the "
+                "same --op-id, which is idempotent.",
                 {{"op show 0123456789abcdef0123456789abcdef", "done, pending, refused or unknown"}},
                 with_connection(),
                 show_op});
@@ -214,22 +215,22 @@ void add_op_verbs(verb_table& to) {
                 "",
                 0,
                 0,
-                "the changes that were committed",
-                "The last 256 transitions, oldest first; registrations, of which the last 64 "
-                "batches are kept, only if asked for. AGE is by log time, which stands still while "
-                "nobody leads.",
-                {{"history --node n3", "what has happened to n3"},
-                 {"history --by policy --count 10", "what automation did last"}},
+                "show the history of membership changes",
+                "Lists the last 256 transitions, oldest first, and with --registrations the last "
+                "64 batches of registrations. AGE is measured in log time, which doesn't advance "
+                "while there is no leader.",
+                {{"history --node n3", "the changes of n3"},
+                 {"history --by policy --count 10", "the latest changes by automation"}},
                 with_connection(history_options()),
                 history});
   to.push_back({"refusals",
                 "",
                 0,
                 0,
-                "what the present leader has refused",
-                "The last 256; the same again and again is one line. A new leader begins without "
-                "any.",
-                {{"refusals", "to whom, and why"}},
+                "list the membership changes that the current leader has refused",
+                "Lists the last 256 refusals; repetitions share one line. A new leader starts with "
+                "an empty list.",
+                {{"refusals", "which nodes were refused, and why"}},
                 with_connection(),
                 refusals});
 }

@@ -1,4 +1,5 @@
 // `policy …` and `provision`: what the cluster wants of its membership, and its founding.
+#include "quorate/endpoint.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -19,7 +20,8 @@ result<policy_change> change_from(const std::vector<std::string>& assignments) {
     const auto equals = each.find('=');
     if (equals == std::string::npos)
       return make_error(errc::invalid_argument,
-                        "'" + printable(each) + "' is no KNOB=VALUE, like replace_after=10m.");
+                        "'" + printable(each)
+                          + "' isn't SETTING=VALUE, such as replace_after=10m.");
     if (auto turned = turn(change, each.substr(0, equals), each.substr(equals + 1)); !turned)
       return turned.error();
   }
@@ -56,7 +58,7 @@ int set(call& in) {
     return in.fail(change.error());
   intent what;
   what.done = "the policy is set";
-  what.already = "the policy is so already";
+  what.already = "the policy is unchanged";
   what.ask = [&](auto& to, op_id op) { return to.set_policy(*change, op); };
   what.preview = [&](auto& to) { return to.set_policy(*change); };
   return carry_out(in, what);
@@ -75,9 +77,9 @@ int tell_founding(call& in, cluster_access& cluster, const std::string& address,
     body["fingerprint"] = to_string(seen->cluster);
     name += ' ' + printable(seen->cluster_name) + " (" + to_string(seen->cluster) + ')';
   }
-  const auto text = change.changed ? name + " is founded (version "
+  const auto text = change.changed ? name + " is bootstrapped (version "
                                        + std::to_string(change.version.value) + ").\n"
-                                   : name + " is founded already.\n";
+                                   : name + " is already bootstrapped.\n";
   return in.answer("cli-provision", std::move(body), text);
 }
 
@@ -99,8 +101,8 @@ int preview_founding(call& in, cluster_access& cluster, const std::string& addre
   body["dry_run"] = true;
   return in.answer("cli-provision", std::move(body),
                    printable(seen->name)
-                     + (founded ? " belongs to " + printable(seen->cluster_name) + " already.\n"
-                                : " would found a cluster.\n"));
+                     + (founded ? " already belongs to " + printable(seen->cluster_name) + ".\n"
+                                : " would bootstrap a cluster.\n"));
 }
 
 int provision(call& in) {
@@ -116,9 +118,9 @@ int provision(call& in) {
   // It is for one node, so which one is no matter of chance.
   const auto addresses = in.given().operands.empty() ? known->addresses : in.given().operands;
   if (addresses.size() != 1)
-    return in.misuse("a cluster is founded on one node: which of the addresses?");
-  const auto& address = addresses.front();
-  auto reached = in.cluster(address);
+    return in.misuse("a cluster is bootstrapped on one node: give exactly one address.");
+  const auto address = without_url_scheme(addresses.front());
+  auto reached = in.cluster(addresses.front());
   if (!reached)
     return in.fail(reached.error());
   if (in.given().has("dry-run"))
@@ -144,43 +146,46 @@ void add_policy_verbs(verb_table& to) {
                 "",
                 0,
                 0,
-                "what the cluster wants of its membership",
+                "show the membership policy",
                 "",
                 {{"policy show", "all knobs"}},
                 with_connection(),
                 show});
-  to.push_back({"policy set",
-                "KNOB=VALUE...",
-                1,
-                32,
-                "turn knobs of the policy",
-                "Knobs that aren't named stay as they are. Defaults:\n\n" + knob_list(),
-                {{"policy set replace_after=10m", "replace members that are dead for so long"},
-                 {"policy set replace_after=off warm_spares=2", "two knobs at once"}},
-                with_intent(),
-                set});
+  to.push_back(
+    {"policy set",
+     "KNOB=VALUE...",
+     1,
+     32,
+     "change settings of the membership policy",
+     "Other settings keep their values. Defaults:\n\n" + knob_list(),
+     {{"policy set replace_after=10m", "replace members that have been dead for 10 minutes"},
+      {"policy set replace_after=off warm_spares=2", "two settings at once"}},
+     with_intent(),
+     set});
 }
 
 void add_provision(verb_table& to) {
   auto own = policy_options();
-  own.push_back(with_value("set", "KNOB=VALUE", "the same by the names of 'policy set'"));
+  own.push_back(with_value("set", "KNOB=VALUE", "a policy setting, as in 'policy set'"));
   own.back().repeatable = true;
-  own.push_back(with_value("dry-run", "", "say whether it would found one, and do nothing"));
-  own.push_back(
-    with_value("force", "", "initial nodes that don't answer are gone, and held no data"));
+  own.push_back(with_value("dry-run", "",
+                           "check whether the node can bootstrap a cluster, and change nothing"));
+  own.push_back(with_value(
+    "force", "", "assert that unresponsive initial nodes are permanently lost and hold no data"));
   to.push_back(
     {"provision",
      "[ADDRESS]",
      0,
      1,
-     "found a cluster on one node",
-     "Once, on one node; the others find it through their seeds. Again on the same node: "
-     "so already. Two nodes provisioned apart are two clusters, which never mix. Nodes with "
-     "--initial-nodes found theirs by themselves. If one of them is gone for good on the first day, "
-     "--force founds it with the others, which have to be a majority.",
-     {{"provision db1:7400", "found it on db1"},
-      {"provision db1:7400 --target 5", "for five members"},
-      {"provision db2:7400 --force", "db1 of --initial-nodes is gone"}},
+     "bootstrap a cluster on one node",
+     "Run it once, on one node; the other nodes join through their seeds. Repeating it on the "
+     "same node changes nothing. Two nodes that are provisioned separately form two clusters, "
+     "which never merge. Nodes with --initial-nodes bootstrap automatically. If one of them is "
+     "permanently lost before the bootstrap, --force bootstraps with the others, which must be a "
+     "majority.",
+     {{"provision db1:7400", "bootstrap on db1"},
+      {"provision db1:7400 --target 5", "with a target of five members"},
+      {"provision db2:7400 --force", "db1 of --initial-nodes is lost"}},
      with_connection(std::move(own)),
      provision});
 }

@@ -137,8 +137,7 @@ result<std::int32_t> parse_priority(std::string_view text) {
   const auto read = std::from_chars(text.data(), end, out);
   if (text.empty() || read.ec != std::errc{} || read.ptr != end)
     return make_error(errc::invalid_argument,
-                      "a priority is a whole number, also below 0, of up to 31 bits, and not '"
-                        + printable(text) + "'.");
+                      "a priority must be a 32-bit signed integer, not '" + printable(text) + "'.");
   return out;
 }
 

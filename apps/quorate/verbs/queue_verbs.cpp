@@ -83,7 +83,7 @@ int add_job(call& in) {
   if (!jobs)
     return in.fail(jobs.error());
   return tell_change(in, jobs->add(words[1], std::move(*value), how), "added.",
-                     "is there already, or was done in the last ten minutes.");
+                     "already exists, or was completed in the last ten minutes.");
 }
 
 int cancel_job(call& in) {
@@ -91,15 +91,15 @@ int cancel_job(call& in) {
   if (!jobs)
     return in.fail(jobs.error());
   return tell_change(in, jobs->cancel(in.given().operands[1]), "cancelled.",
-                     "neither waits nor has it failed.");
+                     "is neither waiting nor failed.");
 }
 
 int retry_job(call& in) {
   auto jobs = queue_from(in);
   if (!jobs)
     return in.fail(jobs.error());
-  return tell_change(in, jobs->retry(in.given().operands[1]), "it waits again.",
-                     "hasn't failed for good.");
+  return tell_change(in, jobs->retry(in.given().operands[1]), "the job is waiting again.",
+                     "isn't in the failed list.");
 }
 
 // -- many jobs --------------------------------------------------------------------------------------
@@ -108,8 +108,8 @@ int list_jobs(call& in) {
   const auto& words = in.given().operands;
   const auto which = words.size() > 1 ? job_state_in(words[1]) : job_state::waiting;
   if (!which)
-    return in.misuse("jobs are waiting, running, done or failed, and not '" + printable(words[1])
-                     + "'.");
+    return in.misuse("the state must be waiting, running, done or failed, not '"
+                     + printable(words[1]) + "'.");
   const auto limit = number_from(in.given(), "limit");
   if (!limit)
     return in.fail(limit.error());
@@ -180,8 +180,8 @@ int clear_jobs(call& in) {
   const auto& words = in.given().operands;
   const auto which = job_state_in(words[1]);
   if (which != job_state::waiting && which != job_state::failed)
-    return in.misuse("jobs that are failed or waiting can be cleared, and not '"
-                     + printable(words[1]) + "'.");
+    return in.misuse("only failed or waiting jobs can be cleared, not '" + printable(words[1])
+                     + "'.");
   auto jobs = queue_from(in);
   if (!jobs)
     return in.fail(jobs.error());
@@ -202,7 +202,7 @@ int clear_jobs(call& in) {
   put_bytes(body, "queue", words[0]);
   body["count"] = count;
   return in.answer("cli-queue-cleared", std::move(body),
-                   std::to_string(count) + (count == 1 ? " job" : " jobs") + " taken out.\n");
+                   std::to_string(count) + (count == 1 ? " job" : " jobs") + " removed.\n");
 }
 
 // -- schedules --------------------------------------------------------------------------------------
@@ -251,7 +251,8 @@ int remove_schedule(call& in) {
 // -- the table --------------------------------------------------------------------------------------
 
 option priority_option() {
-  return with_value("priority", "N", "the highest first, of the same the oldest; default 0");
+  return with_value("priority", "N",
+                    "higher priorities run first, equal priorities oldest first; default 0");
 }
 
 void add_job_verbs(verb_table& to) {
@@ -260,15 +261,16 @@ void add_job_verbs(verb_table& to) {
      "QUEUE NAME VALUE|-",
      3,
      3,
-     "add a job that waits until a worker does it",
-     "It ends with 1 if the queue has a job of that name, or had one that was done in the "
-     "last ten minutes: so it may be repeated if its outcome isn't known. With - the "
-     "value is read from standard input, 1 MiB at most. docs/queues.md has an example.",
-     {{"queue add mails welcome/17 ann@example.org", "done as soon as a worker is free"},
+     "enqueue a job",
+     "Job names deduplicate: the command exits with code 1 if the queue contains a job of that "
+     "name, or completed one in the last ten minutes. So it is safe to retry after an unknown "
+     "outcome. With '-', the value is read from standard input, up to 1 MiB. See docs/queues.md.",
+     {{"queue add mails welcome/17 ann@example.org", "runs as soon as a worker is free"},
       {"queue add mails remind/17 ann@example.org --delay 24h", "tomorrow"},
       {"queue add images 17 - <image.png", "from a file"}},
      with_connection(
-       {priority_option(), with_value("delay", "DURATION", "not before that time has passed")}),
+       {priority_option(),
+        with_value("delay", "DURATION", "run the job no earlier than after this delay")}),
      add_job});
   add_queue_work_verb(to);
   to.push_back(
@@ -277,40 +279,42 @@ void add_job_verbs(verb_table& to) {
      1,
      2,
      "list the jobs of a queue",
-     "Without a state, those that wait. Those are also the ones that are being done, and those "
-     "whose time hasn't come. Done are those of the last ten minutes, with what their command has "
-     "printed; failed those that had all their attempts, with the last reason. Of a long value, "
-     "--json has all.",
-     {{"queue ls mails", "what is to be done"},
-      {"queue ls mails failed", "what never will be, unless 'queue retry' says so"}},
-     with_connection({with_value("limit", "N", "N jobs at most")}),
+     "The default state is waiting, which includes running and delayed jobs. done lists the jobs "
+     "completed in the last ten minutes, with their output. failed is the dead-letter list: jobs "
+     "that used all their attempts, with the last error. Long values are shortened, except with "
+     "--json.",
+     {{"queue ls mails", "the pending jobs"},
+      {"queue ls mails failed", "the dead-letter list; see 'queue retry'"}},
+     with_connection({with_value("limit", "N", "list at most N jobs")}),
      list_jobs});
   to.push_back({"queue cancel",
                 "QUEUE NAME",
                 2,
                 2,
-                "take a job out, also one that is being done",
-                "Its worker ends the command. It ends with 1 if there is no such job.",
-                {{"queue cancel mails remind/17", "nobody needs it any more"}},
+                "cancel a job, even a running job",
+                "A running job's worker terminates its command. Exits with code 1 if the job "
+                "doesn't exist.",
+                {{"queue cancel mails remind/17", "cancel the reminder"}},
                 with_connection(),
                 cancel_job});
   to.push_back({"queue retry",
                 "QUEUE NAME",
                 2,
                 2,
-                "let a job that has failed wait again",
-                "With all its attempts. It ends with 1 if no such job has failed for good.",
-                {{"queue retry mails welcome/17", "now that its reason is gone"}},
+                "retry a failed job",
+                "The job gets all its attempts again. Exits with code 1 if the job isn't in the "
+                "failed list.",
+                {{"queue retry mails welcome/17", "after fixing the cause"}},
                 with_connection(),
                 retry_job});
   to.push_back({"queue clear",
                 "QUEUE failed|waiting",
                 2,
                 2,
-                "take all jobs out that have failed, or that wait",
-                "Jobs that are being done stay. Without --timeout, many jobs take as long as they "
-                "need; if it is interrupted, the rest is still there.",
-                {{"queue clear mails failed", "once somebody has looked at them"}},
+                "remove all failed or all waiting jobs",
+                "Running jobs stay. Without --timeout there is no time limit. If the command is "
+                "interrupted, the remaining jobs stay.",
+                {{"queue clear mails failed", "empty the dead-letter list"}},
                 with_connection(),
                 clear_jobs});
 }
@@ -324,36 +328,36 @@ void add_queue_verbs(verb_table& to) {
      "QUEUE NAME RULE VALUE|-",
      4,
      4,
-     "add a job again and again",
-     "Each turn adds a job NAME@TIME, the milliseconds since 1970 at which it is due, while the "
-     "queue has a worker. A schedule of the same name is replaced. RULE is one word for the "
-     "shell:\n"
-     "\n"
-     "  'every 15m'                           from now on\n"
-     "  'cron 30 2 * * 1-5 Europe/Berlin'     minute, hour, day, month, weekday; else in UTC\n",
+     "add a recurring job, by interval or cron",
+     "While the queue has a worker, each occurrence adds a job NAME@TIME, where TIME is its due "
+     "time in Unix milliseconds. A schedule of the same name is replaced. Quote RULE as one "
+     "argument:\n\n"
+     "  'every 15m'                           starting now\n"
+     "  'cron 30 2 * * 1-5 Europe/Berlin'     minute, hour, day, month, weekday, zone (default "
+     "UTC)\n",
      {{"schedule add mails digest 'cron 0 7 * * * Europe/Berlin' all", "each morning at 7"},
       {"schedule add feeds fetch 'every 15m' all", "four times an hour"}},
-     with_connection({priority_option(),
-                      with_value("all-missed", "",
-                                 "make up for all turns that were missed, and not for the last "
-                                 "one only")}),
+     with_connection(
+       {priority_option(),
+        with_value("all-missed", "", "catch up on every missed occurrence, not only the last")}),
      add_schedule});
   to.push_back({"schedule ls",
                 "QUEUE",
                 1,
                 1,
-                "list the schedules of a queue, and their next turns",
+                "list a queue's schedules and their next occurrences",
                 "",
-                {{"schedule ls mails", "when is it next?"}},
+                {{"schedule ls mails", "show the next run times"}},
                 with_connection(),
                 list_schedules});
   to.push_back({"schedule rm",
                 "QUEUE NAME",
                 2,
                 2,
-                "take a schedule out",
-                "Jobs that it has added stay. It ends with 1 if there is no such schedule.",
-                {{"schedule rm mails digest", "no more of them"}},
+                "remove a schedule",
+                "Jobs that the schedule has added stay. Exits with code 1 if the schedule doesn't "
+                "exist.",
+                {{"schedule rm mails digest", "stop the digest"}},
                 with_connection(),
                 remove_schedule});
 }

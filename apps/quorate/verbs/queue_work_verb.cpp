@@ -134,7 +134,7 @@ void work_on(call& in, queue& jobs, const job_runner& runner, const held_endings
 /// order. Others do these jobs when the process's lease is over.
 [[noreturn]] void end_without_cluster(call& in) {
   const int code = in.fail(make_error(
-    errc::unreachable, "The cluster takes no results, so jobs that were done may be done again."));
+    errc::unreachable, "The cluster accepts no results, so completed jobs may run again."));
   in.around().out.flush();
   std::_Exit(code);
 }
@@ -196,29 +196,33 @@ void add_queue_work_verb(verb_table& to) {
      "QUEUE COMMAND...",
      2,
      1'000,
-     "run a command for each job of a queue",
-     "COMMAND finds the job's value on standard input, and in its environment QUORATE_JOB, the "
-     "job's name, QUORATE_ATTEMPT, from 1 on, and QUORATE_TOKEN, which is higher for each later "
-     "attempt. If it ends with 0, what it has printed is recorded, 1 MiB at most, and the job is "
-     "done. Else it is tried again after a second, then after two, and so on; after the last attempt "
-     "it is put aside, with the end of its standard error as the reason.\n"
-     "It may run twice: where a worker dies, stands still or is cut off, another one has its jobs "
-     "when its --work-lease is over. docs/queues.md says how to guard against that.\n"
-     "SIGTERM or Ctrl-C: it takes no more jobs, and ends when those under way are done. A second "
-     "one ends their commands, too, which counts as an attempt. The command of a job that was "
-     "cancelled or lost gets SIGTERM, and SIGKILL 10 seconds later.\n"
-     "Each attempt has a line on standard output when it ends. A COMMAND with options stands behind "
-     "'--'.",
-     {{"queue work mails -- ./send_mail --fast", "one after the other, until a signal comes"},
+     "run a worker: execute a command for each job",
+     "COMMAND gets the job's value on standard input. Its environment has QUORATE_JOB (the job's "
+     "name), QUORATE_ATTEMPT (from 1) and QUORATE_TOKEN (a fencing token, which increases with "
+     "each attempt). If COMMAND exits with code 0, its output (up to 1 MiB) is recorded, and the "
+     "job is done. Otherwise the job is retried with exponential backoff, starting at about a "
+     "second. After the last attempt it moves to the failed (dead-letter) list, with the end of "
+     "its standard error as the reason.\n"
+     "Execution is at-least-once: if a worker crashes, stalls or is partitioned, another worker "
+     "takes its jobs when its --work-lease expires. docs/queues.md shows how to guard against "
+     "duplicates.\n"
+     "SIGTERM or Ctrl-C shuts down gracefully: the worker takes no more jobs, and exits when the "
+     "running jobs finish. A second signal terminates their commands, which counts as an "
+     "attempt. The command of a cancelled or lost job gets SIGTERM, and SIGKILL 10 seconds "
+     "later.\n"
+     "Prints one line per finished attempt. Put '--' before a COMMAND that has options.",
+     {{"queue work mails -- ./send_mail --fast", "one job at a time, until a signal arrives"},
       {"queue work images --at-a-time 4 ./make_thumbnail", "four at a time"},
-      {"queue work mails --once ./send_mail", "ends when no job waits any more"}},
+      {"queue work mails --once ./send_mail", "exit when the queue is empty"}},
      with_connection(
-       {with_value("at-a-time", "N", "so many jobs beside each other, up to 100; default 1"),
-        with_value("attempts", "N", "until a job is put aside, up to 1,000; default 10"),
+       {with_value("at-a-time", "N",
+                   "the number of concurrent jobs, up to 100; default 1; also --concurrency"),
+        with_value("attempts", "N",
+                   "attempts before a job moves to the failed list, up to 1,000; default 10"),
         with_value(
           "once", "",
-          "end when no job waits any more, be it for its time or for others; with 1 if one "
-          "was put aside here")}),
+          "exit when no job is left, including delayed jobs and those of other workers; exit "
+          "with code 1 if a job failed permanently here")}),
      do_jobs});
 }
 

@@ -80,7 +80,7 @@ int show_auth(call& in) {
     const auto too_wide = too_wide_roles(rights);
     if (!too_wide)
       return in.fail(too_wide.error());
-    std::string text = found->enabled ? "rights are on.\n" : "rights are off.\n";
+    std::string text = found->enabled ? "auth is enabled.\n" : "auth is disabled.\n";
     auto names = json_object::array();
     for (const auto& role : *too_wide) {
       put_bytes(names.emplace_back(), "name", role);
@@ -97,11 +97,12 @@ int show_auth(call& in) {
 }
 
 int enable_auth(call& in) {
-  return change_rights(in, "rights are on.", [](const access_control& x) { return x.enable(); });
+  return change_rights(in, "auth is enabled.", [](const access_control& x) { return x.enable(); });
 }
 
 int disable_auth(call& in) {
-  return change_rights(in, "rights are off.", [](const access_control& x) { return x.disable(); });
+  return change_rights(in, "auth is disabled.",
+                       [](const access_control& x) { return x.disable(); });
 }
 
 // -- users ----------------------------------------------------------------------------------------
@@ -120,7 +121,8 @@ result<password_hash> password_from(call& in) {
     line->erase(0, byte_order_mark.size());
   line->erase(line->find_last_not_of("\r\n") + 1);
   if (line->empty() || line->find_first_of("\r\n") != std::string::npos)
-    return make_error(errc::invalid_argument, "Standard input has one line, which isn't empty.");
+    return make_error(errc::invalid_argument,
+                      "Standard input must contain exactly one non-empty line.");
   return is_hash ? password_hash::parse(*line) : password_hash::of(*line);
 }
 
@@ -182,12 +184,12 @@ result<std::vector<permission>> permissions_from(const invocation& given) {
   const bool has_key = given.operands.size() > 1;
   if ((shards ? 1 : 0) + (queue ? 1 : 0) + (has_key ? 1 : 0) != 1
       || (!has_key && (names_range(given) || given.has("read-only") || given.has("write-only"))))
-    return make_error(errc::invalid_argument,
-                      "give a key with its options, or --shards, or --queue.");
+    return make_error(errc::invalid_argument, "give a key, --shards or --queue.");
   if (!has_key)
     return shards ? permissions_for_shards(*shards) : permissions_for_queue(*queue);
   if (given.has("read-only") && given.has("write-only"))
-    return make_error(errc::invalid_argument, "--read-only and --write-only exclude each other.");
+    return make_error(errc::invalid_argument,
+                      "--read-only and --write-only are mutually exclusive.");
   auto of_key = given;
   of_key.operands.erase(of_key.operands.begin());
   auto keys = keys_from(of_key);
@@ -277,9 +279,10 @@ void add_auth_verbs(verb_table& to) {
      "",
      0,
      0,
-     "whether users and their rights are switched on",
-     "While they are off, every certificate of the cluster may read and write all keys. Also lists the roles that may change the presence entries of other users.\n",
-     {{"auth status", "on, or off"}},
+     "show whether authentication and RBAC are enabled",
+     "While auth is disabled, every certificate of the cluster may read and write all keys. Also "
+     "lists the roles that may change the presence entries of other users.\n",
+     {{"auth status", "enabled or disabled"}},
      with_connection(),
      show_auth});
   to.push_back(
@@ -287,34 +290,38 @@ void add_auth_verbs(verb_table& to) {
      "",
      0,
      0,
-     "judge every request by its user's rights",
-     "Needs a user root with the role root, feature level 4, and TLS unless all nodes listen on loopback only. From then on a client is the user that its certificate or its token names; nodes and operators may do everything. docs/security.md says how to begin.\n",
-     {{"auth enable", "after the users of all services were added"}},
+     "enable authentication and role-based access control (RBAC)",
+     "Needs a user root with the role root, feature level 4, and TLS unless all nodes listen on "
+     "loopback only. Afterwards a client is authenticated by its certificate or token; nodes and "
+     "operators keep full access. See docs/security.md.\n",
+     {{"auth enable", "after adding the users of all services"}},
      with_connection(),
      enable_auth});
   to.push_back({"auth disable",
                 "",
                 0,
                 0,
-                "stop judging requests",
-                "Users and roles stay, and all simple tokens end.\n",
-                {{"auth disable", "every certificate may do everything again"}},
+                "disable authentication and RBAC",
+                "Users and roles are kept. All simple tokens are revoked.\n",
+                {{"auth disable", "give every certificate full access to keys again"}},
                 with_connection(),
                 disable_auth});
 }
 
-void add_user_verbs(verb_table& to) {
+void add_credential_verbs(verb_table& to) {
   const std::vector<option> secrets{
     with_value("password-stdin", "", "read the password from standard input"),
     with_value("hash-stdin", "",
-               "read its bcrypt hash from there, as etcd or htpasswd -B has made it")};
+               "read a bcrypt hash, as from etcd or htpasswd -B, from standard input")};
   to.push_back(
     {"user add",
      "NAME",
      1,
      1,
      "add a user",
-     "Without a password, it is whoever shows the client's certificate of that name. Passwords are for clients of etcd and for the pages; the cluster gets their hashes only.\n",
+     "A user without a password authenticates with the client certificate of the same name. "
+     "Passwords are for etcd clients and the HTTP endpoints; the cluster stores only their "
+     "hashes.\n",
      {{"user add web", "for the certificate of 'cert client web'"},
       {"user add ann --password-stdin", "with a password"}},
      with_connection(joined(
@@ -326,26 +333,29 @@ void add_user_verbs(verb_table& to) {
                 1,
                 1,
                 "change a user's password",
-                "Its tokens end.\n",
+                "The user's tokens are revoked.\n",
                 {{"user password ann --password-stdin", "another one"}},
-                with_connection(joined(secrets, {with_value("none", "", "it has none any more")})),
+                with_connection(joined(secrets, {with_value("none", "", "remove the password")})),
                 set_password});
+}
+
+void add_user_verbs(verb_table& to) {
   to.push_back({"user grant",
                 "NAME ROLE",
                 2,
                 2,
-                "give a user a role",
+                "grant a role to a user",
                 "The role root allows everything.\n",
-                {{"user grant web shop", "web may do what shop allows"}},
+                {{"user grant web shop", "give web the permissions of shop"}},
                 with_connection(),
                 grant_role});
   to.push_back({"user revoke",
                 "NAME ROLE",
                 2,
                 2,
-                "take a role from a user",
-                "Watches that have needed it end.\n",
-                {{"user revoke web shop", "and not any more"}},
+                "revoke a role from a user",
+                "Watches that needed the role are cancelled.\n",
+                {{"user revoke web shop", "take the role away"}},
                 with_connection(),
                 revoke_role});
   to.push_back({"user rm",
@@ -353,8 +363,8 @@ void add_user_verbs(verb_table& to) {
                 1,
                 1,
                 "remove a user",
-                "Its tokens and its watches end.\n",
-                {{"user rm ann", "her password counts no more"}},
+                "The user's tokens are revoked, and its watches cancelled.\n",
+                {{"user rm ann", "delete the user ann"}},
                 with_connection(),
                 remove_user});
   to.push_back({"user ls",
@@ -362,16 +372,16 @@ void add_user_verbs(verb_table& to) {
                 0,
                 0,
                 "the users",
-                "One name a line.\n",
-                {{"user ls", "all of them"}},
+                "Prints one name per line.\n",
+                {{"user ls", "list them"}},
                 with_connection(),
                 list_users});
   to.push_back({"user show",
                 "NAME",
                 1,
                 1,
-                "the roles of a user",
-                "One name a line.\n",
+                "show a user's roles",
+                "Prints one name per line.\n",
                 {{"user show web", "its roles"}},
                 with_connection(),
                 show_user});
@@ -381,15 +391,15 @@ void add_role_verbs(verb_table& to) {
   const auto which = joined(
     range_options_of_keys(),
     {with_value("shards", "NAME",
-                "in place of a key: all that these shards and calls to them need"),
-     with_value("queue", "NAME", "in place of a key: all that this queue needs")});
+                "instead of a key: everything that this shard set and its calls need"),
+     with_value("queue", "NAME", "instead of a key: everything that this queue needs")});
   to.push_back({"role add",
                 "NAME",
                 1,
                 1,
                 "add a role",
-                "It allows nothing yet.\n",
-                {{"role add shop", "one for each service"}},
+                "A new role has no permissions.\n",
+                {{"role add shop", "one role per service"}},
                 with_connection(),
                 add_role});
   to.push_back(
@@ -397,21 +407,22 @@ void add_role_verbs(verb_table& to) {
      "NAME [KEY]",
      1,
      2,
-     "let a role read and write keys",
-     "In place of what it had for the same range. A lock or an election needs the prefix of its name.\n",
-     {{"role grant shop shop/ --prefix", "all keys that begin so"},
-      {"role grant shop prices --read-only", "one key, to read"},
-      {"role grant shop --queue mails", "to add jobs, and to do them"}},
-     with_connection(joined(which, {with_value("read-only", "", "to read and to watch only"),
-                                    with_value("write-only", "", "to put and to erase only")})),
+     "grant a role access to keys",
+     "Replaces the role's permission for the same range. A lock or an election needs the prefix "
+     "of its name.\n",
+     {{"role grant shop shop/ --prefix", "all keys with this prefix"},
+      {"role grant shop prices --read-only", "one key, read-only"},
+      {"role grant shop --queue mails", "enqueue and run jobs"}},
+     with_connection(joined(which, {with_value("read-only", "", "allow reads and watches only"),
+                                    with_value("write-only", "", "allow puts and deletes only")})),
      grant_keys});
   to.push_back({"role revoke",
                 "NAME [KEY]",
                 1,
                 2,
-                "take keys from a role",
-                "The range is named as it was granted.\n",
-                {{"role revoke shop shop/ --prefix", "as 'role show' has it"}},
+                "revoke a role's access to keys",
+                "Name the range exactly as it was granted.\n",
+                {{"role revoke shop shop/ --prefix", "as 'role show' prints it"}},
                 with_connection(which),
                 revoke_keys});
   to.push_back({"role rm",
@@ -419,7 +430,7 @@ void add_role_verbs(verb_table& to) {
                 1,
                 1,
                 "remove a role",
-                "Its users lose it.\n",
+                "The role is revoked from all its users.\n",
                 {{"role rm shop", "with its permissions"}},
                 with_connection(),
                 remove_role});
@@ -428,16 +439,16 @@ void add_role_verbs(verb_table& to) {
                 0,
                 0,
                 "the roles",
-                "One name a line.\n",
-                {{"role ls", "all of them"}},
+                "Prints one name per line.\n",
+                {{"role ls", "list them"}},
                 with_connection(),
                 list_roles});
   to.push_back({"role show",
                 "NAME",
                 1,
                 1,
-                "what a role allows",
-                "One range of keys a line.\n",
+                "show a role's permissions",
+                "Prints one key range per line.\n",
                 {{"role show shop", "its permissions"}},
                 with_connection(),
                 show_role});
@@ -447,6 +458,7 @@ void add_role_verbs(verb_table& to) {
 
 void add_rights_verbs(verb_table& to) {
   add_auth_verbs(to);
+  add_credential_verbs(to);
   add_user_verbs(to);
   add_role_verbs(to);
 }

@@ -86,8 +86,8 @@ std::string text_of_set(const shard_set& x) {
     if (!at.moves() && !at.waits())
       continue;
     out += "shard " + std::to_string(number);
-    out += at.waits() ? " has no holder" : " is being given back by " + rest_of_line(at.holder);
-    out += at.assigned.empty() ? ".\n" : ", and goes to " + rest_of_line(at.assigned) + ".\n";
+    out += at.waits() ? " has no owner" : " is being released by " + rest_of_line(at.holder);
+    out += at.assigned.empty() ? ".\n" : ", and moves to " + rest_of_line(at.assigned) + ".\n";
   }
   return out;
 }
@@ -102,7 +102,8 @@ int show_shards(call& in) {
   if (!all)
     return in.fail(all.error());
   if (!name.empty() && all->empty())
-    return in.fail(make_error(errc::key_absent, "No process has ever joined shards of that name."));
+    return in.fail_with_advice(make_error(errc::key_absent, "There is no shard set of that name."),
+                               "'quorate shards' lists the shard sets.");
   json_object body{{"sets", json_object::array()}};
   for (const auto& each : *all)
     body["sets"].push_back(object_of_set(each));
@@ -118,11 +119,11 @@ void add_shard_verbs(verb_table& to) {
      "[NAME]",
      0,
      1,
-     "show who has which part of shared work",
-     "Without a name, a line for each set of shards (docs/shards.md). With one, a line for "
-     "each process that takes part, the one that plans first, and one for each shard that "
-     "moves or waits.",
-     {{"shards", "whether all is settled"}, {"shards feeds", "who has what"}},
+     "show shard sets and their owners",
+     "Without a name, prints one line per shard set (docs/shards.md). With a name, prints one "
+     "line per process, the coordinator first, and one line per shard that is moving or "
+     "unassigned.",
+     {{"shards", "check whether shards are moving"}, {"shards feeds", "show the owners"}},
      with_connection(),
      show_shards});
 }

@@ -1,4 +1,5 @@
 // `status` and `node ls`: how the cluster is.
+#include "quorate/endpoint.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -65,7 +66,7 @@ std::string text_of_picture(const picture& seen) {
      {"VOTERS", number(of.members_live) + '/' + number(of.members) + " live, "
                   + number(seen.plan.target_members) + " wanted"},
      {"TOLERATES", of.tolerates < 0
-                     ? "there is no majority"
+                     ? "there is no quorum"
                      : number(of.tolerates) + (of.tolerates == 1 ? " failure" : " failures")},
      {"SPARES", number(of.warm_spares) + " warm, " + number(of.waiting) + " waiting, "
                   + number(of.parked) + " parked"},
@@ -113,7 +114,7 @@ void say_what_a_node_sees(call& in, cluster_access& cluster) {
   auto& err = in.around().err;
   err << "quorate status: " << printable(seen->name) << " at " << printable(seen->address);
   if (seen->cluster_name.empty())
-    err << " belongs to no cluster yet";
+    err << " isn't part of a cluster yet";
   else
     err << " of cluster " << printable(seen->cluster_name) << " is " << printable(seen->position)
         << ", term " << seen->current_term.value << ", leader " << to_string(seen->leader)
@@ -142,7 +143,7 @@ int status(call& in) {
 
 int node_status_verb(call& in) {
   const auto& operands = in.given().operands;
-  const auto address = operands.empty() ? std::string{} : operands.front();
+  const auto address = operands.empty() ? std::string{} : without_url_scheme(operands.front());
   auto reached = in.cluster(); // Others may have to forward the question.
   if (!reached)
     return in.fail(reached.error());
@@ -164,7 +165,7 @@ int node_status_verb(call& in) {
                + number(seen->applied.value) + ", snapshot " + number(seen->snapshot.value)},
      {"STORE", number(seen->keys) + " keys, revision " + number(seen->store.value)},
      {"DISK", std::string{to_string(seen->room)}},
-     {"MEMORY", number(static_cast<int>(100 * memory_taken(*seen))) + " % of what data may take"},
+     {"MEMORY", number(static_cast<int>(100 * memory_taken(*seen))) + " % of the memory limit"},
      {"VERSION", number(seen->version.value)},
      {"HALTED", seen->halted.code == errc::none ? "no" : to_string(seen->halted)},
      {"WAITS FOR", waits.code == errc::none ? "nothing" : to_string(waits)}});
@@ -221,7 +222,7 @@ int list(call& in) {
                    {"nodes", std::move(objects)}};
   auto text = table_text(rows);
   if (hidden != 0)
-    text += std::to_string(hidden) + " more wait for room; --all lists them.\n";
+    text += std::to_string(hidden) + " more nodes are waiting to join; --all lists them.\n";
   return in.answer("cli-nodes", std::move(body), text);
 }
 
@@ -230,17 +231,17 @@ int list(call& in) {
 void add_status(verb_table& to) {
   option check;
   check.name = "check";
-  check.help = "end with 8 if it isn't as it should be";
+  check.help = "exit with code 8 if the cluster is degraded";
   to.push_back({"status",
                 "",
                 0,
                 0,
-                "how the cluster is, on one page",
-                "Asks each member and learner, and the leader, which has every member write to its "
-                "disk: only what was heard since the question counts. Degraded is a cluster that "
-                "has more or fewer members than wanted, or tolerates fewer failures than those "
-                "would, or a member or learner that is silent, has halted, lost its disk, or has "
-                "almost no room on it or in memory.",
+                "show the cluster's health",
+                "Queries every member and learner, and has every member write to its disk; only "
+                "fresh responses count. A cluster is degraded if its number of members or its "
+                "failure tolerance differs from the target, or if a member or learner is "
+                "unresponsive, has halted, has lost its disk, or is almost out of disk space or "
+                "memory.",
                 {{"status --address db1:7400", "the cluster that db1 belongs to"},
                  {"status --check", "for a monitor"}},
                 with_connection({check}),
@@ -250,17 +251,17 @@ void add_status(verb_table& to) {
 void add_node_list(verb_table& to) {
   option all;
   all.name = "all";
-  all.help = "also those that wait as auto_join without a part in consensus";
+  all.help = "include auto_join nodes that are outside of consensus";
   to.push_back(
     {"node ls",
      "",
      0,
      0,
-     "the nodes, their states and roles",
-     "LAG is in log entries behind the leader's commit; LEVEL is the feature level of "
-     "the node's build; SINCE is the version of the nodes config that put the node "
-     "where it is.",
-     {{"node ls", "members, learners and parked nodes"}, {"node ls --all", "all of them"}},
+     "list the nodes with their states and roles",
+     "LAG is the number of log entries by which the node trails the leader's commit index. LEVEL "
+     "is the feature level of its build. SINCE is the version of the nodes config that last "
+     "changed its state.",
+     {{"node ls", "members, learners and parked nodes"}, {"node ls --all", "all nodes"}},
      with_connection({all}),
      list});
   to.push_back(
@@ -268,10 +269,10 @@ void add_node_list(verb_table& to) {
      "[ADDRESS]",
      0,
      1,
-     "what one node says of itself",
-     "It needs no leader, and the node need not belong to a cluster. Without an address, "
-     "the first node that answers.",
-     {{"node status db2:7400", "what the node at that address sees"}},
+     "show one node's local status",
+     "Needs no leader, and works before the node has joined a cluster. Without an address, "
+     "queries the first node that responds.",
+     {{"node status db2:7400", "the status of the node at that address"}},
      with_connection(),
      node_status_verb});
 }

@@ -17,59 +17,54 @@ void add_own(verb_table& to, std::string path, own_main reads, std::string summa
 }
 
 void add_demo(verb_table& to, own_main reads) {
-  add_own(to, "demo", reads, "a cluster in this process, act by act, and a verdict",
-          "'quorate demo --help' has its options.",
+  add_own(to, "demo", reads, "run a failover demo in this process",
+          "'quorate demo --help' lists its options.",
           {{"demo", "five nodes in memory"},
-           {"demo --data-dir data --json", "on disk, one JSON object a line"}});
+           {"demo --data-dir data --json", "on disk, one JSON object per line"}});
 }
 
 void add_cert(verb_table& to, own_main reads) {
-  add_own(to, "cert", reads, "the certificates for a cluster's connections",
-          "'quorate cert --help' has its verbs: ca, node, client, operator and show.",
-          {{"cert ca --cluster queue", "the cluster's own authority: ca.pem and ca.key"},
+  add_own(to, "cert", reads, "create and inspect TLS certificates",
+          "'quorate cert --help' describes its subcommands: ca, node, client, operator and show.",
+          {{"cert ca --cluster queue", "create the cluster's CA: ca.pem and ca.key"},
            {"cert node n1", "n1.pem and n1.key"},
-           {"cert show n1.pem", "whose it is, and how long it is good"}});
+           {"cert show n1.pem", "show its owner and expiry"}});
 }
 
 void add_recover(verb_table& to, own_main reads) {
-  add_own(to, "recover", reads, "a cluster out of what a lost majority has left",
-          "'quorate recover --help' has its verbs: inspect, plan and apply. docs/recovery.md goes "
-          "through it step by step.",
-          {{"recover inspect /var/lib/n1 /var/lib/n2", "what is there, and which is the newest"}});
+  add_own(to, "recover", reads, "recover a cluster that has permanently lost its quorum",
+          "'quorate recover --help' describes its subcommands: inspect, plan and apply. "
+          "docs/recovery.md has the procedure.",
+          {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"}});
 }
 
 void add_dev(verb_table& to, own_main reads) {
   add_own(
-    to, "dev", reads, "a cluster of one node at once, for first steps and for tests",
-    "Clients of etcd find it at 127.0.0.1:2379, and it says where its page is. Its data is in "
-    "memory unless --data-dir names a place. It takes the options of 'quorate serve'.",
+    to, "dev", reads, "run a single-node cluster for development",
+    "Serves etcd clients at 127.0.0.1:2379, and prints the dashboard's address. The data is in "
+    "memory unless --data-dir is given. Accepts the options of 'quorate serve'.",
     {{"dev", "until Ctrl-C"},
-     {"dev --listen 127.0.0.1:0 --http off --etcd 127.0.0.1:0",
-      "at free ports, which it names when it serves"}});
+     {"dev --listen 127.0.0.1:0 --http off --etcd 127.0.0.1:0", "on free ports, which it prints"}});
 }
 
 void add_serve(verb_table& to, own_main reads) {
-  add_own(to, "serve", reads, "a node in this process, until it is told to end",
-          "'quorate serve --help' has its options, docs/options.md what they mean, and "
-          "docs/operating.md what it shows of itself.",
-          {{"serve --name n1 --data-dir /var/lib/n1", "alone, until others name it as their seed"},
+  add_own(to, "serve", reads, "run a node",
+          "'quorate serve --help' and docs/options.md list its options. docs/operating.md covers "
+          "health checks, metrics and the log.",
+          {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits to be provisioned"},
            {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
-           {"serve --name n1 --etcd 127.0.0.1:2379", "for clients of etcd, too"}});
+           {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
 } // namespace
 
 verb_table all_verbs(const own_verbs& own) {
   verb_table table;
-  add_dev(table, own.serve);
-  add_serve(table, own.serve);
-  add_provision(table);
-  add_status(table);
-  add_node_verbs(table);
-  add_policy_verbs(table);
-  add_op_verbs(table);
-  add_controller_verbs(table);
-  add_leader_verbs(table);
+  const auto end_section = [&table](const char* title) {
+    for (auto& each : table)
+      if (each.section.empty())
+        each.section = title;
+  };
   add_kv_verbs(table);
   add_txn_verb(table);
   add_call_verb(table);
@@ -77,14 +72,30 @@ verb_table all_verbs(const own_verbs& own) {
   add_lease_verbs(table);
   add_lock_verbs(table);
   add_history_verbs(table);
-  add_shard_verbs(table);
+  end_section("Keys, leases and locks");
   add_queue_verbs(table);
-  add_rights_verbs(table);
-  add_backup_verbs(table);
-  add_cert(table, own.cert);
-  add_recover(table, own.recover);
+  add_shard_verbs(table);
+  end_section("Job queues and sharding");
+  add_dev(table, own.serve);
+  add_serve(table, own.serve);
+  add_provision(table);
   add_demo(table, own.demo);
+  end_section("Running nodes");
+  add_status(table);
+  add_node_verbs(table);
+  add_policy_verbs(table);
+  add_op_verbs(table);
+  add_controller_verbs(table);
+  add_leader_verbs(table);
+  end_section("Cluster status and membership");
+  add_rights_verbs(table);
+  add_cert(table, own.cert);
+  end_section("Authentication, RBAC and TLS");
+  add_backup_verbs(table);
+  add_recover(table, own.recover);
+  end_section("Backup and disaster recovery");
   add_manual_verbs(table);
+  end_section("Documentation");
   return table;
 }
 

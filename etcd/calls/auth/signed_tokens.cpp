@@ -44,7 +44,7 @@ result<std::string> public_key_of(const std::string& private_key, const std::str
   const bio_ptr out{BIO_new(BIO_s_mem()), BIO_free};
   if (key == nullptr || PEM_write_bio_PUBKEY(out.get(), key.get()) != 1) {
     ERR_clear_error();
-    return unusable_keys("'" + path + "' has no unencrypted private key in PEM.");
+    return unusable_keys("'" + path + "' contains no unencrypted PEM private key.");
   }
   std::string text(BIO_ctrl_pending(out.get()), '\0');
   BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
@@ -71,7 +71,7 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
   const bool has_secret = method == JWT_ALG_HS256 || method == JWT_ALG_HS384
                           || method == JWT_ALG_HS512;
   if (has_secret && !how.jwt_public_key_file.empty())
-    return unusable_keys(how.jwt_method + " has a secret, and no public key.");
+    return unusable_keys(how.jwt_method + " uses a shared secret, not a public key.");
   auto signing = read_jwt_key(how.jwt_key_file);
   auto checking = !how.jwt_public_key_file.empty() ? read_jwt_key(how.jwt_public_key_file)
                   : has_secret || !signing         ? signing
@@ -79,7 +79,7 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
   if (!signing || !checking)
     return signing ? checking.error() : signing.error();
   if (!has_secret && checking->find("PUBLIC KEY-----") == std::string::npos)
-    return unusable_keys("'" + how.jwt_public_key_file + "' has no public key in PEM.");
+    return unusable_keys("'" + how.jwt_public_key_file + "' contains no PEM public key.");
   auto out = std::make_shared<signed_tokens>();
   out->method_ = method;
   out->signing_key_ = std::move(*signing);
@@ -87,7 +87,7 @@ result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_opt
   if (!out->signing_key_.empty()) {
     const auto sample = out->sign({proof::jwt, "sample", 0, false}, std::chrono::minutes{1});
     if (!sample || out->verify(*sample).holder.by != proof::jwt)
-      return unusable_keys("they aren't a pair in PEM for " + how.jwt_method + '.');
+      return unusable_keys("they aren't a PEM key pair for " + how.jwt_method + '.');
   }
   return std::shared_ptr<const signed_tokens>{std::move(out)};
 }

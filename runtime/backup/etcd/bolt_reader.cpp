@@ -19,7 +19,7 @@ error damaged_page(page_id id, const char* problem) {
 }
 
 error cut_off(std::uint64_t has, std::uint64_t needs) {
-  return make_error(errc::malformed, "It is cut off: it has " + std::to_string(has) + " of "
+  return make_error(errc::malformed, "The file is truncated: it has " + std::to_string(has) + " of "
                                        + std::to_string(needs) + " bytes.");
 }
 
@@ -53,7 +53,7 @@ std::optional<std::size_t> count_elements(std::string_view page) {
 } // namespace
 
 error not_of_etcd() {
-  return make_error(errc::malformed, "It is a bbolt database, but not one of etcd.");
+  return make_error(errc::malformed, "The file is a bbolt database, but not etcd's.");
 }
 
 // -- the whole ------------------------------------------------------------------------------------
@@ -69,7 +69,7 @@ result<layout> reader::layout_of(const source& from, std::uint64_t file_bytes) {
   if (!meta || meta->of.page_bytes < meta_page_bytes || meta->of.page_bytes > page_bytes_max)
     return damaged_page(0, "it isn't the head of a database");
   if (const auto its = number_at<std::uint32_t>(pages, page_head_bytes + 4); its != version)
-    return make_error(errc::storage_format_newer, "It is a bbolt database of version "
+    return make_error(errc::storage_format_newer, "The file is a bbolt database of version "
                                                     + std::to_string(its)
                                                     + ", and this build reads version 2.");
   const auto page_bytes = meta->of.page_bytes;
@@ -159,7 +159,7 @@ result<void> reader::read_page(page_id id, std::string& to) {
     return damaged_page(id, "it is longer than 256 MiB");
   for (std::uint64_t i = 1; i <= overflow; ++i)
     if (!claim(id + i))
-      return damaged_page(id, "it reaches into another page, or behind the last");
+      return damaged_page(id, "it overlaps another page, or extends past the last page");
   return overflow == 0 ? result<void>{} : from_((id + 1) * page_bytes, overflow * page_bytes, to);
 }
 

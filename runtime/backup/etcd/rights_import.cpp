@@ -101,8 +101,10 @@ result<rights::registry> import_rights(bolt::reader& from) {
   if (out.revision() != 0)
     out.skip_revisions_to(auth->revision + 1);
   if (auth->enabled && out.apply({verb::enable}, 0) != errc::none)
-    return make_error(errc::malformed, "Its rights are on, but it has no user root with the role "
-                                       "root. Grant that in etcd, and save again.");
+    return make_error(
+      errc::malformed,
+      "Auth is enabled in the snapshot, but it has no user root with the role root. "
+      "Grant that role in etcd, and save a new snapshot.");
   return out;
 }
 

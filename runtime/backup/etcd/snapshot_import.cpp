@@ -27,7 +27,8 @@ result<revision> read_compaction(bolt::reader& from) {
   revision out;
   auto read = from.for_each(names::meta, [&out](auto name, auto value) -> result<void> {
     if (name == names::storage_version && !value.empty() && value.substr(0, 2) != "3.")
-      return make_error(errc::storage_format_newer, "It is of an etcd that is newer than 3.");
+      return make_error(errc::storage_format_newer,
+                        "The snapshot is from an etcd version newer than 3.");
     if (name != names::finished_compaction && name != names::scheduled_compaction)
       return {};
     const auto to = read_position(value);
@@ -80,7 +81,8 @@ public:
   }
 
 private:
-  static constexpr const char* remedy = " If etcd has less by now, compact it and save again.";
+  static constexpr const char*
+    remedy = " If etcd holds less data now, compact it and save a new snapshot.";
 
   static bool is_put_at(revision at, const key_value& x) {
     return x.modified == at && x.created && x.created <= at && x.version != 0;
@@ -98,7 +100,7 @@ private:
       return {};
     return about_revision(errc::memory_full, store_.current(),
                           "Its " + std::to_string(store_.size())
-                            + " keys take more memory than the limit of " + std::to_string(limit)
+                            + " keys need more memory than the limit of " + std::to_string(limit)
                             + " bytes." + remedy);
   }
 
@@ -117,7 +119,7 @@ result<void> grant_lease(kv::store& in, std::string_view record) {
   grant.ttl_ms = std::min(x->ttl_s, limits::lease_ttl_ms_max / 1'000) * 1'000;
   const auto outcome = in.execute(kv::change{grant}).outcome;
   if (outcome == errc::lease_exists)
-    return make_error(errc::malformed, "It has a lease twice.");
+    return make_error(errc::malformed, "The snapshot contains a lease twice.");
   return outcome == errc::none ? result<void>{} : make_error(outcome);
 }
 

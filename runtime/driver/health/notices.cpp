@@ -19,19 +19,19 @@ std::string to_string(const notice& news) {
   case notice_kind::leader:
     return about + " follows "
            + (news.leader_name.empty() ? to_string(news.leader) : news.leader_name)
-           + ", which leads.";
+           + ", which is the leader.";
   case notice_kind::no_leader:
     return about + " has lost its leader.";
   case notice_kind::room:
     return about
-           + (news.room == disk_room::enough ? " has enough room on its disk again."
+           + (news.room == disk_room::enough ? " has enough free disk space again."
               : news.room == disk_room::low
-                ? " is short of room on its disk: what clients write is refused."
-                : " has no room on its disk: its log takes nothing more.");
+                ? " is low on disk space: client writes are refused."
+                : " is out of disk space: its log accepts no more entries.");
   case notice_kind::other_cluster:
-    return about + " has met another cluster: " + news.why.message;
+    return about + " has contacted another cluster: " + news.why.message;
   case notice_kind::few_files:
-    return about + " has few files: " + news.why.message;
+    return about + " has a low limit of open files: " + news.why.message;
   }
   return about + '.';
 }

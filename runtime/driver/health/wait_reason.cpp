@@ -95,12 +95,14 @@ error wait_reason::unregistered(const driver& node, const options& from,
     if (seed != from.address)
       whom.push_back(seed);
   if (whom.empty())
-    return make_error(errc::unprovisioned, "The node belongs to no cluster, and has no seeds that "
-                                           "could know one: found a cluster on it, or name some.");
+    return make_error(
+      errc::unprovisioned,
+      "The node belongs to no cluster, and has no seeds: bootstrap a cluster on it, or "
+      "give it seeds.");
   auto out = ask_each(whom, links);
   out.message = "The node isn't registered yet. " + out.message;
   if (out.code == errc::unprovisioned)
-    add_sentence(out.message, "Found a cluster on one of them");
+    add_sentence(out.message, "Bootstrap a cluster on one of them");
   return out;
 }
 
@@ -114,7 +116,7 @@ error wait_reason::out_of_touch(const driver& node, const options& from,
       whom.push_back(seed);
   whom.erase(std::remove(whom.begin(), whom.end(), from.address), whom.end());
   auto out = ask_each(whom, links);
-  out.message = "The node is registered, and reaches no leader. " + out.message;
+  out.message = "The node is registered, but can't reach a leader. " + out.message;
   return out;
 }
 
@@ -142,10 +144,11 @@ error wait_reason::leaderless(const driver& node, const connections& links) cons
                                                : name + " at " + link->second.message);
   }
   const auto needed = voters.size() / 2 + 1;
-  std::string out = "Nobody leads. " + std::to_string(needed) + " of "
-                    + std::to_string(voters.size()) + " members have to agree on who does, and "
-                    + (there >= needed ? "enough are there, but they haven't yet."
-                                       : std::to_string(there) + " can be reached from here.");
+  std::string out = "There is no leader. An election needs " + std::to_string(needed) + " of "
+                    + std::to_string(voters.size()) + " members, and "
+                    + (there >= needed
+                         ? "enough are reachable, but the election hasn't finished yet."
+                         : std::to_string(there) + " can be reached from this node.");
   add_sentence(out, others);
   return make_error(errc::no_leader, std::move(out));
 }
@@ -176,7 +179,7 @@ error wait_reason::ask_each(const std::vector<std::string>& whom, const connecti
   if (!decided)
     found.insert(found.end(), untried.begin(), untried.end());
   if (found.empty())
-    return make_error(errc::no_leader, "Those that were asked haven't answered yet.");
+    return make_error(errc::no_leader, "The contacted nodes haven't responded yet.");
   std::stable_sort(found.begin(), found.end(), [](const error& a, const error& b) {
     return weight_of(a.code) > weight_of(b.code);
   });

@@ -112,15 +112,15 @@ restoration::verdict restoration::decide(std::uint64_t now_ms) const {
 
 error restoration::refusal_for(const std::string& address, const contact& x) const {
   const auto lives = x.refusal.empty() ? address + " belongs to cluster " + x.cluster_name + " ("
-                                           + to_string(x.cluster) + "), which lives. "
-                                       : "Another cluster lives. " + x.refusal + ' ';
+                                           + to_string(x.cluster) + "), which is running. "
+                                       : "Another cluster is running. " + x.refusal + ' ';
   return make_error(
     errc::restored_beside_cluster,
-    lives + "This node was restored from a backup as the first one of cluster " + to_string(own_)
-      + ", and both would take writes. To keep the living cluster, start this node on an empty "
-        "data directory: it joins. To replace it, stop all of its nodes for good, and start this "
-        "one again. For a copy beside it, start this one without that cluster's addresses in "
-        "--initial-nodes and --seeds.");
+    lives + "This node was restored from a backup as the first node of cluster " + to_string(own_)
+      + ", and both clusters would accept writes. To keep the running cluster, start this node "
+        "on an empty data directory: it joins. To replace the running cluster, stop all its "
+        "nodes permanently, and restart this node. For a test copy, start this node without that "
+        "cluster's addresses in --initial-nodes and --seeds.");
 }
 
 error restoration::waits_for() const {
@@ -128,15 +128,17 @@ error restoration::waits_for() const {
   std::size_t named = 0;
   for (const auto& [address, contact] : contacts_) {
     if (goes_first(contact))
-      return make_error(errc::no_leader, "This node was restored from a backup, and so was that at "
-                                           + address + ", whose cluster begins first.");
+      return make_error(errc::no_leader,
+                        "This node was restored from a backup, and so was the node at " + address
+                          + ", whose cluster starts first.");
     if (contact.answered_ms == 0 && named++ < addresses_named_max)
       silent += (silent.empty() ? "" : ", ") + address;
   }
-  return make_error(errc::no_leader,
-                    "This node was restored from a backup. Its cluster begins when it is sure that "
-                    "no other one lives at the addresses in its options"
-                      + (silent.empty() ? "." : ": " + silent + " may still answer."));
+  return make_error(
+    errc::no_leader,
+    "This node was restored from a backup. Its cluster starts once no other cluster is "
+    "found at the configured addresses"
+      + (silent.empty() ? "." : ": " + silent + " may still respond."));
 }
 
 } // namespace quorate::driver

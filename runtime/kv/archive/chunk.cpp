@@ -56,7 +56,7 @@ result<chunk> chunk::read(shared_bytes content) {
   const auto all = out.content_.view();
   const auto body = all.substr(0, all.size() - std::min(all.size(), checksum_bytes));
   if (all.substr(body.size()) != checksum_of(body))
-    return make_error(errc::malformed, "a chunk of history doesn't fit its checksum");
+    return make_error(errc::malformed, "a history chunk fails its checksum");
   base::decoder in{body};
   if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
     in.fail("a chunk of the unknown format " + std::to_string(format));

@@ -147,13 +147,15 @@ error without_row(const nodes_config& config, const join_request& request) {
   if (!id || id >= config.next_id())
     return make_error(errc::unknown_node, to_string(id) + " was never registered here.");
   if (config.find_removed(id) == nullptr && known_level(request.versions) >= forgetting_level)
-    return make_error(errc::node_forgotten, to_string(id)
-                                              + " was silent for so long that its row has gone; it "
-                                                "joins again under another id.");
-  return make_error(errc::node_removed,
-                    to_string(id)
-                      + " was removed from the cluster; its id is never used again. Start it on "
-                        "empty storage to join anew.");
+    return make_error(
+      errc::node_forgotten,
+      to_string(id)
+        + " was unresponsive for so long that it was removed; it rejoins under a new id.");
+  return make_error(
+    errc::node_removed,
+    to_string(id)
+      + " was removed from the cluster; its id is never used again. Start it on empty "
+        "storage to rejoin.");
 }
 
 } // namespace
@@ -176,10 +178,10 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
   reply.to = request.from.id;
   reply.boot = request.boot;
   if (request.cluster != config.identity().cluster) {
-    reply.refusal = make_error(errc::foreign_cluster, "this is cluster " + config.identity().name
-                                                        + " ("
-                                                        + to_string(config.identity().cluster)
-                                                        + "); the node belongs to another one.");
+    reply.refusal = make_error(errc::foreign_cluster,
+                               "this is cluster " + config.identity().name + " ("
+                                 + to_string(config.identity().cluster)
+                                 + "); the node belongs to another cluster.");
     return reply;
   }
   const auto* row = config.find(request.from.id);
@@ -204,11 +206,11 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
     return reply;
   }
   if (row->lost) {
-    reply.refusal = make_error(errc::storage_lost,
-                               "a node with an empty disk has taken over the name of "
-                                 + to_string(row->id) + " (" + row->name
-                                 + "), and what is on this disk never votes again. Start it on "
-                                   "empty storage to join anew.");
+    reply.refusal = make_error(
+      errc::storage_lost,
+      "a node with an empty disk has taken over the name of " + to_string(row->id) + " ("
+        + row->name
+        + "), so this storage can never vote again. Start it on empty storage to rejoin.");
     return reply;
   }
   if (row->state == node_state::standby && request.wants_join)
@@ -228,7 +230,7 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
 result<nodes_page> page_of(const nodes_config& config, const observations& seen,
                            const nodes_filter& wanted) {
   if (wanted.names.size() + wanted.ids.size() > limits::nodes_named_max)
-    return make_error(errc::invalid_argument, "a question names 64 nodes at most.");
+    return make_error(errc::invalid_argument, "a query is limited to 64 nodes.");
   nodes_page out;
   auto& nodes = out.nodes;
   nodes.version = config.version();

@@ -123,7 +123,7 @@ std::string summary_of(const explanation& about) {
     return "member, nothing to do.";
   const auto beginning = about.position + ": ";
   if (about.next.empty())
-    return beginning + "nothing moves it but the joint change that is being left.";
+    return beginning + "it waits for the joint change to complete.";
   const auto& first = about.next.front();
   const std::string event{to_string(first.event)};
   if (first.possible)
@@ -141,12 +141,12 @@ explanation removed(const nodes_config& config, node_id id) {
   out.settled = true;
   const auto* stone = config.find_removed(id);
   if (stone == nullptr) {
-    out.summary = "removed: it was silent for long, or that was long ago; it joins again under "
-                  "another id if it comes back.";
+    out.summary = "removed: it was unresponsive for a long time, or was removed long ago; if it "
+                  "returns, it rejoins under a new id.";
     return out;
   }
   out.name = stone->name;
-  out.summary = "removed: its id is never used again; start it on empty storage to join anew. Why: "
+  out.summary = "removed: its id is never used again; start it on empty storage to rejoin. Reason: "
                 + stone->why + '.';
   return out;
 }
@@ -240,7 +240,7 @@ void describe_nearest(membership_plan& out, const nodes_config& config, const ob
                   + failing_text(*nearest) + '.';
     out.nearest = std::move(*nearest);
   } else if (config.members().size() < config.policy().target_members) {
-    out.summary = standing(config) + "; no other node wants to be a member.";
+    out.summary = standing(config) + "; no other node is waiting to become a member.";
   } else {
     out.summary = standing(config) + "; nothing to do.";
   }
@@ -322,7 +322,7 @@ membership_plan next_steps(const nodes_config& config, const observations& seen)
   out.learners = static_cast<std::uint32_t>(config.learners().size());
   out.warm_spares = config.policy().warm_spares;
   if (config.joint())
-    out.summary = "a joint change is being left.";
+    out.summary = "a joint change is completing.";
   else if (const auto first = first_choice(config, seen))
     describe_next(out, config, seen, *first);
   else
@@ -336,9 +336,9 @@ membership_plan next_steps(const nodes_config& config, const observations& seen)
 }
 
 std::string ignorance_text(const nodes_config& config, const observations& seen) {
-  return "this leader hasn't heard of " + list_text(unheard(config, seen))
-         + " yet; it is judged in " + duration_text(seen.live_window_ms() - seen.settled_ms())
-         + " at the latest";
+  return "this leader hasn't heard from " + list_text(unheard(config, seen))
+         + " yet; the request is evaluated in "
+         + duration_text(seen.live_window_ms() - seen.settled_ms()) + " at the latest";
 }
 
 result<intent_preview> dry_run(const nodes_config& config, const observations& seen,
@@ -346,7 +346,7 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& s
   intent_preview out;
   out.version = config.version();
   if (config.joint()) {
-    out.waits_for = "a joint change is left first, and then it is judged";
+    out.waits_for = "the request is evaluated after the joint change completes";
     return out;
   }
   const auto verdict = judge_intent(config, seen, request);

@@ -15,10 +15,10 @@ std::string contact_text(const observations& seen, node_id id) {
   if (id == seen.leader())
     return "it leads";
   if (node == nullptr || !node->contacted)
-    return "not heard of since this leadership began, " + duration_text(seen.settled_ms()) + " ago";
+    return "no contact since this leader was elected, " + duration_text(seen.settled_ms()) + " ago";
   if (node->gone)
-    return "said goodbye " + duration_text(seen.silent_ms(id)) + " ago";
-  return "heard of " + duration_text(seen.silent_ms(id)) + " ago";
+    return "shut down gracefully " + duration_text(seen.silent_ms(id)) + " ago";
+  return "last contact " + duration_text(seen.silent_ms(id)) + " ago";
 }
 
 std::string progress_text(const observations& seen, node_id id) {
@@ -97,11 +97,11 @@ std::string structural_text(guard g, const move& subject, const guard_context& c
            + (policy.allow_even ? ", even ones are allowed" : "");
   case guard::policy_in_range: {
     const auto valid = validate_knobs(policy);
-    return valid ? "every knob is in its range" : valid.error().message;
+    return valid ? "every setting is in its range" : valid.error().message;
   }
   case guard::lease_same:
     return "lease_ms is " + std::to_string(config.policy().lease_ms) + ", and "
-           + std::to_string(policy.lease_ms) + " was asked";
+           + std::to_string(policy.lease_ms) + " was requested";
   default:
     return std::string{to_string(g)} + (holds(g, subject, context) ? " holds" : " fails");
   }
@@ -263,10 +263,11 @@ void add_waits_of_admit(transition_report& to, const nodes_config& config, const
   const auto* row = config.find(id);
   if (row != nullptr && row->lost)
     add(to, {"disk_kept", false, errc::none, id, "its disk is lost; it comes back under a new id"});
-  add(to, {"heard_lately", seen.heard_lately(id), errc::none, id,
-           seen.find(id) == nullptr ? "not heard of yet in this leadership"
-                                    : "heard of " + duration_text(seen.silent_ms(id)) + " ago, of "
-                                        + duration_text(seen.live_window_ms()) + " at most"});
+  add(to,
+      {"heard_lately", seen.heard_lately(id), errc::none, id,
+       seen.find(id) == nullptr ? "no contact since this leader was elected"
+                                : "last contact " + duration_text(seen.silent_ms(id)) + " ago, of "
+                                    + duration_text(seen.live_window_ms()) + " allowed"});
 }
 
 /// Two voters tolerate no failure, so a second candidate is worth a short wait.
@@ -310,8 +311,8 @@ transition_report report_moves(const guard_context& context) {
               false,
               errc::transition_in_flight,
               {},
-              "a joint change is left at version " + std::to_string(context.config->version().value)
-                + " first"});
+              "the joint change of version " + std::to_string(context.config->version().value)
+                + " must complete first"});
   for (const auto& subject : *context.moves)
     add_guards(out, subject, context);
   return out;

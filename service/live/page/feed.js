@@ -69,10 +69,10 @@ async function ask(to) {
       to.now(x);
       return "";
     }
-    if (x?.schema === "http-error/1") return "The node of this page doesn't report its status.";
-    return `The node of this page can't be reached: something else answers in its place, with status ${answer.status}.`;
+    if (x?.schema === "http-error/1") return "This dashboard's node doesn't report its status.";
+    return `This dashboard's node can't be reached: another server responds with status ${answer.status}.`;
   } catch {
-    return "The node of this page doesn't answer.";
+    return "This dashboard's node doesn't respond.";
   }
 }
 

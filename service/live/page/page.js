@@ -32,35 +32,35 @@ function verdict(x) {
   const silent = silentOnes(x).map((n) => n.name);
   const cluster = x.cluster;
   if (!cluster) return ["warn", x.self.trouble || "This node belongs to no cluster yet."];
-  if (!cluster.leader) return ["bad", "There is no leader: writes wait until a majority of the members answers."];
+  if (!cluster.leader) return ["bad", "There is no leader: writes wait until a quorum of members responds."];
   if (silent.length > 0) {
     const who = silent.length > 3 ? many(silent.length, "node") : silent.join(" and ");
     return [
       "warn",
-      `${who} ${silent.length === 1 ? "doesn't" : "don't"} answer. ` +
+      `${who} ${silent.length === 1 ? "doesn't" : "don't"} respond. ` +
         (cluster.tolerance > 0 ? `${many(cluster.tolerance, "more member")} may fail.` : "No further member may fail."),
     ];
   }
   if (x.self.trouble) return ["warn", x.self.trouble];
   if (cluster.members < cluster.target)
     return ["warn", `The cluster has ${many(cluster.members, "member")} and should have ${cluster.target}.`];
-  return ["good", `All ${many(cluster.members, "member")} answer; ${many(cluster.tolerance, "member")} may fail.`];
+  return ["good", `All ${many(cluster.members, "member")} respond; ${many(cluster.tolerance, "member")} may fail.`];
 }
 
 /** @param {Live} x */
 function showFacts(x) {
   const cluster = x.cluster;
   const leader = x.nodes.find((n) => n.leads);
-  const disk = { enough: "has room", low: "is almost full", none: "is full" }[x.self.room];
+  const disk = { enough: "has free space", low: "is almost full", none: "is full" }[x.self.room];
   /** @type {[string, string, string][]} */
   const facts = [
     ["Leader", leader?.name ?? "none", cluster?.leader ? `for ${span(cluster.leads_ms)} at least` : ""],
     ["Members", cluster ? `${cluster.members} of ${cluster.target}` : "–", cluster ? `${cluster.tolerance || "no"} more may fail` : ""],
-    ["Disk of this node", disk, x.self.free_memory === null ? "" : `${Math.round(x.self.free_memory * 100)} % of its memory is free`],
+    ["Disk of this node", disk, x.self.free_memory === null ? "" : `${Math.round(x.self.free_memory * 100)} % of the memory limit is free`],
     [
       "Certificate",
       x.self.certificate_s === null ? "none" : x.self.certificate_s > 0 ? span(x.self.certificate_s * 1_000) : "expired",
-      x.self.certificate_s === null ? "connections are plain" : "until it expires",
+      x.self.certificate_s === null ? "TLS is off" : "until it expires",
     ],
   ];
   const where = at("facts");
@@ -111,7 +111,7 @@ function showShards(x) {
       const parts = set.processes.filter((p) => p.held > 0).map((p) => {
         const part = make("span", "", `${p.name} ${p.held}`);
         part.style.flexGrow = String(p.held);
-        part.title = `${p.name} has ${many(p.held, "shard")}`;
+        part.title = `${p.name} owns ${many(p.held, "shard")}`;
         return part;
       });
       const moves = [set.moving ? `${set.moving} moving` : "", set.waiting ? `${set.waiting} waiting` : ""].filter(Boolean);
@@ -135,7 +135,7 @@ function show(x) {
   showWhy(x);
   showShards(x);
   showHistory(x);
-  say(at("self"), `Seen by ${x.self.name} at ${x.self.address} (${x.self.position}).`);
+  say(at("self"), `Reported by ${x.self.name} at ${x.self.address} (${x.self.position}).`);
 }
 
 /** Whether that is this machine, which is another one for each who looks. @param {string} host */
@@ -161,7 +161,7 @@ function showOthers(x) {
     link.setAttribute("href", url.href);
     return [link];
   });
-  at("others").replaceChildren("Other nodes show this page, too: ", ...links.flatMap((link, i) => (i ? [", ", link] : [link])));
+  at("others").replaceChildren("Dashboards of other nodes: ", ...links.flatMap((link, i) => (i ? [", ", link] : [link])));
   at("others").hidden = links.length === 0;
 }
 
@@ -175,7 +175,7 @@ follow({
   },
   lost: (why) => {
     at("verdict").dataset.level = "bad";
-    say(at("verdict"), newest ? `${why} The figures below are from before.` : why);
+    say(at("verdict"), newest ? `${why} The data below is stale.` : why);
     if (newest && at("others").hidden) showOthers(newest);
   },
 });

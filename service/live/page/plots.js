@@ -11,11 +11,11 @@ const HEIGHT = 60;
 /** What is drawn: the name of the series, the caption, and how a value is written.
  * @type {[string, string, (x: number) => string][]} */
 const KINDS = [
-  ["writes", "Writes a second", count],
-  ["reads", "Reads a second", count],
-  ["read_us", "Time of a linearizable read", duration],
-  ["sync_us", "Sync of this node's disk, median", duration],
-  ["lag", "Slowest member is behind by", (x) => many(x, "entry", "entries")],
+  ["writes", "Writes per second", count],
+  ["reads", "Reads per second", count],
+  ["read_us", "Read latency", duration],
+  ["sync_us", "Disk sync, median", duration],
+  ["lag", "Replication lag", (x) => many(x, "entry", "entries")],
 ];
 
 /** @param {string} tag @param {string} className */

@@ -32,7 +32,7 @@ TEST(front_options, name_a_host_that_clients_can_connect_to) {
 TEST(front_options, have_all_files_of_tls_or_none) {
   EXPECT_EQ(refusal("n1:1", "", {"ca.pem", "n1.pem", "n1.key"}), "");
   EXPECT_EQ(refusal("n1:1", "", {"ca.pem", "", "n1.key"}),
-            "front_options.tls: it takes all three files, or none of them.");
+            "front_options.tls: all three files are required, or none of them.");
 }
 
 } // namespace

@@ -1,0 +1,127 @@
+#include "apps/quorate/command/aliases.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <utility>
+
+namespace quorate::app {
+
+namespace {
+
+using argument_list = std::vector<std::string>;
+
+struct synonym {
+  std::string_view typed;
+  std::string_view meant;
+};
+
+/// A synonym applies only where the typed word isn't a subcommand, and the meant word is.
+constexpr synonym subcommand_synonyms[] = {
+  {"list", "ls"},         {"set", "put"},          {"del", "erase"},
+  {"delete", "erase"},    {"delete", "rm"},        {"delete", "remove"},
+  {"rm", "erase"},        {"rm", "remove"},        {"remove", "erase"},
+  {"remove", "rm"},       {"get", "show"},         {"timetolive", "show"},
+  {"passwd", "password"}, {"grant-role", "grant"}, {"revoke-role", "revoke"},
+  {"member", "node"},     {"snapshot", "backup"},  {"compaction", "compact"}};
+
+constexpr synonym option_synonyms[] = {{"endpoints", "address"},     {"endpoint", "address"},
+                                       {"cacert", "tls-ca"},         {"cert", "tls-cert"},
+                                       {"key", "tls-key"},           {"command-timeout", "timeout"},
+                                       {"concurrency", "at-a-time"}, {"prev-kv", "previous"}};
+
+bool is_subcommand_or_group(const verb_table& table, const std::string& path) {
+  return !path.empty()
+         && (!verbs_of(table, path).empty()
+             || std::any_of(table.begin(), table.end(),
+                            [&](const verb& x) { return x.path == path; }));
+}
+
+/// Returns the path that `typed` names within `group`, or an empty string.
+std::string path_in_group(const verb_table& table, const std::string& group,
+                          const std::string& typed) {
+  const auto prefix = group.empty() ? group : group + ' ';
+  if (typed.empty() || typed.find(' ') != std::string::npos)
+    return {};
+  if (is_subcommand_or_group(table, prefix + typed))
+    return prefix + typed;
+  for (const auto& each : subcommand_synonyms)
+    if (auto path = prefix + std::string{each.meant};
+        each.typed == typed && is_subcommand_or_group(table, path))
+      return path;
+  return {};
+}
+
+/// Returns how many arguments at the front are options that all client subcommands share.
+std::size_t count_leading_options(const verb_table& table, const argument_list& arguments) {
+  const auto client = std::find_if(table.begin(), table.end(),
+                                   [](const verb& x) { return x.path == "status"; });
+  std::size_t count = 0;
+  while (client != table.end() && count < arguments.size()
+         && arguments[count].compare(0, 2, "--") == 0) {
+    const auto& typed = arguments[count];
+    const auto equals = typed.find('=');
+    const auto* found = find_option(*client, typed.substr(0, equals).substr(2));
+    if (found == nullptr || !found->shared)
+      break;
+    count += equals == std::string::npos && !found->value.empty() ? 2 : 1;
+  }
+  return std::min(count, arguments.size());
+}
+
+argument_list split_path(const std::string& path) {
+  argument_list names;
+  for (std::size_t from = 0; from < path.size();) {
+    const auto end = std::min(path.find(' ', from), path.size());
+    names.push_back(path.substr(from, end - from));
+    from = end + 1;
+  }
+  return names;
+}
+
+} // namespace
+
+const option* find_option(const verb& subcommand, const std::string& name) {
+  const auto named = [&subcommand](std::string_view wanted) -> const option* {
+    for (const auto& each : subcommand.options)
+      if (!wanted.empty() && (each.name == wanted || each.alias == wanted))
+        return &each;
+    return nullptr;
+  };
+  if (const auto* found = named(name))
+    return found;
+  for (const auto& each : option_synonyms)
+    if (each.typed == name)
+      return named(each.meant);
+  return nullptr;
+}
+
+canonical_command resolve_aliases(const verb_table& table, argument_list arguments) {
+  if (arguments == argument_list{"version"})
+    return {{"--version"}, {}};
+  if (arguments.size() > 1 && arguments.front() == "help") {
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+  }
+  const auto first = arguments.begin()
+                     + static_cast<std::ptrdiff_t>(count_leading_options(table, arguments));
+  std::string path;
+  auto rest = first;
+  for (; rest != arguments.end(); ++rest) {
+    auto longer = path_in_group(table, path, *rest);
+    if (longer.empty() && path.empty()) // etcdctl has the data commands at the top level.
+      longer = path_in_group(table, "kv", *rest);
+    if (longer.empty())
+      break;
+    path = std::move(longer);
+  }
+  if (path.empty())
+    return {{first, arguments.end()}, {}};
+  auto canonical = split_path(path);
+  if (verbs_of(table, path).empty()) // After a group, options would be taken for its subcommand.
+    canonical.insert(canonical.end(), arguments.begin(), first);
+  canonical.insert(canonical.end(), rest, arguments.end());
+  return {std::move(canonical), std::move(path)};
+}
+
+} // namespace quorate::app

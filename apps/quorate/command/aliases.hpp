@@ -1,0 +1,24 @@
+// Accepts the spellings that users of etcdctl and kubectl type by habit. Pure.
+#pragma once
+
+#include "apps/quorate/command/verb.hpp"
+
+#include <string>
+#include <vector>
+
+namespace quorate::app {
+
+/// A command line whose subcommand has its standard name and comes first.
+struct canonical_command {
+  std::vector<std::string> arguments;
+  std::string path; ///< The subcommand or group that was recognized; empty if none was.
+};
+
+/// Resolves aliases of subcommands, turns `help X` into `X --help`, and moves leading connection
+/// options after the subcommand. Whatever isn't recognized stays, so that the parser reports it.
+canonical_command resolve_aliases(const verb_table& table, std::vector<std::string> arguments);
+
+/// Returns the option of `subcommand` with this name or alias, or null. `name` has no dashes.
+const option* find_option(const verb& subcommand, const std::string& name);
+
+} // namespace quorate::app
