@@ -22,6 +22,26 @@ TEST(handshakes, that_end_early_establish_nothing) {
   }
 }
 
+/// Whether the byte is in the version field of an unencrypted record. TLS 1.3 doesn't authenticate
+/// that field, and receivers ignore it (RFC 8446, section 5.1).
+bool is_legacy_version(const std::string& records, std::size_t position) {
+  constexpr std::size_t header_bytes = 5;
+  constexpr unsigned char encrypted = 23;
+  const auto byte = [&records](std::size_t at) { return static_cast<unsigned char>(records[at]); };
+  for (std::size_t start = 0; start + header_bytes <= records.size();
+       start += header_bytes + std::size_t{byte(start + 3)} * 256 + byte(start + 4))
+    if (position == start + 1 || position == start + 2)
+      return byte(start) != encrypted;
+  return false;
+}
+
+void change_a_byte(std::string& records, base::random& draw) {
+  auto position = draw.below(records.size());
+  while (is_legacy_version(records, position))
+    position = draw.below(records.size());
+  records[position] ^= static_cast<char>(draw.between(1, 255));
+}
+
 TEST(handshakes, with_any_byte_changed_establish_nothing) {
   base::random draw{1};
   for (int round = 0; round < 300; ++round) {
@@ -33,11 +53,11 @@ TEST(handshakes, with_any_byte_changed_establish_nothing) {
     const bool early = draw.chance(50);
     auto& first = hello;
     if (early)
-      first[draw.below(first.size())] ^= static_cast<char>(draw.between(1, 255));
+      change_a_byte(first, draw);
     static_cast<void>(x.received(first));
     auto answer = x.take_output();
     if (!early)
-      answer[draw.below(answer.size())] ^= static_cast<char>(draw.between(1, 255));
+      change_a_byte(answer, draw);
     static_cast<void>(y.received(answer));
     static_cast<void>(x.received(y.take_output()));
     EXPECT_FALSE(x.established());
