@@ -101,7 +101,8 @@ canonical_command resolve_aliases(const verb_table& table, argument_list argumen
     return {{"--version"}, {}};
   if (arguments.size() > 1 && arguments.front() == "help") {
     arguments.erase(arguments.begin());
-    arguments.emplace_back("--help");
+    // After `--`, the option would be an operand.
+    arguments.emplace(std::find(arguments.begin(), arguments.end(), "--"), "--help");
   }
   const auto first = arguments.begin()
                      + static_cast<std::ptrdiff_t>(count_leading_options(table, arguments));

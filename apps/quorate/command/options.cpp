@@ -198,9 +198,9 @@ result<remote_options> connection_of(const invocation& given, const environment_
   if (!options)
     return options;
   auto typed = given.values("address");
-  if (typed.empty())
-    typed = {environment("QUORATE_CLIENT_ADDRESSES")
-               .value_or(environment("QUORATE_ADDRESS").value_or(""))};
+  for (const auto* variable : {"QUORATE_CLIENT_ADDRESSES", "QUORATE_ADDRESS"})
+    if (auto value = environment(variable).value_or(""); typed.empty() && !value.empty())
+      typed = {std::move(value)};
   for (const auto& addresses : typed)
     if (auto secure = check_url_scheme(addresses, *options); !secure)
       return secure.error();

@@ -3,6 +3,7 @@
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
+#include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_options.hpp"
 #include "apps/quorate/kv/kv_text.hpp"
 #include "apps/quorate/verbs/verbs.hpp"

@@ -147,6 +147,9 @@ int node_status_verb(call& in) {
   auto reached = in.cluster(); // Others may have to forward the question.
   if (!reached)
     return in.fail(reached.error());
+  if (!operands.empty())
+    if (const auto secure = check_url_scheme(operands.front(), *in.connection()); !secure)
+      return in.fail(secure.error());
   const auto seen = (*reached)->status(address);
   if (!seen)
     return in.fail(seen.error());
