@@ -11,8 +11,6 @@ namespace quorate::api {
 
 namespace {
 
-/// One write may concern thousands of watches: a thread for each would cost more than their calls.
-constexpr std::size_t threads_at_once = 4;
 /// If no call returns for so long, the busy threads seem to wait for something.
 constexpr std::chrono::milliseconds stuck_after{10};
 /// How long threads that don't stay wait for the next call: a caller that retries a dead node again
@@ -33,15 +31,24 @@ bool thread_pool::run(std::function<void()>& call) {
   if (ends_)
     return false;
   waiting_.push_back(std::move(call));
-  if (free_ < waiting_.size()) {
-    if (count_ < threads_at_once)
-      begin_thread(lock);
-    else
-      wake_supervisor();
-  }
-  lock.unlock(); // Else whoever wakes would wait for it.
-  call_added_.notify_one();
+  wake_and_unlock(lock);
   return true;
+}
+
+/// Wakes or starts one thread at a time, which does the same if calls still wait. So a burst of
+/// short calls needs few threads and context switches.
+void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
+  // Threads that stay are started right away, because none may be added once `end` has begun.
+  if (!ends_ && free_ < waiting_.size()) {
+    if (count_ >= eager_threads_)
+      wake_supervisor();
+    else if (stay_ || free_ == 0)
+      begin_thread(lock);
+  }
+  const bool wakes = !waiting_.empty() && !std::exchange(is_waking_, true);
+  lock.unlock(); // Else the woken thread would wait for the lock.
+  if (wakes)
+    call_added_.notify_one();
 }
 
 std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
@@ -134,12 +141,17 @@ void thread_pool::work() {
   const callback_scope scope{callback_kind::may_block}; // Covers also what is destroyed with a
                                                         // call, which may be the user's.
   std::unique_lock lock{mutex_};
-  while (wait(lock, call_added_, [this] { return !waiting_.empty(); })) {
+  const auto has_call = [this, has_slept = false]() mutable {
+    if (std::exchange(has_slept, true) || waiting_.empty())
+      is_waking_ = false;
+    return !waiting_.empty();
+  };
+  while (wait(lock, call_added_, has_call)) { // Each wait has its own copy of `has_slept`.
     --free_;
     {
       const auto call = std::move(waiting_.front());
       waiting_.pop_front();
-      lock.unlock();
+      wake_and_unlock(lock);
       call();
     } // Destroys what the call held before the lock is taken again.
     lock.lock();

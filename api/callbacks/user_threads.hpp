@@ -27,7 +27,11 @@ public:
     leave ///< They end when there was nothing to do for a while, and keep the pool until then.
   };
 
-  explicit thread_pool(threads which) : stay_(which == threads::stay) {
+  /// Up to `eager_threads` are started as soon as calls wait; more only when all are stuck. One
+  /// write may concern thousands of watches, and a thread for each would cost more than the calls.
+  explicit thread_pool(threads which, std::size_t eager_threads = 4)
+    : stay_(which == threads::stay),
+      eager_threads_(eager_threads) {
     // nop
   }
   thread_pool(const thread_pool&) = delete;
@@ -46,12 +50,14 @@ private:
   void begin_thread(std::unique_lock<std::mutex>& lock);
   template <class Ready>
   bool wait(std::unique_lock<std::mutex>& lock, std::condition_variable& news, Ready ready);
+  void wake_and_unlock(std::unique_lock<std::mutex>& lock);
   void work();
   void leave(std::unique_lock<std::mutex>& lock);
   void wake_supervisor();
   void grow_pool_when_stuck();
 
   const bool stay_;
+  const std::size_t eager_threads_;
   std::mutex mutex_; ///< Guards what follows.
   std::condition_variable call_added_;
   std::condition_variable idle_;
@@ -64,6 +70,7 @@ private:
   bool has_supervisor_ = false;
   bool supervisor_waits_ = false;
   std::condition_variable calls_pile_up_;
+  bool is_waking_ = false; ///< A thread was notified, and hasn't run yet.
   bool ends_ = false;
   std::unique_ptr<actors::process_exit> at_exit_; ///< While there are threads that don't stay.
 };
