@@ -1,6 +1,7 @@
 // Checks the options of `local_cluster`, and converts those of all public classes.
 #include "quorate/options.hpp"
 
+#include "api/jobs/zones.hpp"
 #include "api/procedures.hpp"
 #include "api/settings.hpp"
 #include "platform/process_memory.hpp"
@@ -72,6 +73,7 @@ driver::options driver_options(const Options& from) {
   to.snapshot_log_ratio = from.snapshot_log_ratio;
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
                                                        : memory_for_data();
+  to.queues.zones = api::find_zone;
   to.procedures = runnable(from.procedures);
   to.procedures_without_retry = names_without_retry(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {

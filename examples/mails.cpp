@@ -32,10 +32,16 @@ int main() {
     return failed("start", cluster.error());
   auto store = cluster->client();
 
+  // The user and the job are stored together, or not at all.
+  quorate::txn sign_up;
+  sign_up.when = {quorate::is_absent("users/17")};
+  sign_up.then = {quorate::put_request{"users/17", "ann"}};
+  if (auto added = quorate::enqueue(sign_up, "mails", "welcome/17", "ann@example.org"); !added)
+    return failed("enqueue", added.error());
+  if (auto stored = store.run(sign_up); !stored)
+    return failed("sign up", stored.error());
+
   quorate::queue mails{store, "mails"};
-  const auto added = mails.add("welcome/17", "ann@example.org");
-  if (!added)
-    return failed("add", added.error());
   auto workers = mails.work(4, [&store](const quorate::job& job) { return welcome(store, job); });
   if (!workers)
     return failed("work", workers.error());

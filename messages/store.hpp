@@ -8,6 +8,7 @@
 #include "messages/inspect.hpp"
 #include "messages/kv.hpp"
 #include "messages/procedure.hpp"
+#include "messages/queue.hpp"
 #include "messages/rights.hpp"
 #include "messages/txn.hpp"
 
@@ -74,12 +75,19 @@ struct archiving {
   revision compact_to{}; ///< What was before goes from there, too. Zero: nothing.
 };
 
+/// The leader's job dispatcher proposes this, from feature level 5 on. The transactions are
+/// executed in order, and a refused transaction doesn't affect the others.
+struct dispatch {
+  lease_grant done_lease; ///< For the names of completed jobs. Without an id: no lease is granted.
+  std::vector<txn> transactions;
+};
+
 /// The payload of an entry. Format 1 has the first two, as 0.1.0 has them; format 2 the next two,
-/// and format 3 the others.
+/// format 3 the next three, and format 6 the last.
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
-               rights::session_change, archiving>
+               rights::session_change, archiving, dispatch>
     content;
 };
 
@@ -115,14 +123,16 @@ struct store_status_request {
   consistency level = consistency::linearizable;
 };
 
-using store_request = std::variant<
-  range_request, txn_read_request, change_request, keep_alive_request, lease_request,
-  store_status_request, image_request, procedure_request, rights::session_change, rights::question>;
+using store_request = std::variant<range_request, txn_read_request, change_request,
+                                   keep_alive_request, lease_request, store_status_request,
+                                   image_request, procedure_request, rights::session_change,
+                                   rights::question, poll_request, queue_list_request>;
 
 /// What a build has to know to read the request.
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
   constexpr std::size_t of_third_level = 7;
-  return x.index() < of_third_level ? 3 : 4;
+  constexpr std::size_t of_fourth_level = 10;
+  return x.index() < of_third_level ? 3 : x.index() < of_fourth_level ? 4 : dispatch_feature_level;
 }
 
 /// Why nothing was done.
@@ -166,7 +176,8 @@ struct store_state {
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
-                                 store_state, image_part, procedure_reply, rights::report>;
+                                 store_state, image_part, procedure_reply, rights::report,
+                                 poll_reply, queue_list_reply>;
 
 // -- fields ---------------------------------------------------------------------------------------
 
@@ -212,6 +223,12 @@ inspected<Inspector, housekeeping> inspect(Inspector& f, housekeeping& x) {
 template <class Inspector>
 inspected<Inspector, archiving> inspect(Inspector& f, archiving& x) {
   return f.object(x).fields(f.field("goes_on", x.goes_on), f.field("compact_to", x.compact_to));
+}
+
+template <class Inspector>
+inspected<Inspector, dispatch> inspect(Inspector& f, dispatch& x) {
+  return f.object(x).fields(f.field("done_lease", x.done_lease),
+                            f.field("transactions", x.transactions));
 }
 
 template <class Inspector>

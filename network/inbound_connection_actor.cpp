@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <numeric>
 #include <type_traits>
 #include <variant>
 #include <vector>
@@ -53,6 +54,10 @@ std::size_t bytes_of(const kv::store_reply& x) {
     return bytes_of(read->found);
   if (const auto* image = std::get_if<kv::image_part>(&x))
     return image->content.size();
+  if (const auto* polled = std::get_if<kv::poll_reply>(&x))
+    return std::accumulate(
+      polled->jobs.begin(), polled->jobs.end(), std::size_t{0},
+      [](std::size_t sum, const kv::assigned_job& job) { return sum + job.value.size(); });
   const auto* changed = std::get_if<kv::change_result>(&x);
   return changed != nullptr ? bytes_of(changed->done) : 0;
 }

@@ -366,6 +366,10 @@ void service_log::serves_etcd(const std::string& url, const std::string& why_ref
     state_->write(level::warn, {{"event", "etcd_refused"}, {"url", url}, {"why", why_refused}});
 }
 
+void service_log::serves_queues(const std::string& url) {
+  state_->write(level::info, {{"event", "queue_http"}, {"url", url}});
+}
+
 void service_log::stopping(const std::string& why) {
   state_->write(level::info, {{"event", "stopping"}, {"why", why}});
 }

@@ -73,6 +73,8 @@ public:
   void listens(const std::string& address, bool loopback);
   /// `etcd`: where clients of etcd find the node, and a warning if they will refuse it.
   void serves_etcd(const std::string& url, const std::string& why_refused);
+  /// `queue_http`: where the HTTP API of the job queues listens.
+  void serves_queues(const std::string& url);
   void stopping(const std::string& why);
   void stopped(const result<void>& how);
 

@@ -244,8 +244,10 @@ private:
     if (sources_.members && sources_.store)
       out.cluster = [this] {
         auto overview = fetch_overview(*sources_.members, *sources_.store);
-        if (overview)
+        if (overview) {
           overview->shards = shards_.fetch(*sources_.store);
+          overview->queues = list_queues(*sources_.store).value_or(std::vector<queue_info>{});
+        }
         return overview;
       };
     out.waits_for = [this] { return waits_for(); };

@@ -2,6 +2,7 @@
 
 #include "platform/file_limit.hpp"
 #include "platform/sockets.hpp"
+#include "service/queues/queue_server.hpp"
 
 #include <quorate/certificates.hpp>
 
@@ -114,23 +115,45 @@ std::optional<result<node>> start(const node_process& with, process_end& end) {
   }
 }
 
-/// Waits for its address, as the node does for its own. Null: it isn't wanted, or the process is to
-/// end.
+/// Starts a server, and waits for its address as the node does for its own. Null: the process is
+/// to end.
+template <class Start>
+result<std::shared_ptr<void>> start_server(const char* name, const std::string& address,
+                                           service_log& log, process_end& end, Start start_once) {
+  for (bool told = false;; told = true) {
+    result<std::shared_ptr<void>> made = start_once();
+    if (made || made.error().code != errc::address_unusable || platform::is_local_address(address))
+      return made;
+    if (!told)
+      log.failed(name,
+                 make_error(made.error().code, made.error().message + " Retrying every second."));
+    if (end.wait_for(std::chrono::seconds{1}))
+      return std::shared_ptr<void>{};
+  }
+}
+
+/// Null: the server isn't wanted, or the process is to end.
 result<std::shared_ptr<void>> start_others(const node_process& with, node& of, node_service& beside,
                                            process_end& end) {
   if (!with.start_beside)
     return std::shared_ptr<void>{};
-  for (bool told = false;; told = true) {
-    auto made = with.start_beside(of, beside);
-    if (made || made.error().code != errc::address_unusable
-        || platform::is_local_address(with.process.etcd))
-      return made;
-    if (!told)
-      beside.log().failed(
-        "etcd", make_error(made.error().code, made.error().message + " Retrying every second."));
-    if (end.wait_for(std::chrono::seconds{1}))
-      return std::shared_ptr<void>{};
-  }
+  return start_server("etcd", with.process.etcd, beside.log(), end,
+                      [&] { return with.start_beside(of, beside); });
+}
+
+/// Null as for `start_others`.
+result<std::shared_ptr<void>> start_queue_server(const node_process& with, node& of,
+                                                 service_log& log, process_end& end) {
+  const auto& address = with.process.queue_http;
+  if (address == "off")
+    return std::shared_ptr<void>{};
+  return start_server("queue_http", address, log, end, [&]() -> result<std::shared_ptr<void>> {
+    auto started = queue_server::start(address, with.node.tls, of.client());
+    if (!started)
+      return started.error();
+    log.serves_queues((with.node.tls.wanted() ? "https://" : "http://") + started->address());
+    return std::shared_ptr<void>{std::make_shared<queue_server>(std::move(*started))};
+  });
 }
 
 } // namespace
@@ -151,6 +174,9 @@ node_process_outcome run(const node_process& what, process_end& end) {
   auto others = start_others(what, self, *beside, end);
   if (!others)
     return {kind::not_started, others.error()};
+  auto queues = start_queue_server(what, self, beside->log(), end);
+  if (!queues)
+    return {kind::not_started, queues.error()};
   ends.reset();
   end.on_other_signal([&](const char* signal) { beside->log().signalled(signal); });
   process_end::reason cause{"done", errc::none};
@@ -163,6 +189,7 @@ node_process_outcome run(const node_process& what, process_end& end) {
   }
   end.on_other_signal({});
   beside->log().stopping(cause.what);
+  queues->reset();
   others->reset();
   const auto ended = self.stop();
   beside->log().stopped(ended);

@@ -10,4 +10,10 @@ std::string from_base64(std::string_view text) {
   return out;
 }
 
+std::string to_base64(std::string_view bytes) {
+  std::string out(boost::beast::detail::base64::encoded_size(bytes.size()), '\0');
+  boost::beast::detail::base64::encode(out.data(), bytes.data(), bytes.size());
+  return out;
+}
+
 } // namespace quorate::web

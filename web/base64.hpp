@@ -9,4 +9,6 @@ namespace quorate::web {
 /// Up to the first character that is no digit of it.
 std::string from_base64(std::string_view text);
 
+std::string to_base64(std::string_view bytes);
+
 } // namespace quorate::web

@@ -27,7 +27,7 @@ response refusal_page(const error& why) {
 
 } // namespace
 
-std::optional<response> page_guard::refusal(const request& asked, clearance needed) {
+principal page_guard::identify(const request& asked) {
   constexpr std::string_view scheme = "Basic ";
   const std::string authorization{asked.field("Authorization")};
   auto who = principal_of(asked.from);
@@ -37,6 +37,11 @@ std::optional<response> page_guard::refusal(const request& asked, clearance need
     who = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
     who.needs_rights = needs_rights;
   }
+  return who;
+}
+
+std::optional<response> page_guard::refusal(const request& asked, clearance needed) {
+  auto who = identify(asked);
   if (who.by == proof::trusted)
     return std::nullopt;
   const auto verdict = rights_.admit(std::move(who), needed, read_level::local);
@@ -44,7 +49,7 @@ std::optional<response> page_guard::refusal(const request& asked, clearance need
     return std::nullopt;
   if (verdict.error().code == errc::invalid_token) {
     const std::lock_guard guard{mutex_};
-    known_.erase(authorization);
+    known_.erase(std::string{asked.field("Authorization")});
     return refusal_page(make_error(errc::wrong_password));
   }
   return refusal_page(verdict.error());

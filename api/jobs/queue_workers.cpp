@@ -1,258 +1,210 @@
-#include "api/jobs/queue_workers.hpp"
+// Runs the user's handlers for a `jobs::queue_worker`, each job on a thread of its own.
+#include "quorate/queue.hpp"
+#include "api/callbacks/call_queue.hpp"
+#include "api/jobs/queue_requests.hpp"
+#include "api/jobs/zones.hpp"
+#include "api/work/participant_actor.hpp"
+#include "api/work/work_host.hpp"
+#include "runtime/base/limits.hpp"
 
-#include "actors/lease_signals.hpp"
-#include "api/answers.hpp"
-#include "api/calls/call_host.hpp"
-#include "api/process/seed.hpp"
-
-#include <algorithm>
-#include <chrono>
+#include <atomic>
+#include <condition_variable>
+#include <exception>
+#include <map>
+#include <mutex>
+#include <utility>
 
 namespace quorate {
 
-namespace {
+/// Thread safety: all methods may be called from any thread, those of `queue_user` from the actor.
+class queue_workers::state final : public api::queue_user,
+                                   public std::enable_shared_from_this<queue_workers::state> {
+public:
+  using handler = std::function<result<std::string>(const job&)>;
 
-std::uint64_t wall_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-}
+  state(std::shared_ptr<client::state> owner, const std::string& queue, std::size_t concurrency,
+        handler handle, std::function<void(const error&)> on_problem)
+    : client_(std::move(owner)),
+      queue_(queue),
+      keys_(queue),
+      handle_(std::move(handle)),
+      on_problem_(std::move(on_problem)),
+      callbacks_(client_->handle().queue_for_user()),
+      threads_(std::make_shared<api::thread_pool>(api::thread_pool::threads::leave, concurrency)) {}
 
-client_side::call call_of(work::request what) {
-  return std::visit([](auto& x) { return client_side::call{std::move(x)}; }, what.content);
-}
-
-} // namespace
-
-queue_workers::state::state(std::shared_ptr<client::state> of, jobs::worker_options how,
-                            function work)
-  : client_(std::move(of)),
-    queue_(how.queue),
-    shards_(jobs::shards_of(how.queue)),
-    work_(std::move(work)),
-    users_(client_->handle().queue_for_user()),
-    worker_(std::move(how), base::random{api::draw_seed()}) {
-  // nop
-}
-
-void queue_workers::state::join(client::callback<void> done) {
-  {
-    const std::lock_guard guard{mutex_};
-    joined_ = std::move(done);
-  }
-  work::shard_options how;
-  how.name = shards_;
-  how.count = jobs::shards_of_queue;
-  if (!client_->work().send(api::join_shards{how, shared_from_this()})) {
-    set_state(make_error(errc::shutting_down));
-    on_drained();
-  }
-}
-
-// -- the pure part, and what it wants ---------------------------------------------------------------
-
-/// Whatever comes at nearly the same time has its effects together: so jobs that end together are
-/// recorded by one write, and not each by its own.
-template <class Event>
-void queue_workers::state::act(Event event) {
-  {
-    const std::lock_guard guard{mutex_};
-    event(actors::unstopped_ms());
-    if (std::exchange(flushes_soon_, true))
-      return;
-  }
-  client_->work().calls()->call_in(std::chrono::milliseconds{0}, [weak = weak_from_this()] {
-    if (const auto self = weak.lock())
-      self->flush();
-  });
-}
-
-void queue_workers::state::flush() {
-  std::vector<std::pair<jobs::queue_worker::started_job, flag>> started;
-  std::vector<std::function<void(bool)>> given_back;
-  {
-    const std::lock_guard guard{mutex_};
-    flushes_soon_ = false;
-    auto todo = worker_.take_effects(actors::unstopped_ms(), wall_ms());
-    for (auto& [id, what] : todo.requests)
-      submit(id, std::move(what));
-    for (const auto id : todo.ended)
-      if (const auto found = watches_.find(id); found != watches_.end()) {
-        client_->handle().close_watch(found->second);
-        watches_.erase(found);
-      }
-    for (auto& each : todo.begun)
-      watch(std::move(each));
-    for (const auto id : todo.lost)
-      if (const auto found = lost_.find(id); found != lost_.end())
-        *found->second = true;
-    for (auto& each : todo.started) {
-      auto is_lost = std::make_shared<std::atomic<bool>>(false);
-      lost_.emplace(each.id, is_lost);
-      started.emplace_back(std::move(each), std::move(is_lost));
-    }
-    set_timer();
-    if (worker_.is_drained()) {
-      news_.notify_all();
-      given_back.swap(kept_);
-    }
-  }
-  for (const auto& returned : given_back)
-    returned(false);
-  for (auto& [x, is_lost] : started)
-    start(std::move(x), is_lost);
-}
-
-void queue_workers::state::submit(jobs::queue_worker::request_id id, work::request what) {
-  client_->handle().submit(call_of(std::move(what)),
-                           [self = shared_from_this(), id](client_side::answer x) {
-                             self->act([&](std::uint64_t now) {
-                               self->worker_.answered(id, api::store_reply_in(std::move(x)), now);
-                             });
-                           });
-}
-
-void queue_workers::state::watch(kv::watch_begin what) {
-  const auto own = std::exchange(what.id, api::client_handle::next_watch_id());
-  watches_[own] = what.id;
-  client_->handle().open_watch(std::move(what), false,
-                               [weak = weak_from_this(), own](client_side::watch_news x) {
-                                 if (const auto self = weak.lock())
-                                   self->on_news(own, std::move(x));
-                               });
-}
-
-void queue_workers::state::on_news(kv::watch_id own, client_side::watch_news news) {
-  const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-  act([&](std::uint64_t) {
-    worker_.on_news(own, std::move(news));
-    if (const auto found = watches_.find(own); is_batch && found != watches_.end())
-      client_->handle().acknowledge_watch(found->second);
-  });
-}
-
-void queue_workers::state::set_timer() {
-  const auto now = actors::unstopped_ms();
-  const auto wall = wall_ms();
-  const auto due_wall = worker_.due_wall_ms();
-  const auto due = std::min(worker_.due_ms(), due_wall == work::never
-                                                ? work::never
-                                                : now + due_wall - std::min(due_wall, wall));
-  if (due >= wakes_ms_)
-    return;
-  wakes_ms_ = due;
-  client_->work().calls()->call_in(std::chrono::milliseconds{due - std::min(due, now)},
-                                   [weak = weak_from_this(), due] {
-                                     if (const auto self = weak.lock())
-                                       self->act([&](std::uint64_t) {
-                                         if (self->wakes_ms_ == due)
-                                           self->wakes_ms_ = work::never;
-                                       });
-                                   });
-}
-
-// -- the user ---------------------------------------------------------------------------------------
-
-void queue_workers::state::start(jobs::queue_worker::started_job x, const flag& is_lost) {
-  job out;
-  out.name = std::move(x.name);
-  out.value = std::move(x.value);
-  out.attempt = x.attempts + 1;
-  out.token = fencing_token{x.token.value};
-  out.still_claimed = {
-    only(std::move(x.claim)), compared_field::created, relation::equal, x.token.value, {}};
-  out.is_wanted = [is_lost] { return !*is_lost; };
-  client_->work().count_jobs(queue_, [](api::work_host::job_counts& of) { ++of.running; });
-  users_->run([self = shared_from_this(), id = x.id, what = std::move(out)] {
-    result<std::string> outcome = make_error(errc::outcome_unknown,
-                                             "The handler threw an exception.");
-    self->users_->call(api::callback_kind::may_block, [&] { outcome = self->work_(what); });
-    self->client_->work().count_jobs(self->queue_, [&](api::work_host::job_counts& of) {
-      --of.running;
-      ++(outcome ? of.done_total : of.failed_total);
-    });
-    self->act([&](std::uint64_t) {
-      self->lost_.erase(id);
-      self->worker_.finished(id, std::move(outcome));
-    });
-  });
-}
-
-void queue_workers::state::drain() {
-  act([this](std::uint64_t) { worker_.drain(); });
-  if (api::may_wait() && !api::within_callback()) {
+  /// Returns when the cluster has accepted or refused the worker.
+  result<void> join(jobs::worker_options options) {
+    if (!client_->work().send(api::join_queue{std::move(options), shared_from_this()}))
+      on_drained();
     std::unique_lock lock{mutex_};
-    news_.wait(lock, [this] { return worker_.is_drained() || has_left_; });
+    if (!changed_.wait_for(lock, client_->work().how().deadline,
+                           [this] { return joined_ || is_drained_; }))
+      return make_error(errc::deadline_exceeded);
+    return joined_.value_or(make_error(errc::shutting_down));
   }
-  client_->work().send_if_started(api::drain_shards{shared_from_this()});
-}
 
-void queue_workers::state::end() {
-  if (actors::process_exit::lacks_threads())
-    return;
-  drain();
-  users_->close();
-}
+  void request_drain() {
+    if (!client_->work().send_if_started(api::drain_queue{shared_from_this()}))
+      on_drained();
+  }
 
-// -- what the process's actor says --------------------------------------------------------------------
+  void drain() {
+    request_drain();
+    if (!api::may_wait() || api::within_callback())
+      return;
+    std::unique_lock lock{mutex_};
+    changed_.wait(lock, [this] { return is_drained_; });
+  }
 
-void queue_workers::state::call(const work::shard_call& what, std::function<void(bool)> returned) {
-  bool waits = false;
-  act([&](std::uint64_t) {
-    if (what.begins)
-      worker_.begin(what.number, what.token);
-    else
-      worker_.end(what.number);
-    waits = !what.begins && leaves_ && !what.is_lost;
-    if (waits)
-      kept_.push_back(returned);
-  });
-  if (!waits)
-    returned(false);
-}
+  /// Drains, and waits for the user's functions.
+  void end() {
+    if (actors::process_exit::lacks_threads())
+      return;
+    drain();
+    callbacks_->close();
+  }
 
-/// Jobs under way are recorded before the process leaves, unless they take too long.
-void queue_workers::state::on_leaving() {
-  act([this](std::uint64_t) {
-    worker_.drain();
-    leaves_ = true;
-  });
-}
+  /// For a worker that never joined: the cluster may be unreachable, so nothing is waited for.
+  void abandon() {
+    request_drain();
+    callbacks_->close();
+  }
 
-void queue_workers::state::set_lease(lease_id lease, std::uint64_t) {
-  act([&](std::uint64_t now) { worker_.on_lease(lease, now); });
-}
-
-void queue_workers::state::set_state(const result<void>& takes_part) {
-  client::callback<void> joined;
-  {
+  void on_joined(const result<void>& outcome) override {
     const std::lock_guard guard{mutex_};
-    if (takes_part || takes_part.error().code != errc::unreachable)
-      joined = std::exchange(joined_, nullptr);
+    joined_ = outcome;
+    changed_.notify_all();
   }
-  const bool waits = !takes_part && takes_part.error().code == errc::name_taken;
+
+  void apply(jobs::queue_worker::effects effects) override {
+    if (!effects.started.empty())
+      count([&](auto& counts) { counts.running += effects.started.size(); });
+    for (auto& started : effects.started)
+      start(std::move(started));
+    for (const auto id : effects.lost) {
+      const std::lock_guard guard{mutex_};
+      if (const auto found = lost_flags_.find(id); found != lost_flags_.end())
+        *found->second = true;
+    }
+    for (auto& problem : effects.problems) {
+      count([](auto& counts) { ++counts.problems_total; });
+      if (on_problem_)
+        callbacks_->add_call([self = shared_from_this(), problem = std::move(problem)] {
+          self->on_problem_(problem);
+        });
+    }
+  }
+
+  void on_drained() override {
+    const std::lock_guard guard{mutex_};
+    is_drained_ = true;
+    changed_.notify_all();
+  }
+
+private:
+  template <class Change>
+  void count(Change change) {
+    client_->work().count_jobs(queue_, change);
+  }
+
+  void start(jobs::queue_worker::started_job started) {
+    auto is_lost = std::make_shared<std::atomic<bool>>(false);
+    {
+      const std::lock_guard guard{mutex_};
+      lost_flags_.emplace(started.id, is_lost);
+    }
+    std::function<void()> run = [self = shared_from_this(), started = std::move(started),
+                                 is_lost = std::move(is_lost)]() mutable {
+      auto content = api::to_public(std::move(started.job), self->keys_);
+      content.is_wanted = [is_lost] { return !*is_lost; };
+      self->finish(started.id, self->call_handler(content));
+    };
+    if (actors::process_exit::has_begun())
+      return; // No handler is called any more, and the claim ends with the lease.
+    threads_->run(run);
+  }
+
+  result<std::string> call_handler(const job& content) {
+    result<std::string> out = make_error(errc::shutting_down,
+                                         "The worker stopped before the handler returned.");
+    callbacks_->call(api::callback_kind::may_block, [&] {
+      out = make_error(errc::outcome_unknown, "The handler threw an exception.");
+      try {
+        out = handle_(content);
+      } catch (const std::exception& thrown) {
+        out = make_error(errc::outcome_unknown,
+                         std::string{"The handler threw an exception: "} + thrown.what());
+      }
+    });
+    return out;
+  }
+
+  void finish(jobs::attempt_id id, result<std::string> outcome) {
+    count([&](auto& counts) {
+      --counts.running;
+      ++(outcome ? counts.done_total : counts.failed_total);
+    });
+    {
+      const std::lock_guard guard{mutex_};
+      lost_flags_.erase(id);
+      returned_.emplace_back(id, std::move(outcome));
+      if (returned_.size() > 1) // The actor already has a message.
+        return;
+    }
+    client_->work().send_if_started(api::handlers_returned{shared_from_this(), [this] {
+                                                             const std::lock_guard guard{mutex_};
+                                                             return std::exchange(returned_, {});
+                                                           }});
+  }
+
+  const std::shared_ptr<client::state> client_;
+  const std::string queue_;
+  const jobs::queue_keys keys_;
+  const handler handle_;
+  const std::function<void(const error&)> on_problem_;
+  const std::shared_ptr<api::call_queue> callbacks_;
+  const std::shared_ptr<api::thread_pool> threads_;
+
+  std::mutex mutex_; ///< Guards the following members.
+  std::condition_variable changed_;
+  std::optional<result<void>> joined_;
+  bool is_drained_ = false;
+  std::map<jobs::attempt_id, std::shared_ptr<std::atomic<bool>>> lost_flags_;
+  std::vector<std::pair<jobs::attempt_id, result<std::string>>> returned_;
+};
+
+result<queue_workers> queue::work(std::size_t concurrency,
+                                  std::function<result<std::string>(const job&)> handler,
+                                  const work_options& options) {
+  if (auto valid = api::check_queue_name(name_); !valid)
+    return valid.error();
+  if (concurrency == 0 || concurrency > limits::jobs_at_a_time_max || !handler
+      || options.attempts_max == 0 || options.crashes_max == 0)
+    return make_error(errc::invalid_argument,
+                      "queue::work needs a handler, a concurrency of 1 to 10,000, and limits of at "
+                      "least one attempt and one crash.");
+  if (auto may = api::may_wait(); !may)
+    return may.error();
+  const auto& owner = client::state::of(client_);
+  jobs::worker_options worker;
+  worker.queue = name_;
+  worker.process = owner->work().how().name;
+  worker.concurrency = concurrency;
+  worker.policy = api::policy_of(options);
+  worker.timeout_ms = api::job_duration_ms(options.timeout);
+  worker.wait_ms = api::poll_wait_ms(owner->work().how().deadline);
+  worker.zones = api::find_zone;
+  auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
+                                                        std::move(handler), options.on_problem);
+  const auto joined = started->join(std::move(worker));
   if (joined)
-    joined(waits ? result<void>{} : takes_part);
+    return queue_workers{std::move(started)};
+  started->abandon();
+  return joined.error();
 }
 
-void queue_workers::state::set_hanging(std::vector<std::uint32_t>) {
-  // nop
-}
-
-void queue_workers::state::set_holders(
-  std::vector<std::pair<std::uint32_t, std::optional<work::known_holder>>>) {
-  // nop
-}
-
-void queue_workers::state::on_drained() {
-  const std::lock_guard guard{mutex_};
-  has_left_ = true;
-  news_.notify_all();
-}
-
-// -- the public class -------------------------------------------------------------------------------
-
-queue_workers::queue_workers(std::shared_ptr<state> from) : state_(std::move(from)) {
+queue_workers::queue_workers(std::shared_ptr<state> implementation)
+  : state_(std::move(implementation)) {
   // nop
 }
 

@@ -144,6 +144,7 @@ void node::state::add_work(node_status& to) const {
     base::add(to.counters, metric::jobs_done_total, counts.done_total, queue);
     base::add(to.counters, metric::jobs_failed_total, counts.failed_total, queue);
     base::add(to.counters, metric::jobs_running, counts.running, queue);
+    base::add(to.counters, metric::jobs_worker_errors_total, counts.problems_total, queue);
   }
   api::add_counters(to.counters, *work_->calls());
 }

@@ -25,6 +25,7 @@ participant_actor::participant_actor(caf::actor_config& config, work::entry_opti
                                      std::function<void()> on_end)
   : actors::event_actor(config),
     self_(std::move(how), base::random{seed}),
+    queues_(base::random{seed}.fork(1)),
     client_(std::move(by)),
     on_end_(std::move(on_end)) {
   // nop
@@ -34,8 +35,30 @@ const char* participant_actor::name() const {
   return "participant";
 }
 
-caf::behavior participant_actor::make_behavior() {
+caf::message_handler participant_actor::queue_handlers() {
   return {
+    [this](join_queue& x) {
+      come_back();
+      queues_.join(std::move(x));
+      flush_soon();
+    },
+    [this](const drain_queue& x) {
+      queues_.drain(x.user.get());
+      flush_soon();
+    },
+    [this](const handlers_returned& x) {
+      queues_.finished(x);
+      flush_soon();
+    },
+    [this](poll_answered& x) {
+      queues_.answered(x.worker, x.id, store_reply_in(std::move(x.answer)));
+      flush_soon();
+    },
+  };
+}
+
+caf::behavior participant_actor::make_behavior() {
+  return queue_handlers().or_else(caf::message_handler{
     // -- users
     [this](join_shards& x) { join(std::move(x)); },
     [this](const drain_shards& x) {
@@ -68,6 +91,7 @@ caf::behavior participant_actor::make_behavior() {
       for (auto& [id, set] : sets_)
         drain(id, set);
       dismiss_waiting(nullptr);
+      queues_.drain(nullptr);
       flush_soon();
     },
     [this](const shard_call_returned& x) {
@@ -94,7 +118,7 @@ caf::behavior participant_actor::make_behavior() {
     },
     [this](actors::flush) { act(); },
     [this](actors::dismissed) { quit(); },
-  };
+  });
 }
 
 void participant_actor::flush_soon() {
@@ -127,9 +151,22 @@ void participant_actor::act() {
   // Now that calls know which shards are given up: others may have those as soon as this is read.
   for (auto& [id, what] : todo.requests)
     send(id, std::move(what));
+  run_queue_workers();
   report_presence();
   leave_if_unneeded();
   set_alarm();
+}
+
+void participant_actor::run_queue_workers() {
+  const auto& entry = self_.entry();
+  queues_.act(entry.lease(actors::unstopped_ms()), entry.failure(),
+              [this](std::uint64_t worker, auto id, work::request request) {
+                client_->submit(
+                  call_of(std::move(request)),
+                  [self = caf::actor_cast<caf::actor>(this), worker, id](client_side::answer x) {
+                    actors::anon_send(self, poll_answered{worker, id, std::move(x)});
+                  });
+              });
 }
 
 void participant_actor::report_presence() {
@@ -284,7 +321,7 @@ void participant_actor::come_back() {
 
 /// A process that has nothing to do with others has no lease.
 void participant_actor::leave_if_unneeded() {
-  if (!sets_.empty() || announcements_ > 0)
+  if (!sets_.empty() || !queues_.empty() || announcements_ > 0)
     return;
   if (!std::exchange(leaves_, true)) {
     self_.leave();
@@ -297,7 +334,7 @@ void participant_actor::leave_if_unneeded() {
 }
 
 void participant_actor::set_alarm() {
-  const auto due_ms = self_.due_ms();
+  const auto due_ms = std::min(self_.due_ms(), queues_.due_ms());
   if (due_ms >= alarm_ms_)
     return;
   alarm_ms_ = due_ms;
@@ -307,6 +344,7 @@ void participant_actor::set_alarm() {
 }
 
 void participant_actor::on_exit() {
+  queues_.close();
   for (auto& [id, x] : std::exchange(sets_, {})) {
     x.user->set_state(make_error(errc::shutting_down));
     x.user->on_drained();

@@ -1,5 +1,5 @@
-// The actor that keeps a process's part in shared work: `work::participant` with a client, a clock,
-// and threads for its user's callbacks.
+// The actor that keeps a process's part in shared work: `work::participant` and the queue workers,
+// with a client and a clock.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -7,10 +7,12 @@
 #include "actors/lease_signals.hpp"
 #include "actors/signals.hpp"
 #include "api/client_handle.hpp"
+#include "api/jobs/queue_host.hpp"
 #include "network/resolver.hpp" // Its numbers of messages come before this one.
 #include "runtime/work/participant.hpp"
 
 #include <caf/actor.hpp>
+#include <caf/message_handler.hpp>
 
 #include <cstdint>
 #include <functional>
@@ -83,6 +85,12 @@ struct work_answered {
   client_side::answer answer;
 };
 
+struct poll_answered {
+  std::uint64_t worker = 0;
+  jobs::queue_worker::request_id id{};
+  client_side::answer answer;
+};
+
 struct work_watched {
   kv::watch_id id{};
   client_side::watch_news news;
@@ -117,9 +125,11 @@ private:
     bool is_leaving = false;
   };
 
+  caf::message_handler queue_handlers();
   void flush_soon();
   void act();
   void send(work::request_id id, work::request what);
+  void run_queue_workers();
   void watch(kv::watch_begin what);
   void call_user(const work::participant::user_call& x);
   void tell_lease(shard_user& to) const;
@@ -136,6 +146,7 @@ private:
   void set_alarm();
 
   work::participant self_;
+  queue_host queues_;
   const std::shared_ptr<client_handle> client_;
   std::function<void()> on_end_;
   std::map<work::set_id, set_state> sets_;
@@ -162,4 +173,8 @@ QUORATE_MESSAGE(shared_work, quorate::api::leave_work)
 QUORATE_MESSAGE(shared_work, quorate::api::work_answered)
 QUORATE_MESSAGE(shared_work, quorate::api::work_watched)
 QUORATE_MESSAGE(shared_work, quorate::api::shard_call_returned)
+QUORATE_MESSAGE(shared_work, quorate::api::join_queue)
+QUORATE_MESSAGE(shared_work, quorate::api::drain_queue)
+QUORATE_MESSAGE(shared_work, quorate::api::handlers_returned)
+QUORATE_MESSAGE(shared_work, quorate::api::poll_answered)
 QUORATE_MESSAGES_END(shared_work)

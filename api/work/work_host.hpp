@@ -88,6 +88,7 @@ public:
     std::uint64_t done_total = 0;
     std::uint64_t failed_total = 0; ///< Attempts.
     std::uint64_t running = 0;
+    std::uint64_t problems_total = 0;
   };
   template <class Change>
   void count_jobs(const std::string& queue, Change change) {

@@ -75,6 +75,22 @@ double percent_of_a_processor() {
   return (cpu_seconds() - before) * 100 / 5;
 }
 
+/// Elects another leader, and adds the size and the build time of its index.
+void add_index_figures(local_cluster& cluster, nlohmann::ordered_json& figures) {
+  const auto from = clock::now();
+  const auto leader = require_done(cluster.membership().transfer_leadership()).leader;
+  require_done(list_queues(cluster.client())); // Waits for the index.
+  figures["election_and_index_ms"] = std::chrono::duration<double, std::milli>{clock::now() - from}
+                                       .count();
+  std::string name;
+  for (const auto& row : require_done(cluster.membership().nodes()).rows)
+    if (row.record.id == leader)
+      name = row.record.name;
+  for (const auto& each : require_done(cluster.status(name)).counters)
+    if (each.name == "queue_index_bytes")
+      figures["index_mb"] = static_cast<double>(each.value) / 1e6;
+}
+
 } // namespace
 
 nlohmann::ordered_json measure_backlog(const backlog& what) {
@@ -110,6 +126,7 @@ nlohmann::ordered_json measure_backlog(const backlog& what) {
     {"idle_cpu_percent", idle},
     {"next_job_us", took.count() / taken},
     {"next_job_cpu_us", (cpu_seconds() - cpu) * 1e6 / taken}};
+  add_index_figures(cluster, out);
   jobs.end();
   return out;
 }

@@ -8,8 +8,10 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <future>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -91,6 +93,38 @@ std::uint64_t log_bytes(const node_status& x) {
   return 0;
 }
 
+double median_us(std::vector<clock::duration> times) {
+  const auto middle = times.begin() + static_cast<std::ptrdiff_t>(times.size() / 2);
+  std::nth_element(times.begin(), middle, times.end());
+  return std::chrono::duration<double, std::micro>{*middle}.count();
+}
+
+/// The median times of a put, and from `add` to the start of the handler, measured alternately on
+/// an idle cluster.
+std::pair<double, double> measure_latency(quorate::client store) {
+  constexpr std::size_t samples = 300;
+  std::vector<std::promise<clock::time_point>> started(samples);
+  queue jobs{store, "latency"};
+  const auto worker = require_done(jobs.work(1, [&](const job& x) -> result<std::string> {
+    started.at(std::stoul(x.name)).set_value(clock::now());
+    return "";
+  }));
+  std::vector<clock::duration> puts;
+  std::vector<clock::duration> starts;
+  for (std::size_t i = 0; i < samples; ++i) {
+    std::this_thread::sleep_for(3ms);
+    auto from = clock::now();
+    require_done(store.put("latency", "x"));
+    puts.push_back(clock::now() - from);
+    std::this_thread::sleep_for(3ms);
+    auto start = started[i].get_future();
+    from = clock::now();
+    require_done(jobs.add(std::to_string(i), "x"));
+    starts.push_back(start.get() - from);
+  }
+  return {median_us(std::move(puts)), median_us(std::move(starts))};
+}
+
 double rounded(double x) {
   return std::round(x * 100) / 100;
 }
@@ -117,7 +151,7 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   self.work();
   auto client = self.client();
   wait_for_keys(client, "ready/", processes - 1);
-  std::this_thread::sleep_for(2s); // Until each process has its shards.
+  const auto [put_us, start_us] = measure_latency(client);
 
   const auto before = self.status();
   const auto from = clock::now();
@@ -132,6 +166,9 @@ nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   return {
     {"jobs", part * processes},
     {"jobs_a_second", std::round(count / done.count())},
+    {"put_p50_us", std::round(put_us)},
+    {"enqueue_to_start_p50_us", std::round(start_us)},
+    {"enqueue_to_start_in_puts", rounded(start_us / put_us)},
     {"seconds_until_added", rounded(added.count())},
     {"entries_each",
      rounded(static_cast<double>(after.commit.value - before.commit.value) / count)},

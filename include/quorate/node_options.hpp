@@ -163,6 +163,8 @@ struct process_options {
   std::string etcd_jwt_method = "RS256";
   /// How often a watch of etcd without events reports its progress, if its client asks for that.
   std::chrono::milliseconds etcd_progress_interval{5'000};
+  /// The listen address of the job queues' HTTP API, or `off`.
+  std::string queue_http = "off";
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;

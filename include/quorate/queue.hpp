@@ -8,6 +8,7 @@
 #include <quorate/client.hpp>
 #include <quorate/export.hpp>
 #include <quorate/fencing_token.hpp>
+#include <quorate/procedure.hpp>
 #include <quorate/result.hpp>
 #include <quorate/txn.hpp>
 
@@ -17,6 +18,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,8 +31,9 @@ struct job {
   std::uint32_t attempt = 1;
   fencing_token token{};      ///< Increases with each attempt.
   comparison still_claimed{}; ///< A transaction condition that holds only for this attempt.
-  /// Returns false once the job is cancelled, or this process has lost it.
+  /// Returns false once the job is cancelled, has timed out, or this process has lost it.
   std::function<bool()> is_wanted{};
+  std::chrono::milliseconds timeout{}; ///< The time limit of this attempt; zero: none.
 };
 
 /// Options of `queue::add`.
@@ -38,6 +41,10 @@ struct job_options {
   /// Higher priorities run first, equal priorities oldest first.
   std::int32_t priority = 0;
   std::chrono::milliseconds delay{}; ///< The job runs no earlier than after this delay.
+  /// An attempt that takes longer fails. Zero: `work_options::timeout` applies.
+  std::chrono::milliseconds timeout{};
+  /// The job runs no earlier than at this time, to which `delay` is added.
+  std::optional<std::chrono::system_clock::time_point> run_at{};
 };
 
 /// The retry policy of a worker.
@@ -48,6 +55,15 @@ struct work_options {
   /// `longest_pause`.
   std::chrono::milliseconds first_pause = std::chrono::seconds{1};
   std::chrono::milliseconds longest_pause = std::chrono::minutes{10};
+  /// A job is dead-lettered when this many workers have crashed or lost their lease with it.
+  std::uint32_t crashes_max = 5;
+  /// The time limit of an attempt, unless the job has its own. Zero: none.
+  std::chrono::milliseconds timeout{};
+  /// How long a job stays in the failed list. Zero: until it is retried or removed.
+  std::chrono::milliseconds failed_retention = std::chrono::hours{30 * 24};
+  /// Receives problems that no handler sees: refusals of the cluster, dropped results, and
+  /// schedules that don't fire. A lasting problem is reported once.
+  std::function<void(const error&)> on_problem{};
 };
 
 /// The lists of a queue.
@@ -64,10 +80,14 @@ struct job_info {
   job_state state = job_state::waiting;
   std::string value{}; ///< For a completed job: the handler's result.
   std::int32_t priority = 0;
-  std::uint32_t attempts = 0; ///< The number of failed attempts.
-  std::uint64_t due_ms = 0;   ///< The earliest start, in Unix milliseconds.
-  std::string process{};      ///< The worker that runs the job.
-  std::string why{};          ///< The last error of a failed job.
+  std::uint32_t attempts = 0;  ///< The number of failed attempts.
+  std::uint64_t due_ms = 0;    ///< The earliest start, in Unix milliseconds.
+  std::string process{};       ///< The worker that runs the job.
+  std::string why{};           ///< The first line of the last error.
+  std::string cause{};         ///< The whole last error, up to 16 KiB.
+  std::uint64_t failed_ms = 0; ///< When the last attempt failed, in Unix milliseconds; zero:
+                               ///< unknown.
+  std::uint32_t crashes = 0;   ///< How often a worker has crashed with the job.
 };
 
 /// One page of `queue::list`.
@@ -82,6 +102,8 @@ struct schedule_options {
   std::int32_t priority = 0;
   /// Catch up on every occurrence that was missed while the queue had no worker, not only the last.
   bool all_missed = false;
+  /// Skip an occurrence while the job of an earlier occurrence is waiting or running.
+  bool skip_overlap = false;
 };
 
 /// A schedule in a listing.
@@ -92,6 +114,47 @@ struct schedule_info {
   std::uint64_t next_ms = 0; ///< The next occurrence, in Unix milliseconds.
   std::int32_t priority = 0;
   bool all_missed = false;
+  bool skip_overlap = false;
+};
+
+/// A queue in `list_queues`.
+struct queue_info {
+  std::string name{};
+  std::uint64_t ready = 0;   ///< Jobs that wait for a free worker.
+  std::uint64_t delayed = 0; ///< Jobs that wait for their time or their next attempt.
+  std::uint64_t running = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t schedules = 0;
+  std::uint64_t workers = 0; ///< Not counting workers of 0.3.0.
+  /// How long the oldest ready job has waited, in whole seconds. For a job without a due time, the
+  /// count starts again after a leader election.
+  std::chrono::milliseconds oldest_ready{};
+  bool paused = false;
+  std::string problem{}; ///< Why a schedule doesn't fire as declared; empty: all do.
+};
+
+/// Options of `queue::claim`.
+struct claim_options {
+  std::string worker{};                                     ///< A name for listings.
+  std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< Of the claim's lease.
+  std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
+  std::uint32_t crashes_max = 5;                            ///< As in `work_options`.
+  std::function<bool()> keep_waiting{}; ///< Asked about once a second; false ends the wait.
+};
+
+/// Identifies a claim that `queue::claim` has made. Any process may present it.
+struct claim_handle {
+  std::string name{};
+  fencing_token token{};
+  lease_id lease{};
+  std::string worker{};
+  std::uint64_t deadline_ms = 0; ///< When the job times out, in Unix milliseconds; zero: never.
+};
+
+/// The result of `queue::claim`. `content.is_wanted` is empty: use `queue::heartbeat`.
+struct claimed_job {
+  job content{};
+  claim_handle handle{};
 };
 
 /// This process's workers for a queue. They run until this object is destroyed, or `node::stop`.
@@ -139,12 +202,26 @@ public:
   result<bool> cancel(const std::string& name);
   /// Moves a failed job back to the waiting list. Returns false if there is no such job.
   result<bool> retry(const std::string& name);
-  /// Returns one page of jobs. `cursor` is `job_page::next` of the previous page.
+  /// Retries all failed jobs, and returns their number.
+  result<std::uint64_t> retry_all();
+  /// Removes all `failed` jobs, or all `waiting` jobs that aren't running. Returns their number.
+  /// After an error, the remaining jobs stay.
+  result<std::uint64_t> clear(job_state state);
+  /// Returns one page of up to 1,000 jobs. `cursor` is `job_page::next` of the previous page.
   result<job_page> list(job_state state, const std::string& cursor = {});
+  /// The same with up to `limit` jobs, from 1 to 1,000. A page before the last may be empty.
+  result<job_page> list(job_state state, const std::string& cursor, std::size_t limit);
 
-  /// Adds or replaces a schedule. `rule` is `every 15m`, or `cron 30 2 * * 1-5 Europe/Berlin` with
-  /// the usual five fields and an optional time zone (default UTC). The schedule starts with its
-  /// next occurrence. Errors: `invalid_argument`, and those of a write.
+  /// Stops starting jobs. Running jobs finish, and new jobs are accepted. Workers of 0.3.0 ignore
+  /// the pause. Returns false if the queue was already paused.
+  result<bool> pause();
+  /// Ends a pause. Returns false if the queue wasn't paused.
+  result<bool> resume();
+
+  /// Adds or replaces a schedule. `rule` is `every 15m`, `@daily`, or `30 2 * * 1-5 Europe/Berlin`
+  /// with the usual five cron fields and an optional time zone (default UTC). A new rule starts
+  /// with its next occurrence; an unchanged rule keeps its due time, so a service may declare its
+  /// schedules at every start. Errors: `invalid_argument`, and those of a write.
   result<void> schedule(const std::string& name, const std::string& rule, std::string value,
                         schedule_options options = {});
   /// Removes a schedule. Returns false if there is no such schedule.
@@ -152,16 +229,44 @@ public:
   /// Returns all schedules of the queue.
   result<std::vector<schedule_info>> schedules();
 
-  /// Runs up to `concurrency` jobs at a time, until the result is destroyed. `handler` may block.
-  /// It returns the result to record, or an error, after which the job is retried. Errors: those of
-  /// `shards::join`.
+  /// Runs up to `concurrency` jobs at a time, each on its own thread, until the result is
+  /// destroyed. `handler` may block. It returns the result to record, or an error, after which the
+  /// job is retried; the error `job_rejected` dead-letters the job immediately. Errors:
+  /// `invalid_argument`, also if this process already works on the queue; `deadline_exceeded`; and
+  /// refusals of the cluster, such as `not_authorised`.
   result<queue_workers> work(std::size_t concurrency,
                              std::function<result<std::string>(const job&)> handler,
                              const work_options& options = {});
+
+  // -- single jobs, for a worker that drives itself; these need feature level 5 -------------------
+
+  /// Claims the best ready job under a new lease. Returns nothing if no job became ready in time.
+  result<std::optional<claimed_job>> claim(const claim_options& options);
+  /// Renews the claim's lease. Returns false if the job was cancelled, has timed out or is lost.
+  result<bool> heartbeat(const claim_handle& claim, const work_options& options = {});
+  /// Records what a handler would return. Returns false if the claim no longer exists, or the job
+  /// has timed out.
+  result<bool> complete(const claim_handle& claim, result<std::string> outcome,
+                        const work_options& options = {});
 
 private:
   client client_;
   std::string name_;
 };
+
+/// Appends a step to `transaction.then` that enqueues a job atomically with the other steps. The
+/// step is a nested transaction, whose `succeeded` is what `queue::add` would return. Errors:
+/// `invalid_argument`, `value_too_large`.
+QUORATE_EXPORT result<void> enqueue(txn& transaction, const std::string& queue,
+                                    const std::string& name, const std::string& value,
+                                    const job_options& options = {});
+/// Enqueues a job atomically with the procedure's other writes. Returns what `queue::add` would.
+QUORATE_EXPORT result<bool> enqueue(procedure_call& call, const std::string& queue,
+                                    const std::string& name, const std::string& value,
+                                    const job_options& options = {});
+
+/// Returns the queues that have jobs, schedules or workers, or are paused, by name. With auth, only
+/// the queues that the client may read. Needs feature level 5.
+QUORATE_EXPORT result<std::vector<queue_info>> list_queues(const client& cluster);
 
 } // namespace quorate

@@ -77,11 +77,27 @@ inline constexpr std::size_t calls_under_way_bytes_max = std::size_t{256} << 20;
 /// can be asked for.
 inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
 
-/// Of a job's value, and of what its worker returns: so many fit into one transaction that records
-/// them. What is longer belongs into keys of its own.
+// -- job queues -----------------------------------------------------------------------------------
+/// A job's value, and its result. Larger data belongs in keys of its own.
 inline constexpr std::size_t job_bytes_max = std::size_t{1} << 20;
-/// Jobs that a process does at a time, each on a thread of its own if it waits.
+/// A job's name. A schedule appends `@` and up to 20 digits to its own name.
+inline constexpr std::size_t job_name_bytes_max = 255 + 21;
+/// The stored cause of a failure: a long stack trace fits.
+inline constexpr std::size_t job_cause_bytes_max = std::size_t{16} << 10;
+/// Concurrent jobs of one worker, each on its own thread.
 inline constexpr std::size_t jobs_at_a_time_max = 10'000;
+/// Results in one poll, and claims in one log entry: a few milliseconds on each replica.
+inline constexpr std::size_t jobs_per_batch_max = 1'000;
+/// A batch is closed when it reaches this size, so with its last job it stays below half an entry.
+inline constexpr std::size_t job_batch_bytes = std::size_t{4} << 20;
+/// How long the leader holds a poll. After a second, a client suspects that the leader has failed.
+inline constexpr std::uint32_t poll_wait_ms_max = 750;
+/// Workers of all queues, which the leader tracks: a hundred queues on a thousand processes.
+inline constexpr std::size_t queue_workers_max = 100'000;
+/// Queues in one page of a listing, and in the leader's metrics.
+inline constexpr std::size_t queues_per_page_max = 1'000;
+/// Backoffs, timeouts and retentions of jobs: a century, so that no sum of times overflows.
+inline constexpr std::uint64_t job_duration_ms_max = 100ULL * 366 * 24 * 3'600 * 1'000;
 
 // -- procedures: all writes wait while one runs ---------------------------------------------------
 /// Of a node, which tells its leader their names every second.

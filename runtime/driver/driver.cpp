@@ -258,6 +258,7 @@ effects driver::take_effects() {
     propose_housekeeping();
     process_ready();
     resume_calls();
+    dispatch_jobs();
   }
   continue_stop();
   finish_transfer();

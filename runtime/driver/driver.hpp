@@ -50,6 +50,7 @@
 #include "runtime/driver/restored/restoration.hpp"
 #include "runtime/driver/senders.hpp"
 #include "runtime/driver/stopping_node.hpp"
+#include "runtime/jobs/dispatcher.hpp"
 #include "runtime/kv/watches.hpp"
 #include "runtime/membership/founders.hpp"
 #include "runtime/procedures/catalog.hpp"
@@ -76,6 +77,10 @@ public:
   /// Time passes; called every `options::tick_ms` while the node has a log, else at least when
   /// `next_due_ms` has come. `now_ms` never falls, and is this node's own.
   void tick(std::uint64_t now_ms);
+  /// Unix time, for the due times of jobs and schedules. Set it before each tick. It may jump.
+  void set_wall_clock(std::uint64_t wall_ms) noexcept {
+    wall_ms_ = wall_ms;
+  }
   void receive(node_mail mail);
   void persisted(const storage::persisted& done);
   void chunk_read(kv::chunk_read found);
@@ -389,6 +394,16 @@ private:
   void on(const std::string& from, faulty_call& m);
   error unknown_procedure(const std::string& name) const;
 
+  // -- job queues (driver_queues.cpp) -------------------------------------------------------------
+  jobs::leader_state dispatcher_view() const;
+  void request_of_queues(request_token token, kv::store_request content, const principal& by);
+  void start_dispatcher();
+  void dispatch_jobs();
+  void update_dispatcher(log_index applied);
+  void answer_polls();
+  void refuse_polls();
+  void count_queues(std::vector<counter>& counters) const;
+
   // -- rights (driver_rights.cpp) -----------------------------------------------------------------
   void change_rights(request_token token, rights::session_change what, const principal& by);
   error refusal_to_enable() const;
@@ -469,6 +484,12 @@ private:
   // -- its procedures -----------------------------------------------------------------------------
   procedures::catalog procedures_;
   leader_reminder procedures_listed_;
+
+  // -- job queues ---------------------------------------------------------------------------------
+  std::uint64_t wall_ms_ = 0;
+  std::unique_ptr<jobs::dispatcher> dispatcher_; ///< While the node leads, from feature level 5 on.
+  /// The dispatcher's unapplied grants. A lease's time starts when its grant is applied.
+  std::vector<std::pair<log_index, kv::lease_grant>> granted_done_leases_;
 
   // -- those who watch keys -----------------------------------------------------------------------
   kv::watches watches_;

@@ -172,7 +172,8 @@ bool driver::has_more_to_do() const noexcept {
   return watches_.has_work() || has_calls_due()
          || (speaks() && replica_ != nullptr
              && (replica_->snapshot_step(now_ms_) != 0 || replica_->state.is_applying()
-                 || has_chunk_to_cut()));
+                 || has_chunk_to_cut()
+                 || (dispatcher_ != nullptr && dispatcher_->has_work(replica_->state.store()))));
 }
 
 void driver::handle(raft::ready& r) {
@@ -268,6 +269,8 @@ void driver::applied(machine::outcome& outcome) {
       granted != nullptr && granted->ttl_ms != 0 && leads())
     leadership_->leases().extend(granted->lease, granted->ttl_ms, awake_ms_);
   serve_late_keep_alives(entry.index);
+  if (dispatcher_ != nullptr && entry.entry_term == leadership_->elected_in())
+    update_dispatcher(entry.index);
   auto waiting = replica_->writes.find(entry.index);
   if (waiting == replica_->writes.end())
     return;

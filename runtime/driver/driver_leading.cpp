@@ -87,6 +87,9 @@ void driver::end_leadership(membership::leadership_lost why) {
   for (const auto& keeping : leadership_->take_kept_later())
     answer(keeping.token, kv::reply{make_error(errc::no_leader)});
   refuse_backlog();
+  refuse_polls();
+  dispatcher_.reset();
+  granted_done_leases_.clear();
   leadership_.reset();
 }
 

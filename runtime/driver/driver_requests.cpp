@@ -364,6 +364,7 @@ ops::node_status driver::status() const {
     add(out.counters, metric::kv_leases, state.store().leases().size());
     add(out.counters, metric::kv_watches, watches_.size());
   }
+  count_queues(out.counters);
   add(out.counters, metric::memory_limit_bytes, options_.memory_limit_bytes);
   const auto& counts = replica_->core.counts();
   add(out.counters, metric::elections_total, counts.elections);

@@ -174,6 +174,7 @@ void driver::follow_rights() {
     return;
   if (!mutated(mutant::watch_outlives_permission))
     watches_.end_refused([this](const kv::watch_begin& what) { return judge_watch(what); });
+  refuse_polls(); // The workers repeat their polls, which are then authorized anew.
   // So a restart without a leader enforces the change, instead of refusing all local reads.
   if (!mutated(mutant::restart_forgets_auth_change))
     replica_->core.persist_commit();

@@ -3,6 +3,7 @@
 
 #include "messages/founding.hpp"
 #include "messages/membership.hpp"
+#include "runtime/jobs/dispatcher.hpp"
 #include "runtime/kv/archive/archive.hpp"
 #include "runtime/procedures/catalog.hpp"
 #include "runtime/raft/settings.hpp"
@@ -77,6 +78,7 @@ struct options {
   /// Keys that are erased, and events that watches read, with one turn of the node: some
   /// milliseconds.
   std::size_t keys_per_turn = 10'000;
+  jobs::dispatcher_options queues;
 };
 
 } // namespace quorate::driver

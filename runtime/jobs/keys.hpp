@@ -1,16 +1,17 @@
-// Where the store has the jobs of a queue, and who works on which.
+// The keys of a queue. records.hpp has the formats of their values.
 //
-//   _quorate/1/jobs/QUEUE/SHARD/waiting/NAME  PRIORITY ATTEMPTS DUE VALUE
-//   _quorate/1/jobs/QUEUE/SHARD/timer/NAME    DUE RULE, a line's end, PRIORITY VALUE
-//   _quorate/1/jobs/QUEUE/done/NAME           what its worker has returned
-//   _quorate/1/jobs/QUEUE/failed/NAME         why, a line's end, and the job as it was
-//   _quorate/1/claims/QUEUE/SHARD/NAME        the process that works on it; hangs on its lease
-//   _quorate/1/claims/QUEUE/busy/PROCESS      shards whose jobs wait for free hands; likewise
+//   _quorate/1/jobs/QUEUE/SHARD/waiting/NAME  a job, also while it runs
+//   _quorate/1/jobs/QUEUE/SHARD/timer/NAME    a schedule
+//   _quorate/1/jobs/QUEUE/done/NAME           the result; attached to a lease that expires
+//   _quorate/1/jobs/QUEUE/failed/NAME         a dead-lettered job
+//   _quorate/1/jobs/QUEUE/details/NAME        what the formats of 0.3.0 have no field for
+//   _quorate/1/claims/QUEUE/SHARD/NAME        the worker's name; attached to the worker's lease
+//   _quorate/1/claims/QUEUE/paused            exists while the queue is paused
 //
-// Claims may be written when the data takes all its memory, and jobs may not: so a full queue is
-// worked off.
+// SHARD is a hash of NAME. Workers of 0.3.0 divide a queue by it, and ignore `details` and
+// `paused`. Keys under `claims` may be written when the store is full.
 //
-// Thread safety: functions without shared state, and values. Complexity: O(length).
+// Thread safety: values, and functions without shared state. Complexity: O(length).
 #pragma once
 
 #include "messages/txn.hpp"
@@ -23,64 +24,45 @@
 
 namespace quorate::jobs {
 
+inline constexpr std::uint32_t shards_of_queue = 64;
+
 class queue_keys {
 public:
   explicit queue_keys(std::string_view queue);
 
-  /// Jobs and timers.
-  kv::key_range all_in(std::uint32_t shard) const;
-  std::string waiting(std::uint32_t shard, std::string_view name) const;
-  std::string timer(std::uint32_t shard, std::string_view name) const;
-  kv::key_range claims_in(std::uint32_t shard) const;
-  std::string claim(std::uint32_t shard, std::string_view name) const;
-  /// Jobs and timers of all shards.
-  kv::key_range all() const;
-  kv::key_range claims() const;
-  /// Both folders of the queue, with all that is in them.
-  std::array<kv::key_range, 2> folders() const;
-  kv::key_range all_done() const;
-  kv::key_range all_failed() const;
-  kv::key_range busy() const;
-  std::string busy(std::string_view process) const;
+  std::string waiting(std::string_view name) const;
+  std::string schedule(std::string_view name) const;
+  std::string claim(std::string_view name) const;
   std::string done(std::string_view name) const;
   std::string failed(std::string_view name) const;
+  std::string details(std::string_view name) const;
+  std::string paused() const;
 
-  /// The job's name in one of these keys. None: somebody else has written it.
-  static std::optional<std::string> name_in(std::string_view key);
-  static bool is_timer(std::string_view key);
+  kv::key_range jobs_and_schedules() const;
+  kv::key_range schedules_in(std::uint32_t shard) const;
+  kv::key_range claims() const;
+  kv::key_range all_done() const;
+  kv::key_range all_failed() const;
+  /// All keys of the queue.
+  std::array<kv::key_range, 2> folders() const;
 
 private:
   std::string jobs_;
   std::string claims_;
 };
 
-/// Of every queue: where a job waits follows from its name.
-inline constexpr std::uint32_t shards_of_queue = 64;
+enum class key_kind : std::uint8_t { waiting, schedule, claim, done, failed, details, paused };
 
-/// The name of the shards among which the jobs of a queue are spread.
+struct parsed_key {
+  key_kind kind{};
+  std::string queue;
+  std::string name; ///< Empty for `paused`.
+};
+
+/// Returns nothing for a key that `queue_keys` doesn't produce.
+std::optional<parsed_key> parse_key(std::string_view key);
+
+/// The name of the shard set that the workers of 0.3.0 join.
 std::string shards_of(std::string_view queue);
-
-struct job_record {
-  std::int32_t priority = 0;  ///< The highest first.
-  std::uint32_t attempts = 0; ///< That have failed.
-  std::uint64_t due_ms = 0;   ///< Not before, in milliseconds since 1970.
-  std::string value;
-};
-
-std::string to_text(const job_record& x);
-std::optional<job_record> read_job(std::string_view text);
-
-/// Adds a job again and again.
-struct timer_record {
-  std::uint64_t due_ms = 0; ///< The next turn, in milliseconds since 1970.
-  std::string rule;         ///< As `schedule_rule` reads it.
-  std::int32_t priority = 0;
-  std::string value;
-};
-
-std::string to_text(const timer_record& x);
-std::optional<timer_record> read_timer(std::string_view text);
-/// The name of the job of one turn: `NAME@DUE`.
-std::string job_of_turn(std::string_view timer, std::uint64_t due_ms);
 
 } // namespace quorate::jobs

@@ -1,34 +1,21 @@
-// A process's part in a queue: it claims jobs of the shards that it holds, has them done, and
-// records what came of them.
+// A process's worker for one queue: polls the leader for as many jobs as it has free slots, starts
+// them, and reports their results with the next poll.
 //
-//   waiting -> claimed -> (its user works) -> done, or failed, or waiting again
+// The worker knows only its own jobs. Its claims are attached to the process's lease, so the jobs
+// of a dead process become ready again. One poll is always open, also while no slot is free,
+// because its reply tells the worker of cancellations.
 //
-// A claim is a key on the process's lease, so it goes with the process, and the job waits again.
-// What is recorded needs the claim that it was done under: so each job is done once, as far as
-// records tell, though its work may have been begun twice. Every step follows from what the store
-// has, never from an answer alone: one that is lost changes nothing but the time.
-//
-// Whoever has jobs and no free hands says so, and processes without jobs claim some of them, too.
-//
-// Thread safety: none; one owner. Complexity: O(log jobs) an event.
+// Thread safety: none. Complexity: O(log running jobs) per job.
 #pragma once
 
 #include "quorate/result.hpp"
-#include "quorate/types.hpp"
-#include "runtime/base/random.hpp"
-#include "runtime/client/range_copies.hpp"
-#include "runtime/jobs/keys.hpp"
-#include "runtime/jobs/schedule_rule.hpp"
-#include "runtime/work/keys.hpp"
-#include "runtime/work/request.hpp"
+#include "runtime/jobs/fallback_poller.hpp"
 
-#include <cstddef>
-#include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -37,202 +24,130 @@ namespace quorate::jobs {
 struct worker_options {
   std::string queue;
   std::string process;
-  std::size_t at_a_time = 1;
-  std::uint32_t attempts_max = 10; ///< Then the job is put aside.
-  std::uint64_t first_pause_ms = 1'000;
-  std::uint64_t longest_pause_ms = 600'000;
-  std::uint64_t kept_ms = 600'000;        ///< How long the names of jobs that were done are known.
-  zone_source zones;                      ///< For schedules.
-  std::uint32_t shards = shards_of_queue; ///< The simulator has fewer.
+  std::size_t concurrency = 1;
+  kv::retry_policy policy;
+  std::uint64_t timeout_ms = 0; ///< For jobs without a timeout of their own; zero: none.
+  std::uint32_t wait_ms = 750;  ///< Of a poll; must be shorter than the client's deadline.
+  /// Polls of an earlier worker with the same queue and lease had lower sequence numbers.
+  std::uint64_t first_sequence = 1;
+  /// For `fallback_poller`.
+  zone_source zones;
+  std::uint64_t done_retention_ms = 600'000;
 };
 
-/// Names a job's work under one claim.
-using work_id = strong<struct work_id_tag, std::uint64_t>;
+/// Identifies a started attempt within its worker.
+using attempt_id = strong<struct job_attempt_tag, std::uint64_t>;
+
+/// Converts a handler's return value. A result above the limit becomes a failure.
+kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned);
+
+/// Whether the cluster will never accept a request that it has refused with this code.
+bool refuses_content(errc code) noexcept;
 
 class queue_worker {
 public:
-  queue_worker(worker_options how, base::random rng);
-
-  // -- its process --------------------------------------------------------------------------------
-
-  /// None: the process has lost its lease, and all claims with it.
-  void on_lease(lease_id lease, std::uint64_t now_ms);
-  /// From now on it claims jobs of that shard. `token`: since when the process holds it.
-  void begin(std::uint32_t shard, revision token);
-  /// Jobs that it has claimed stay its own.
-  void end(std::uint32_t shard);
-  /// It claims nothing more.
-  void drain() noexcept {
-    drains_ = true;
-  }
-  /// Everything that it has claimed is recorded.
-  bool is_drained() const noexcept {
-    return drains_ && working_.empty() && results_.empty() && unclear_.empty() && !exchange_;
-  }
-
-  // -- its user -----------------------------------------------------------------------------------
-
-  /// What its worker has made of a job: an error, or what is to be recorded.
-  void finished(work_id which, result<std::string> outcome);
-
-  // -- the cluster --------------------------------------------------------------------------------
-
   using request_id = strong<struct job_request_tag, std::uint64_t>;
-  void answered(request_id which, work::answer what, std::uint64_t now_ms);
-  void on_news(kv::watch_id which, client_side::watch_news what);
+
+  queue_worker(worker_options options, base::random rng);
+
+  // -- events -------------------------------------------------------------------------------------
+
+  /// The process's lease. Zero: the process has lost its lease, and all claims with it.
+  void set_lease(lease_id lease);
+  /// Takes no more jobs.
+  void drain() noexcept {
+    is_draining_ = true;
+  }
+  /// The handler has returned. Called once for each started attempt, also for a lost attempt.
+  void finished(attempt_id id, result<std::string> returned);
+  void answered(request_id id, work::answer answer, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
 
   struct started_job {
-    work_id id{};
-    revision token{}; ///< Since when it is claimed: later claims of the same job are higher.
-    std::string name;
-    std::string value;
-    std::uint32_t attempts = 0; ///< Before this one.
-    std::string claim;          ///< The key.
+    attempt_id id{};
+    kv::assigned_job job; ///< With the effective timeout.
   };
   struct effects {
     std::vector<std::pair<request_id, work::request>> requests;
-    std::vector<kv::watch_begin> begun;
-    std::vector<kv::watch_id> ended;
     std::vector<started_job> started;
-    std::vector<work_id> lost; ///< Somebody else may do them now, or nobody is to.
+    std::vector<attempt_id> lost; ///< Cancelled, timed out, or gone with the lease.
+    std::vector<error> problems;  ///< For the operator. A lasting problem is reported once.
   };
-  /// `wall_ms`: since 1970, by this machine's clock, which says what is due.
   effects take_effects(std::uint64_t now_ms, std::uint64_t wall_ms);
-  /// When to call it again if nothing happens: by `now_ms`, and by `wall_ms`.
+  /// When to call `take_effects` again if no event comes.
   std::uint64_t due_ms() const;
-  std::uint64_t due_wall_ms() const;
+
+  // -- observers ----------------------------------------------------------------------------------
+
+  /// Whether the cluster has answered a poll.
+  bool has_joined() const noexcept {
+    return has_joined_;
+  }
+  /// Why the last poll failed; `none` after a success.
+  const error& failure() const noexcept {
+    return pace_.failure();
+  }
+  std::size_t free_slots() const noexcept;
+  /// No handler is running, and the worker has no claim left.
+  bool is_drained() const noexcept;
 
 private:
-  enum class copied { jobs, claims, busy };
-  using copy_name = std::pair<std::uint32_t, copied>;
+  struct attempt {
+    kv::job_claim claim;
+    std::uint64_t timeout_ms = 0;
+    std::uint64_t deadline_ms = 0;
+  };
+  struct pending_result {
+    kv::attempt_result content;
+    bool is_suspect = false; ///< It was in a refused batch, so it is sent alone.
+  };
+  struct sent_poll {
+    revision received{};
+    std::uint32_t free_slots = 0;
+    bool is_draining = false;
+    std::vector<pending_result> results;
+  };
+  using attempt_map = std::map<attempt_id, attempt>;
 
-  struct job {
-    std::uint32_t shard = 0;
-    std::int32_t priority = 0;
-    std::uint64_t due_ms = 0;
-    revision created{};
-    revision modified{};
-  };
-  struct known_claim {
-    revision since{};
-    lease_id by{};
-  };
-  struct timer {
-    std::uint32_t shard = 0;
-    revision modified{};
-    timer_record what;
-    std::optional<schedule_rule> rule; ///< None: nobody here understands it.
-    bool takes_all = false;            ///< Turns that were missed, and not only the last.
-  };
-  struct turn {
-    std::string of;
-    timer_record next;
-  };
-  /// The first one of all is the next.
-  using place = std::tuple<std::int64_t, revision, std::string>;
+  attempt take_attempt(attempt_map::iterator running);
+  void lose(attempt_map::iterator running);
+  void expire_attempts(std::uint64_t now_ms);
+  bool wants_poll() const;
+  void send_poll(std::uint64_t now_ms, std::uint64_t wall_ms);
+  void follow(request_id id, fallback_poller::step step, std::uint64_t now_ms);
+  void on_poll_end(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms);
+  void on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms);
+  void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
+  void replace_refused(std::vector<pending_result>& results, const error& reason);
+  void compare_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed);
+  void start(kv::assigned_job job, std::uint64_t now_ms);
+  void release(kv::job_claim claim);
 
-  struct claimed_job {
-    revision token{};
-    std::string name;
-    std::uint32_t shard = 0;
-    job_record what;
-    bool is_lost = false;
-  };
-  struct result_of_job {
-    claimed_job of;
-    result<std::string> outcome;
-  };
-  /// A transaction that is under way.
-  struct exchange {
-    std::vector<result_of_job> recorded;
-    std::vector<std::string> released;
-    std::vector<turn> turns;
-    std::vector<std::pair<std::string, job>> claimed;
-    std::optional<std::string> said_busy;
-    lease_id by{};
-  };
-  /// Names of finished jobs hang on a lease that nobody keeps alive, so nobody has to erase them.
-  struct markers {
-    lease_id lease{};
-    std::size_t count = 0;
-    std::uint64_t until_ms = 0; ///< Afterwards there is another one.
-  };
-
-  void on_change(copy_name of, const client_side::range_copies<copy_name>::changes& news);
-  void on_waiting(std::uint32_t shard, const std::string& name,
-                  const std::optional<kv::record>& now);
-  void on_timer(std::uint32_t shard, const std::string& name, const std::optional<kv::record>& now);
-  void on_busy();
-  void take_out(const std::string& name);
-  void forget(const std::string& key);
-  void sort_in(const std::string& name);
-  void give_up(const std::string& name);
-  void settle(std::uint32_t shard);
-  void wake_delayed(std::uint64_t wall_ms);
-  std::optional<kv::txn> next_exchange(std::uint64_t wall_ms);
-  bool wants_markers(std::uint64_t now_ms) const;
-  kv::txn_block record_of(const result_of_job& x, std::uint64_t wall_ms);
-  kv::txn_block claim_of(const std::string& name, const job& x) const;
-  void add_turn(const std::string& name, const timer& x, std::uint64_t wall_ms, exchange& asked,
-                kv::txn& to);
-  std::string busy_shards(std::uint64_t wall_ms);
-  void visit_shards();
-  std::size_t free_hands() const noexcept {
-    return how_.at_a_time - std::min(how_.at_a_time, working_.size());
-  }
-  void on_exchanged(exchange asked, const kv::change_result& done);
-  void on_claimed(const std::string& name, const job& x, const kv::block_done& done, revision at);
-  void start(const std::string& name, const job& x, revision token);
-  bool works_on(const std::string& name, revision token) const;
-  void lose(work_id which, claimed_job& x);
-  request_id next_id() {
-    return request_id{++last_id_};
-  }
-
-  const worker_options how_;
-  const queue_keys keys_;
-  const work::shard_keys shards_;
-  base::random rng_;
+  const worker_options options_;
   lease_id lease_{};
-  bool drains_ = false;
-  std::map<std::uint32_t, revision> held_;
-  client_side::range_copies<copy_name> copies_;
-  work::request_pace reads_;
-  std::map<request_id, copy_name> reading_;
+  revision received_{};
+  std::uint64_t next_sequence_;
+  std::uint64_t last_attempt_ = 0;
+  bool has_joined_ = false;
+  bool is_draining_ = false;
+  bool is_drain_confirmed_ = false; ///< The leader assigns no more jobs to this worker.
 
-  std::map<std::string, job> jobs_;           ///< Of held shards.
-  std::map<std::string, known_claim> claims_; ///< Likewise, of whomever.
-  std::set<std::string> own_;                 ///< Jobs that this process claims, does or records.
-  /// What it has recorded and the copies don't show yet, by shard.
-  std::map<std::uint32_t, std::set<std::pair<revision, std::string>>> settling_;
-  std::set<place> ready_;
-  std::set<std::pair<std::uint64_t, std::string>> delayed_;
-
-  std::map<std::string, timer> timers_;
-  std::set<std::pair<std::uint64_t, std::string>> turns_; ///< By their time.
-
-  std::set<std::uint32_t> visited_; ///< Shards of others that have no free hands.
-  std::set<std::uint32_t> offered_; ///< Those that there are.
-  std::string said_busy_;           ///< As the store has it.
-  std::uint64_t full_since_ms_ = 0; ///< Jobs wait here, and nobody is free; 0: that isn't so.
-
-  std::map<work_id, claimed_job> working_; ///< Until its user is done with them.
-  std::vector<result_of_job> results_;
-  /// Jobs that it may have claimed: whether it has, it wasn't told. With their shard.
-  std::map<std::string, std::uint32_t> unclear_;
+  attempt_map running_;      ///< Attempts whose claim the worker holds.
+  std::size_t handlers_ = 0; ///< Handlers that haven't returned, including lost attempts.
+  std::set<std::pair<std::uint64_t, attempt_id>> deadlines_;
+  std::deque<pending_result> results_;
+  std::map<request_id, sent_poll> polls_; ///< The last poll supersedes the others.
   work::request_pace pace_;
-  std::optional<std::pair<request_id, exchange>> exchange_;
-  markers markers_;
-  std::optional<request_id> grant_;
-  std::vector<started_job> started_;
-  std::uint64_t started_ms_ = 0; ///< When the last ones were.
-  /// Jobs have just begun. Many end at once, and are recorded together with those that did before.
-  bool may_end_soon_ = false;
-  std::vector<work_id> lost_;
-  std::uint64_t wall_ms_ = 0; ///< As it was last told.
-  std::uint64_t last_id_ = 0;
+  std::uint64_t gather_until_ms_ = 0; ///< No poll is sent before then, unless all jobs finish.
+
+  fallback_poller fallback_;
+  std::optional<request_id> fallback_poll_;
+  std::uint64_t fallback_until_ms_ = 0; ///< Then the worker tries the leader's dispatcher again.
+  std::uint64_t idle_until_ms_ = 0;     ///< The fallback can't wait for jobs, so it pauses.
+
+  std::string reported_problem_;
+  effects effects_;
 };
 
 } // namespace quorate::jobs

@@ -68,6 +68,8 @@ constexpr std::uint16_t third_format = 3;
 constexpr char format_with_principal = 4;
 /// Of a procedure's entry with `replaces_answer`, which 0.3.0 doesn't know.
 constexpr std::uint16_t replacing_format = 5;
+/// Of the job dispatcher's entries, which 0.3.0 doesn't know either.
+constexpr std::uint16_t dispatch_format = 6;
 
 /// Where `Content` stands in a variant: so it is written.
 template <class Content, class Variant, std::uint8_t At = 0>
@@ -88,6 +90,8 @@ constexpr auto put_step_index = index_in<put_step, txn_step>();
 std::uint16_t format_for(const command& x) {
   if (x.content.index() <= session_write_index)
     return command{}.format;
+  if (std::holds_alternative<dispatch>(x.content))
+    return dispatch_format;
   return x.content.index() < session_procedure_index ? second_format : third_format;
 }
 
@@ -142,6 +146,10 @@ shared_bytes make_rights_entry(rights::session_change what) {
 
 shared_bytes make_archiving(archiving what) {
   return base::encode(command{third_format, what});
+}
+
+shared_bytes make_dispatch(dispatch changes) {
+  return base::encode(command{dispatch_format, std::move(changes)});
 }
 
 shared_bytes with_principal(const principal& who, const shared_bytes& command) {

@@ -36,6 +36,9 @@ shared_bytes make_procedure_entry(session_procedure what);
 shared_bytes make_rights_entry(rights::session_change what);
 shared_bytes make_archiving(archiving what);
 
+/// Needs feature level 5.
+shared_bytes make_dispatch(dispatch changes);
+
 /// The same command with the principal in front, so that it is judged again when it is applied.
 /// What follows reads it as the command itself.
 shared_bytes with_principal(const principal& who, const shared_bytes& command);

@@ -14,6 +14,9 @@ inline constexpr std::string_view own_keys = "_quorate/1/";
 /// What users put into queues, which is data like any other.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
 
+/// Who runs which job, and which queues are paused.
+inline constexpr std::string_view claim_keys = "_quorate/1/claims/";
+
 /// The presence entries: one key for each process that takes part in sharding or queues.
 inline constexpr std::string_view process_keys = "_quorate/1/process/";
 

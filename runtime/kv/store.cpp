@@ -132,9 +132,11 @@ void store::unset(key_map::iterator found) {
 
 /// A place for a key that has no value.
 key_map::iterator store::bring(std::string&& key) {
-  auto known = gone_.extract(key);
-  const auto out = known ? live_.insert(std::move(known)).position
-                         : live_.try_emplace(std::move(key)).first;
+  const auto known = gone_index_.find_in(gone_, key);
+  if (known != gone_.end())
+    gone_index_.erase(known);
+  const auto out = known != gone_.end() ? live_.insert(gone_.extract(known)).position
+                                        : live_.try_emplace(std::move(key)).first;
   index_.insert(out);
   bytes_ += out->first.size();
   return out;
@@ -144,8 +146,8 @@ void store::take_away(key_map::iterator found) {
   change_content(*found, {});
   bytes_ -= found->first.size();
   index_.erase(found);
-  if (records())
-    gone_.insert(gone_.end(), live_.extract(found)); // A range goes in the order of its keys.
+  if (records()) // A range goes in the order of its keys.
+    gone_index_.insert(gone_.insert(gone_.end(), live_.extract(found)));
   else
     live_.erase(found);
 }

@@ -75,6 +75,7 @@ public:
   change_result execute(change what, std::size_t erased_at_once = 0);
   void execute(const housekeeping& what);
   void execute(const archiving& what);
+  void execute(dispatch changes);
 
   /// An erasure is begun. Until it is done nothing else is executed, and no key is read; events up
   /// to `current` and an image that is under way are right.
@@ -157,6 +158,20 @@ public:
   const keyed* find_keyed(const std::string& key) const;
   /// The first key with a value from there on; null: there is none. O(log n).
   const keyed* first_from(std::string_view key) const;
+
+  /// Calls `visit(keyed)` for the keys from `from` on, in order, until it returns false. O(log n +
+  /// visited keys).
+  template <class Visitor>
+  void visit_from(std::string_view from, Visitor visit) const {
+    for (auto next = live_.lower_bound(from); next != live_.end() && visit(*next); ++next) {
+      // nop
+    }
+  }
+  /// The key's present content; null: the key has no value. O(size of the key).
+  const content* find_content(std::string_view key) const {
+    const auto found = index_.find_in(live_, key);
+    return found != live_.end() ? &found->second.now : nullptr;
+  }
 
   /// These keys are read or written next: all are fetched from memory at once, and not one after
   /// another. Changes nothing. O(keys).
@@ -324,6 +339,7 @@ private:
   key_map live_;
   key_map gone_;                       ///< Keys without a value, as long as an event tells of them.
   key_index<key_map::iterator> index_; ///< Of `live_`.
+  key_index<key_map::iterator> gone_index_;
   revision current_{};
   std::size_t bytes_ = 0; ///< Of all keys and values.
   std::uint64_t sum_ = 0; ///< Of all `content::hash`, modulo 2^64.

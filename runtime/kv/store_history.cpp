@@ -116,8 +116,11 @@ bool store::tidy(std::size_t steps) {
       history_.expect(history_.first(), std::min(steps - i, freed_at_once), 1);
     const auto number = history_.first();
     const auto& oldest = history_.at(number);
-    if (oldest.erased && oldest.key->second.newest == number) // Nothing else tells of the key.
-      gone_.erase(gone_.find(oldest.key->first));
+    if (oldest.erased && oldest.key->second.newest == number) { // Nothing else tells of the key.
+      const auto forgotten = gone_index_.find_in(gone_, oldest.key->first);
+      gone_index_.erase(forgotten);
+      gone_.erase(forgotten);
+    }
     history_.drop_first();
   }
   return history_.first() < until;
@@ -178,6 +181,14 @@ void store::execute(const housekeeping& what) {
       end_lease(id);
   if (what.compact_to > compacted_ && what.compact_to <= current_)
     compact(what.compact_to);
+}
+
+/// The dispatcher reads the effects from the store, so no result is returned.
+void store::execute(dispatch changes) {
+  if (changes.done_lease.lease)
+    execute(change{changes.done_lease});
+  for (auto& transaction : changes.transactions)
+    execute(change{std::move(transaction)});
 }
 
 change_result store::execute(change what, std::size_t erased_at_once) {

@@ -319,7 +319,9 @@ bool store::load_events(base::decoder& in) {
       return in.fail("an event doesn't fit those before it");
     newest = at;
     const auto found = find(key);
-    auto& place = found != live_.end() ? *found : *gone_.try_emplace(std::move(key)).first;
+    if (found == live_.end() && gone_.count(key) == 0)
+      gone_index_.insert(gone_.try_emplace(key).first);
+    auto& place = found != live_.end() ? *found : *gone_.find(key);
     const auto last = place.second.newest;
     const bool fits = last == 0                  ? before.modified < events_from_
                       : history_.at(last).erased ? !before

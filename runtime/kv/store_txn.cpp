@@ -175,6 +175,10 @@ result<void> txn_run::check_leases() const {
 result<void> txn_run::check(const erase_step& step) {
   if (erased_at_once_ != 0)
     return {};
+  if (is_one_key(step.keys) && !step.previous) { // The key's neighbour is rarely in the cache.
+    erased_ += find(step.keys.from) != nullptr ? 1 : 0;
+    return {};
+  }
   for (auto [next, end] = part_of(on_.live_, on_.index_, step.keys);
        next != end && erased_ <= limits::keys_per_change_max; ++next) {
     ++erased_;
@@ -259,6 +263,13 @@ step_done txn_run::take(const put_step& step, store* to) const {
 step_done txn_run::take(const erase_step& step, store* to) {
   QUORATE_CHECK(to != nullptr, "from", step.keys.from);
   erase_done out;
+  if (is_one_key(step.keys) && !step.previous) {
+    if (const auto found = to->find(step.keys.from); found != to->live_.end()) {
+      to->unset(found);
+      out.count = 1;
+    }
+    return out;
+  }
   for (auto [next, end] = part_of(to->live_, to->index_, step.keys); next != end;) {
     const auto found = next++;
     if (mutated(mutant::range_erasure_leaves_one) && next == end && out.count > 0)

@@ -178,6 +178,31 @@ result<void> check(const rights::session_change& x) {
   return numbers ? check_rights_change(x.content) : numbers;
 }
 
+result<void> check(const poll_request& x) {
+  const auto invalid = [](const char* rule) { return make_error(errc::invalid_argument, rule); };
+  if (x.queue.empty() || std::max(x.queue.size(), x.worker.size()) > limits::name_bytes_max)
+    return invalid("Queue and worker names must have 1 to 255 bytes.");
+  if (!x.lease || x.free_slots > limits::jobs_at_a_time_max
+      || x.results.size() > limits::jobs_per_batch_max)
+    return invalid("A poll needs a lease, at most 10,000 free slots and at most 1,000 results.");
+  const auto& policy = x.policy;
+  if (policy.attempts_max == 0 || policy.crashes_max == 0
+      || std::max({policy.first_backoff_ms, policy.longest_backoff_ms, policy.failed_retention_ms})
+           > limits::job_duration_ms_max)
+    return invalid("A retry policy needs limits of at least 1, and times of at most 100 years.");
+  for (const auto& each : x.results) {
+    if (each.claim.name.empty() || each.claim.name.size() > limits::job_name_bytes_max)
+      return invalid("A result names no valid job.");
+    if (each.text.size() > limits::job_bytes_max)
+      return too_large(errc::value_too_large, "result", each.text.size(), limits::job_bytes_max);
+  }
+  return {};
+}
+
+result<void> check(const queue_list_request&) {
+  return {};
+}
+
 result<void> check(const rights::question& x) {
   if (x.name.size() > limits::key_bytes_max)
     return too_large(errc::key_too_large, "name", x.name.size(), limits::key_bytes_max);

@@ -207,6 +207,8 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
       *asked, log_time_ms_, [&] { return change_rights(asked->content, next.index); }, as);
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     store_.execute(*archive);
+  else if (auto* dispatched = std::get_if<kv::dispatch>(&command->content))
+    store_.execute(std::move(*dispatched));
   else
     store_.execute(std::get<kv::housekeeping>(command->content));
   return {};

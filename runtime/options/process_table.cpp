@@ -64,6 +64,15 @@ std::vector<row<process_options>> all_process_rows() {
          "The interval of progress notifications for idle watches that request them."},
         duration_between(std::chrono::milliseconds{100}, std::chrono::hours{24})),
     });
+  add_group(
+    out, "Job queues",
+    {
+      option<&process_options::queue_http>(
+        {"queue-http", "queue_http",
+         "The listen address for producers and workers that use HTTP and JSON (docs/queues-http.md), "
+         "with the node's TLS and auth; off: disabled."},
+        address(text_form::listen_or_off)),
+    });
   return out;
 }
 

@@ -27,6 +27,17 @@ footprint writes_of_change(const kv::change& what) {
   return {};
 }
 
+footprint writes_of_dispatch(const kv::dispatch& changes) {
+  footprint out;
+  for (const auto& transaction : changes.transactions) { // These write single keys only.
+    auto keys = writes_of(transaction).keys;
+    std::move(keys.begin(), keys.end(), std::back_inserter(out.keys));
+  }
+  if (changes.done_lease.lease)
+    out.leases.push_back(changes.done_lease.lease);
+  return out;
+}
+
 } // namespace
 
 void footprint::add(const kv::key_range& more) {
@@ -66,6 +77,8 @@ footprint writes_of(const shared_bytes& command) {
     return writes_of_change(change->content);
   if (const auto* call = std::get_if<kv::session_procedure>(&read->content))
     return writes_of(call->writes);
+  if (const auto* dispatched = std::get_if<kv::dispatch>(&read->content))
+    return writes_of_dispatch(*dispatched);
   if (auto* upkeep = std::get_if<kv::housekeeping>(&read->content))
     return {{}, {}, std::move(upkeep->lease_ends)};
   return {};

@@ -8,17 +8,8 @@
 
 namespace quorate::rights {
 
-namespace {
-
-const kv::content* find_entry(const kv::store& store, const std::string& key) {
-  const auto* found = store.first_from(key);
-  return found != nullptr && found->first == key ? &found->second.now : nullptr;
-}
-
-} // namespace
-
 bool process_owners::is_vacant(const kv::store& store, const std::string& key) {
-  const auto* entry = find_entry(store, key);
+  const auto* entry = store.find_content(key);
   return entry == nullptr || !entry->lease;
 }
 
@@ -42,13 +33,13 @@ void process_owners::record(const kv::store& store, const std::string& key,
   constexpr std::size_t cleanup_interval = 64;
   if (owners_.size() % cleanup_interval == cleanup_interval - 1)
     remove_deleted(store);
-  set(key, {user, find_entry(store, key)->created});
+  set(key, {user, store.find_content(key)->created});
 }
 
 bool process_owners::is_owner(const kv::store& store, const std::string& key,
                               const std::string& user) const {
   const auto known = owners_.find(key);
-  const auto* entry = find_entry(store, key);
+  const auto* entry = store.find_content(key);
   return known != owners_.end() && entry != nullptr && known->second.user == user
          && known->second.created == entry->created;
 }

@@ -5,6 +5,7 @@
 
 #include <quorate/client.hpp>
 #include <quorate/membership_client.hpp>
+#include <quorate/queue.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -22,7 +23,8 @@ struct cluster_overview {
   health_report health;
   std::map<node_id, explanation> explanations; ///< Why each node has its state.
   std::vector<shard_summary> shards;           ///< Of work that processes share.
-  std::uint64_t read_us = 0;                   ///< How long a linearizable read took.
+  std::vector<queue_info> queues;
+  std::uint64_t read_us = 0; ///< How long a linearizable read took.
 };
 
 /// Blocks for the clients' deadline at most. Each call makes all members write an empty entry to

@@ -19,6 +19,8 @@ constexpr std::size_t steps_shown = 2;
 /// Of work that processes share. `quorate shards` has all of it.
 constexpr std::size_t sets_shown = 16;
 constexpr std::size_t processes_shown = 64;
+/// `quorate queue ls` shows all queues.
+constexpr std::size_t queues_shown = 64;
 
 json guards_json(const std::vector<guard_report>& guards) {
   auto out = json::array();
@@ -153,6 +155,23 @@ json shards_json(const std::vector<shard_summary>& all) {
   return out;
 }
 
+json queues_json(const std::vector<queue_info>& all) {
+  auto out = json::array();
+  for (const auto& each : all)
+    if (out.size() < queues_shown)
+      out.push_back({{"name", each.name},
+                     {"ready", each.ready},
+                     {"delayed", each.delayed},
+                     {"running", each.running},
+                     {"failed", each.failed},
+                     {"schedules", each.schedules},
+                     {"workers", each.workers},
+                     {"oldest_ready_ms", each.oldest_ready.count()},
+                     {"paused", each.paused},
+                     {"problem", each.problem}});
+  return out;
+}
+
 std::string trouble_of(const live_facts& facts) {
   if (facts.node->halted.code != errc::none)
     return "This node has halted: " + facts.node->halted.message;
@@ -185,7 +204,8 @@ json live_json(const live_facts& facts) {
            {"parked", 0},
            {"waiting", 0},
            {"history", json::array()},
-           {"shards", json::array()}};
+           {"shards", json::array()},
+           {"queues", json::array()}};
   if (facts.cluster == nullptr)
     return out;
   out["cluster"] = cluster_json(facts);
@@ -195,6 +215,7 @@ json live_json(const live_facts& facts) {
   out["waiting"] = waiting;
   out["history"] = history_json(*facts.cluster);
   out["shards"] = shards_json(facts.cluster->shards);
+  out["queues"] = queues_json(facts.cluster->queues);
   return out;
 }
 

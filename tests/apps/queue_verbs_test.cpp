@@ -1,6 +1,7 @@
 // `queue …` and `schedule …`.
 #include "quorate/queue.hpp"
 #include "apps/quorate/verbs/job_command.hpp"
+#include "apps/quorate/verbs/queue_arguments.hpp"
 #include "apps/quorate/verbs/queue_text.hpp"
 #include "tests/apps/command_cluster.hpp"
 
@@ -38,9 +39,9 @@ TEST(a_jobs_command, hands_on_what_it_prints_byte_by_byte) {
   EXPECT_EQ(run_shell("exec >&- 2>&-; sleep 0.2").value(), "");
 }
 
-TEST(a_jobs_command, that_fails_says_why_in_one_line) {
+TEST(a_jobs_command, that_fails_gives_a_summary_and_its_standard_error) {
   EXPECT_EQ(reason_of("echo 'no route' >&2; echo 'to  host' >&2; exit 3"),
-            "it exited with code 3: no route to host");
+            "it exited with code 3: no route to host\nno route\nto  host\n");
   EXPECT_EQ(reason_of("exit 4"), "it exited with code 4");
   EXPECT_EQ(reason_of("kill -9 $$"), "it exited with code 137");
   EXPECT_THAT(
@@ -67,6 +68,30 @@ TEST(a_jobs_command, ends_with_all_that_it_has_started_when_it_must) {
     {{"sh", "-c", "sh -c 'sleep 60; true'; true"}, {}, {}, [&] { return ++looks < 3; }, {}});
   EXPECT_FALSE(done);
   EXPECT_LT(std::chrono::steady_clock::now() - begun, 9s) << "the last of them had to be killed";
+}
+
+TEST(a_jobs_command, includes_the_output_that_its_children_write_shortly_after_it) {
+  EXPECT_EQ(run_shell("(sleep 0.2; echo late) &").value(), "late\n");
+}
+
+TEST(a_jobs_command, that_is_interrupted_has_failed_even_if_it_exits_with_0) {
+  std::atomic<bool> is_ready{false};
+  const auto done = run_job_command({{"sh", "-c", "trap 'exit 0' TERM; echo >&2; sleep 60 & wait"},
+                                     {},
+                                     {},
+                                     [&] { return !is_ready; },
+                                     [&](std::string_view) { is_ready = true; }});
+  EXPECT_EQ(done.error().message, "it was interrupted");
+}
+
+TEST(times, are_rfc_3339_with_an_offset_or_unix_seconds) {
+  const std::chrono::system_clock::time_point expected{1'801'375'200s};
+  for (const auto* typed : {"2027-01-31T06:00:00Z", "2027-01-31T07:00:00+01:00",
+                            "2027-01-31 06:00:00 UTC", "2027-01-31T05:59:59.5Z", "@1801375200"})
+    EXPECT_EQ(parse_time(typed).value(), expected) << typed;
+  for (const auto* wrong : {"", "@", "tomorrow", "2027-01-31", "2027-01-31T06:00:00",
+                            "2027-02-30T06:00:00Z", "9999-01-01T00:00:00Z", "@1801375200000"})
+    EXPECT_FALSE(parse_time(wrong)) << wrong;
 }
 
 TEST(last_words, are_the_end_of_a_long_text_in_one_line) {
@@ -153,6 +178,48 @@ TEST(queue_work, ends_the_command_of_a_job_that_is_cancelled) {
   EXPECT_EQ(quorate.run({"queue", "clear", "mails", "waiting"}).out, "0 jobs removed.\n");
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "long"}).code, exit_ok);
   EXPECT_EQ(working.get().out, "lost long\n");
+}
+
+TEST(queue_work, refuses_a_missing_command_before_it_takes_a_job) {
+  command_cluster quorate{1};
+  ASSERT_EQ(quorate.run({"queue", "add", "mails", "job", "x"}).code, exit_ok);
+  for (const auto* command : {"./no-such-command", "no-such-command", "/"})
+    EXPECT_THAT(quorate.run({"queue", "work", "mails", command}).err,
+                HasSubstr("can't be started"));
+  EXPECT_EQ(quorate.run({"queue", "ls", "mails", "--json"}).object()["jobs"][0]["attempts"], 0);
+}
+
+TEST(queue_work, fails_a_job_by_its_timeout_or_permanently_by_its_exit_code) {
+  command_cluster quorate{1};
+  ASSERT_EQ(quorate.run({"queue", "add", "slow", "job", "x", "--job-timeout", "200ms"}).code,
+            exit_ok);
+  EXPECT_EQ(quorate.run({"queue", "work", "slow", "--once", "--attempts", "1", "sleep", "60"}).out,
+            "failed job: it timed out after 200ms\n");
+  ASSERT_EQ(quorate.run({"kv", "txn"}, "\nput order 1\nenqueue bad job x\n").code, exit_ok);
+  const auto worked = quorate.run(
+    {"queue", "work", "bad", "--once", "--permanent-exit-code", "65", "--", "sh", "-c", "exit 65"});
+  EXPECT_EQ(worked.code, exit_failed) << worked;
+  const auto failed = quorate.run({"queue", "ls", "bad", "failed", "--json"}).object()["jobs"][0];
+  EXPECT_EQ(failed["attempts"], 1);
+  EXPECT_GT(failed["failed_ms"], 0);
+  EXPECT_EQ(quorate.run({"queue", "retry", "bad", "--all", "--json"}).object()["count"], 1);
+}
+
+TEST(queue_verbs, list_pause_and_resume_queues) {
+  command_cluster quorate{1};
+  ASSERT_EQ(quorate.run({"queue", "add", "mails", "job", "x", "--at", "2200-01-01T00:00:00Z"}).code,
+            exit_ok);
+  EXPECT_EQ(quorate.run({"queue", "pause", "mails", "--json"}).code, exit_ok);
+  EXPECT_THAT(quorate.run({"queue", "pause", "mails"}).err, HasSubstr("'mails' is already paused"));
+  EXPECT_THAT(quorate.run({"queue", "ls"}).out, HasSubstr("mails  paused  0      -       1"));
+  EXPECT_EQ(quorate.run({"queue", "resume", "mails"}).out, "resumed.\n");
+  EXPECT_EQ(quorate.run({"queue", "ls", "--json"}).object()["queues"][0]["paused"], false);
+}
+
+TEST(help, never_runs_the_subcommand) {
+  command_cluster quorate{1};
+  EXPECT_THAT(quorate.run({"help", "kv", "put", "--", "key"}).out, HasSubstr("quorate kv put"));
+  EXPECT_NE(quorate.run({"kv", "get", "key"}).code, exit_ok);
 }
 
 TEST(schedule_verbs, add_show_and_remove_schedules) {

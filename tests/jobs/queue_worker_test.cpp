@@ -1,158 +1,141 @@
-// Queues of several processes on one store: no job is lost, and none is recorded twice, whatever
-// befalls those who do them.
+// The worker against a dispatcher, and against a store that has none, as below feature level 5.
 #include "runtime/jobs/queue_worker.hpp"
 
-#include "runtime/kv/key_ranges.hpp"
-#include "runtime/work/shard_of.hpp"
-#include "tests/base/seeds.hpp"
-#include "tests/work/world.hpp"
+#include "runtime/kv/validation.hpp"
+#include "tests/jobs/fake_leader.hpp"
 
 #include <gtest/gtest.h>
-
-#include <cstddef>
-#include <string>
 
 namespace quorate::jobs {
 namespace {
 
-work::world_options three_at_a_time() {
-  work::world_options out;
-  out.shards = shards_of_queue;
-  out.jobs_at_a_time = 3;
-  out.value_of_jobs = "x";
-  return out;
-}
-
-class a_queue : public ::testing::TestWithParam<std::uint64_t> {
+/// The parameter says whether the cluster has a dispatcher.
+class a_worker : public ::testing::TestWithParam<bool> {
 protected:
-  void add(work::world& to, const std::string& name, job_record what = {0, 0, 0, "x"}) {
-    const auto shard = work::shard_of(name, shards_of_queue);
-    to.store().apply(kv::put{keys_.waiting(shard, name), to_text(what), {}});
-    names_.push_back(name);
+  a_worker() {
+    worker_options options;
+    options.queue = "jobs";
+    options.process = "w";
+    options.concurrency = 3;
+    options.policy.attempts_max = 1;
+    worker.emplace(options, base::random{1});
+    worker->set_lease(lease);
   }
 
-  bool are_all_done(const work::world& in) const {
-    for (const auto& name : names_)
-      if (!const_cast<work::world&>(in).store().get(keys_.done(name)).value)
-        return false;
-    return true;
-  }
-
-  static std::uint64_t times_written(work::world& in, const std::string& key) {
-    kv::range_query what;
-    what.keys = kv::only(key);
-    const auto found = in.store().range(what);
-    return found && !found->records.empty() ? found->records.front().version : 0;
-  }
-
-  queue_keys keys_{"jobs"};
-  std::vector<std::string> names_;
-};
-
-TEST_P(a_queue, keeps_the_name_of_a_job_for_ten_minutes_after_it_was_done) {
-  work::world all{GetParam(), three_at_a_time()};
-  all.start("p1");
-  add(all, "first");
-  ASSERT_TRUE(all.run_until([&] { return are_all_done(all); }, 10'000));
-  all.run_for(50'000);
-  add(all, "later");
-  ASSERT_TRUE(all.run_until([&] { return are_all_done(all); }, 10'000));
-  const auto lease = all.store().find_keyed(keys_.done("later"))->second.now.lease;
-  ASSERT_EQ(lease, all.store().find_keyed(keys_.done("first"))->second.now.lease);
-  EXPECT_GE(all.store().leases().find(lease)->ttl_ms, 50'000U + 600'000U);
-}
-
-TEST_P(a_queue, loses_no_job_and_records_none_twice) {
-  auto how = three_at_a_time();
-  how.lost_percent = GetParam() % 4;
-  how.job_fail_percent = GetParam() % 3 * 10;
-  work::world all{GetParam(), how};
-  for (const auto* name : {"p1", "p2", "p3"})
-    all.start(name);
-  for (int i = 0; i < 200; ++i) {
-    add(all, "job" + std::to_string(i));
-    all.run_for(all.draw().between(1, 60));
-    if (!all.draw().chance(5))
-      continue;
-    const auto name = "p" + std::to_string(all.draw().between(1, 3));
-    if (!all.has(name)) {
-      all.start(name);
-    } else if (all.draw().chance(50)) {
-      all.kill(name);
-    } else if (all.draw().chance(50)) {
-      all.at(name).freeze(all.draw().between(100, 8'000));
-    } else {
-      all.at(name).cut_off(all.draw().between(100, 8'000));
+  void run_for(std::uint64_t ms) {
+    for (std::uint64_t passed = 0; passed < ms; passed += 10) {
+      auto effects = worker->take_effects(leader.now_ms, leader.wall_ms);
+      for (auto& each : effects.started)
+        started[each.job.claim.name] = each.id;
+      lost.insert(effects.lost.begin(), effects.lost.end());
+      problems.insert(problems.end(), effects.problems.begin(), effects.problems.end());
+      for (auto& [id, request] : effects.requests)
+        send(id, std::move(request));
+      leader.run_for(10);
+      for (auto& [number, reply] : std::exchange(leader.replies, {}))
+        worker->answered(polls_.at(number),
+                         reply ? work::answer{kv::store_reply{std::move(*reply)}} : reply.error(),
+                         leader.now_ms);
     }
   }
-  all.calm_down();
-  if (!all.has("p1"))
-    all.start("p1");
-  EXPECT_TRUE(all.run_until([&] { return are_all_done(all); }, 60'000)) << all.keys();
-  for (const auto& name : names_) {
-    EXPECT_EQ(times_written(all, keys_.done(name)), 1U) << name;
-    EXPECT_FALSE(all.store().get(keys_.waiting(work::shard_of(name, shards_of_queue), name)).value)
-      << name;
+
+  fake_leader leader;
+  const lease_id lease = leader.new_worker("w", 0).lease;
+  std::optional<queue_worker> worker;
+  std::map<std::string, attempt_id> started;
+  std::set<attempt_id> lost;
+  std::vector<error> problems;
+
+private:
+  void send(queue_worker::request_id id, work::request request) {
+    const auto answer = [&](work::answer with) {
+      worker->answered(id, std::move(with), leader.now_ms);
+    };
+    if (auto* change = std::get_if<kv::change>(&request.content)) {
+      EXPECT_TRUE(kv::check_change(*change));
+      return answer(kv::store_reply{leader.execute(std::move(*change))});
+    }
+    auto& read = std::get<kv::store_request>(request.content);
+    EXPECT_TRUE(kv::check_request(read));
+    if (const auto* range = std::get_if<kv::range_request>(&read))
+      return answer(kv::store_reply{kv::range_reply{leader.store.range(range->what).value(), {}}});
+    if (const auto* reads = std::get_if<kv::txn_read_request>(&read))
+      return answer(
+        kv::store_reply{kv::txn_read_reply{leader.store.read(reads->what).value(), {}}});
+    if (!GetParam())
+      return answer(make_error(errc::feature_level_too_low));
+    polls_[leader.send(std::get<kv::poll_request>(read))] = id;
   }
+
+  std::map<std::uint64_t, queue_worker::request_id> polls_;
+};
+
+TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
+  for (const auto* name : {"large", "small", "failing", "next"})
+    leader.add(name);
+  run_for(500);
+  ASSERT_EQ(started.size(), 3U);
+  worker->finished(started.at("large"), std::string(limits::job_bytes_max + 1, 'x'));
+  worker->finished(started.at("small"), std::string(limits::job_bytes_max, 'x'));
+  worker->finished(started.at("failing"), make_error(errc::invalid_argument, "no\nreally"));
+  run_for(1'000);
+  EXPECT_NE(leader.value_of(leader.keys.failed("large")).find("1 MiB"), std::string::npos);
+  EXPECT_EQ(leader.value_of(leader.keys.failed("failing")), "no\n0 1 0 x");
+  EXPECT_TRUE(leader.has(leader.keys.done("small")));
+  EXPECT_EQ(started.count("next"), 1U);
 }
 
-TEST_P(a_queue, has_a_job_for_each_turn_of_a_schedule) {
-  auto how = three_at_a_time();
-  how.lost_percent = GetParam() % 4;
-  work::world all{GetParam(), how};
-  for (const auto* name : {"p1", "p2"})
-    all.start(name);
-  const auto first = all.now_ms() + 1'000;
-  const auto key = keys_.timer(work::shard_of("tick", shards_of_queue), "tick");
-  all.store().apply(kv::put{key, to_text(timer_record{first, "all every 1s", 0, "x"}), {}});
-  for (int i = 0; i < 30; ++i) {
-    all.run_for(1'000);
-    if (!all.draw().chance(20))
-      continue;
-    const auto name = "p" + std::to_string(all.draw().between(1, 2));
-    if (all.has(name))
-      all.kill(name);
-    else
-      all.start(name);
-  }
-  all.calm_down();
-  if (!all.has("p1"))
-    all.start("p1");
-  all.run_for(20'000);
-  for (int i = 0; i < 30; ++i)
-    names_.push_back(job_of_turn("tick", first + 1'000 * static_cast<std::uint64_t>(i)));
-  EXPECT_TRUE(are_all_done(all)) << all.keys();
-  for (const auto& name : names_)
-    EXPECT_EQ(times_written(all, keys_.done(name)), 1U) << name;
+TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler_returns) {
+  leader.write(add_job(leader.keys, "slow", {0, 0, 0, "x"}, 1'000));
+  run_for(900);
+  EXPECT_TRUE(lost.empty());
+  run_for(500);
+  EXPECT_EQ(lost, std::set{started.at("slow")});
+  EXPECT_NE(leader.value_of(leader.keys.failed("slow")).find("timed out"), std::string::npos);
+  EXPECT_EQ(worker->free_slots(), 2U);
+  worker->finished(started.at("slow"), std::string{"late"});
+  run_for(500);
+  EXPECT_FALSE(leader.has(leader.keys.done("slow")));
 }
 
-TEST(a_long_job, leaves_the_others_to_whoever_is_free) {
-  auto how = three_at_a_time();
-  how.jobs_at_a_time = 1;
-  work::world all{7, how};
-  all.start("p1");
-  ASSERT_TRUE(all.run_until([&] { return all.is_settled(); }, 10'000));
-  const queue_keys keys{"jobs"};
-  const auto add = [&](const std::string& name) {
-    all.store().apply(kv::put{keys.waiting(work::shard_of(name, shards_of_queue), name),
-                              to_text(job_record{0, 0, 0, "x"}),
-                              {}});
-  };
-  all.take_for(60'000); // A minute for each job.
-  add("first");
-  ASSERT_TRUE(all.run_until([&] { return all.job_runs().count("first") != 0; }, 1'000));
-  all.take_for(1);
-  add("second");
-  all.run_for(300);
-  EXPECT_EQ(all.job_runs().count("second"), 0U);
-  work::process& free = all.start("p2", 0); // It holds no shard.
-  static_cast<void>(free);
-  EXPECT_TRUE(all.run_until([&] { return all.job_runs().count("second") != 0; }, 2'000))
-    << all.keys();
+TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
+  leader.add("job");
+  run_for(500);
+  worker->drain();
+  leader.add("later");
+  run_for(500);
+  leader.write({{}, {erase(leader.keys.claim("job")), erase(leader.keys.waiting("job"))}, {}});
+  run_for(500);
+  EXPECT_EQ(lost, std::set{started.at("job")});
+  EXPECT_FALSE(worker->is_drained());
+  worker->finished(started.at("job"), std::string{});
+  run_for(1'000);
+  EXPECT_TRUE(worker->is_drained());
+  EXPECT_EQ(started.count("later"), 0U);
+  EXPECT_FALSE(leader.has(leader.keys.claim("later")));
 }
 
-INSTANTIATE_TEST_SUITE_P(with_faults, a_queue,
-                         ::testing::Range<std::uint64_t>(1, 1 + base::scaled(399)));
+TEST_P(a_worker, releases_a_claim_whose_job_was_deleted) {
+  leader.write({{}, {put(leader.keys.claim("orphan"), std::string{"w"}, lease)}, {}});
+  run_for(2'000);
+  EXPECT_FALSE(leader.has(leader.keys.claim("orphan")));
+}
+
+TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
+  for (const auto& [name, rule] :
+       {std::pair{"tick", "every 1h"}, {"berlin", "cron * * * * * Europe/Berlin"}})
+    leader.write({{},
+                  {put(leader.keys.schedule(name),
+                       to_text(schedule_record{leader.wall_ms, rule, false, false, 0, "x"}))},
+                  {}});
+  const auto name = occurrence_name("tick", leader.wall_ms);
+  run_for(3'000);
+  EXPECT_EQ(started.count(name), 1U);
+  ASSERT_EQ(problems.size(), 1U);
+  EXPECT_NE(problems[0].message.find("Europe/Berlin"), std::string::npos);
+}
+
+INSTANTIATE_TEST_SUITE_P(with_and_without_a_dispatcher, a_worker, ::testing::Bool());
 
 } // namespace
 } // namespace quorate::jobs

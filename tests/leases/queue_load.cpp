@@ -135,7 +135,7 @@ int work(const quorate::client& store, const std::string& name, const po::variab
   std::optional<quorate::queue_workers> workers;
   if (const auto at_a_time = line["at-a-time"].as<std::size_t>(); at_a_time > 0) {
     quorate::work_options how;
-    how.attempts_max = 1'000;
+    how.attempts_max = how.crashes_max = 1'000;
     how.first_pause = 100ms;
     auto made = jobs.work(at_a_time, do_job, how);
     for (int i = 0; !made && i < 300; ++i) { // There may be no majority for a while.

@@ -10,8 +10,10 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <future>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -29,6 +31,12 @@ protected:
     options.nodes = 1;
     options.deadline = 20s;
     options.work_lease = 1s;
+    options.procedures["order"] = [](procedure_call& call) -> result<std::string> {
+      const auto added = enqueue(call, "mails", call.input(), "from a procedure");
+      if (call.input() == "refused")
+        return make_error(errc::invalid_argument);
+      return added.value() ? "added" : "exists";
+    };
     auto made = local_cluster::start(options);
     if (!made)
       throw std::runtime_error{to_string(made.error())};
@@ -99,6 +107,8 @@ TEST_F(queue_of_jobs, tries_again_what_fails_and_puts_it_aside_in_the_end) {
   EXPECT_EQ(last, 3U);
   const auto failed = mails.list(job_state::failed);
   EXPECT_EQ(failed->jobs.front().why, "not today");
+  EXPECT_EQ(failed->jobs.front().cause, "not today\n1 2 3 nor tomorrow");
+  EXPECT_NE(failed->jobs.front().failed_ms, 0U);
   EXPECT_EQ(failed->jobs.front().value, "value");
   works = true;
   EXPECT_TRUE(mails.retry("bad").value());
@@ -187,6 +197,109 @@ TEST_F(queue_of_jobs, stores_intervals_in_a_form_that_older_workers_can_read) {
     ASSERT_TRUE(mails.schedule("tick", typed, "x"));
     EXPECT_EQ(mails.schedules().value().front().rule, stored);
   }
+}
+
+TEST_F(queue_of_jobs, keeps_the_due_time_of_a_schedule_that_is_declared_again) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.schedule("tick", "every 1h", "x"));
+  const auto due_ms = mails.schedules().value().front().next_ms;
+  const auto written = cluster_->client().put("marker", "").value();
+  std::this_thread::sleep_for(5ms);
+  ASSERT_TRUE(mails.schedule("tick", "@every 1h", "x"));
+  EXPECT_EQ(cluster_->client().put("marker", "").value().value, written.value + 1);
+  ASSERT_TRUE(mails.schedule("tick", "every 1h", "another value"));
+  EXPECT_EQ(mails.schedules().value().front().next_ms, due_ms);
+}
+
+TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
+  auto store = cluster_->client();
+  for (const auto* name : {"first", "second"}) {
+    txn order{{is_absent("order")}, {put_request{"order", name}}};
+    ASSERT_TRUE(enqueue(order, "mails", name, "from a transaction"));
+    ASSERT_TRUE(store.run(order));
+  }
+  EXPECT_EQ(store.call("order", "first").value().answer, "exists");
+  EXPECT_EQ(store.call("order", "third").value().answer, "added");
+  EXPECT_FALSE(store.call("order", "refused"));
+  std::set<std::string> names;
+  const auto waiting = jobs().list(job_state::waiting);
+  for (const auto& each : waiting.value().jobs)
+    names.insert(each.name);
+  EXPECT_EQ(names, (std::set<std::string>{"first", "third"}));
+}
+
+TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
+  constexpr int concurrency = 200;
+  auto mails = jobs();
+  for (int i = 0; i < concurrency + 1; ++i)
+    ASSERT_TRUE(mails.add(std::to_string(i), ""));
+  std::atomic<int> running{0};
+  std::promise<void> release;
+  const auto workers = mails.work(
+    concurrency, [&, released = release.get_future().share()](const job&) -> result<std::string> {
+      ++running;
+      released.wait();
+      return "";
+    });
+  EXPECT_TRUE(comes_true([&] { return running == concurrency; }));
+  EXPECT_EQ(mails.clear(job_state::waiting).value(), 1U);
+  release.set_value();
+  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == concurrency; }));
+}
+
+TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.add("rejects", "") && mails.add("throws", ""));
+  work_options options;
+  options.attempts_max = 2;
+  options.first_pause = 1ms;
+  auto workers = mails.work(
+    2,
+    [](const job& x) -> result<std::string> {
+      if (x.name == "throws")
+        throw std::runtime_error{"out of stamps"};
+      return make_error(errc::job_rejected, "no such address");
+    },
+    options);
+  ASSERT_TRUE(comes_true([&] { return count(job_state::failed) == 2; }));
+  const auto failed = mails.list(job_state::failed).value().jobs;
+  EXPECT_EQ(failed[0].attempts, 1U);
+  EXPECT_EQ(failed[1].why, "The handler threw an exception: out of stamps");
+  ASSERT_TRUE(mails.pause().value());
+  EXPECT_EQ(mails.retry_all().value(), 2U);
+  const auto info = list_queues(cluster_->client()).value().at(0);
+  EXPECT_TRUE(info.paused);
+  EXPECT_EQ(std::tie(info.name, info.ready, info.failed, info.workers),
+            std::make_tuple("mails", 2U, 0U, 1U));
+}
+
+TEST_F(queue_of_jobs, has_one_worker_per_process_at_a_time) {
+  const auto store = cluster_->client();
+  queue mails{store, "mails"};
+  const auto handler = [](const job&) -> result<std::string> { return ""; };
+  const auto keeps_lease = queue{store, "other"}.work(1, handler);
+  for (std::size_t round = 1; round <= 3; ++round) {
+    const auto workers = mails.work(1, handler);
+    ASSERT_TRUE(workers);
+    EXPECT_EQ(mails.work(1, handler).error().code, errc::invalid_argument);
+    ASSERT_TRUE(mails.add(std::to_string(round), ""));
+    EXPECT_TRUE(comes_true([&] { return count(job_state::done) == round; }));
+  }
+}
+
+TEST_F(queue_of_jobs, lends_single_jobs_until_they_are_cancelled_or_time_out) {
+  auto mails = jobs();
+  EXPECT_FALSE(mails.claim({}).value());
+  ASSERT_TRUE(mails.add("cancelled", "") && mails.add("late", "", {0, {}, 1ms}));
+  const auto cancelled = mails.claim({}).value().value().handle;
+  EXPECT_TRUE(mails.heartbeat(cancelled).value());
+  ASSERT_TRUE(mails.cancel("cancelled").value());
+  EXPECT_FALSE(mails.heartbeat(cancelled).value());
+  EXPECT_FALSE(mails.complete(cancelled, std::string{}).value());
+  const auto late = mails.claim({}).value().value().handle;
+  std::this_thread::sleep_for(5ms);
+  EXPECT_FALSE(mails.complete(late, std::string{}).value());
+  EXPECT_EQ(mails.list(job_state::waiting).value().jobs.at(0).why, "The job timed out.");
 }
 
 } // namespace

@@ -143,6 +143,8 @@ samples written() {
   out["procedure"] = base::hexadecimal(procedure_entries().front().second.view());
   out["state_with_procedures"] = base::hexadecimal(state(4, true).image());
   out["archiving"] = base::hexadecimal(kv::make_archiving({true, revision{5}}).view());
+  const kv::txn erasure{{{{}, {kv::erase_step{{"a", "b"}, false}}, {}}}};
+  out["dispatch"] = base::hexadecimal(kv::make_dispatch({{lease_id{7}, 100}, {erasure}}).view());
   out["state_with_archive"] = base::hexadecimal(state_with_archive().image());
   out["chunk"] = base::hexadecimal(chunk_of(state(4).store()).view());
   return out;

@@ -68,6 +68,7 @@ const std::vector<range_case>& process_ranges() {
     {"log-format", "text", "json", "JSON", "xml"},
     {"exit-on-halt", "false", "true", "0", "1"},
     {"etcd", "off", "127.0.0.1:65535", "of", "127.0.0.1:65536"},
+    {"queue-http", "off", "127.0.0.1:65535", "of", "127.0.0.1:65536"},
     {"etcd-advertise", "", "n1:65535", "n1", ":2379"},
     {"etcd-tls", "mutual", "off", "Mutual", "on"},
     {"etcd-token-ttl", "1s", "7d", "999ms", "604800001ms"},

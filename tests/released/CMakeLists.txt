@@ -14,7 +14,7 @@ foreach(case IN LISTS cases)
 endforeach()
 
 # Only 0.3.0 could leave these behind, or lead such a cluster.
-foreach(name IN ITEMS oversized_entry_is_replicated old_leader_admits_no_worker)
+foreach(name IN ITEMS oversized_entry_is_replicated old_leader_admits_no_worker workers_of_both_builds_share_a_queue)
   add_test(NAME released.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test" $<TARGET_FILE:quorate_app> 0.3.0)
   set_tests_properties(released.${name} PROPERTIES TIMEOUT 180)
 endforeach()

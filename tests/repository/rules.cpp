@@ -99,7 +99,8 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"jobs", {"base", "kv", "client", "work"}},
   {"calls", {"base"}},
   {"driver",
-   {"base", "raft", "membership", "kv", "rights", "procedures", "storage", "wire", "machine"}},
+   {"base", "raft", "membership", "kv", "rights", "procedures", "storage", "wire", "machine",
+    "jobs"}},
 };
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};

@@ -65,6 +65,13 @@ struct store_request_text {
   std::string operator()(const rights::session_change& x) const {
     return "change " + std::to_string(static_cast<int>(x.content.what)) + " of rights";
   }
+  std::string operator()(const kv::poll_request& x) const {
+    return "poll " + std::to_string(x.sequence) + " of " + x.worker + " slots "
+           + std::to_string(x.free_slots) + " results " + std::to_string(x.results.size());
+  }
+  std::string operator()(const kv::queue_list_request&) const {
+    return "queues?";
+  }
   std::string operator()(const rights::question& x) const {
     return "question " + std::to_string(static_cast<int>(x.about)) + " of rights";
   }
@@ -98,6 +105,12 @@ struct store_reply_text {
   }
   std::string operator()(const kv::image_part& x) const {
     return std::to_string(x.content.size()) + " of " + std::to_string(x.image_bytes) + " bytes";
+  }
+  std::string operator()(const kv::poll_reply& x) const {
+    return "jobs " + std::to_string(x.jobs.size()) + revision_text(x.received);
+  }
+  std::string operator()(const kv::queue_list_reply& x) const {
+    return "queues " + std::to_string(x.queues.size());
   }
   std::string operator()(const rights::report& x) const {
     return "rights of revision " + std::to_string(x.revision);

@@ -1,26 +1,38 @@
 #include "tests/sim/job_checks.hpp"
 
+#include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/sim/violation.hpp"
+#include "tests/sim/world.hpp"
 
 #include <algorithm>
 
 namespace quorate::sim {
 
+namespace {
+
+/// A worker may be idle beside a ready job for the time of a few requests on a slow network.
+constexpr std::uint64_t idle_beside_job_ms_max = 6'000;
+
+} // namespace
+
 std::string job_checks::value_of(const std::string& name) {
-  return "of " + name.substr(0, name.find('@')); // Turns have that of their schedule.
+  auto out = "of " + name.substr(0, name.find('@')); // An occurrence has its schedule's value.
+  if (name.rfind("large", 0) == 0)
+    out.resize(limits::job_bytes_max, 'v');
+  return out;
 }
 
-void job_checks::begins(const std::string& process, const jobs::queue_worker::started_job& what) {
-  const auto claim = log_.store().find(what.claim, what.token);
-  require(claim && claim->created == what.token && claim->value.view() == process,
-          "a job begins once it is claimed", what.name, "process", process, "token",
-          what.token.value);
-  require(what.value == value_of(what.name), "a job begins with its value", what.name, what.value);
-  auto& tokens = tokens_[what.name];
-  tokens.insert(what.token);
+void job_checks::started(const std::string& process, const kv::assigned_job& job) {
+  const auto& [name, token] = job.claim;
+  const auto claim = log_.store().find(jobs::queue_keys{queue_name}.claim(name), token);
+  require(claim && claim->created == token && claim->value.view() == process,
+          "a job starts only after it is claimed", name, "process", process, "token", token.value);
+  require(job.value.view() == value_of(name), "a job starts with its value", name);
+  auto& tokens = tokens_[name];
+  require(tokens.insert(token).second, "a job starts once per claim", name, "token", token.value);
   situations_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
-  if (what.name.find('@') != std::string::npos)
+  if (name.find('@') != std::string::npos)
     situations_.hit(situation::job_of_a_turn);
 }
 
@@ -36,13 +48,35 @@ void job_checks::follow() {
     require(false, "a job is added once, and stays until it is recorded under its claim", fault);
 }
 
-std::size_t job_checks::left() const {
+void job_checks::require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
+                                      std::uint64_t now_ms) {
   const jobs::queue_keys keys{queue_name};
   const auto& all = log_.store().now();
-  return static_cast<std::size_t>(std::count_if(
-    all.begin(), all.end(), [jobs = keys.all(), claims = keys.claims()](const auto& each) {
-      return kv::in(jobs, each.first) || kv::in(claims, each.first);
-    }));
+  for (auto [next, end] = kv::part_of(all, keys.jobs_and_schedules()); next != end; ++next) {
+    const auto key = jobs::parse_key(next->first).value();
+    const std::pair version{key.name, next->second.modified};
+    if (key.kind != jobs::key_kind::waiting || all.count(keys.claim(key.name)) != 0
+        || jobs::read_job(next->second.value.view()).value().due_ms > first_wall_ms + now_ms) {
+      ready_since_ms_.erase(version);
+      continue;
+    }
+    const auto ready_ms = ready_since_ms_.try_emplace(version, now_ms).first->second;
+    require_in_time(now_ms - std::max(ready_ms, idle_since_ms) < idle_beside_job_ms_max,
+                    "no worker is idle while a job is ready", process, key.name);
+  }
+}
+
+std::size_t job_checks::left() const {
+  // Only a leader's dispatcher removes failed jobs.
+  const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
+  std::size_t out = 0;
+  for (const auto& folder : jobs::queue_keys{queue_name}.folders())
+    for (auto [next, end] = kv::part_of(log_.store().now(), folder); next != end; ++next) {
+      const auto kind = jobs::parse_key(next->first).value().kind;
+      const bool is_failed = kind == jobs::key_kind::failed || kind == jobs::key_kind::details;
+      out += kind == jobs::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
+    }
+  return out;
 }
 
 } // namespace quorate::sim

@@ -90,6 +90,15 @@ void ledger::applied(const raft::entry& x, const machine::outcome& what, revisio
     return model_.execute(*upkeep);
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     return model_.execute(*archive);
+  if (const auto* dispatched = std::get_if<kv::dispatch>(&command->content)) {
+    require(machine_.nodes().feature_level() >= kv::dispatch_feature_level,
+            "the dispatcher writes only at its feature level", x.index.value);
+    if (dispatched->done_lease.lease)
+      model_.execute(kv::change{dispatched->done_lease});
+    for (const auto& transaction : dispatched->transactions)
+      model_.execute(kv::change{transaction});
+    return;
+  }
   if (const auto* result = std::get_if<kv::write_result>(&what)) {
     const auto& asked = std::get<kv::session_write>(command->content);
     check_session(x, asked.session, result->outcome);

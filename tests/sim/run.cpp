@@ -282,7 +282,8 @@ private:
     begin_all(limit_clients_, swarm_.limit_clients, first_limit_client);
     if (swarm_.workers == 0)
       return;
-    workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_.workers);
+    workers_ = std::make_unique<workers>(world_, world_.stream(sharing), swarm_.workers,
+                                         swarm_.large_values);
     workers_->begin();
   }
 

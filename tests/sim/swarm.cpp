@@ -148,6 +148,8 @@ void draw_additions(std::uint64_t seed, swarm& out) {
   const base::random draw{seed};
   out.auth_users = draw.fork(2'401).chance(8) ? 1 : 0;
   out.limit_clients = draw.fork(2'402).chance(1) ? 1 : 0;
+  if (out.workers != 0 && draw.fork(2'405).chance(50)) // The index is built in many steps.
+    out.options.queues.keys_per_step = draw.fork(2'406).between(1, 8);
   out.mixed_kinds = draw.fork(2'403).chance(8);
   if (out.upgrades && draw.fork(2'404).chance(20))
     out.old_level = 4; // Of release 0.3.0.
@@ -229,6 +231,8 @@ swarm draw_swarm(std::uint64_t seed) {
     if (auto watching = draw.fork(41); watching.chance(40))
       out.watch_users = watching.between(1, 2);
   }
+  if (base::random{seed}.fork(730).chance(8) && draw.fork(37).chance(4)) // A seed with workers.
+    out.large_values = true;
   if (out.large_values) { // Else a snapshot would be under way all the time.
     out.options.consensus.snapshot_chunk_bytes = std::size_t{256} << 10;
     out.options.snapshot_step_bytes = std::size_t{64} << 10;
@@ -311,6 +315,7 @@ driver::options quick_options() {
   o.discover_ms = 200;
   o.observe_ms = 100;
   o.snapshot_entries = 100;
+  o.queues.done_retention_ms = 2'000; // A run ends when all leases have expired.
   return o;
 }
 

@@ -59,14 +59,13 @@ worker::worker(world& in, base::random draw, const worker_options& how, shared_w
            {how.process.name, number, how.shards.name, how.shards.count,
             [this](action what) { arrive(std::move(what)); }, [this] { return still_until_; }}) {
   sharing_.follow_holders(shards_);
-  if (how.jobs.at_a_time != 0)
+  if (how.jobs.concurrency != 0)
     jobs_.emplace(in, draw_.fork(5), how.jobs, common.jobs,
-                  worker_jobs::host{how.process.name, how.shards.count,
+                  worker_jobs::host{how.process.name,
                                     [this](action what) { arrive(std::move(what)); },
                                     [this](work::request what, hears_store then) {
                                       submit(std::move(what), std::move(then));
-                                    },
-                                    watching_});
+                                    }});
 }
 
 void worker::begin() {
@@ -97,7 +96,7 @@ void worker::work() {
     return;
   checks_.require_ended(number_, world_.now());
   calls_.require_in_time();
-  const auto due_ms = std::min(sharing_.due_ms(), jobs_ ? jobs_->due_ms() : work::never);
+  const auto due_ms = std::min(sharing_.due_ms(), jobs_ ? jobs_->queue().due_ms() : work::never);
   require(due_ms > now_ms(), "a process that has nothing to do sleeps", name(), "wakes at ms",
           due_ms, "now", now_ms());
   sleep();
@@ -131,8 +130,7 @@ bool worker::work_once() {
     watch(to, calls);
   for (auto& [id, news] : watched.news) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    if (!jobs_ || !jobs_->on_news(id, news))
-      sharing_.on_news(id, std::move(news), now_ms());
+    sharing_.on_news(id, std::move(news), now_ms());
     if (is_batch)
       watching_.acknowledge(id);
   }
@@ -145,7 +143,7 @@ bool worker::work_once() {
 /// Until something is due.
 void worker::sleep() {
   const auto due = std::min(
-    {sharing_.due_ms(), calls_.due_ms(), jobs_ ? jobs_->due_ms() : work::never,
+    {sharing_.due_ms(), calls_.due_ms(), jobs_ ? jobs_->queue().due_ms() : work::never,
      caller_.next_due_ms().value_or(work::never), watching_.next_due_ms().value_or(work::never)});
   if (due >= wakes_ms_)
     return;
@@ -208,8 +206,6 @@ void worker::call(const work::participant::user_call& what) {
     return run_callback(what);
   }
   checks_.ends(number_, shard, world_.now());
-  if (jobs_)
-    jobs_->queue().end(shard);
   calls_.end(shard, what.what.is_lost, [this, what] { run_callback(what); });
 }
 
@@ -227,8 +223,6 @@ void worker::run_callback(const work::participant::user_call& what) {
     arrive([this, what, fails, is_heard_after, returned] {
       if (what.begins && !fails)
         calls_.has_begun(what.number, what.token);
-      if (what.begins && !fails && jobs_)
-        jobs_->queue().begin(what.number, what.token);
       if (is_heard_after == 0)
         return returned();
       world_.time().after(is_heard_after, [this, returned] { arrive(returned); });

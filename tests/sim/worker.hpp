@@ -90,6 +90,10 @@ public:
   bool stands_still() const noexcept {
     return world_.now() < still_until_;
   }
+  /// Null: the process has no queue.
+  worker_jobs* jobs() noexcept {
+    return jobs_ ? &*jobs_ : nullptr;
+  }
   bool retires() const noexcept {
     return retires_;
   }

@@ -1,8 +1,8 @@
 #include "tests/sim/worker_jobs.hpp"
 
-#include "runtime/kv/key_ranges.hpp"
-#include "runtime/work/comparisons.hpp"
-#include "runtime/work/shard_of.hpp"
+#include "runtime/base/codec.hpp"
+#include "runtime/base/limits.hpp"
+#include "tests/sim/violation.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -11,129 +11,164 @@ namespace quorate::sim {
 
 namespace {
 
-/// The process's other watches have lower ids.
-constexpr std::uint64_t first_job_watch = std::uint64_t{1} << 40;
+/// A poll with such a result is refused permanently.
+constexpr std::string_view refused_result = "unacceptable";
+constexpr std::uint64_t blocking_job_ms = 10'000;
 
-jobs::worker_options queue_options(const job_habits& how, const worker_jobs::host& of) {
+jobs::worker_options queue_options(const job_habits& habits, const worker_jobs::host& of) {
   jobs::worker_options out;
   out.queue = queue_name;
   out.process = of.name;
-  out.at_a_time = how.at_a_time;
-  out.attempts_max = 1'000;
-  out.first_pause_ms = 50;
-  out.longest_pause_ms = 400;
-  out.kept_ms = 2'000; // A run ends when all leases have.
-  out.shards = of.shards;
+  out.concurrency = habits.concurrency;
+  out.policy = {1'000, habits.crashes_max, 50, 400, 2'000};
+  out.timeout_ms = habits.timeout_ms;
+  out.wait_ms = 450;
+  out.done_retention_ms = 2'000; // A run ends when all leases have expired.
   return out;
+}
+
+const kv::poll_request* poll_in(const work::request& request) {
+  return std::get_if<kv::poll_request>(std::get_if<kv::store_request>(&request.content));
 }
 
 } // namespace
 
-worker_jobs::worker_jobs(world& in, base::random draw, const job_habits& how, job_checks& checks,
+worker_jobs::worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks,
                          host of)
   : world_(in),
     draw_(draw),
-    how_(how),
+    habits_(habits),
     checks_(checks),
     host_(std::move(of)),
-    queue_(queue_options(how_, host_), draw_.fork(1)),
-    day_ms_(1'000'000 + draw_.below(500)) {
+    queue_(queue_options(habits_, host_), draw_.fork(1)),
+    first_wall_ms_(first_wall_ms + draw_.below(wall_skew_ms_max)) {
   // nop
 }
 
-// -- what it adds ---------------------------------------------------------------------------------
+// -- adding jobs ----------------------------------------------------------------------------------
 
 void worker_jobs::begin() {
   add_later();
 }
 
 void worker_jobs::add_later() {
-  world_.time().after(ms(draw_.between(1, how_.pause_ms_max)), [this] {
+  world_.time().after(ms(draw_.between(1, habits_.pause_ms_max)), [this] {
     host_.arrive([this] {
       keep_schedule();
-      if (!is_calm_)
-        add_job();
+      if (!is_calm_) {
+        const bool is_large = habits_.has_large_values && large_jobs_left_ > 0 && draw_.chance(20);
+        large_jobs_left_ -= is_large ? 1 : 0;
+        add_job(is_large ? "large" : "job");
+        for (auto left = draw_.chance(10) ? std::exchange(habits_.burst, 0) : 0; left > 0; --left)
+          add_job("job");
+      }
       add_later();
     });
   });
 }
 
-void worker_jobs::add_job() {
-  const auto name = checks_.next_name();
-  jobs::job_record what{static_cast<std::int32_t>(draw_.below(3)), 0, 0,
-                        job_checks::value_of(name)};
+void worker_jobs::add_job(const std::string& kind) {
+  auto name = checks_.next_name(kind);
+  if (habits_.has_longest_names && draw_.chance(10))
+    name.resize(limits::name_bytes_max, '/'); // A slash is escaped as three bytes.
+  const auto value = job_checks::value_of(name);
+  jobs::job_record record{static_cast<std::int32_t>(draw_.below(3)), 0, 0, value};
   if (draw_.chance(10))
-    what.due_ms = day_ms_ + now_ms() + draw_.below(2'000);
-  put_if_absent(keys_.waiting(work::shard_of(name, host_.shards), name), to_text(what));
+    record.due_ms = first_wall_ms_ + now_ms() + draw_.below(2'000);
+  write(jobs::add_job(keys_, name, record, kind == "blocking" ? 2 * blocking_job_ms : 0));
 }
 
-/// There is one while there are faults, and none afterwards.
+void worker_jobs::add_blocking_job() {
+  host_.arrive([this] { add_job("blocking"); });
+  world_.time().after(seconds(2), [this] { host_.arrive([this] { add_job("job"); }); });
+}
+
+/// The schedule exists while there are faults, and is removed afterwards.
 void worker_jobs::keep_schedule() {
-  const auto key = keys_.timer(work::shard_of(schedule_name, host_.shards), schedule_name);
-  const bool is_there = world_.log().store().now().count(key) != 0;
-  if (!is_there && !is_calm_)
-    put_if_absent(key, to_text(jobs::timer_record{day_ms_ + now_ms() + 500, "all every 1s", 0,
-                                                  job_checks::value_of(schedule_name)}));
-  if (is_there && is_calm_)
-    host_.submit(
-      {kv::change{kv::txn{{{{}, {kv::erase_step{kv::only(key), false}}, {}}}}}, work::never},
-      [](const work::answer&) {});
+  const auto key = keys_.schedule(schedule_name);
+  const bool exists = world_.log().store().now().count(key) != 0;
+  const auto value = job_checks::value_of(schedule_name);
+  const jobs::schedule_record record{
+    first_wall_ms_ + now_ms() + 500, "every 1s", true, false, 0, value};
+  if (!exists && !is_calm_)
+    write({{jobs::unchanged(key, {})}, {jobs::put(key, to_text(record))}, {}});
+  if (exists && is_calm_)
+    write({{}, {jobs::erase(key)}, {}});
 }
 
-void worker_jobs::put_if_absent(const std::string& key, const std::string& value) {
-  const kv::txn_block block{{work::created(key, kv::relation::equal, {})},
-                            {kv::put_step{key, value, {}, false, false, false}},
-                            {}};
-  host_.submit({kv::change{kv::txn{{block}}}, work::never}, [](const work::answer&) {});
+void worker_jobs::write(kv::txn_block block) {
+  host_.submit({kv::change{kv::txn{{std::move(block)}}}, work::never}, [](const work::answer&) {});
 }
 
-// -- what it does ---------------------------------------------------------------------------------
+// -- running jobs ---------------------------------------------------------------------------------
 
 bool worker_jobs::work_once(lease_id lease) {
-  queue_.on_lease(lease, now_ms());
-  auto todo = queue_.take_effects(now_ms(), day_ms_ + now_ms());
-  for (auto& [id, what] : todo.requests)
-    host_.submit(std::move(what), [this, id = id](work::answer said) {
-      if (draw_.chance(how_.unknown_percent))
-        said = make_error(errc::outcome_unknown);
-      queue_.answered(id, std::move(said), now_ms());
+  queue_.set_lease(lease);
+  auto effects = queue_.take_effects(now_ms(), first_wall_ms_ + now_ms());
+  for (auto& [id, request] : effects.requests)
+    send(id, std::move(request));
+  for (const auto& each : effects.started)
+    run(each);
+  if (!lease || !effects.started.empty() || queue_.free_slots() == 0)
+    idle_since_ms_.reset();
+  return !effects.requests.empty();
+}
+
+void worker_jobs::send(jobs::queue_worker::request_id id, work::request request) {
+  const auto* poll = poll_in(request);
+  if (poll != nullptr && std::any_of(poll->results.begin(), poll->results.end(), [](const auto& x) {
+        return x.text.view().find(refused_result) != std::string_view::npos;
+      })) {
+    require(refused_.insert(base::encode(poll->results)).second,
+            "no permanently refused request is repeated", host_.name);
+    return world_.time().after(ms(1), [this, id] {
+      host_.arrive(
+        [this, id] { queue_.answered(id, make_error(errc::value_too_large), now_ms()); });
     });
-  for (const auto id : todo.ended)
-    host_.watching.end(kv::watch_id{first_job_watch + id.value});
-  for (auto& each : todo.begun) {
-    each.id.value += first_job_watch;
-    host_.watching.begin(std::move(each), false, now_ms());
   }
-  for (const auto& each : todo.started)
-    work_on(each);
-  return !todo.requests.empty() || !todo.ended.empty() || !todo.begun.empty();
+  host_.submit(std::move(request), [this, id](work::answer answer) {
+    require(answer || !jobs::refuses_content(answer.error().code),
+            "a worker's requests stay within the limits", host_.name);
+    if (draw_.chance(habits_.unknown_percent))
+      answer = make_error(errc::outcome_unknown);
+    queue_.answered(id, std::move(answer), now_ms());
+  });
 }
 
-bool worker_jobs::on_news(kv::watch_id which, client_side::watch_news& what) {
-  if (which.value < first_job_watch)
-    return false;
-  queue_.on_news(kv::watch_id{which.value - first_job_watch}, std::move(what));
-  return true;
+result<std::string> worker_jobs::draw_outcome(revision token) {
+  if (draw_.chance(habits_.fail_percent))
+    return make_error(draw_.chance(10) ? errc::job_rejected : errc::invalid_argument);
+  auto out = std::to_string(token.value) + ' ';
+  if (draw_.chance(habits_.refused_percent))
+    out += refused_result;
+  if (habits_.has_large_values && large_results_left_ > 0 && draw_.chance(20)) {
+    --large_results_left_;
+    out.resize(limits::job_bytes_max + draw_.below(2), 'r');
+  }
+  return out;
 }
 
-std::uint64_t worker_jobs::due_ms() const {
-  const auto by_day = queue_.due_wall_ms();
-  return std::min(queue_.due_ms(),
-                  by_day == work::never ? by_day : by_day - std::min(by_day, day_ms_));
-}
-
-/// Its result is its token.
-void worker_jobs::work_on(const jobs::queue_worker::started_job& what) {
-  world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " begins ", what.name,
-                      " token ", what.token.value);
-  checks_.begins(host_.name, what);
-  const auto lasts_ms = draw_.below(draw_.chance(how_.long_percent) ? 4'000 : how_.work_ms_max + 1);
-  const auto outcome = draw_.chance(how_.fail_percent)
-                         ? result<std::string>{make_error(errc::invalid_argument)}
-                         : std::to_string(what.token.value);
-  world_.time().after(ms(lasts_ms), [this, id = what.id, outcome] {
+void worker_jobs::run(const jobs::queue_worker::started_job& started) {
+  const auto& claim = started.job.claim;
+  world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " starts ", claim.name,
+                      " token ", claim.token.value);
+  checks_.started(host_.name, started.job);
+  const bool blocks = claim.name.rfind("blocking", 0) == 0 && started.job.failed_attempts == 0;
+  const auto lasts_ms = blocks
+                          ? blocking_job_ms
+                          : draw_.below(
+                            draw_.chance(habits_.long_percent) ? 4'000 : habits_.work_ms_max + 1);
+  world_.time().after(ms(lasts_ms), [this, id = started.id, outcome = draw_outcome(claim.token)] {
     host_.arrive([this, id, outcome] { queue_.finished(id, outcome); });
   });
+}
+
+void worker_jobs::require_not_idle() {
+  if (queue_.free_slots() == 0)
+    return;
+  if (!idle_since_ms_)
+    idle_since_ms_ = now_ms();
+  checks_.require_no_ready_job(host_.name, *idle_since_ms_, now_ms());
 }
 
 } // namespace quorate::sim

@@ -1,12 +1,10 @@
-// The part of a process that adds jobs to a queue and does them: `jobs::queue_worker`, joined to
-// the process's shards and client as `queue_workers` joins it. Its clock of the day is a little
-// wrong.
+// The part of a simulated process that adds jobs to a queue and runs them with a
+// `jobs::queue_worker`. Its wall clock is slightly wrong.
 //
 // Thread safety: none.
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/client/watch_client.hpp"
 #include "runtime/jobs/queue_worker.hpp"
 #include "tests/sim/job_checks.hpp"
 #include "tests/sim/world.hpp"
@@ -14,68 +12,82 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 
 namespace quorate::sim {
 
 struct job_habits {
-  std::size_t at_a_time = 0;      ///< 0: there is no queue.
-  std::uint64_t pause_ms_max = 0; ///< Between jobs that a process adds.
+  std::size_t concurrency = 0;    ///< Zero: there is no queue.
+  std::uint64_t pause_ms_max = 0; ///< Between the jobs that a process adds.
   std::uint64_t work_ms_max = 0;
+  std::uint64_t timeout_ms = 0;
+  std::uint32_t crashes_max = 1'000;
   std::uint64_t long_percent = 0; ///< Jobs that may outlast a lease.
   std::uint64_t fail_percent = 0;
-  std::uint64_t unknown_percent = 0; ///< Answers that are lost for good, as with a session.
+  std::uint64_t unknown_percent = 0; ///< Answers that are lost for good.
+  std::uint64_t refused_percent = 0; ///< Results that the cluster refuses permanently.
+  std::size_t burst = 0;             ///< Jobs that each process adds at once, one time.
+  bool has_longest_names = false;
+  /// Some values and results are at their limit, and some results above it.
+  bool has_large_values = false;
 };
 
 class worker_jobs {
 public:
-  /// What it needs of its process.
+  /// What the worker needs of its process.
   struct host {
     std::string name;
-    std::uint32_t shards = 0;
-    /// Does it when the process doesn't stand still, and never if it has died.
+    /// Runs the action when the process isn't paused, and never if the process has died.
     std::function<void(std::function<void()>)> arrive;
     std::function<void(work::request, std::function<void(work::answer)>)> submit;
-    client_side::watch_client& watching;
   };
 
-  worker_jobs(world& in, base::random draw, const job_habits& how, job_checks& checks, host of);
+  worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks, host of);
 
   void begin();
-  /// It adds nothing more, and ends the schedule.
+  /// Adds no more jobs, and removes the schedule.
   void calm_down() noexcept {
     is_calm_ = true;
-    how_.long_percent = how_.unknown_percent = 0;
+    habits_.long_percent = habits_.unknown_percent = 0;
   }
+  /// Adds a job that occupies its worker for a long time, and soon after it a short job.
+  void add_blocking_job();
 
   jobs::queue_worker& queue() noexcept {
     return queue_;
   }
-  /// Whether there was anything to do.
+  /// Returns whether a request was sent.
   bool work_once(lease_id lease);
-  /// False: it is none of its watches.
-  bool on_news(kv::watch_id which, client_side::watch_news& what);
-  std::uint64_t due_ms() const;
+  /// For a healed cluster.
+  void require_not_idle();
 
 private:
   void add_later();
-  void add_job();
+  void add_job(const std::string& kind);
   void keep_schedule();
-  void put_if_absent(const std::string& key, const std::string& value);
-  void work_on(const jobs::queue_worker::started_job& what);
+  void write(kv::txn_block block);
+  void send(jobs::queue_worker::request_id id, work::request request);
+  void run(const jobs::queue_worker::started_job& started);
+  result<std::string> draw_outcome(revision token);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
 
   world& world_;
   base::random draw_;
-  job_habits how_;
+  job_habits habits_;
   job_checks& checks_;
   host host_;
   const jobs::queue_keys keys_{queue_name};
   jobs::queue_worker queue_;
-  std::uint64_t day_ms_; ///< What its clock of the day said when the world began.
+  std::uint64_t first_wall_ms_;
   bool is_calm_ = false;
+  std::size_t large_jobs_left_ = 1;
+  std::size_t large_results_left_ = 2;
+  std::set<std::string> refused_; ///< The encoded results of permanently refused polls.
+  std::optional<std::uint64_t> idle_since_ms_;
 };
 
 } // namespace quorate::sim

@@ -1,5 +1,6 @@
 #include "tests/sim/workers.hpp"
 
+#include "runtime/base/limits.hpp"
 #include "tests/sim/violation.hpp"
 
 #include <algorithm>
@@ -34,20 +35,26 @@ calling_habits draw_calling_habits(base::random& draw, std::uint64_t ttl_ms) {
   return out;
 }
 
-job_habits draw_job_habits(base::random draw) {
+job_habits draw_job_habits(base::random draw, bool large_values) {
   job_habits out;
-  if (draw.chance(50))
+  if (draw.chance(35) && !large_values)
     return out;
-  out.at_a_time = draw.between(1, 4);
+  out.concurrency = draw.chance(10) ? limits::jobs_at_a_time_max : draw.between(1, 4);
   out.pause_ms_max = draw.between(200, 1'000);
   out.work_ms_max = draw.between(0, 400);
   out.long_percent = draw.chance(50) ? draw.between(1, 15) : 0;
   out.fail_percent = draw.chance(50) ? draw.between(1, 25) : 0;
   out.unknown_percent = draw.chance(50) ? draw.between(1, 10) : 0;
+  out.refused_percent = draw.chance(30) ? draw.between(1, 15) : 0;
+  out.timeout_ms = draw.chance(30) ? draw.between(500, 3'000) : 0;
+  out.crashes_max = draw.chance(30) ? static_cast<std::uint32_t>(draw.between(1, 2)) : 1'000;
+  out.burst = out.concurrency > 4 ? limits::txn_steps_max + 2 : 0;
+  out.has_longest_names = draw.chance(20);
+  out.has_large_values = large_values;
   return out;
 }
 
-worker_options draw_habits(base::random& draw) {
+worker_options draw_habits(base::random& draw, bool large_values) {
   worker_options out;
   out.process.ttl_ms = draw.between(1'000, 3'000);
   out.shards.name = jobs::shards_of(queue_name);
@@ -60,16 +67,16 @@ worker_options draw_habits(base::random& draw) {
     out.fail_percent = draw.between(1, 5);
   out.calls = draw_calling_habits(draw, out.process.ttl_ms);
   out.calls.outwaits_inner_calls = out.shards.patience_ms >= 1'500;
-  out.jobs = draw_job_habits(draw.fork(6));
+  out.jobs = draw_job_habits(draw.fork(6), large_values);
   return out;
 }
 
 } // namespace
 
-workers::workers(world& in, base::random draw, std::size_t count)
+workers::workers(world& in, base::random draw, std::size_t count, bool large_values)
   : world_(in),
     draw_(draw),
-    habits_(draw_habits(draw_)),
+    habits_(draw_habits(draw_, large_values)),
     common_{{in.log(),
              in.situations(),
              {habits_.shards.name, habits_.shards.count, ms(habits_.shards.patience_ms),
@@ -186,6 +193,9 @@ bool workers::comes_true(const std::function<bool()>& condition, micros at_most)
   for (const auto until = world_.now() + at_most; world_.now() < until; world_.run_for(ms(20))) {
     checks_.follow(world_.now());
     common_.jobs.follow();
+    for (const auto& x : lives_)
+      if (x->lives() && !x->stands_still() && x->jobs() != nullptr)
+        x->jobs()->require_not_idle();
     if (condition())
       return true;
   }
@@ -228,6 +238,12 @@ void workers::require_shares() {
   require_in_time(comes_true([this] { return has_fair_parts(); }, fair_parts_at_most),
                   "each process has its part", "shards", habits_.shards.count, "processes",
                   places_.size());
+  const auto producer = std::find_if(lives_.begin(), lives_.end(),
+                                     [](const auto& x) { return x->lives(); });
+  if (habits_.jobs.concurrency == 1 && producer != lives_.end()) {
+    (*producer)->jobs()->add_blocking_job();
+    comes_true([] { return false; }, seconds(4)); // Until both jobs are stored.
+  }
   // Hundreds may have piled up, and one hand on a slow network does four a second.
   for (auto left = common_.jobs.left(); left != 0; left = common_.jobs.left())
     require_in_time(

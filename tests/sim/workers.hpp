@@ -18,7 +18,7 @@ namespace quorate::sim {
 
 class workers {
 public:
-  workers(world& in, base::random draw, std::size_t count);
+  workers(world& in, base::random draw, std::size_t count, bool large_values);
 
   void begin();
   /// Some are gone for good, the others come back, and nothing befalls them any more.

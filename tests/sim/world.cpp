@@ -350,6 +350,8 @@ void world::hear_ticks(process& p) {
       checks_.ticked(p, left > 1);
     const auto now_ms = local_ms(p);
     pass_time(p);
+    p.node->set_wall_clock(first_wall_ms + now() / 1'000 + p.index * 137 % wall_skew_ms_max
+                           + wall_offset_ms_);
     p.node->tick(now_ms);
     touch(p);
     require_no_false_peace(p);

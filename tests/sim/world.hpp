@@ -46,6 +46,10 @@ struct world_conditions {
   bool watched = true; ///< Else no promise is checked: for tests of what callers notice.
 };
 
+/// The wall clocks show this when the world begins, plus their skew.
+inline constexpr std::uint64_t first_wall_ms = 1'000'000;
+inline constexpr std::uint64_t wall_skew_ms_max = 500;
+
 class world {
 public:
   using question = std::variant<kv::request, kv::store_request, membership::reconfigure_request,
@@ -169,6 +173,11 @@ public:
   /// The running node that leads in the newest term, and whose controller knows it.
   std::optional<std::size_t> leader() const;
 
+  /// Makes the wall clocks of all nodes wrong by that much.
+  void set_wall_offset(std::uint64_t ms) noexcept {
+    wall_offset_ms_ = ms;
+  }
+
 private:
   struct waiting {
     std::size_t node = 0;
@@ -219,6 +228,7 @@ private:
   base::random node_draw_;
   base::random fault_draw_;
   network network_;
+  std::uint64_t wall_offset_ms_ = 0;
   ledger ledger_;
   checkers checks_;
   std::vector<std::unique_ptr<process>> processes_;

@@ -14,12 +14,10 @@ namespace quorate::work {
 namespace {
 
 constexpr std::uint64_t patience_ms = 2'000;
-/// Watches of the worker have numbers from here on.
-constexpr std::uint64_t of_worker = std::uint64_t{1} << 40;
 
 shard_options options_for(const world_options& how, std::uint32_t weight) {
   shard_options out;
-  out.name = how.jobs_at_a_time > 0 ? jobs::shards_of("jobs") : "jobs";
+  out.name = "jobs";
   out.count = how.shards;
   out.weight = weight;
   out.patience_ms = patience_ms;
@@ -37,25 +35,11 @@ process::process(world& in, std::string name, std::uint32_t weight)
     set_(work_.join(options_for(in.how_, weight))),
     watcher_{++in.last_watcher_} {
   in.watchers_[watcher_] = this;
-  if (in.how_.jobs_at_a_time == 0)
-    return;
-  jobs::worker_options how;
-  how.queue = "jobs";
-  how.process = name_;
-  how.at_a_time = in.how_.jobs_at_a_time;
-  how.first_pause_ms = 10;
-  how.attempts_max = 1'000;
-  worker_.emplace(how, in.draw_.fork(in.draw_.next()));
 }
 
 void process::drain() {
   drains_ = true;
   work_.drain(set_, world_.now_ms());
-  act();
-}
-
-void process::end_jobs() {
-  worker_->drain();
   act();
 }
 
@@ -93,11 +77,7 @@ void process::act() {
     });
   for (const auto& each : todo.calls)
     call_user(each);
-  auto due = work_.due_ms();
-  if (worker_) {
-    do_jobs();
-    due = std::min({due, worker_->due_ms(), worker_->due_wall_ms()});
-  }
+  const auto due = work_.due_ms();
   EXPECT_GT(due, world_.now_ms()) << name_ << " has done all that it can do now";
   if (due >= wakes_ms_ || due == never)
     return;
@@ -145,8 +125,6 @@ void process::call_user(const participant::user_call& x) {
       << "begins and ends alternate";
   } else {
     EXPECT_EQ(begun_.count(number), 1U) << "begins and ends alternate";
-    if (worker_)
-      worker_->end(number);
   }
   const auto takes_ms = hangs ? 3 * patience_ms : world_.draw_.below(habits.call_ms_max + 1);
   world_.later(*this, takes_ms * 1'000 + 10, [x, fails](process& y) { y.return_from(x, fails); });
@@ -155,51 +133,8 @@ void process::call_user(const participant::user_call& x) {
 void process::return_from(const participant::user_call& x, bool failed) {
   if (!x.what.begins || failed)
     begun_.erase(x.what.number);
-  if (worker_ && x.what.begins && !failed)
-    worker_->begin(x.what.number, x.what.token);
   work_.returned(x.set, x.what.number, failed, world_.now_ms());
   act();
-}
-
-// -- its jobs -------------------------------------------------------------------------------------
-
-/// Its clock says the same as those of the others.
-void process::do_jobs() {
-  const auto now = world_.now_ms();
-  worker_->on_lease(work_.entry().lease(now), now);
-  auto todo = worker_->take_effects(now, now);
-  for (auto& [id, what] : todo.requests)
-    send(what, [id = id](process& x, answer said) {
-      x.worker_->answered(id, std::move(said), x.world_.now_ms());
-    });
-  for (const auto id : todo.ended)
-    world_.watches_.end(watcher_, kv::watch_id{id.value + of_worker});
-  for (auto& each : todo.begun) {
-    each.id.value += of_worker;
-    world_.later(*this, 500, [each](process& x) {
-      x.world_.watches_.begin(x.watcher_, each, x.world_.store_);
-      x.world_.send_news();
-    });
-  }
-  for (const auto& each : todo.started) {
-    if (!world_.how_.value_of_jobs.empty()) {
-      EXPECT_EQ(each.value, world_.how_.value_of_jobs) << each.name;
-    }
-    work_on(each);
-  }
-}
-
-void process::work_on(const jobs::queue_worker::started_job& x) {
-  ++world_.job_runs_[x.name];
-  world_.jobs_begun_.push_back(x.name);
-  const bool fails = world_.draw_.chance(world_.how_.job_fail_percent);
-  world_.later(*this, world_.draw_.between(world_.job_us_max_ / 2, world_.job_us_max_),
-               [id = x.id, token = x.token, fails](process& y) {
-                 y.worker_->finished(id, fails
-                                           ? result<std::string>{make_error(errc::invalid_argument)}
-                                           : std::to_string(token.value));
-                 y.act();
-               });
 }
 
 // -- the world ------------------------------------------------------------------------------------
@@ -307,17 +242,11 @@ void world::send_news() {
       {until_us, now_us_ + draw_.between(100, 1'500), found->second->cut_until_ms_ * 1'000});
     later(*found->second, until_us - now_us_, [what = std::move(each.what)](process& x) {
       if (const auto* batch = std::get_if<kv::watch_batch>(&what)) {
-        if (batch->id.value >= of_worker)
-          x.worker_->on_news(kv::watch_id{batch->id.value - of_worker}, *batch);
-        else
-          x.work_.on_news(batch->id, *batch, x.world_.now_ms());
+        x.work_.on_news(batch->id, *batch, x.world_.now_ms());
         x.world_.watches_.acknowledge(x.watcher_, batch->id);
         x.world_.send_news();
       } else if (const auto* ended = std::get_if<kv::watch_ended>(&what)) {
-        if (ended->id.value >= of_worker)
-          x.worker_->on_news(kv::watch_id{ended->id.value - of_worker}, ended->why);
-        else
-          x.work_.on_news(ended->id, ended->why, x.world_.now_ms());
+        x.work_.on_news(ended->id, ended->why, x.world_.now_ms());
       }
       x.act();
     });

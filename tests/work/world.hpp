@@ -5,7 +5,6 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/jobs/queue_worker.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/kv/watches.hpp"
 #include "runtime/work/participant.hpp"
@@ -33,9 +32,6 @@ struct world_options {
   std::uint64_t ttl_ms = 3'000;
   std::uint64_t lost_percent = 0; ///< Answers that never come.
   user_habits users;
-  std::size_t jobs_at_a_time = 0; ///< What each process does of the queue `jobs`; 0: nothing.
-  std::string value_of_jobs;      ///< Whoever does one has to find that; empty: anything.
-  std::uint64_t job_fail_percent = 0;
 };
 
 class world;
@@ -53,8 +49,6 @@ public:
 
   /// Returns when everything that it had is given back, or the time is over.
   void drain();
-  /// It claims no more jobs, and ends those that it has.
-  void end_jobs();
   /// It does nothing for so long; what arrives waits.
   void freeze(std::uint64_t for_ms);
   /// Nothing leaves and nothing arrives for so long.
@@ -77,10 +71,6 @@ public:
   set_id set() const noexcept {
     return set_;
   }
-  /// Null: it does no jobs.
-  const jobs::queue_worker* worker() const noexcept {
-    return worker_ ? &*worker_ : nullptr;
-  }
 
 private:
   friend class world;
@@ -89,8 +79,6 @@ private:
   void act();
   using taker = std::function<void(process&, answer)>;
   void send(const request& what, const taker& then);
-  void do_jobs();
-  void work_on(const jobs::queue_worker::started_job& x);
   void call_user(const participant::user_call& x);
   void return_from(const participant::user_call& x, bool failed);
 
@@ -98,7 +86,6 @@ private:
   std::string name_;
   participant work_;
   set_id set_;
-  std::optional<jobs::queue_worker> worker_;
   kv::watcher_id watcher_;
   bool exists_ = true;
   bool drains_ = false;
@@ -151,18 +138,6 @@ public:
   std::size_t begins() const noexcept {
     return begins_;
   }
-  /// How long jobs take at most from now on.
-  void take_for(std::uint64_t ms) noexcept {
-    job_us_max_ = ms * 1'000;
-  }
-  /// How often the work of each job has begun.
-  const std::map<std::string, std::size_t>& job_runs() const noexcept {
-    return job_runs_;
-  }
-  /// Names of jobs, in the order in which their work began.
-  const std::vector<std::string>& jobs_begun() const noexcept {
-    return jobs_begun_;
-  }
   /// Of all processes that have ever been: requests, answers and events, as they are encoded.
   std::size_t bytes() const noexcept {
     return bytes_;
@@ -196,9 +171,6 @@ private:
   std::uint64_t now_us_ = 1'000'000;
   std::uint64_t last_watcher_ = 0;
   std::size_t begins_ = 0;
-  std::map<std::string, std::size_t> job_runs_;
-  std::vector<std::string> jobs_begun_;
-  std::uint64_t job_us_max_ = 20'000;
   std::size_t bytes_ = 0;
   std::size_t requests_ = 0;
 };

@@ -126,21 +126,6 @@ bool is_utf8(std::string_view bytes) {
   return true;
 }
 
-std::string base64(std::string_view bytes) {
-  static constexpr char
-    letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const auto byte = [&](std::size_t at) {
-      return at < bytes.size() ? static_cast<unsigned char>(bytes[at]) : 0U;
-    };
-    const unsigned bits = (byte(i) << 16U) | (byte(i + 1) << 8U) | byte(i + 2);
-    for (unsigned part = 0; part < 4; ++part)
-      text += i + part <= bytes.size() ? letters[(bits >> (18U - 6U * part)) & 63U] : '=';
-  }
-  return text;
-}
-
 std::string shell_quoted(std::string_view word) {
   static constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                             "0123456789_-.,:/=@%+";

@@ -30,8 +30,6 @@ std::string printable(std::string_view text);
 
 bool is_utf8(std::string_view bytes);
 
-std::string base64(std::string_view bytes);
-
 /// As a shell reads it back as one word.
 std::string shell_quoted(std::string_view word);
 

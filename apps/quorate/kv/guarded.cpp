@@ -30,7 +30,8 @@ int become(char* const* words, char* const* environment, const command_streams& 
       return errno;
   if (streams.own_group)
     static_cast<void>(setpgid(0, 0));
-  std::signal(SIGPIPE, SIG_DFL);
+  for (const auto each : {SIGPIPE, SIGTERM}) // SIGTERM is how the command is told to stop.
+    static_cast<void>(std::signal(each, SIG_DFL));
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -67,15 +68,23 @@ result<pid_t> start_guarded(std::vector<std::string> words,
   ::close(ends[0]);
   if (reason == 0)
     return child;
-  return system_refuses("'" + words[0] + "' can't be started", reason);
+  auto failure = system_refuses("'" + words[0] + "' can't be started", reason);
+  errno = reason;
+  return failure;
 }
 
 // -- signals --------------------------------------------------------------------------------------
 
-held_endings::held_endings() {
+held_endings::held_endings(bool keeps_all_ignored) {
+  // While SIGCHLD is ignored, the system discards the exit codes of children.
+  static_cast<void>(std::signal(SIGCHLD, SIG_DFL));
   sigemptyset(&taken_);
-  for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGCHLD})
-    sigaddset(&taken_, each);
+  for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) {
+    struct sigaction inherited {};
+    sigaction(each, nullptr, &inherited);
+    if (inherited.sa_handler != SIG_IGN || (each != SIGHUP && !keeps_all_ignored))
+      sigaddset(&taken_, each);
+  }
   pthread_sigmask(SIG_BLOCK, &taken_, &before_);
 }
 

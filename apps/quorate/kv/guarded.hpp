@@ -15,12 +15,14 @@
 namespace quorate::app {
 
 /// SIGTERM, SIGINT and SIGHUP are held back on this thread for as long as it lives, and taken here.
-/// The library's own threads never have them.
+/// The library's own threads never have them. SIGHUP stays ignored if it was ignored at the start,
+/// as under `nohup`.
 ///
 /// Thread safety: of the thread that made it.
 class held_endings {
 public:
-  held_endings();
+  /// `keeps_all_ignored`: SIGINT and SIGTERM stay ignored, too.
+  explicit held_endings(bool keeps_all_ignored = false);
   held_endings(const held_endings&) = delete;
   held_endings& operator=(const held_endings&) = delete;
   ~held_endings();
@@ -52,7 +54,7 @@ struct command_streams {
 };
 
 /// Returns its process id. It gets SIGTERM when this thread ends, and so if this process is killed.
-/// Errors: `invalid_argument` in the system's words.
+/// Errors: `invalid_argument` in the system's words, and `errno` has the reason.
 result<pid_t> start_guarded(std::vector<std::string> words,
                             const std::vector<std::pair<std::string, std::string>>& environment,
                             const command_streams& streams = {});

@@ -1,5 +1,6 @@
 #include "apps/quorate/kv/kv_text.hpp"
 
+#include "web/base64.hpp"
 #include "apps/quorate/command/words.hpp"
 
 #include <charconv>
@@ -102,7 +103,7 @@ std::string text_of(const range_result& x, const range_options& how) {
 
 void put_bytes(json_object& into, const std::string& name, std::string_view bytes) {
   const bool plain = is_utf8(bytes);
-  into[name] = plain ? std::string{bytes} : base64(bytes);
+  into[name] = plain ? std::string{bytes} : web::to_base64(bytes);
   into[name + "_encoding"] = plain ? "utf-8" : "base64";
 }
 

@@ -1,5 +1,6 @@
 #include "apps/quorate/kv/txn_lines.hpp"
 
+#include "quorate/queue.hpp"
 #include "apps/quorate/command/parser.hpp"
 #include "apps/quorate/command/words.hpp"
 #include "apps/quorate/kv/kv_options.hpp"
@@ -111,6 +112,16 @@ result<txn_step> as_step(result<T> x) {
   return x ? result<txn_step>{txn_step{std::move(*x)}} : x.error();
 }
 
+/// `kv enqueue QUEUE NAME VALUE`
+result<txn_step> enqueue_step(const std::vector<std::string>& words) {
+  if (words.size() != 5)
+    return unclear("this step is written as: enqueue QUEUE NAME VALUE.");
+  txn out;
+  if (auto added = enqueue(out, words[2], words[3], words[4]); !added)
+    return added.error();
+  return std::move(out.then.front());
+}
+
 result<txn_step> step_from(line_reader in, const verb_table& table) {
   std::vector<std::string> words{"kv"};
   while (!in.at_end()) {
@@ -119,10 +130,12 @@ result<txn_step> step_from(line_reader in, const verb_table& table) {
       return word.error();
     words.push_back(std::move(*word));
   }
+  if (words[1] == "enqueue")
+    return enqueue_step(words);
   if (words[1] == "del") // As etcdctl calls it.
     words[1] = "erase";
   if (words[1] != "put" && words[1] != "get" && words[1] != "erase")
-    return unclear("a step must be put, get or erase, not '" + printable(words[1]) + "'.");
+    return unclear("a step must be put, get, erase or enqueue, not '" + printable(words[1]) + "'.");
   const auto given = parse(table, words);
   if (!given)
     return given.error();

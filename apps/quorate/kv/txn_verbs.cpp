@@ -40,6 +40,11 @@ struct told_steps {
     objects.push_back(std::move(what));
   }
 
+  void add_enqueue(bool added) {
+    add("enqueue", {{"added", added}});
+    lines += added ? "job added\n" : "job exists already\n";
+  }
+
   void add(const put_result& x) {
     add("put", {{"previous", x.previous ? object_of(*x.previous) : json_object{}}});
     lines += x.previous ? "was " + line_of(*x.previous) : "";
@@ -58,7 +63,7 @@ struct told_steps {
   }
 };
 
-/// Lines have no transaction within a transaction, so none comes back.
+/// The only nested transactions are those of `enqueue`.
 told_steps told(const std::vector<txn_step>& asked, const std::vector<txn_step_result>& done) {
   told_steps out;
   for (std::size_t i = 0; i < done.size(); ++i) {
@@ -68,6 +73,8 @@ told_steps told(const std::vector<txn_step>& asked, const std::vector<txn_step_r
       out.add(*erased);
     else if (const auto* found = std::get_if<range_result>(&done[i]))
       out.add(*found, std::get<range_request>(asked.at(i)).how);
+    else
+      out.add_enqueue(std::get<std::shared_ptr<const txn_result>>(done[i])->succeeded);
   }
   return out;
 }
@@ -118,7 +125,7 @@ void add_txn_verb(verb_table& to) {
      "Reads a file or standard input in etcdctl's format: three parts, each ended by an empty "
      "line. They are the comparisons, the steps to run if all comparisons hold, and the steps to "
      "run otherwise. Steps are put, get and erase (or del), with the arguments and options of "
-     "those subcommands. Each step sees the effects of earlier steps. A key may be changed only "
+     "those subcommands, and 'enqueue QUEUE NAME VALUE', which adds a job. Each step sees the effects of earlier steps. A key may be changed only "
      "once. Exits with code 1 if a comparison fails.\n"
      "Spaces separate words, and quotes group them. Within double quotes, '\\' starts a JSON "
      "escape, or \\xHH for any byte. A line that starts with # is a comment.\n\n"

@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +15,8 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
+#include <optional>
 
 namespace quorate::app {
 
@@ -25,8 +28,11 @@ using steady = std::chrono::steady_clock;
 constexpr int look_every_ms = 100;
 /// For a command to end in order.
 constexpr std::chrono::seconds time_to_end_job{10};
-/// Of standard error: more than `last_words` shows, because it leaves blanks out.
-constexpr std::size_t errors_kept = 4'000;
+/// After the command has exited, its children may still write its output, as `tee` does. A daemon
+/// that keeps the pipe open delays the job by this time.
+constexpr std::chrono::seconds time_to_close_output{3};
+/// The end of standard error that is kept as the cause of a failure.
+constexpr std::size_t errors_kept = 12'000;
 constexpr std::size_t last_words_max = 1'000;
 
 /// Closes itself.
@@ -106,8 +112,11 @@ public:
       return system_refuses("the command's input and output can't be created", errno);
     const auto begun = start_guarded(what_.words, what_.environment,
                                      {input.get(), output_.to.get(), errors_.to.get(), true});
-    if (!begun)
+    if (!begun) {
+      if (what_.on_unusable && (errno == ENOENT || errno == EACCES || errno == ENOTDIR))
+        what_.on_unusable(begun.error());
       return begun.error();
+    }
     id_ = *begun;
     output_.to.close();
     errors_.to.close();
@@ -121,16 +130,18 @@ public:
   }
 
 private:
-  /// It can't be named wrongly until it was waited for, so that comes last of all.
-  bool is_over() const {
+  /// Doesn't reap the command, so that its process id stays valid for signals.
+  bool is_over() {
     siginfo_t ended{};
-    const bool has_ended = ::waitid(P_PID, static_cast<id_t>(id_), &ended,
-                                    WEXITED | WNOHANG | WNOWAIT)
-                             != 0
-                           || ended.si_pid != 0;
-    // What it has started may still be about to end in order.
+    if (!exited_at_
+        && (::waitid(P_PID, static_cast<id_t>(id_), &ended, WEXITED | WNOHANG | WNOWAIT) != 0
+            || ended.si_pid != 0))
+      exited_at_ = steady::now();
+    if (!exited_at_)
+      return false;
     const bool all_silent = !output_.from.is_open() && !errors_.from.is_open();
-    return has_ended && (!must_end_ || all_silent || steady::now() >= killed_at_);
+    return all_silent
+           || steady::now() >= (must_end_ ? killed_at_ : *exited_at_ + time_to_close_output);
   }
 
   /// A command that has closed its streams ends soon, mostly.
@@ -162,7 +173,7 @@ private:
   }
 
   void end_if_it_must() {
-    if (!must_end_ && (too_long_ || !what_.may_go_on())) {
+    if (!must_end_ && (too_long_ || (!exited_at_ && !what_.may_go_on()))) {
       must_end_ = true;
       killed_at_ = steady::now() + time_to_end_job;
       send(SIGTERM);
@@ -186,12 +197,18 @@ private:
         return system_refuses("the command can't be waited for", errno);
     if (too_long_)
       return make_error(errc::invalid_argument, "it printed more than 1 MiB");
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+    const auto code = code_of_ended(status);
+    if (code == 0 && !must_end_)
       return std::move(printed_);
-    const auto said = last_words(said_);
-    return make_error(errc::invalid_argument, "it exited with code "
-                                                + std::to_string(code_of_ended(status))
-                                                + (said.empty() ? "" : ": " + said));
+    if (code == 0) // Many programs handle SIGTERM by cleaning up and exiting with 0.
+      return make_error(errc::invalid_argument, "it was interrupted");
+    const auto summary = last_words(said_);
+    auto message = "it exited with code " + std::to_string(code)
+                   + (summary.empty() ? "" : ": " + summary);
+    if (!summary.empty() && said_ != summary && said_ != summary + '\n')
+      message += '\n' + said_;
+    const bool is_permanent = code == what_.permanent_exit_code && !must_end_;
+    return make_error(is_permanent ? errc::job_rejected : errc::invalid_argument, message);
   }
 
   const job_command& what_;
@@ -203,6 +220,7 @@ private:
   bool too_long_ = false;
   bool must_end_ = false;
   steady::time_point killed_at_;
+  std::optional<steady::time_point> exited_at_;
   int pause_ms_ = 1;
 };
 
@@ -223,6 +241,28 @@ std::string last_words(std::string_view errors) {
   while (from < out.size() && from > 0 && (static_cast<unsigned char>(out[from]) & 0xC0U) == 0x80U)
     ++from; // In the midst of a character.
   return printable(std::string_view{out}.substr(from));
+}
+
+result<void> check_executable(const std::string& program) {
+  const char* variable = std::getenv("PATH");
+  std::string_view directories = program.find('/') != std::string::npos ? ""
+                                 : variable != nullptr                  ? variable
+                                                                        : "/bin:/usr/bin";
+  int reason = ENOENT;
+  for (bool is_last = false; !is_last;) {
+    const auto end = directories.find(':');
+    const std::string directory{directories.substr(0, end)};
+    const auto path = directory.empty() ? program : (directory + '/').append(program);
+    struct stat file {};
+    if (::stat(path.c_str(), &file) == 0) {
+      if (S_ISREG(file.st_mode) && ::access(path.c_str(), X_OK) == 0)
+        return {};
+      reason = EACCES;
+    }
+    is_last = end == std::string_view::npos;
+    directories.remove_prefix(is_last ? 0 : end + 1);
+  }
+  return system_refuses("'" + printable(program) + "' can't be started", reason);
 }
 
 result<std::string> run_job_command(const job_command& what) {

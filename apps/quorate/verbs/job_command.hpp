@@ -19,13 +19,20 @@ struct job_command {
   /// Once it mustn't, the command and what it has started get SIGTERM, and SIGKILL 10 s later.
   std::function<bool()> may_go_on;
   std::function<void(std::string_view)> on_errors; ///< Gets its standard error as it comes.
+  int permanent_exit_code = 0; ///< This exit code gives the error `job_rejected`; zero: none does.
+  /// Called if the command can't be executed, for a reason that has nothing to do with the job.
+  std::function<void(const error&)> on_unusable{};
 };
+
+/// Checks that the program exists and is executable, searching PATH as `execvp` does.
+result<void> check_executable(const std::string& program);
 
 /// What a queue records of a job: `queue` takes no more.
 inline constexpr std::size_t job_output_max = std::size_t{1} << 20;
 
-/// Runs it to its end, and returns what it has printed, if it ended with 0. Errors:
-/// `invalid_argument`, with how it ended and the last of its standard error, in one line.
+/// Runs the command, and returns its output if it exits with code 0 and wasn't interrupted. Errors:
+/// `invalid_argument` or `job_rejected`. The first line of the message summarizes the failure; if
+/// that line doesn't show all of the command's standard error, the end of that stream follows.
 ///
 /// Thread safety: may be called from any thread.
 result<std::string> run_job_command(const job_command& what);

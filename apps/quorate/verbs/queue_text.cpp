@@ -37,7 +37,7 @@ std::vector<std::string> heading_of(job_state which) {
   case job_state::done:
     return {"NAME", "RESULT"};
   case job_state::failed:
-    return {"NAME", "PRIORITY", "ATTEMPTS", "VALUE", "WHY"};
+    return {"NAME", "PRIORITY", "ATTEMPTS", "VALUE", "FAILED", "WHY"};
   case job_state::waiting:
     break;
   }
@@ -53,7 +53,11 @@ std::vector<std::string> cells_of(const job_info& x) {
   auto priority = std::to_string(x.priority);
   auto attempts = std::to_string(x.attempts);
   if (x.state == job_state::failed)
-    return {std::move(name), std::move(priority), std::move(attempts), shortened(x.value),
+    return {std::move(name),
+            std::move(priority),
+            std::move(attempts),
+            shortened(x.value),
+            x.failed_ms == 0 ? "-" : time_text(x.failed_ms),
             rest_of_line(x.why)};
   return {std::move(name), std::move(priority), std::move(attempts),
           x.due_ms == 0 ? "-" : time_text(x.due_ms), shortened(x.value)};
@@ -102,6 +106,11 @@ json_object object_of(const job_info& x) {
     put_bytes(out, "why", x.why);
   else
     out["due_ms"] = x.due_ms;
+  if (x.failed_ms != 0) {
+    out["failed_ms"] = x.failed_ms;
+    out["crashes"] = x.crashes;
+    put_bytes(out, "cause", x.cause);
+  }
   return out;
 }
 
@@ -120,6 +129,7 @@ json_object object_of(const schedule_info& x) {
   put_bytes(out, "value", x.value);
   out["priority"] = x.priority;
   out["all_missed"] = x.all_missed;
+  out["skip_overlap"] = x.skip_overlap;
   return out;
 }
 
@@ -129,6 +139,38 @@ std::string text_of_schedules(const std::vector<schedule_info>& all) {
     rows.push_back({rest_of_line(each.name), time_text(each.next_ms), std::to_string(each.priority),
                     rest_of_line(each.rule), shortened(each.value)});
   return lines_of(rows);
+}
+
+json_object object_of(const queue_info& x) {
+  json_object out;
+  put_bytes(out, "name", x.name);
+  out["ready"] = x.ready;
+  out["delayed"] = x.delayed;
+  out["running"] = x.running;
+  out["failed"] = x.failed;
+  out["schedules"] = x.schedules;
+  out["workers"] = x.workers;
+  out["oldest_ready_ms"] = x.oldest_ready.count();
+  out["paused"] = x.paused;
+  put_bytes(out, "problem", x.problem);
+  return out;
+}
+
+std::string text_of_queues(const std::vector<queue_info>& all) {
+  std::vector<std::vector<std::string>> rows{
+    {"NAME", "STATE", "READY", "OLDEST", "DELAYED", "RUNNING", "FAILED", "WORKERS", "SCHEDULES"}};
+  std::string problems;
+  for (const auto& each : all) {
+    const auto oldest_s = std::chrono::duration_cast<std::chrono::seconds>(each.oldest_ready);
+    rows.push_back(
+      {rest_of_line(each.name), each.paused ? "paused" : "active", std::to_string(each.ready),
+       each.ready == 0 ? "-" : std::to_string(oldest_s.count()) + 's', std::to_string(each.delayed),
+       std::to_string(each.running), std::to_string(each.failed), std::to_string(each.workers),
+       std::to_string(each.schedules)});
+    if (!each.problem.empty())
+      problems += rest_of_line(each.name) + ": " + printable(each.problem) + '\n';
+  }
+  return lines_of(rows) + problems;
 }
 
 result<std::int32_t> parse_priority(std::string_view text) {

@@ -24,6 +24,10 @@ std::string text_of_jobs(job_state which, const std::vector<job_info>& jobs);
 json_object object_of(const schedule_info& x);
 std::string text_of_schedules(const std::vector<schedule_info>& all);
 
+json_object object_of(const queue_info& x);
+/// A table, and a line for each queue with a problem.
+std::string text_of_queues(const std::vector<queue_info>& all);
+
 /// The beginning of a value that may be long, on one line; the newline at its end doesn't show.
 std::string shortened(std::string_view value);
 

@@ -35,6 +35,7 @@ void add_history_verbs(verb_table& to);
 void add_shard_verbs(verb_table& to);
 void add_queue_verbs(verb_table& to);
 void add_queue_work_verb(verb_table& to);
+void add_schedule_verbs(verb_table& to);
 void add_rights_verbs(verb_table& to);
 void add_backup_verbs(verb_table& to);
 void add_manual_verbs(verb_table& to);

@@ -124,6 +124,8 @@ constexpr error_row rows[] = {
   {errc::procedure_failed, "procedure_failed", kind::refusal, no_trait,
    "The procedure failed, and nothing was written.",
    "See the message: it is the procedure's error, or the text of its exception."},
+  {errc::job_rejected, "job_rejected", kind::refusal, no_trait,
+   "The handler has failed the job permanently.", "Fix the cause, then run 'quorate queue retry'."},
   {errc::storage_not_empty, "storage_not_empty", kind::refusal, no_trait,
    "Provisioning needs empty storage.", "Provision a node that starts on empty storage."},
   {errc::peer_has_cluster, "peer_has_cluster", kind::refusal, no_trait,

@@ -50,6 +50,19 @@ export interface SharedWork {
   processes: { name: string; held: number }[];
 }
 
+export interface Queue {
+  name: string;
+  ready: number;
+  delayed: number;
+  running: number;
+  failed: number;
+  schedules: number;
+  workers: number;
+  oldest_ready_ms: number;
+  paused: boolean;
+  problem: string;
+}
+
 /** One value a second. */
 export type Series = Record<string, (number | null)[]>;
 
@@ -77,6 +90,7 @@ export interface Live {
   waiting: number;
   history: Change[];
   shards: SharedWork[];
+  queues: Queue[];
 }
 
 /** What the node answers whoever asks it once. */

@@ -8,7 +8,7 @@ import { at, make, say } from "./dom.js";
 import { follow } from "./feed.js";
 import { Nodes } from "./nodes.js";
 import { Plots } from "./plots.js";
-import { many, span } from "./words.js";
+import { count, many, span } from "./words.js";
 
 const HISTORY_MAX = 30;
 
@@ -121,6 +121,19 @@ function showShards(x) {
 }
 
 /** @param {Live} x */
+function showQueues(x) {
+  at("queues").hidden = x.queues.length === 0;
+  at("queue-rows").replaceChildren(
+    ...x.queues.map((queue) => {
+      const notes = [queue.paused ? "Paused." : "", queue.problem].filter(Boolean).map((text) => make("small", "", text));
+      const oldest = queue.ready > 0 ? span(queue.oldest_ready_ms) : "–";
+      const cells = [count(queue.ready), oldest, ...[queue.delayed, queue.running, queue.failed, queue.workers].map(count)];
+      return make("tr", "", make("th", "", queue.name, ...notes), ...cells.map((text) => make("td", "", text)));
+    }),
+  );
+}
+
+/** @param {Live} x */
 function show(x) {
   const [level, text] = verdict(x);
   const where = at("verdict");
@@ -134,6 +147,7 @@ function show(x) {
   nodes.show(x.nodes, x, chosen);
   showWhy(x);
   showShards(x);
+  showQueues(x);
   showHistory(x);
   say(at("self"), `Reported by ${x.self.name} at ${x.self.address} (${x.self.position}).`);
 }

@@ -1,0 +1,32 @@
+#include "apps/quorate/verbs/init_process.hpp"
+
+#include "apps/quorate/kv/child.hpp"
+#include "apps/quorate/kv/guarded.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdlib>
+
+namespace quorate::app {
+
+void fork_if_init() {
+  if (::getpid() != 1)
+    return;
+  const held_endings endings{true}; // Before the fork, so that no signal is missed.
+  const pid_t child = ::fork();
+  if (child <= 0) // If the fork has failed, the work is still done, without reaping.
+    return;
+  for (;;) {
+    int status = 0;
+    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;)
+      if (ended == child)
+        std::_Exit(code_of_ended(status));
+    const auto received = endings.wait(std::chrono::seconds{1});
+    if (received.signal != 0 && !received.sent_to_all)
+      ::kill(child, received.signal);
+  }
+}
+
+} // namespace quorate::app

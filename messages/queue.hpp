@@ -1,0 +1,189 @@
+// Job queues: what workers and operators ask of the leader's dispatcher
+// (docs/adr/0035-workers-pull-and-the-leader-dispatches.md).
+#pragma once
+
+#include "messages/enum_bounds.hpp"
+#include "messages/inspect.hpp"
+#include "messages/kv.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quorate::kv {
+
+inline constexpr std::uint16_t dispatch_feature_level = 5;
+
+/// Identifies one attempt of a job.
+struct job_claim {
+  std::string name;
+  revision token{}; ///< The revision that created the claim key: the fencing token.
+};
+
+enum class attempt_outcome : std::uint8_t {
+  done = 1,
+  failed,
+  rejected, ///< Failed permanently: the job is dead-lettered without another attempt.
+  released, ///< The attempt never started, and doesn't count.
+};
+
+struct attempt_result {
+  job_claim claim;
+  attempt_outcome outcome = attempt_outcome::done;
+  shared_bytes text; ///< The handler's result, or the cause of the failure.
+};
+
+/// The worker decides the policy, as in 0.3.0, so every poll carries the policy.
+struct retry_policy {
+  std::uint32_t attempts_max = 10;
+  std::uint32_t crashes_max = 5;
+  std::uint64_t first_backoff_ms = 1'000;
+  std::uint64_t longest_backoff_ms = 600'000;
+  std::uint64_t failed_retention_ms = 0; ///< Zero: failed jobs stay until they are removed.
+};
+
+/// Reports results and asks for jobs. Idempotent, so it needs no session. A poll supersedes the
+/// earlier polls of the same queue and lease.
+struct poll_request {
+  std::string queue;
+  std::string worker;         ///< The process name.
+  lease_id lease{};           ///< The claims are attached to this lease.
+  std::uint64_t sequence = 0; ///< Increases with each poll of the lease.
+  /// The worker has received all claims up to this token. The leader sends newer claims again, so a
+  /// lost response loses no job.
+  revision received{};
+  /// The number of those claims that the worker still holds, not counting `results`.
+  std::uint32_t held = 0;
+  std::uint32_t free_slots = 0;
+  std::uint32_t wait_ms = 0; ///< How long the leader may hold the poll if it has no news.
+  bool is_draining = false;
+  retry_policy policy;
+  std::vector<attempt_result> results;
+};
+
+struct assigned_job {
+  job_claim claim;
+  shared_bytes value;
+  std::uint32_t failed_attempts = 0;
+  std::uint64_t timeout_ms = 0; ///< Zero: the job has no timeout of its own.
+};
+
+enum class result_status : std::uint8_t {
+  recorded = 1,
+  output_dropped, ///< The job is done, but the full store had no room for its result.
+  stale,          ///< The claim no longer exists.
+  postponed,      ///< Nothing was recorded: the worker must send the result again.
+};
+
+struct poll_reply {
+  std::vector<assigned_job> jobs;
+  revision received{};                ///< For the next poll. Zero: unchanged.
+  std::vector<result_status> results; ///< One for each result of the request.
+  /// The request's `held` is wrong, for example after a cancellation. `claims` then lists all
+  /// claims up to the request's `received`.
+  bool lists_claims = false;
+  std::vector<job_claim> claims;
+  std::string problem; ///< As in `queue_summary`.
+};
+
+/// Asks for one page of the queues that the caller may read, in the order of their names.
+struct queue_list_request {
+  std::string from;
+};
+
+struct queue_summary {
+  std::string name;
+  std::uint64_t ready = 0;
+  std::uint64_t delayed = 0;
+  std::uint64_t running = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t schedules = 0;
+  std::uint64_t workers = 0;
+  std::uint64_t oldest_ready_ms = 0; ///< How long the oldest ready job has waited.
+  bool is_paused = false;
+  std::string problem; ///< Why a schedule of the queue doesn't fire as declared.
+};
+
+struct queue_list_reply {
+  std::vector<queue_summary> queues;
+  std::string next; ///< `from` of the next page; empty: this is the last page.
+};
+
+// -- fields ---------------------------------------------------------------------------------------
+
+template <class Inspector>
+inspected<Inspector, job_claim> inspect(Inspector& f, job_claim& x) {
+  return f.object(x).fields(f.field("name", x.name), f.field("token", x.token));
+}
+
+template <class Inspector>
+inspected<Inspector, attempt_result> inspect(Inspector& f, attempt_result& x) {
+  return f.object(x).fields(f.field("claim", x.claim), f.field("outcome", x.outcome),
+                            f.field("text", x.text));
+}
+
+template <class Inspector>
+inspected<Inspector, retry_policy> inspect(Inspector& f, retry_policy& x) {
+  return f.object(x).fields(f.field("attempts_max", x.attempts_max),
+                            f.field("crashes_max", x.crashes_max),
+                            f.field("first_backoff_ms", x.first_backoff_ms),
+                            f.field("longest_backoff_ms", x.longest_backoff_ms),
+                            f.field("failed_retention_ms", x.failed_retention_ms));
+}
+
+template <class Inspector>
+inspected<Inspector, poll_request> inspect(Inspector& f, poll_request& x) {
+  return f.object(x).fields(f.field("queue", x.queue), f.field("worker", x.worker),
+                            f.field("lease", x.lease), f.field("sequence", x.sequence),
+                            f.field("received", x.received), f.field("held", x.held),
+                            f.field("free_slots", x.free_slots), f.field("wait_ms", x.wait_ms),
+                            f.field("is_draining", x.is_draining), f.field("policy", x.policy),
+                            f.field("results", x.results));
+}
+
+template <class Inspector>
+inspected<Inspector, assigned_job> inspect(Inspector& f, assigned_job& x) {
+  return f.object(x).fields(f.field("claim", x.claim), f.field("value", x.value),
+                            f.field("failed_attempts", x.failed_attempts),
+                            f.field("timeout_ms", x.timeout_ms));
+}
+
+template <class Inspector>
+inspected<Inspector, poll_reply> inspect(Inspector& f, poll_reply& x) {
+  return f.object(x).fields(f.field("jobs", x.jobs), f.field("received", x.received),
+                            f.field("results", x.results), f.field("lists_claims", x.lists_claims),
+                            f.field("claims", x.claims), f.field("problem", x.problem));
+}
+
+template <class Inspector>
+inspected<Inspector, queue_list_request> inspect(Inspector& f, queue_list_request& x) {
+  return f.object(x).fields(f.field("from", x.from));
+}
+
+template <class Inspector>
+inspected<Inspector, queue_summary> inspect(Inspector& f, queue_summary& x) {
+  return f.object(x).fields(
+    f.field("name", x.name), f.field("ready", x.ready), f.field("delayed", x.delayed),
+    f.field("running", x.running), f.field("failed", x.failed), f.field("schedules", x.schedules),
+    f.field("workers", x.workers), f.field("oldest_ready_ms", x.oldest_ready_ms),
+    f.field("is_paused", x.is_paused), f.field("problem", x.problem));
+}
+
+template <class Inspector>
+inspected<Inspector, queue_list_reply> inspect(Inspector& f, queue_list_reply& x) {
+  return f.object(x).fields(f.field("queues", x.queues), f.field("next", x.next));
+}
+
+} // namespace quorate::kv
+
+namespace quorate::base {
+
+template <>
+struct enum_bounds<kv::attempt_outcome>
+  : enum_between<kv::attempt_outcome, kv::attempt_outcome::done, kv::attempt_outcome::released> {};
+
+template <>
+struct enum_bounds<kv::result_status>
+  : enum_between<kv::result_status, kv::result_status::recorded, kv::result_status::postponed> {};
+
+} // namespace quorate::base

@@ -1,0 +1,113 @@
+// The state changes of a job, as conditional blocks of a transaction. The leader's dispatcher and
+// the fallback for older clusters both write these blocks.
+//
+//   waiting -> claimed -> done
+//      ^          |-----> failed (dead-lettered)
+//      '----------'       after a failed attempt, a crash or a release
+//
+// Every block compares the keys that it was computed from. So a block that is outdated, repeated,
+// or races with a worker of 0.3.0 changes nothing.
+//
+// Thread safety: values, and functions without shared state. Complexity: O(bytes written).
+#pragma once
+
+#include "messages/queue.hpp"
+#include "messages/txn.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/jobs/keys.hpp"
+#include "runtime/jobs/records.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::jobs {
+
+/// Holds if the key was last written at that revision. Revision zero stands for an absent key.
+kv::comparison unchanged(std::string_view key, revision modified);
+kv::txn_step put(std::string key, shared_bytes value, lease_id lease = {});
+kv::txn_step erase(std::string_view key);
+
+/// One transaction of independent blocks.
+class txn_batch {
+public:
+  txn_batch() {
+    transaction_.blocks.emplace_back();
+  }
+  /// A batch whose blocks don't run while the queue is paused.
+  static txn_batch unless_paused(const queue_keys& keys);
+
+  void add(kv::txn_block block);
+  /// Adds `outer`, and `inner` as the last step of its first branch.
+  void add(kv::txn_block outer, kv::txn_block inner);
+
+  bool empty() const noexcept {
+    return transaction_.blocks.size() == 1;
+  }
+  /// An estimate of the encoded size.
+  std::size_t bytes() const noexcept {
+    return bytes_;
+  }
+  kv::txn take() && {
+    return std::move(transaction_);
+  }
+
+private:
+  void append(std::size_t parent, kv::txn_block block);
+
+  kv::txn transaction_;
+  std::size_t bytes_ = 0;
+};
+
+/// A waiting job as it was read. The views point into the values that were read.
+struct stored_job {
+  std::string_view name;
+  job_record record;
+  revision modified{};
+  job_details details;
+};
+
+/// What the blocks of one batch have in common.
+struct write_context {
+  const queue_keys& keys;
+  base::random& rng; ///< For the jitter of backoffs.
+  std::uint64_t wall_ms = 0;
+  /// The bytes that are stored of a failure's cause. Zero: no details are written at all.
+  std::size_t cause_bytes_max = 0;
+};
+
+kv::txn_block claim_job(const queue_keys& keys, std::string_view name, revision modified,
+                        const std::string& worker, lease_id lease);
+
+/// Removes the claim, and leaves the job as it is.
+kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim);
+
+/// Replaces the job by its result, which expires with `done_lease`.
+kv::txn_block complete_job(const queue_keys& keys, const kv::job_claim& claim, shared_bytes output,
+                           lease_id done_lease, bool erases_details);
+
+/// Schedules the next attempt, or dead-letters the job.
+kv::txn_block fail_job(const write_context& context, const stored_job& job,
+                       const kv::attempt_result& result, const std::string& worker,
+                       const kv::retry_policy& policy);
+
+/// Counts that the lease of the job's worker has ended. From the second crash on, the job gets a
+/// random backoff, which separates a poison job from the jobs that crashed beside it.
+kv::txn_block count_crash(const write_context& context, const stored_job& job,
+                          const std::string& worker);
+
+/// Dead-letters a job that has crashed too often.
+kv::txn_block dead_letter_poison(const write_context& context, const stored_job& job,
+                                 const kv::retry_policy& policy);
+
+/// Adds a job, unless a job of that name is waiting, failed or recently done.
+kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_record& record,
+                      std::uint64_t timeout_ms);
+
+/// At most `bytes_max` bytes of `text`, without a partial UTF-8 character at the end.
+std::string_view truncated(std::string_view text, std::size_t bytes_max);
+
+} // namespace quorate::jobs

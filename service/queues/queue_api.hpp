@@ -1,0 +1,21 @@
+// The JSON requests of workers in other languages (docs/queues-http.md).
+//
+// Thread safety: `answer_queue_request` may be called from any thread that may block.
+#pragma once
+
+#include "web/http_types.hpp"
+
+#include <quorate/client.hpp>
+
+#include <functional>
+#include <string>
+
+namespace quorate::service {
+
+/// Executes one request with the client's permissions. A claim waits for a job only while
+/// `is_awaited` returns true.
+web::response answer_queue_request(const client& store, const std::string& path,
+                                   const std::string& body,
+                                   const std::function<bool()>& is_awaited);
+
+} // namespace quorate::service

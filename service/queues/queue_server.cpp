@@ -1,0 +1,132 @@
+#include "service/queues/queue_server.hpp"
+
+#include "platform/held_signals.hpp"
+#include "service/queues/queue_api.hpp"
+#include "service/render.hpp"
+#include "web/page_guard.hpp"
+#include "web/server.hpp"
+
+#include <atomic>
+#include <future>
+#include <list>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+namespace quorate::service {
+
+namespace {
+
+/// Each request has a thread. Waiting claims get only a part, so that they can't block the
+/// heartbeats and results of running jobs.
+constexpr std::size_t queue_requests_max = 1'024;
+constexpr std::size_t waiting_claims_max = 768;
+/// A value of 1 MiB in which JSON escapes every byte.
+constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
+
+web::response refusal_with(int status, const std::string& message) {
+  return {status, "application/json", error_json(status, message), {}};
+}
+
+} // namespace
+
+class queue_server::state {
+public:
+  explicit state(client store) : store_(std::move(store)), guard_(access_control{store_}) {}
+  state(const state&) = delete;
+  state& operator=(const state&) = delete;
+  ~state() {
+    is_stopping_ = true;
+    if (server_)
+      server_->stop();
+    requests_.clear(); // Waits for the threads.
+  }
+
+  result<void> listen(const std::string& address, const tls_options& tls) {
+    web::server_options options;
+    options.listen = address;
+    options.tls = tls;
+    options.takes_anonymous = true;
+    options.limits.connections_max = 2 * queue_requests_max;
+    options.limits.body_bytes_max = queue_body_bytes_max;
+    options.limits.request_timeout = std::chrono::seconds{30};
+    options.make_error_response = refusal_with;
+    options.on_request = [this](const web::exchange_ptr& exchange) { accept(exchange); };
+    auto started = web::server::start(std::move(options));
+    if (!started)
+      return started.error();
+    server_.emplace(std::move(*started));
+    return {};
+  }
+
+  const std::string& address() const noexcept {
+    return server_->address();
+  }
+
+private:
+  /// Runs on the server's thread.
+  void accept(const web::exchange_ptr& exchange) {
+    const auto& request = exchange->request();
+    if (request.method != "POST") {
+      auto refusal = refusal_with(405, "Only POST is supported.");
+      refusal.fields.emplace_back("Allow", "POST");
+      return exchange->answer(std::move(refusal));
+    }
+    // A web page of another origin can't send this content type.
+    constexpr std::string_view json_type = "application/json";
+    if (request.field("Content-Type").substr(0, json_type.size()) != json_type)
+      return exchange->answer(refusal_with(415, "Send Content-Type: application/json."));
+    requests_.remove_if([](const std::future<void>& each) {
+      return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
+    });
+    if (requests_.size() >= (request.path == "/v1/claim" ? waiting_claims_max : queue_requests_max))
+      return exchange->answer(refusal_with(503, "Too many requests are in progress at this node."));
+    try {
+      requests_.push_back(std::async(std::launch::async, [this, held = exchange]() mutable {
+        answer(std::exchange(held, {}));
+      }));
+    } catch (const std::system_error&) {
+      exchange->answer(refusal_with(503, "The node can't start a thread for the request."));
+    }
+  }
+
+  void answer(const web::exchange_ptr& exchange) {
+    const auto& request = exchange->request();
+    if (auto refusal = guard_.refusal(request, clearance::any_user))
+      return exchange->answer(std::move(*refusal));
+    const auto is_gone = std::make_shared<std::atomic<bool>>(false);
+    exchange->on_disconnect([is_gone] { *is_gone = true; });
+    exchange->answer(answer_queue_request(store_.on_behalf_of(guard_.identify(request)),
+                                          request.path, request.body,
+                                          [&] { return !*is_gone && !is_stopping_; }));
+  }
+
+  const client store_;
+  web::page_guard guard_;
+  std::atomic<bool> is_stopping_{false};
+  std::list<std::future<void>> requests_; ///< Used by the server's thread, until that has ended.
+  std::optional<web::server> server_;
+};
+
+result<queue_server> queue_server::start(const std::string& address, const tls_options& tls,
+                                         client store) {
+  const platform::held_signals held;
+  auto started = std::make_unique<state>(std::move(store));
+  if (auto listening = started->listen(address, tls); !listening)
+    return listening.error();
+  return queue_server{std::move(started)};
+}
+
+queue_server::queue_server(std::unique_ptr<state> started) : state_(std::move(started)) {
+  // nop
+}
+
+queue_server::queue_server(queue_server&&) noexcept = default;
+queue_server& queue_server::operator=(queue_server&&) noexcept = default;
+queue_server::~queue_server() = default;
+
+const std::string& queue_server::address() const noexcept {
+  return state_->address();
+}
+
+} // namespace quorate::service

@@ -1,0 +1,48 @@
+// Checks the store's history of a queue: no job is lost, none is recorded twice or under an old
+// claim, and no occurrence of a schedule is left out.
+//
+// A job's result must start with its fencing token. Schedules must catch up on all occurrences.
+#pragma once
+
+#include "runtime/jobs/keys.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::sim {
+
+class queue_judge {
+public:
+  /// Takes the store's next event. `now` is null for an erased key.
+  void note(const std::string& key, revision at, const std::optional<kv::record>& before,
+            const shared_bytes* now);
+  /// All violations so far. All events of the last revision must have been noted.
+  const std::vector<std::string>& faults();
+
+private:
+  /// The changes of one revision, by job name.
+  struct changed_jobs {
+    std::set<std::string> added;
+    std::set<std::string> removed;
+    std::set<std::string> dead_lettered;
+    std::map<std::string, std::string> done; ///< With the token in the result.
+    std::map<std::string, revision> claims_ended;
+    std::vector<std::string> occurrences; ///< That their schedule has passed.
+  };
+
+  void judge();
+  void fail(const std::string& name, const std::string& fault);
+
+  revision at_{};
+  changed_jobs now_;
+  std::set<std::string> added_;
+  std::set<std::string> done_;
+  std::vector<std::string> faults_;
+};
+
+} // namespace quorate::sim
