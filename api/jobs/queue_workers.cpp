@@ -120,8 +120,9 @@ private:
       self->finish(started.id, self->call_handler(content));
     };
     if (actors::process_exit::has_begun())
-      return; // No handler is called any more, and the claim ends with the lease.
-    threads_->run(run);
+      run(); // Calls no handler any more, and fails the attempt.
+    else
+      threads_->run(run);
   }
 
   result<std::string> call_handler(const job& content) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 namespace quorate::jobs {
@@ -118,11 +119,13 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
   poll.is_planned = true;
   poll.statuses.assign(request.results.size(), kv::result_status::postponed);
   txn_batch batch;
+  std::set<std::string_view> changed; // A transaction may change a key only once.
   for (std::size_t i = 0; i < request.results.size() && entry.has_room(batch.bytes()); ++i) {
     const auto& attempt = request.results[i];
     auto& status = poll.statuses[i];
-    if (!state_.index().has_claim(attempt.claim, request.lease)
-        && !mutated(mutant::job_recorded_without_claim)) {
+    const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
+                             || mutated(mutant::job_recorded_without_claim);
+    if (!holds_claim || !changed.insert(attempt.claim.name).second) {
       status = kv::result_status::stale;
       continue;
     }

@@ -144,8 +144,9 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
 }
 
 write_context queue_state::context(const leader_state& leader, base::random& rng) const {
-  return {keys_, rng, leader.wall_ms,
-          leader.is_store_full ? cause_bytes_when_full : limits::job_cause_bytes_max};
+  if (!leader.is_store_full)
+    return {keys_, rng, leader.wall_ms, limits::job_cause_bytes_max};
+  return {keys_, rng, leader.wall_ms, leader.output_room_bytes != 0 ? cause_bytes_when_full : 0};
 }
 
 bool queue_state::empty() const noexcept {

@@ -49,9 +49,10 @@ void put_details(kv::txn_block& block, const write_context& context, std::string
 
 void dead_letter(kv::txn_block& block, const write_context& context, stored_job job,
                  const kv::retry_policy& policy) {
-  constexpr std::size_t summary_bytes_min = 200; // Erasing the claim frees more than this.
-  const auto summary = truncated(
-    job.details.cause, std::clamp(context.cause_bytes_max, summary_bytes_min, summary_bytes_max));
+  const auto summary = context.cause_bytes_max == 0
+                         ? "The store was full."
+                         : truncated(job.details.cause,
+                                     std::min(context.cause_bytes_max, summary_bytes_max));
   block.then.push_back(erase(context.keys.waiting(job.name)));
   block.then.push_back(
     put(context.keys.failed(job.name), to_text(failed_record{summary, job.record})));
@@ -164,7 +165,9 @@ kv::txn_block count_crash(const write_context& context, const stored_job& job,
   ++details.crashes;
   details.worker = truncated(worker, limits::name_bytes_max);
   details.cause = "The worker's lease ended while the job was running.";
-  put_details(out, context, job.name, details);
+  details.failed_ms = context.wall_ms;
+  // Also in a full store, which a poison job would otherwise keep from draining.
+  out.then.push_back(put(context.keys.details(job.name), to_text(details)));
   if (details.crashes > 1) {
     auto record = job.record;
     const kv::retry_policy crash_backoff{0, 0, 2'000, 10'000, 0};

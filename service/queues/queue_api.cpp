@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <sstream>
+#include <stdexcept>
 #include <utility>
 
 namespace quorate::service {
@@ -28,11 +29,19 @@ constexpr std::int64_t claim_wait_ms_max = 60'000;
 class field_reader {
 public:
   explicit field_reader(const std::string& body) {
-    // Requests are flat. Deeper values are dropped, so that no input exhausts the stack.
-    const auto is_flat = [](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
-      return depth <= 1;
+    // Requests are small flat objects. The parser stops at other input, which bounds its work.
+    constexpr int events_max = 100;
+    int events = 0;
+    const auto check = [&events](int depth, nlohmann::json::parse_event_t, nlohmann::json&) {
+      if (depth > 1 || ++events > events_max)
+        throw std::length_error{"The body must be a JSON object of strings, numbers and booleans."};
+      return true;
     };
-    object_ = nlohmann::json::parse(body, is_flat, false);
+    try {
+      object_ = nlohmann::json::parse(body, check, false);
+    } catch (const std::length_error& refused) {
+      fail(refused.what());
+    }
     if (!object_.is_object())
       fail("The body must be a JSON object in UTF-8.");
   }

@@ -196,6 +196,29 @@ TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_res
   EXPECT_EQ(leader.value_of(leader.keys.done("small")), "result");
 }
 
+TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
+  fake_leader leader;
+  leader.add("job");
+  leader.is_full = true;
+  auto worker = leader.new_worker("w", 1);
+  report(worker, leader.exchange(worker).jobs.at(0), attempt_outcome::rejected, "a long cause");
+  leader.exchange(worker);
+  EXPECT_EQ(leader.value_of(leader.keys.failed("job")), "The store was full.\n0 1 0 x");
+  EXPECT_FALSE(leader.has(leader.keys.details("job")));
+}
+
+TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
+  fake_leader leader;
+  leader.add("job");
+  auto worker = leader.new_worker("w", 1);
+  const auto job = leader.exchange(worker).jobs.at(0);
+  report(worker, job, attempt_outcome::done);
+  worker.results.push_back({job.claim, attempt_outcome::failed, {}});
+  EXPECT_EQ(leader.exchange(worker).results,
+            (std::vector{result_status::recorded, result_status::stale}));
+  EXPECT_FALSE(leader.has(leader.keys.waiting("job")));
+}
+
 TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
   fake_leader leader;
   const std::string value(limits::job_bytes_max, 'v');
