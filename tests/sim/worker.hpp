@@ -55,6 +55,10 @@ public:
 
   /// What arrives waits, and its clock goes on.
   void stand_still(micros lasts);
+  /// Pauses when the next call arrives, so that the call is the first event after the pause.
+  void stand_still_at_next_call(micros lasts) {
+    calls_.before_next_request([this, lasts] { stand_still(lasts); });
+  }
   /// It reaches none of these nodes, and hears nothing of them.
   void cut_off(std::uint64_t nodes, micros lasts);
   /// Its connections to other processes break, and it makes none for so long.

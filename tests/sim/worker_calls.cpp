@@ -37,6 +37,7 @@ void worker_calls::begin() {
 
 void worker_calls::calm_down() noexcept {
   calm_ = true;
+  before_next_request_ = nullptr;
   how_.long_percent = 0;
   how_.pause_ms_max = std::max<std::uint64_t>(how_.pause_ms_max, 400); // No key has a queue.
 }
@@ -140,6 +141,14 @@ void worker_calls::finish(const calls::outbound_calls::finished& x) {
 }
 
 // -- handlers -------------------------------------------------------------------------------------------------------
+
+void worker_calls::on_request(calls::caller_id by, wire::call<calls::request> x) {
+  if (const auto fault = std::exchange(before_next_request_, nullptr)) {
+    fault();
+    return arrive([this, by, x] { on_request(by, x); });
+  }
+  calls_.received(by, x.id, std::move(x.content), now_ms());
+}
 
 void worker_calls::handle(const calls::inbound_calls::begun& x) {
   const auto number = work::read_number(x.what.input.view()).value_or(0);

@@ -48,6 +48,10 @@ public:
   /// Its users begin to call.
   void begin();
   void calm_down() noexcept;
+  /// Runs `fault` once, after the next call has arrived and before the process handles the call.
+  void before_next_request(std::function<void()> fault) {
+    before_next_request_ = std::move(fault);
+  }
   /// Its users make no more calls.
   void stop() noexcept {
     stops_ = true;
@@ -112,9 +116,7 @@ public:
     calls_.on_reply(x.id, std::move(x.content), now_ms());
   }
   void on_refused(wire::call_refused x) override;
-  void on_request(calls::caller_id by, wire::call<calls::request> x) override {
-    calls_.received(by, x.id, std::move(x.content), now_ms());
-  }
+  void on_request(calls::caller_id by, wire::call<calls::request> x) override;
   void on_caller_gone(calls::caller_id by) override {
     calls_.on_gone(by);
   }
@@ -144,6 +146,7 @@ private:
   call_checks& checks_;
   call_lines& lines_;
   owner by_;
+  std::function<void()> before_next_request_;
   calls::shard_calls calls_;
   std::map<wire::call_id, made> made_;
   std::map<std::uint32_t, std::function<void()>> ending_; ///< Shards that wait for their calls.

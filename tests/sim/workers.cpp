@@ -161,6 +161,8 @@ void workers::lose_lease(place& x) {
   constexpr auto all_nodes = ~std::uint64_t{0};
   switch (draw_.below(3)) {
   case 0:
+    if (lasts > ttl + ttl / 2) // Long enough for the checks to consider the lease expired.
+      return x.present->stand_still_at_next_call(2 * lasts);
     return x.present->stand_still(lasts);
   case 1:
     return x.present->cut_off(all_nodes, lasts);
