@@ -43,7 +43,8 @@ void driver::request(request_token token, kv::store_request content, const princ
     return call(token, std::move(*procedure), by);
   if (auto* of_rights = std::get_if<rights::session_change>(&content))
     return change_rights(token, std::move(*of_rights), by);
-  if (kv::feature_level_of(content) == kv::dispatch_feature_level)
+  if (std::holds_alternative<kv::poll_request>(content)
+      || std::holds_alternative<kv::queue_list_request>(content))
     return request_of_queues(token, std::move(content), by);
   auto* change = std::get_if<kv::change_request>(&content);
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
