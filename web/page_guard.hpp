@@ -22,7 +22,7 @@ public:
 
   /// The answer in place of the page: 401, 403 or 503. None: it may be shown.
   std::optional<response> refusal(const request& asked, clearance needed);
-  /// Who the request says that it comes from. The store still has to authorize each call.
+  /// The identity that the request claims. The store still has to authorize each call.
   principal identify(const request& asked);
 
 private:

@@ -1,4 +1,4 @@
-// What the methods of `queue` share: validation, conversions and blocking requests.
+// Helpers for the methods of `queue`: validation, conversions and blocking requests.
 //
 // Thread safety: functions without shared state.
 #pragma once

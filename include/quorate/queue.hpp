@@ -136,7 +136,7 @@ struct queue_info {
 /// Options of `queue::claim`.
 struct claim_options {
   std::string worker{};                                     ///< A name for listings.
-  std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< Of the claim's lease.
+  std::chrono::milliseconds ttl = std::chrono::seconds{30}; ///< The claim's lease TTL.
   std::chrono::milliseconds wait{};                         ///< How long to wait for a ready job.
   std::uint32_t crashes_max = 5;                            ///< As in `work_options`.
   std::function<bool()> keep_waiting{}; ///< Asked about once a second; false ends the wait.

@@ -45,7 +45,7 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
   if (added.request.sequence < sender.sequence)
     return answer_without_news(added);
   if (const auto old = polls_.find(lease); old != polls_.end()) {
-    // Of two attempts of one poll, the client may be waiting for either.
+    // The client may be waiting for either attempt of a repeated poll.
     if (added.request.sequence == sender.sequence)
       answers_.push_back(
         {old->second.token, make_error(errc::no_leader, "The poll was repeated.")});

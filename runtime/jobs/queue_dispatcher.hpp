@@ -82,7 +82,7 @@ private:
     std::optional<log_index> barrier;
     std::vector<kv::result_status> statuses;
   };
-  /// What an unapplied entry keeps occupied.
+  /// The reservations of an unapplied entry.
   struct reservation {
     log_index index{};
     std::vector<std::string> jobs;

@@ -97,7 +97,7 @@ private:
   std::map<std::string, claim, std::less<>> claims_;
   std::map<lease_id, claim_set> claims_by_lease_;
   std::set<std::string> failed_;
-  std::uint64_t name_bytes_ = 0; ///< Of `jobs_` and `failed_`.
+  std::uint64_t name_bytes_ = 0; ///< The size of the names in `jobs_` and `failed_`.
 };
 
 } // namespace quorate::jobs

@@ -27,7 +27,7 @@ struct worker_options {
   std::size_t concurrency = 1;
   kv::retry_policy policy;
   std::uint64_t timeout_ms = 0; ///< For jobs without a timeout of their own; zero: none.
-  std::uint32_t wait_ms = 750;  ///< Of a poll; must be shorter than the client's deadline.
+  std::uint32_t wait_ms = 750;  ///< The poll timeout; must be shorter than the client's deadline.
   /// Polls of an earlier worker with the same queue and lease had lower sequence numbers.
   std::uint64_t first_sequence = 1;
   /// For `fallback_poller`.

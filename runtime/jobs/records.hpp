@@ -41,7 +41,7 @@ struct job_details {
   std::uint32_t crashes = 0;
   std::uint64_t failed_ms = 0;  ///< The time of the last failure or crash.
   std::uint64_t expires_ms = 0; ///< When a dead-lettered job is removed; zero: never.
-  std::string_view worker;      ///< Of the last failure or crash.
+  std::string_view worker;      ///< The worker of the last failure or crash.
   std::string_view cause;
 };
 

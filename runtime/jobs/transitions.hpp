@@ -70,7 +70,7 @@ struct stored_job {
   job_details details;
 };
 
-/// What the blocks of one batch have in common.
+/// The inputs that the blocks of a batch share.
 struct write_context {
   const queue_keys& keys;
   base::random& rng; ///< For the jitter of backoffs.

@@ -68,7 +68,7 @@ constexpr std::uint16_t third_format = 3;
 constexpr char format_with_principal = 4;
 /// Of a procedure's entry with `replaces_answer`, which 0.3.0 doesn't know.
 constexpr std::uint16_t replacing_format = 5;
-/// Of the job dispatcher's entries, which 0.3.0 doesn't know either.
+/// For the job dispatcher's entries, which 0.3.0 doesn't know either.
 constexpr std::uint16_t dispatch_format = 6;
 
 /// Where `Content` stands in a variant: so it is written.

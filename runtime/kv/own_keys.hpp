@@ -14,7 +14,7 @@ inline constexpr std::string_view own_keys = "_quorate/1/";
 /// What users put into queues, which is data like any other.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
 
-/// Who runs which job, and which queues are paused.
+/// The claims of running jobs, and the markers of paused queues.
 inline constexpr std::string_view claim_keys = "_quorate/1/claims/";
 
 /// The presence entries: one key for each process that takes part in sharding or queues.

@@ -26,7 +26,7 @@ struct job_habits {
   std::uint32_t crashes_max = 1'000;
   std::uint64_t long_percent = 0; ///< Jobs that may outlast a lease.
   std::uint64_t fail_percent = 0;
-  std::uint64_t unknown_percent = 0; ///< Answers that are lost for good.
+  std::uint64_t unknown_percent = 0; ///< Answers that are lost permanently.
   std::uint64_t refused_percent = 0; ///< Results that the cluster refuses permanently.
   std::size_t burst = 0;             ///< Jobs that each process adds at once, one time.
   bool has_longest_names = false;
@@ -36,7 +36,7 @@ struct job_habits {
 
 class worker_jobs {
 public:
-  /// What the worker needs of its process.
+  /// The worker's interface to its process.
   struct host {
     std::string name;
     /// Runs the action when the process isn't paused, and never if the process has died.

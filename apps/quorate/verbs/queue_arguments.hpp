@@ -1,4 +1,4 @@
-// What the `queue` and `schedule` subcommands share: arguments, and the answer to a change.
+// Helpers for the `queue` and `schedule` subcommands: arguments, and the answer to a change.
 #pragma once
 
 #include "quorate/queue.hpp"
