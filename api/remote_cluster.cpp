@@ -7,8 +7,8 @@
 #include "api/process/paths.hpp"
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
+#include "api/sharding/process_name.hpp"
 #include "api/system.hpp"
-#include "api/work/process_name.hpp"
 #include "runtime/wire/forwarding.hpp"
 
 #include <algorithm>

@@ -40,7 +40,7 @@ void queue_host::finished(const handlers_returned& returned) {
 }
 
 void queue_host::answered(std::uint64_t worker, jobs::queue_worker::request_id id,
-                          work::answer answer) {
+                          sharding::answer answer) {
   if (const auto found = workers_.find(worker); found != workers_.end())
     found->second.worker->answered(id, std::move(answer), actors::unstopped_ms());
 }
@@ -60,7 +60,7 @@ void queue_host::act(lease_id lease, const error& lease_refusal, const sender& s
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
     const auto& refusal = lease ? worker.failure() : lease_refusal;
-    const bool is_refused = refusal.code != errc::none && !work::may_pass(refusal.code);
+    const bool is_refused = refusal.code != errc::none && !sharding::may_pass(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
       hosted.user->on_joined(worker.has_joined() ? result<void>{} : refusal);
     if (!worker.has_joined()) // `queue::work` returns the error.
@@ -77,7 +77,7 @@ void queue_host::act(lease_id lease, const error& lease_refusal, const sender& s
 }
 
 std::uint64_t queue_host::due_ms() const {
-  auto out = work::never;
+  auto out = sharding::never;
   for (const auto& [number, hosted] : workers_)
     out = std::min(out, hosted.worker->due_ms());
   return out;

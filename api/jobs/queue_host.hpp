@@ -48,7 +48,7 @@ class queue_host {
 public:
   /// Sends a request. The actor later passes the answer to `answered`, with the same numbers.
   using sender = std::function<void(std::uint64_t worker, jobs::queue_worker::request_id,
-                                    work::request)>;
+                                    sharding::request)>;
 
   explicit queue_host(base::random rng) : rng_(rng) {}
 
@@ -56,7 +56,7 @@ public:
   /// Drains the user's worker, or all workers if `user` is null.
   void drain(const queue_user* user);
   void finished(const handlers_returned& returned);
-  void answered(std::uint64_t worker, jobs::queue_worker::request_id id, work::answer answer);
+  void answered(std::uint64_t worker, jobs::queue_worker::request_id id, sharding::answer answer);
 
   /// Carries out what the workers want. `lease_refusal` says why the process gets no lease.
   void act(lease_id lease, const error& lease_refusal, const sender& send);

@@ -3,8 +3,8 @@
 #include "api/callbacks/call_queue.hpp"
 #include "api/jobs/queue_requests.hpp"
 #include "api/jobs/zones.hpp"
-#include "api/work/participant_actor.hpp"
-#include "api/work/work_host.hpp"
+#include "api/sharding/participant_actor.hpp"
+#include "api/sharding/work_host.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <atomic>

@@ -3,7 +3,7 @@
 #include "quorate/queue.hpp"
 #include "actors/lease_signals.hpp"
 #include "api/jobs/queue_requests.hpp"
-#include "api/work/work_host.hpp"
+#include "api/sharding/work_host.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/jobs/queue_worker.hpp"
 

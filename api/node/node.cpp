@@ -2,7 +2,6 @@
 #include "quorate/node.hpp"
 
 #include "actors/subscription_signals.hpp"
-#include "api/calls/call_host.hpp"
 #include "api/node/network_setup.hpp"
 #include "api/node/node_request.hpp"
 #include "api/node/node_state.hpp"
@@ -10,6 +9,7 @@
 #include "api/process/few_files.hpp"
 #include "api/process/host.hpp"
 #include "api/process/paths.hpp"
+#include "api/sharding/calls/call_host.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/storage/memory_store.hpp"

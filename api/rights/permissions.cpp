@@ -2,7 +2,7 @@
 #include "quorate/access_control.hpp"
 #include "runtime/jobs/keys.hpp"
 #include "runtime/kv/own_keys.hpp"
-#include "runtime/work/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 
@@ -17,9 +17,9 @@ bool has_keys_of(const permission& a, const permission& b) {
 } // namespace
 
 std::vector<permission> permissions_for_shards(std::string_view name) {
-  return {{access_mode::read_write, prefix(work::processes_prefix())},
+  return {{access_mode::read_write, prefix(sharding::processes_prefix())},
           {access_mode::read, only(std::string{kv::own_processes_only_key})},
-          {access_mode::read_write, prefix(work::shard_keys{name}.prefix())}};
+          {access_mode::read_write, prefix(sharding::shard_keys{name}.prefix())}};
 }
 
 std::vector<permission> permissions_for_queue(std::string_view name) {

@@ -75,10 +75,10 @@ fallback_poller::step fallback_poller::start(kv::poll_request poll, std::uint64_
 fallback_poller::step fallback_poller::request(
   phase next, std::variant<kv::change, kv::store_request> content) {
   poll_.awaited = next;
-  return work::request{std::move(content), work::never};
+  return sharding::request{std::move(content), sharding::never};
 }
 
-fallback_poller::step fallback_poller::resume(work::answer answer) {
+fallback_poller::step fallback_poller::resume(sharding::answer answer) {
   if (!answer)
     return on_error(answer.error());
   if (const auto* page = std::get_if<kv::range_reply>(&*answer))
@@ -89,7 +89,7 @@ fallback_poller::step fallback_poller::resume(work::answer answer) {
     poll_.failed_job = std::move(read->found);
     return record();
   }
-  const auto written = work::change_in(std::move(answer));
+  const auto written = sharding::change_in(std::move(answer));
   if (!written)
     return on_error(written.error());
   if (poll_.awaited == phase::grant) {

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "runtime/jobs/schedule_firing.hpp"
-#include "runtime/work/request.hpp"
+#include "runtime/sharding/request.hpp"
 
 #include <optional>
 #include <set>
@@ -22,7 +22,7 @@ namespace quorate::jobs {
 class fallback_poller {
 public:
   /// The next request to the store, or the end of the poll.
-  using step = std::variant<work::request, result<kv::poll_reply>>;
+  using step = std::variant<sharding::request, result<kv::poll_reply>>;
 
   fallback_poller(std::string_view queue, zone_source zones, std::uint64_t done_retention_ms,
                   base::random rng);
@@ -30,7 +30,7 @@ public:
   /// No other poll may be in progress.
   step start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
   /// Takes the answer to the last request.
-  step resume(work::answer answer);
+  step resume(sharding::answer answer);
 
   /// How long to wait after a poll that brought no job.
   std::uint64_t idle_pause_ms() const noexcept;

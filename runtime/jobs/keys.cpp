@@ -4,7 +4,7 @@
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/own_keys.hpp"
-#include "runtime/work/shard_of.hpp"
+#include "runtime/sharding/shard_of.hpp"
 
 #include <utility>
 
@@ -19,7 +19,7 @@ std::string shard_folder(std::uint32_t shard) {
 }
 
 std::string shard_folder_of(std::string_view name) {
-  return shard_folder(work::shard_of(name, shards_of_queue));
+  return shard_folder(sharding::shard_of(name, shards_of_queue));
 }
 
 std::string key_in(const std::string& prefix, std::string_view shard, std::string_view folder,

@@ -117,7 +117,7 @@ std::size_t queue_worker::free_slots() const noexcept {
 }
 
 bool queue_worker::is_drained() const noexcept {
-  const bool is_refused = pace_.has_failed() && !work::may_pass(failure().code);
+  const bool is_refused = pace_.has_failed() && !sharding::may_pass(failure().code);
   return is_draining_ && handlers_ == 0 && results_.empty() && polls_.empty()
          && (is_drain_confirmed_ || !lease_ || is_refused);
 }
@@ -179,12 +179,12 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
     fallback_poll_ = id;
     return follow(id, fallback_.start(std::move(poll), now_ms, wall_ms), now_ms);
   }
-  effects_.requests.emplace_back(id,
-                                 work::request{kv::store_request{std::move(poll)}, work::never});
+  effects_.requests.emplace_back(
+    id, sharding::request{kv::store_request{std::move(poll)}, sharding::never});
 }
 
 void queue_worker::follow(request_id id, fallback_poller::step step, std::uint64_t now_ms) {
-  if (auto* request = std::get_if<work::request>(&step)) {
+  if (auto* request = std::get_if<sharding::request>(&step)) {
     effects_.requests.emplace_back(id, std::move(*request));
     return;
   }
@@ -195,7 +195,7 @@ void queue_worker::follow(request_id id, fallback_poller::step step, std::uint64
   fallback_poll_.reset();
 }
 
-void queue_worker::answered(request_id id, work::answer answer, std::uint64_t now_ms) {
+void queue_worker::answered(request_id id, sharding::answer answer, std::uint64_t now_ms) {
   if (id == fallback_poll_)
     return follow(id, fallback_.resume(std::move(answer)), now_ms);
   if (!answer)
@@ -282,9 +282,10 @@ void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_
   if (reason.code != pace_.failure().code && reason.code != errc::lease_unknown)
     effects_.problems.push_back(reason);
   pace_.failed(now_ms, reason);
-  if (work::may_pass(reason.code))
+  if (sharding::may_pass(reason.code))
     return;
-  pace_.pause(now_ms, refuses_content(reason.code) ? work::never - now_ms : operator_backoff_ms);
+  pace_.pause(now_ms,
+              refuses_content(reason.code) ? sharding::never - now_ms : operator_backoff_ms);
 }
 
 /// A refused batch is split. A result that is refused alone fails its job; if that failure is
@@ -309,7 +310,7 @@ void queue_worker::replace_refused(std::vector<pending_result>& results, const e
 }
 
 std::uint64_t queue_worker::due_ms() const {
-  auto out = deadlines_.empty() ? work::never : deadlines_.begin()->first;
+  auto out = deadlines_.empty() ? sharding::never : deadlines_.begin()->first;
   for (const auto wait_ms : {pace_.not_before_ms(), idle_until_ms_, gather_until_ms_})
     if (wait_ms != 0)
       out = std::min(out, wait_ms);

@@ -60,7 +60,7 @@ public:
   }
   /// The handler has returned. Called once for each started attempt, also for a lost attempt.
   void finished(attempt_id id, result<std::string> returned);
-  void answered(request_id id, work::answer answer, std::uint64_t now_ms);
+  void answered(request_id id, sharding::answer answer, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
 
@@ -69,7 +69,7 @@ public:
     kv::assigned_job job; ///< With the effective timeout.
   };
   struct effects {
-    std::vector<std::pair<request_id, work::request>> requests;
+    std::vector<std::pair<request_id, sharding::request>> requests;
     std::vector<started_job> started;
     std::vector<attempt_id> lost; ///< Cancelled, timed out, or gone with the lease.
     std::vector<error> problems;  ///< For the operator. A lasting problem is reported once.
@@ -138,7 +138,7 @@ private:
   std::set<std::pair<std::uint64_t, attempt_id>> deadlines_;
   std::deque<pending_result> results_;
   std::map<request_id, sent_poll> polls_; ///< The last poll supersedes the others.
-  work::request_pace pace_;
+  sharding::request_pace pace_;
   std::uint64_t gather_until_ms_ = 0; ///< No poll is sent before then, unless all jobs finish.
 
   fallback_poller fallback_;

@@ -3,7 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/work/comparisons.hpp"
+#include "runtime/sharding/comparisons.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -123,7 +123,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.when.push_back(work::created(key, kv::relation::equal, claim.token));
+    out.when.push_back(sharding::created(key, kv::relation::equal, claim.token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;

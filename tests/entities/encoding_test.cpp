@@ -1,5 +1,5 @@
 // Messages of CAF as the bytes that reach another process's entities.
-#include "api/entities/encoding.hpp"
+#include "api/sharding/entities/encoding.hpp"
 
 #include "runtime/base/random.hpp"
 #include "tests/entities/messages.hpp"

@@ -4,7 +4,7 @@
 #include "quorate/entities.hpp"
 #include "messages/inspect.hpp"
 #include "actors/framework/message_types.hpp"
-#include "api/work/participant_actor.hpp" // Its numbers of messages come before these.
+#include "api/sharding/participant_actor.hpp" // Its numbers of messages come before these.
 
 #include <cstdint>
 #include <string>

@@ -34,7 +34,8 @@ protected:
       leader.run_for(10);
       for (auto& [number, reply] : std::exchange(leader.replies, {}))
         worker->answered(polls_.at(number),
-                         reply ? work::answer{kv::store_reply{std::move(*reply)}} : reply.error(),
+                         reply ? sharding::answer{kv::store_reply{std::move(*reply)}}
+                               : reply.error(),
                          leader.now_ms);
     }
   }
@@ -47,8 +48,8 @@ protected:
   std::vector<error> problems;
 
 private:
-  void send(queue_worker::request_id id, work::request request) {
-    const auto answer = [&](work::answer with) {
+  void send(queue_worker::request_id id, sharding::request request) {
+    const auto answer = [&](sharding::answer with) {
       worker->answered(id, std::move(with), leader.now_ms);
     };
     if (auto* change = std::get_if<kv::change>(&request.content)) {

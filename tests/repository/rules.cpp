@@ -95,9 +95,8 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
   {"backup", {"base", "kv", "rights", "membership", "storage", "machine"}},
   {"client", {"base", "kv"}},
-  {"work", {"base", "kv", "client"}},
-  {"jobs", {"base", "kv", "client", "work"}},
-  {"calls", {"base"}},
+  {"sharding", {"base", "kv", "client"}},
+  {"jobs", {"base", "kv", "client", "sharding"}},
   {"driver",
    {"base", "raft", "membership", "kv", "rights", "procedures", "storage", "wire", "machine",
     "jobs"}},
@@ -107,8 +106,8 @@ const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variabl
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft",  "membership", "client",     "work",  "jobs",
-                            "calls", "rights",     "procedures", "driver"};
+const names ordered_modules{"raft", "membership", "client",     "sharding",
+                            "jobs", "rights",     "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

@@ -120,14 +120,14 @@ void shard_checks::follow(micros now) {
       lease_over_.emplace(x.lease, now);
 }
 
-void shard_checks::changed(const work::shard_key& key, const store_model::event& x) {
-  if (key.kind == work::shard_key_kind::assigned) {
+void shard_checks::changed(const sharding::shard_key& key, const store_model::event& x) {
+  if (key.kind == sharding::shard_key_kind::assigned) {
     ++changes_of_plan_;
     if (x.erased)
       owners_.at(key.number).erase(key.process);
     else
       owners_.at(key.number).insert(key.process);
-  } else if (key.kind == work::shard_key_kind::held) {
+  } else if (key.kind == sharding::shard_key_kind::held) {
     if (x.erased) {
       held_.erase(key.number);
       return;

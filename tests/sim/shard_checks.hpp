@@ -4,7 +4,7 @@
 // Thread safety: none. Errors: a broken promise is a `violation`.
 #pragma once
 
-#include "runtime/work/keys.hpp"
+#include "runtime/sharding/keys.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/ledger.hpp"
@@ -76,13 +76,13 @@ private:
 
   /// By the clock of a process, which may be slower than that of the leader.
   bool is_long_over(lease_id lease, micros now) const;
-  void changed(const work::shard_key& key, const store_model::event& x);
+  void changed(const sharding::shard_key& key, const store_model::event& x);
   bool is_too_slow(const use& x, micros now) const;
 
   const ledger& log_;
   coverage& situations_;
   limits of_;
-  work::shard_keys keys_;
+  sharding::shard_keys keys_;
   std::map<std::pair<worker_number, std::uint32_t>, use> uses_;
   std::map<std::uint32_t, revision> newest_tokens_;
   std::map<std::pair<std::uint32_t, revision>, lease_id> held_by_; ///< All that have begun.

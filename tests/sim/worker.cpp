@@ -35,7 +35,7 @@ client_side::watch_client_options watching_options(const world& in, base::random
   return out;
 }
 
-work::answer answer_of_store(client_side::answer&& from) {
+sharding::answer answer_of_store(client_side::answer&& from) {
   if (auto* found = std::get_if<kv::store_reply>(&from))
     return std::move(*found);
   const auto* why = std::get_if<error>(&from);
@@ -63,7 +63,7 @@ worker::worker(world& in, base::random draw, const worker_options& how, shared_w
     jobs_.emplace(in, draw_.fork(5), how.jobs, common.jobs,
                   worker_jobs::host{how.process.name,
                                     [this](action what) { arrive(std::move(what)); },
-                                    [this](work::request what, hears_store then) {
+                                    [this](sharding::request what, hears_store then) {
                                       submit(std::move(what), std::move(then));
                                     }});
 }
@@ -96,7 +96,8 @@ void worker::work() {
     return;
   checks_.require_ended(number_, world_.now());
   calls_.require_in_time();
-  const auto due_ms = std::min(sharing_.due_ms(), jobs_ ? jobs_->queue().due_ms() : work::never);
+  const auto due_ms = std::min(sharing_.due_ms(),
+                               jobs_ ? jobs_->queue().due_ms() : sharding::never);
   require(due_ms > now_ms(), "a process that has nothing to do sleeps", name(), "wakes at ms",
           due_ms, "now", now_ms());
   sleep();
@@ -107,7 +108,7 @@ bool worker::work_once() {
   auto wanted = sharing_.take_effects(now_ms());
   tell_user(wanted);
   for (auto& [id, what] : wanted.requests)
-    submit(std::move(what), [this, id = id](work::answer said) {
+    submit(std::move(what), [this, id = id](sharding::answer said) {
       sharing_.answered(id, std::move(said), now_ms());
     });
   for (const auto id : wanted.ended)
@@ -142,9 +143,10 @@ bool worker::work_once() {
 
 /// Until something is due.
 void worker::sleep() {
-  const auto due = std::min(
-    {sharing_.due_ms(), calls_.due_ms(), jobs_ ? jobs_->queue().due_ms() : work::never,
-     caller_.next_due_ms().value_or(work::never), watching_.next_due_ms().value_or(work::never)});
+  const auto due = std::min({sharing_.due_ms(), calls_.due_ms(),
+                             jobs_ ? jobs_->queue().due_ms() : sharding::never,
+                             caller_.next_due_ms().value_or(sharding::never),
+                             watching_.next_due_ms().value_or(sharding::never)});
   if (due >= wakes_ms_)
     return;
   wakes_ms_ = due;
@@ -152,7 +154,7 @@ void worker::sleep() {
     if (due != wakes_ms_)
       return; // Something earlier was due in between.
     arrive([this] {
-      wakes_ms_ = work::never;
+      wakes_ms_ = sharding::never;
       calls_.tick();
       caller_.tick(now_ms());
       watching_.tick(now_ms());
@@ -160,7 +162,7 @@ void worker::sleep() {
   });
 }
 
-void worker::submit(work::request what, hears_store then) {
+void worker::submit(sharding::request what, hears_store then) {
   const client_side::call_id call{++last_call_};
   requests_.emplace(call, std::move(then));
   const auto at_most_ms = what.until_ms - std::min(what.until_ms, now_ms());
@@ -175,7 +177,7 @@ void worker::submit(work::request what, hears_store then) {
 
 /// In the order of `api::participant_actor`: what is lost ends before the validity of a new lease
 /// is known, under which others may begin.
-void worker::tell_user(const work::participant::effects& news) {
+void worker::tell_user(const sharding::participant::effects& news) {
   for (const auto& each : news.calls)
     if (each.what.is_lost)
       call(each);
@@ -195,7 +197,7 @@ void worker::tell_user(const work::participant::effects& news) {
       calls_.lose(shard);
 }
 
-void worker::call(const work::participant::user_call& what) {
+void worker::call(const sharding::participant::user_call& what) {
   const auto shard = what.what.number;
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
                       what.what.begins ? " begins" : " ends", " shard ", shard, " token ",
@@ -210,7 +212,7 @@ void worker::call(const work::participant::user_call& what) {
 }
 
 /// The process hears a little later that it has returned, because it has threads.
-void worker::run_callback(const work::participant::user_call& what) {
+void worker::run_callback(const sharding::participant::user_call& what) {
   const bool fails = draw_.chance(how_.fail_percent);
   const auto lasts_ms = draw_.chance(how_.hang_percent) ? 3 * how_.shards.patience_ms
                                                         : draw_.below(how_.call_ms_max + 1);

@@ -1,5 +1,5 @@
-// A process that shares shards with others, from its start to its end: `work::participant` on top
-// of the production client, joined as the actors join them. Its connections are those of the
+// A process that shares shards with others, from its start to its end: `sharding::participant` on
+// top of the production client, joined as the actors join them. Its connections are those of the
 // network's actors: what is asked on one is answered, or the process hears that the node is gone.
 //
 // Thread safety: none.
@@ -8,7 +8,7 @@
 #include "runtime/base/random.hpp"
 #include "runtime/client/caller.hpp"
 #include "runtime/client/watch_client.hpp"
-#include "runtime/work/participant.hpp"
+#include "runtime/sharding/participant.hpp"
 #include "tests/sim/call_checks.hpp"
 #include "tests/sim/call_lines.hpp"
 #include "tests/sim/shard_checks.hpp"
@@ -26,8 +26,8 @@
 namespace quorate::sim {
 
 struct worker_options {
-  work::entry_options process;
-  work::shard_options shards;
+  sharding::entry_options process;
+  sharding::shard_options shards;
   // How the callbacks of its user behave:
   std::uint64_t call_ms_max = 5;
   std::uint64_t hang_percent = 0; ///< They take longer than they may.
@@ -105,7 +105,7 @@ public:
 private:
   using action = std::function<void()>;
   using hears = std::function<void(client_side::reply_content)>;
-  using hears_store = std::function<void(work::answer)>;
+  using hears_store = std::function<void(sharding::answer)>;
   struct connection {
     kv::watcher_id id{};
     std::uint64_t number = 0; ///< Of all that it has made.
@@ -116,10 +116,10 @@ private:
   void work();
   bool work_once();
   void sleep();
-  void submit(work::request what, hears_store then);
-  void tell_user(const work::participant::effects& news);
-  void call(const work::participant::user_call& what);
-  void run_callback(const work::participant::user_call& what);
+  void submit(sharding::request what, hears_store then);
+  void tell_user(const sharding::participant::effects& news);
+  void call(const sharding::participant::user_call& what);
+  void run_callback(const sharding::participant::user_call& what);
   bool finish_retirement();
 
   // -- connections (worker_links.cpp) ---------------------------------------------------------------------------------
@@ -142,8 +142,8 @@ private:
   worker_number number_;
   client_side::caller caller_;
   client_side::watch_client watching_;
-  work::participant sharing_;
-  work::set_id shards_;
+  sharding::participant sharing_;
+  sharding::set_id shards_;
   worker_calls calls_;
   std::optional<worker_jobs> jobs_; ///< None: the shards have no queue.
   std::map<client_side::call_id, hears_store> requests_;
@@ -152,7 +152,7 @@ private:
   std::uint64_t last_connection_ = 0;
   std::map<std::size_t, micros> cut_until_; ///< By node.
   micros still_until_ = 0;
-  std::uint64_t wakes_ms_ = work::never;
+  std::uint64_t wakes_ms_ = sharding::never;
   bool lives_ = true;
   bool retires_ = false;
 };

@@ -1,7 +1,7 @@
 #include "tests/sim/worker_calls.hpp"
 
-#include "runtime/work/keys.hpp"
-#include "runtime/work/shard_of.hpp"
+#include "runtime/sharding/keys.hpp"
+#include "runtime/sharding/shard_of.hpp"
 #include "tests/sim/violation.hpp"
 
 #include <algorithm>
@@ -104,7 +104,7 @@ void worker_calls::call(std::uint64_t key, std::optional<calls::origin> from, th
   const std::string text = called_keys[key];
   const auto at_most_ms = calm_ ? 10'000 : draw_.between(1, how_.deadline_ms_max);
   calls::call_to_shard what;
-  what.number = work::shard_of(text, by_.count);
+  what.number = sharding::shard_of(text, by_.count);
   what.key = text;
   what.until_ms = now_ms() + at_most_ms;
   const auto number = checks_.makes(by_.number, text, ms(what.until_ms), world_.now());
@@ -151,7 +151,7 @@ void worker_calls::on_request(calls::caller_id by, wire::call<calls::request> x)
 }
 
 void worker_calls::handle(const calls::inbound_calls::begun& x) {
-  const auto number = work::read_number(x.what.input.view()).value_or(0);
+  const auto number = sharding::read_number(x.what.input.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " for ", x.what.key,
                       " begins at ", by_.process, " shard ", x.what.number, " token ",
                       x.what.token.value);

@@ -27,7 +27,7 @@ jobs::worker_options queue_options(const job_habits& habits, const worker_jobs::
   return out;
 }
 
-const kv::poll_request* poll_in(const work::request& request) {
+const kv::poll_request* poll_in(const sharding::request& request) {
   return std::get_if<kv::poll_request>(std::get_if<kv::store_request>(&request.content));
 }
 
@@ -97,7 +97,8 @@ void worker_jobs::keep_schedule() {
 }
 
 void worker_jobs::write(kv::txn_block block) {
-  host_.submit({kv::change{kv::txn{{std::move(block)}}}, work::never}, [](const work::answer&) {});
+  host_.submit({kv::change{kv::txn{{std::move(block)}}}, sharding::never},
+               [](const sharding::answer&) {});
 }
 
 // -- running jobs ---------------------------------------------------------------------------------
@@ -114,7 +115,7 @@ bool worker_jobs::work_once(lease_id lease) {
   return !effects.requests.empty();
 }
 
-void worker_jobs::send(jobs::queue_worker::request_id id, work::request request) {
+void worker_jobs::send(jobs::queue_worker::request_id id, sharding::request request) {
   const auto* poll = poll_in(request);
   if (poll != nullptr && std::any_of(poll->results.begin(), poll->results.end(), [](const auto& x) {
         return x.text.view().find(refused_result) != std::string_view::npos;
@@ -126,7 +127,7 @@ void worker_jobs::send(jobs::queue_worker::request_id id, work::request request)
         [this, id] { queue_.answered(id, make_error(errc::value_too_large), now_ms()); });
     });
   }
-  host_.submit(std::move(request), [this, id](work::answer answer) {
+  host_.submit(std::move(request), [this, id](sharding::answer answer) {
     require(answer || !jobs::refuses_content(answer.error().code),
             "a worker's requests stay within the limits", host_.name);
     if (draw_.chance(habits_.unknown_percent))

@@ -41,7 +41,7 @@ public:
     std::string name;
     /// Runs the action when the process isn't paused, and never if the process has died.
     std::function<void(std::function<void()>)> arrive;
-    std::function<void(work::request, std::function<void(work::answer)>)> submit;
+    std::function<void(sharding::request, std::function<void(sharding::answer)>)> submit;
   };
 
   worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks, host of);
@@ -68,7 +68,7 @@ private:
   void add_job(const std::string& kind);
   void keep_schedule();
   void write(kv::txn_block block);
-  void send(jobs::queue_worker::request_id id, work::request request);
+  void send(jobs::queue_worker::request_id id, sharding::request request);
   void run(const jobs::queue_worker::started_job& started);
   result<std::string> draw_outcome(revision token);
   std::uint64_t now_ms() const {

@@ -1,0 +1,132 @@
+// What a process has of calls to shards: its connections, and the sets that it has joined.
+#pragma once
+
+#include "quorate/status.hpp"
+#include "api/sharding/calls/call_permits.hpp"
+#include "api/sharding/calls/set_calls.hpp"
+#include "network/calls/call_connection.hpp"
+#include "platform/task_thread.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+/// How the calls of a process have ended.
+class call_counts {
+public:
+  /// Upper bounds in microseconds; the last one has no bound.
+  static constexpr std::array<std::uint64_t, 7> bounds_us{100,       1'000,      10'000,    100'000,
+                                                          1'000'000, 10'000'000, UINT64_MAX};
+
+  void add(errc outcome, std::chrono::microseconds took);
+
+  std::map<errc, std::uint64_t> outcomes() const;
+  /// How many were at most so long, by bound.
+  std::array<std::uint64_t, bounds_us.size()> times() const;
+  std::uint64_t us_total() const noexcept {
+    return us_total_;
+  }
+
+private:
+  std::atomic<std::uint64_t> answered_{0};
+  std::array<std::atomic<std::uint64_t>, bounds_us.size()> times_{};
+  std::atomic<std::uint64_t> us_total_{0};
+  mutable std::mutex mutex_; ///< Guards `failed_`.
+  std::map<errc, std::uint64_t> failed_;
+};
+
+/// Thread safety: all methods may be called from any thread.
+class call_host final : public network::call_events,
+                        public std::enable_shared_from_this<call_host> {
+public:
+  struct settings {
+    std::string process;
+    std::string address; ///< Where it takes calls; empty: others can't call it.
+    std::shared_ptr<network::call_transport> transport;
+    std::weak_ptr<platform::task_thread> timer; ///< Of the actor system.
+    std::shared_ptr<call_permits> permits;      ///< Null: all callers are in this process.
+  };
+
+  explicit call_host(settings how) noexcept : how_(std::move(how)) {
+    // nop
+  }
+
+  const std::string& process() const noexcept {
+    return how_.process;
+  }
+  const std::string& address() const noexcept {
+    return how_.address;
+  }
+  network::call_transport& transport() const noexcept {
+    return *how_.transport;
+  }
+  void call_in(std::chrono::milliseconds delay, std::function<void()> task) {
+    if (const auto timer = how_.timer.lock())
+      timer->run_in(delay, std::move(task));
+  }
+  call_counts& counts() noexcept {
+    return counts_;
+  }
+  const call_counts& counts() const noexcept {
+    return counts_;
+  }
+
+  std::shared_ptr<set_calls> join(set_calls::settings how, std::shared_ptr<call_queue> users);
+  void leave(const set_calls& which);
+  /// Ends all calls that are made, and refuses later ones: the process has no actors any more.
+  void close();
+  bool is_closed() const noexcept {
+    return is_closed_;
+  }
+  std::vector<std::shared_ptr<set_calls>> all() const;
+
+  struct caller {
+    std::string name;
+    std::shared_ptr<network::call_connection> back; ///< Null: it has gone.
+    bool is_client = false;                         ///< Its permissions are checked.
+  };
+  caller find(calls::caller_id which) const;
+
+  void on_open(const std::string& address) override;
+  void on_closed(const std::string& address, const error& why) override;
+  void on_answers(std::vector<answer> all) override;
+  void on_caller(calls::caller_id by, const std::string& name, bool is_client,
+                 std::shared_ptr<network::call_connection> back) override;
+  void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) override;
+  void on_caller_gone(calls::caller_id by) override;
+
+  /// Keys of calls that are handled for too long: `carts/customer/17`.
+  std::vector<std::string> hanging() const;
+
+private:
+  std::shared_ptr<set_calls> set_of(wire::call_id which) const;
+  std::shared_ptr<set_calls> set_of(const std::string& shards) const;
+  void pass_on(calls::caller_id by, call_permits::requests all, const result<void>& permitted);
+
+  const settings how_;
+  call_counts counts_;
+  std::atomic<bool> is_closed_{false};
+  mutable std::mutex mutex_;                               ///< Guards what follows.
+  std::map<std::uint64_t, std::weak_ptr<set_calls>> sets_; ///< By the beginning of their calls'
+                                                           ///< ids.
+  std::map<std::string, std::weak_ptr<set_calls>> by_name_;
+  std::map<calls::caller_id, caller> callers_;
+  std::uint64_t last_set_ = 0;
+};
+
+/// What a node tells of the calls of its process.
+void add_counters(std::vector<counter>& to, const call_host& from);
+
+} // namespace quorate::api

@@ -1,0 +1,54 @@
+// Whether a process with a client's certificate may call the holders of a set of shards: for as
+// long as it may read the set's keys. A watch on its behalf says when that begins and ends.
+#pragma once
+
+#include "quorate/client.hpp"
+#include "messages/calls.hpp"
+#include "messages/wire.hpp"
+#include "runtime/sharding/calls/shard_calls.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::api {
+
+/// Thread safety: all methods may be called from any thread, `check` for one caller by one only.
+class call_permits : public std::enable_shared_from_this<call_permits> {
+public:
+  using requests = std::vector<wire::call<calls::request>>;
+  /// Gets requests in their order, and whether they are permitted.
+  using on_verdict = std::function<void(requests, const result<void>&)>;
+
+  /// Without TLS, a caller's name proves nothing: the caller has no user.
+  call_permits(client store, bool has_tls) : store_(std::move(store)), has_tls_(has_tls) {
+    // nop
+  }
+
+  /// `all` are for one set, and not empty. They wait while the store is asked.
+  void check(calls::caller_id by, const std::string& user, requests all, const on_verdict& done);
+  void forget(calls::caller_id by);
+
+private:
+  using caller_of_set = std::pair<calls::caller_id, std::string>;
+  struct permit {
+    std::shared_ptr<watch> lasts; ///< Null: the store is being asked.
+    requests waiting;
+    std::size_t waiting_bytes = 0;
+  };
+
+  void on_begun(const caller_of_set& which, result<watch> begun, const on_verdict& done);
+  void end_with(const caller_of_set& which, watch& lasts);
+
+  const client store_;
+  const bool has_tls_;
+  std::mutex mutex_; ///< Guards `permits_`.
+  std::map<caller_of_set, permit> permits_;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,63 @@
+#include "api/sharding/calls/incoming_call.hpp"
+
+#include "runtime/base/limits.hpp"
+
+#include <utility>
+
+namespace quorate {
+
+void incoming_call::state::answer(result<std::string> with) {
+  if (is_answered_.exchange(true))
+    return;
+  if (!with)
+    return by_->handled(id_, {with.error()});
+  if (with->size() > limits::call_bytes_max)
+    return by_->handled(
+      id_, {make_error(errc::answer_too_long, "The call was handled, but its reply has "
+                                                + std::to_string(with->size())
+                                                + " bytes; the limit is 4 MiB.")});
+  by_->handled(id_, {shared_bytes{std::move(*with)}});
+}
+
+incoming_call::incoming_call(std::shared_ptr<state> from) : state_(std::move(from)) {
+  // nop
+}
+
+incoming_call::incoming_call(incoming_call&&) noexcept = default;
+
+incoming_call& incoming_call::operator=(incoming_call&& other) noexcept {
+  const incoming_call before{std::exchange(state_, std::move(other.state_))};
+  return *this;
+}
+
+incoming_call::~incoming_call() {
+  if (state_ != nullptr)
+    state_->answer(
+      make_error(errc::outcome_unknown, "The handler dropped the call without a reply."));
+}
+
+std::string_view incoming_call::key() const noexcept {
+  return state_->what().key;
+}
+
+std::string_view incoming_call::input() const noexcept {
+  return state_->what().input.view();
+}
+
+std::string_view incoming_call::caller() const noexcept {
+  return state_->caller();
+}
+
+const shard& incoming_call::held() const noexcept {
+  return state_->held();
+}
+
+void incoming_call::answer(result<std::string> with) {
+  state_->answer(std::move(with));
+}
+
+void incoming_call::let_next_begin() {
+  state_->let_next_begin();
+}
+
+} // namespace quorate

@@ -1,0 +1,113 @@
+#include "quorate/presence.hpp"
+
+#include "quorate/watched_map.hpp"
+#include "api/facade.hpp"
+#include "api/sharding/participant_actor.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/sharding/keys.hpp"
+
+#include <future>
+#include <utility>
+
+namespace quorate {
+
+namespace {
+
+std::vector<present_process> processes_in(const watched_map& all, const std::string& self) {
+  std::vector<present_process> out;
+  const auto prefix = sharding::processes_prefix();
+  for (auto& [key, entry] : all.all()) {
+    auto name = sharding::unescaped(std::string_view{key}.substr(prefix.size()));
+    if (name && *name != self)
+      out.push_back({std::move(*name), entry.value});
+  }
+  return out;
+}
+
+} // namespace
+
+class presence::state {
+public:
+  state(std::shared_ptr<client::state> of, watched_map all)
+    : client_(std::move(of)),
+      all_(std::move(all)) {
+    // nop
+  }
+
+  /// Returns when others see it.
+  result<void> begin(std::string value) {
+    api::answer_promise<void> promise;
+    auto seen = promise.future();
+    announced_ = client_->work().send(api::begin_presence{std::move(value), std::move(promise)});
+    if (!announced_)
+      return make_error(errc::shutting_down);
+    const bool in_time = seen.wait_for(client_->work().how().deadline) == std::future_status::ready;
+    return in_time ? seen.get() : make_error(errc::deadline_exceeded);
+  }
+  void end() {
+    if (std::exchange(announced_, false))
+      client_->work().send_if_started(api::end_presence{});
+  }
+
+  std::vector<present_process> others() const {
+    return processes_in(all_, name());
+  }
+  const std::string& name() const noexcept {
+    return client_->work().how().name;
+  }
+
+private:
+  const std::shared_ptr<client::state> client_;
+  const watched_map all_;
+  bool announced_ = false;
+};
+
+result<presence> presence::announce(client in, std::string value, on_change changed) {
+  if (value.size() > limits::process_value_bytes_max)
+    return make_error(errc::value_too_large, "A presence value is limited to 4 KiB.");
+  auto of = client::state::of(in);
+  watched_map::on_change callback;
+  if (changed)
+    callback = [self = of->work().how().name, changed = std::move(changed)](
+                 const watched_map& all, const std::vector<std::string>&) {
+      changed(processes_in(all, self));
+    };
+  auto all = watched_map::start(std::move(in), prefix(sharding::processes_prefix()),
+                                std::move(callback));
+  if (!all)
+    return all.error();
+  auto made = std::make_shared<state>(std::move(of), std::move(*all));
+  if (auto begun = made->begin(std::move(value)); !begun) {
+    made->end();
+    return begun.error();
+  }
+  return presence{std::move(made)};
+}
+
+presence::presence(std::shared_ptr<state> from) : state_(std::move(from)) {
+  // nop
+}
+
+presence::presence(presence&&) noexcept = default;
+
+presence& presence::operator=(presence&& other) noexcept {
+  if (this != &other)
+    if (const auto before = std::exchange(state_, std::move(other.state_)))
+      before->end();
+  return *this;
+}
+
+presence::~presence() {
+  if (state_)
+    state_->end();
+}
+
+std::vector<present_process> presence::others() const {
+  return state_->others();
+}
+
+const std::string& presence::name() const noexcept {
+  return state_->name();
+}
+
+} // namespace quorate

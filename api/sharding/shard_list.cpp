@@ -1,0 +1,84 @@
+#include "quorate/shards.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/own_keys.hpp"
+#include "runtime/sharding/keys.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace quorate {
+
+namespace {
+
+/// Gathers one set from its keys.
+class set_reader {
+public:
+  void add(const sharding::shard_key& key, const key_value& x) {
+    using kind = sharding::shard_key_kind;
+    const auto number = sharding::read_number(x.value);
+    if (key.kind == kind::count && number)
+      set_.shards.resize(std::min<std::uint64_t>(*number, limits::shards_max));
+    else if (key.kind == kind::deaths && number)
+      deaths_[key.process] = *number;
+    else if (key.kind == kind::member)
+      add_member(key.process, x);
+    else if (key.kind == kind::held)
+      add_holder(places_[key.number], x);
+    else if (key.kind == kind::assigned)
+      places_[key.number].assigned = key.process;
+  }
+
+  shard_set finish(std::string name) {
+    set_.name = std::move(name);
+    for (auto& [number, place] : places_)
+      if (number < set_.shards.size())
+        set_.shards[number] = std::move(place);
+    for (auto& [since, member] : members_) {
+      member.deaths = deaths_[member.process];
+      set_.members.push_back(std::move(member));
+    }
+    return std::move(set_);
+  }
+
+private:
+  static void add_holder(shard_place& to, const key_value& x) {
+    to.holder = x.value;
+    to.token = fencing_token{x.created.value};
+  }
+
+  void add_member(const std::string& process, const key_value& x) {
+    if (auto value = sharding::read_member_value(x.value))
+      members_.emplace(x.created, shard_member{process, std::move(value->value), value->weight, 0});
+  }
+
+  shard_set set_;
+  std::map<std::string, std::uint64_t> deaths_;
+  std::map<revision, shard_member> members_; ///< In the order in which they joined.
+  std::map<std::uint32_t, shard_place> places_;
+};
+
+} // namespace
+
+result<std::vector<shard_set>> list_shards(client from, const std::string& name) {
+  const auto all = std::string{kv::own_keys} + "shards/";
+  const auto found = from.range(prefix(name.empty() ? all : sharding::shard_keys{name}.prefix()));
+  if (!found)
+    return found.error();
+  std::map<std::string, set_reader> sets;
+  for (const auto& each : found->entries) {
+    const auto part = each.key.substr(all.size(), each.key.find('/', all.size()) - all.size());
+    const auto set = sharding::unescaped(part);
+    if (!set)
+      continue;
+    if (const auto key = sharding::shard_keys{*set}.parse(each.key))
+      sets[*set].add(*key, each);
+  }
+  std::vector<shard_set> out;
+  out.reserve(sets.size());
+  for (auto& [set, reader] : sets)
+    out.push_back(reader.finish(set));
+  return out;
+}
+
+} // namespace quorate

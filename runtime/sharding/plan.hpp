@@ -1,0 +1,46 @@
+// Which process should have which shard. Pure: the same picture gives the same changes.
+//
+// A process's part is as large as its weight among all. Whoever is within one shard of its part
+// keeps what it has, so as few shards move as possible.
+//
+// Thread safety: functions without shared state.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace quorate::sharding {
+
+/// The place of a process in `shard_picture::members`.
+using member_index = std::size_t;
+inline constexpr member_index nobody = SIZE_MAX;
+
+struct member_in_plan {
+  std::uint64_t weight = 1; ///< 0: it gets nothing, and gives back what it has.
+  std::uint64_t since = 0;  ///< Larger for whoever joined later.
+};
+
+struct shard_in_plan {
+  member_index assigned_to = nobody;
+  bool held = false;            ///< Some process has it, or hasn't given it back yet.
+  std::uint64_t since = 0;      ///< Larger for a shard that moved later.
+  member_index avoids = nobody; ///< Has just failed to take it: others come first.
+};
+
+struct shard_picture {
+  std::vector<member_in_plan> members;
+  std::vector<shard_in_plan> shards; ///< By number.
+};
+
+struct shard_change {
+  std::uint32_t number = 0;
+  member_index to = nobody; ///< Nobody: its present owner gives it back.
+};
+
+/// Gives every free shard, which nobody holds and no process with a weight is to have, to the
+/// process that lacks most. With `rebalances`, also takes shards from whoever has too many; they
+/// are given away once they are free. O(shards x log(shards) + members x members).
+std::vector<shard_change> plan_shards(const shard_picture& picture, bool rebalances);
+
+} // namespace quorate::sharding

@@ -1,0 +1,90 @@
+// How the parts of this module ask the cluster: one request at a time, and a pause after one that
+// failed. What has to be asked follows from what is known, never from what was asked before, so a
+// lost answer changes nothing but the time.
+//
+// Thread safety: none; one owner.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "messages/store.hpp"
+#include "runtime/base/tables/error_table.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <variant>
+
+namespace quorate::sharding {
+
+inline constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();
+
+struct request {
+  std::variant<kv::change, kv::store_request> content;
+  std::uint64_t until_ms = never; ///< Nobody needs an answer that comes later.
+};
+
+using answer = result<kv::store_reply>;
+
+/// What a change did, or why nothing happened.
+inline result<kv::change_result> change_in(answer&& from) {
+  if (!from)
+    return from.error();
+  auto* done = std::get_if<kv::change_result>(&*from);
+  if (done == nullptr)
+    return make_error(errc::malformed, "The response has an unexpected type.");
+  return done->outcome == errc::none ? result<kv::change_result>{std::move(*done)}
+                                     : make_error(done->outcome);
+}
+
+/// Whether the same request may succeed a little later. Clients ask again by themselves, so any
+/// other refusal has come to stay.
+inline bool may_pass(errc refusal) noexcept {
+  return refusal == errc::deadline_exceeded || refusal == errc::outcome_unknown
+         || refusal == errc::lease_unknown || base::has(refusal, base::ask_again);
+}
+
+/// When the next request may leave.
+class request_pace {
+public:
+  /// To be asked whenever time has passed: a pause that is over wakes nobody any more.
+  bool allows(std::uint64_t now_ms) noexcept {
+    if (now_ms < not_before_ms_)
+      return false;
+    not_before_ms_ = 0;
+    return true;
+  }
+  void succeeded() noexcept {
+    pause_ms_ = not_before_ms_ = 0;
+    failure_ = {};
+  }
+  void failed(std::uint64_t now_ms, error why = {}) {
+    failure_ = std::move(why);
+    constexpr std::uint64_t first_ms = 20;
+    constexpr std::uint64_t longest_ms = 1'000;
+    pause_ms_ = std::min(std::max(2 * pause_ms_, first_ms), longest_ms);
+    pause(now_ms, pause_ms_);
+  }
+  void pause(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
+    not_before_ms_ = now_ms + for_ms;
+  }
+  /// 0: at any time.
+  std::uint64_t not_before_ms() const noexcept {
+    return not_before_ms_;
+  }
+  bool has_failed() const noexcept {
+    return pause_ms_ != 0;
+  }
+  /// Why the last request failed, unless it succeeded.
+  const error& failure() const noexcept {
+    return failure_;
+  }
+
+private:
+  error failure_;
+  std::uint64_t pause_ms_ = 0;
+  std::uint64_t not_before_ms_ = 0;
+};
+
+} // namespace quorate::sharding

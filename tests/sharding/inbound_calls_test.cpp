@@ -1,0 +1,265 @@
+// What the holder of shards does with calls: which begin, which wait, and what their callers hear.
+#include "runtime/sharding/calls/inbound_calls.hpp"
+
+#include "runtime/base/limits.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace quorate::calls {
+namespace {
+
+class a_holder_of_shards : public ::testing::Test {
+protected:
+  static constexpr caller_id ann{1};
+  static constexpr caller_id bob{2};
+  static constexpr std::uint64_t lease_end_ms = 10'000;
+
+  a_holder_of_shards() {
+    calls_.set_valid_until(lease_end_ms);
+    calls_.prepare(7, revision{70});
+    calls_.begin(7, revision{70});
+  }
+
+  /// A call for shard 7 that may take a second.
+  static request call_for(std::string key, std::uint64_t round = 1) {
+    request out;
+    out.shards = "carts";
+    out.number = 7;
+    out.token = revision{70};
+    out.round = round;
+    out.at_most_ms = 1'000;
+    out.key = std::move(key);
+    return out;
+  }
+  void receive(caller_id by, std::uint64_t id, request what, std::uint64_t now_ms = 0) {
+    calls_.received(by, wire::call_id{id}, std::move(what), now_ms);
+  }
+
+  /// Takes all effects; `begun()`, `answers()` and `refusals()` say what they were.
+  void look() {
+    last_ = calls_.take_effects();
+  }
+  std::vector<std::string> begun() const {
+    std::vector<std::string> out;
+    for (const auto& each : last_.begun_calls)
+      out.push_back(each.what.key);
+    return out;
+  }
+  using ids = std::vector<std::uint64_t>;
+  ids refusals() const {
+    ids out;
+    for (const auto& each : last_.refusals)
+      out.push_back(each.what.id.value);
+    return out;
+  }
+  /// None: there was another number of answers than one.
+  errc answer() const {
+    if (last_.answers.size() != 1)
+      return errc::malformed;
+    const auto* why = std::get_if<error>(&last_.answers.front().what.content.content);
+    return why != nullptr ? why->code : errc::none;
+  }
+  run_id only_run() const {
+    return last_.begun_calls.size() == 1 ? last_.begun_calls.front().id : run_id{};
+  }
+
+  inbound_calls calls_{"carts"};
+  inbound_calls::effects last_;
+};
+
+using texts = std::vector<std::string>;
+
+TEST_F(a_holder_of_shards, begins_calls_for_different_keys_at_once) {
+  receive(ann, 1, call_for("a"));
+  receive(ann, 2, call_for("b"));
+  look();
+  EXPECT_EQ(begun(), (texts{"a", "b"}));
+}
+
+TEST_F(a_holder_of_shards, begins_calls_for_one_key_one_after_the_other) {
+  receive(ann, 1, call_for("a"));
+  receive(bob, 1, call_for("a"));
+  look();
+  const auto first = only_run();
+  ASSERT_TRUE(first);
+  calls_.handled(first, {shared_bytes{"done"}}, 5);
+  look();
+  EXPECT_EQ(answer(), errc::none);
+  ASSERT_TRUE(only_run());
+  EXPECT_EQ(last_.begun_calls.front().by, bob);
+}
+
+TEST_F(a_holder_of_shards, begins_the_next_call_early_if_the_one_before_lets_it) {
+  receive(ann, 1, call_for("a"));
+  receive(ann, 2, call_for("a"));
+  receive(ann, 3, call_for("a"));
+  look();
+  const auto first = only_run();
+  calls_.let_next_begin(first, 1);
+  calls_.let_next_begin(first, 1); // That lets one begin, not two.
+  look();
+  const auto second = only_run();
+  ASSERT_TRUE(second);
+  calls_.handled(first, {}, 2);
+  look();
+  EXPECT_FALSE(only_run()) << "the third one waits for the second";
+  calls_.handled(second, {}, 3);
+  look();
+  EXPECT_TRUE(only_run());
+}
+
+TEST_F(a_holder_of_shards, refuses_calls_for_what_it_does_not_hold) {
+  auto other_shard = call_for("a");
+  other_shard.number = 8;
+  auto other_token = call_for("a", 2);
+  other_token.token = revision{69};
+  receive(ann, 1, other_shard);
+  receive(ann, 2, other_token);
+  receive(bob, 3, call_for("a"), lease_end_ms);
+  look();
+  EXPECT_EQ(refusals(), (ids{1, 2, 3}));
+  EXPECT_TRUE(begun().empty());
+}
+
+/// Its user needs so long for the beginning that the shard is given up, or the lease ends.
+TEST_F(a_holder_of_shards, takes_no_calls_for_what_it_lost_before_it_began) {
+  calls_.prepare(8, revision{80});
+  calls_.end(8, true, 5);
+  calls_.begin(8, revision{80});
+  calls_.prepare(9, revision{90});
+  calls_.set_valid_until(0);
+  calls_.set_valid_until(lease_end_ms);
+  calls_.begin(9, revision{90});
+  for (const std::uint32_t number : {8U, 9U}) {
+    auto late = call_for("a");
+    late.number = number;
+    late.token = revision{10 * std::uint64_t{number}};
+    receive(ann, number, late, 6);
+  }
+  look();
+  EXPECT_EQ(refusals(), (ids{8, 9}));
+}
+
+TEST_F(a_holder_of_shards, refuses_the_rest_of_a_round_so_that_it_stays_in_order) {
+  receive(ann, 1, call_for("a", 1), lease_end_ms);
+  calls_.set_valid_until(2 * lease_end_ms); // The lease was renewed after all.
+  receive(ann, 2, call_for("a", 1), lease_end_ms);
+  receive(bob, 1, call_for("b", 1));
+  look();
+  EXPECT_EQ(refusals(), (ids{1, 2}));
+  EXPECT_EQ(begun(), texts{"b"}) << "others have rounds of their own";
+  receive(ann, 1, call_for("a", 2));
+  receive(ann, 2, call_for("a", 2));
+  look();
+  EXPECT_EQ(begun(), texts{"a"});
+}
+
+TEST_F(a_holder_of_shards, lets_running_calls_end_before_a_shard_moves) {
+  receive(ann, 1, call_for("a"));
+  receive(ann, 2, call_for("a"));
+  look();
+  const auto running = only_run();
+  calls_.end(7, false, 5);
+  look();
+  EXPECT_EQ(refusals(), ids{2}) << "it finds the next holder";
+  EXPECT_FALSE(calls_.is_quiet(7));
+  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  look();
+  EXPECT_EQ(answer(), errc::none);
+  EXPECT_TRUE(calls_.is_quiet(7));
+}
+
+TEST_F(a_holder_of_shards, tells_callers_at_once_that_a_shard_is_lost) {
+  receive(ann, 1, call_for("a"));
+  look();
+  const auto running = only_run();
+  calls_.end(7, true, 5);
+  look();
+  EXPECT_EQ(answer(), errc::outcome_unknown);
+  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  look();
+  EXPECT_TRUE(last_.answers.empty());
+}
+
+TEST_F(a_holder_of_shards, does_not_answer_once_its_lease_may_be_over) {
+  receive(ann, 1, call_for("a"));
+  look();
+  calls_.handled(only_run(), {shared_bytes{"done"}}, lease_end_ms);
+  look();
+  EXPECT_EQ(answer(), errc::outcome_unknown);
+}
+
+/// Another process has had the shard since.
+TEST_F(a_holder_of_shards, does_not_answer_by_its_next_lease_what_began_by_the_last_one) {
+  receive(ann, 1, call_for("a"));
+  look();
+  const auto running = only_run();
+  calls_.end(7, false, 5);   // The shard moves, and waits for the call,
+  calls_.set_valid_until(0); // which the lease doesn't.
+  calls_.set_valid_until(2 * lease_end_ms);
+  look();
+  EXPECT_EQ(answer(), errc::outcome_unknown);
+  calls_.handled(running, {shared_bytes{"done"}}, 6);
+  look();
+  EXPECT_TRUE(last_.answers.empty());
+}
+
+TEST_F(a_holder_of_shards, drops_what_a_lost_caller_waited_for) {
+  receive(bob, 1, call_for("a"));
+  receive(ann, 1, call_for("a"));
+  receive(bob, 2, call_for("a"));
+  look();
+  const auto running = only_run();
+  calls_.on_gone(bob);
+  calls_.handled(running, {}, 1);
+  look();
+  EXPECT_TRUE(last_.answers.empty());
+  ASSERT_TRUE(only_run());
+  EXPECT_EQ(last_.begun_calls.front().by, ann);
+  calls_.handled(only_run(), {}, 2);
+  look();
+  EXPECT_TRUE(begun().empty());
+  EXPECT_EQ(calls_.running(), 0U);
+}
+
+TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
+  receive(ann, 1, call_for("a"));
+  receive(ann, 2, call_for("a"));
+  auto patient = call_for("a");
+  patient.at_most_ms = 5'000;
+  receive(ann, 3, patient);
+  look();
+  calls_.handled(only_run(), {}, 1'000);
+  look();
+  ASSERT_EQ(last_.answers.size(), 2U);
+  EXPECT_EQ(std::get<error>(last_.answers.back().what.content.content).code,
+            errc::deadline_exceeded);
+  EXPECT_TRUE(refusals().empty()) << "it would come back behind the third one";
+  EXPECT_EQ(begun(), texts{"a"});
+}
+
+TEST_F(a_holder_of_shards, refuses_more_than_may_wait) {
+  receive(ann, 1, call_for("a"));
+  auto big = call_for("a");
+  big.input = shared_bytes{std::string(limits::calls_under_way_bytes_max / 2, 'x')};
+  receive(ann, 2, big);
+  receive(ann, 3, big);
+  look();
+  EXPECT_EQ(refusals(), ids{3});
+  EXPECT_EQ(last_.refusals.front().what.why.code, errc::overloaded);
+}
+
+TEST_F(a_holder_of_shards, knows_the_shards_whose_calls_hang) {
+  receive(ann, 1, call_for("a"), 100);
+  EXPECT_TRUE(calls_.hanging(50, 149).empty());
+  EXPECT_EQ(calls_.hanging(50, 150), texts{"a"});
+}
+
+} // namespace
+} // namespace quorate::calls
