@@ -30,6 +30,7 @@ struct request {
   std::uint64_t at_most_ms = 0; ///< So long the caller waits from now on.
   std::string key;
   shared_bytes input;
+  std::uint32_t count = 0; ///< The caller's shard count; zero: unknown, as from release 0.3.0.
 };
 
 /// What the holder has answered.
@@ -50,6 +51,12 @@ inspected<Inspector, request> inspect(Inspector& f, request& x) {
                             f.field("token", x.token), f.field("round", x.round),
                             f.field("at_most_ms", x.at_most_ms), f.field("key", x.key),
                             f.field("input", x.input));
+}
+
+/// Since feature level 5 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, request& x) {
+  f(1, x.count);
 }
 
 template <class Inspector>

@@ -65,6 +65,11 @@ public:
     return end_;
   }
 
+  caf::actor_system& actor_system() {
+    std::call_once(actors_started_, [this] { actors_ = make_actor_system(); });
+    return *actors_;
+  }
+
   void on_end(std::function<void()> stop) {
     waits_ = std::thread{[this, stop = std::move(stop)] {
       std::unique_lock lock{mutex_};
@@ -91,6 +96,8 @@ private:
   std::mutex mutex_; ///< Guards `is_over_`.
   bool is_over_ = false;
   std::thread waits_;
+  std::once_flag actors_started_;
+  std::shared_ptr<caf::actor_system> actors_;
 };
 
 quorate::node& application::node() noexcept {
@@ -103,6 +110,10 @@ quorate::client application::client() {
 
 service_log& application::log() noexcept {
   return state_.log();
+}
+
+caf::actor_system& application::actor_system() {
+  return state_.actor_system();
 }
 
 const std::string& application::option(const std::string& name) const {

@@ -18,6 +18,7 @@
 
 #include "service/node_service.hpp"
 
+#include <quorate/actor_system.hpp>
 #include <quorate/client.hpp>
 #include <quorate/node.hpp>
 #include <quorate/procedure.hpp>
@@ -53,6 +54,10 @@ public:
   quorate::node& node() noexcept;
   quorate::client client();
   service_log& log() noexcept;
+  /// Returns an actor system for the service's entities and other actors, separate from the node's.
+  /// Starts on first use. When the service's function returns, the frame waits for all of its
+  /// actors.
+  caf::actor_system& actor_system();
   /// The value of one of its own options.
   const std::string& option(const std::string& name) const;
 

@@ -79,13 +79,21 @@ inline bool is_no_answer(const caf::error& x) {
 #endif
 }
 
-/// Puts a message into an actor's mailbox in the name of `from`, which may be nobody.
-inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from, caf::message_id id,
-                    caf::message content) {
+/// Where an actor is scheduled when a message wakes it.
 #if CAF_MAJOR_VERSION < 1
-  to->get()->enqueue(std::move(from), id, std::move(content), nullptr);
+using execution_context = caf::execution_unit;
 #else
-  to->get()->enqueue(caf::make_mailbox_element(std::move(from), id, std::move(content)), nullptr);
+using execution_context = caf::scheduler;
+#endif
+
+/// Puts a message into an actor's mailbox in the name of `from`, which may be nobody. An actor that
+/// passes its own `context` schedules the receiver on its own worker, which needs no wake-up.
+inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from, caf::message_id id,
+                    caf::message content, execution_context* context = nullptr) {
+#if CAF_MAJOR_VERSION < 1
+  to->get()->enqueue(std::move(from), id, std::move(content), context);
+#else
+  to->get()->enqueue(caf::make_mailbox_element(std::move(from), id, std::move(content)), context);
 #endif
 }
 

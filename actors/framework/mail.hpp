@@ -40,10 +40,9 @@ void send_as(const From& from, const caf::actor& to, Message&& message) {
 #endif
 }
 
-/// The caller's thread waits by `receive` on what this returns. `at_most`: also `caf::infinite`.
-template <class Duration, class Message>
-auto request(const caf::scoped_actor& by, const caf::actor& to, Duration at_most,
-             Message&& message) {
+/// `by`: a `caf::scoped_actor`, or a pointer to the calling actor. `at_most`: also `caf::infinite`.
+template <class Actor, class Duration, class Message>
+auto request(const Actor& by, const caf::actor& to, Duration at_most, Message&& message) {
 #if CAF_MAJOR_VERSION < 1
   return by->request(to, at_most, std::forward<Message>(message));
 #else

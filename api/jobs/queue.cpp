@@ -160,7 +160,7 @@ result<std::uint64_t> queue::clear(job_state state) {
   const jobs::queue_keys keys{name_};
   const bool is_waiting = state == job_state::waiting;
   const auto remove = [&](const std::vector<std::string>& names) -> result<std::uint64_t> {
-    jobs::txn_batch batch;
+    jobs::txn_builder batch;
     for (const auto& name : names) {
       const auto key = is_waiting ? keys.waiting(name) : keys.failed(name);
       const kv::comparison exists{

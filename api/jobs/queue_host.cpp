@@ -60,7 +60,7 @@ void queue_host::act(lease_id lease, const error& lease_refusal, const sender& s
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
     const auto& refusal = lease ? worker.failure() : lease_refusal;
-    const bool is_refused = refusal.code != errc::none && !sharding::may_pass(refusal.code);
+    const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
     if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
       hosted.user->on_joined(worker.has_joined() ? result<void>{} : refusal);
     if (!worker.has_joined()) // `queue::work` returns the error.

@@ -7,7 +7,6 @@
 #include "api/process/seed.hpp"
 #include "api/settings.hpp"
 #include "api/sharding/calls/call_host.hpp"
-#include "api/sharding/participant_actor.hpp"
 #include "platform/sockets.hpp"
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/options/table.hpp"
@@ -182,7 +181,7 @@ result<void> node::state::stop() {
   if (!to)
     return api::node_has_ended();
   end_->expect();
-  leave_work();
+  const auto handed_off = work_->shut_down(); // First, because this node may be the leader.
   api::answer_promise<void> promise;
   auto future = promise.future();
   // If the node has ended, the message is dropped, and with it the promise.
@@ -193,6 +192,8 @@ result<void> node::state::stop() {
   system_.close_clients();
   const std::lock_guard guard{mutex_};
   node_ = nullptr;
+  if (in_time && !handed_off)
+    return handed_off.error();
   return in_time ? future.get()
                  : make_error(errc::deadline_exceeded,
                               "The node was killed: its graceful shutdown timed out.");
@@ -207,14 +208,6 @@ client_side::caller_options node::state::client_options() const {
 
 std::shared_ptr<api::client_handle> node::state::open_client() {
   return system_.open_client(client_options(), next_seed());
-}
-
-/// Others have this process's shards before its node ends, which may be the one that leads.
-void node::state::leave_work() {
-  api::answer_promise<void> left;
-  const auto future = left.future();
-  if (work_->send_if_started(api::leave_work{[left = std::exchange(left, {})] { left({}); }}))
-    future.wait_for(options_.deadline);
 }
 
 std::uint64_t node::state::next_seed() {

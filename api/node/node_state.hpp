@@ -103,7 +103,6 @@ public:
 
 private:
   client_side::caller_options client_options() const;
-  void leave_work();
   void add_work(node_status& to) const;
   /// Called when the node didn't answer: says why it has ended.
   error why_ended() const;

@@ -38,7 +38,6 @@ const char* participant_actor::name() const {
 caf::message_handler participant_actor::queue_handlers() {
   return {
     [this](join_queue& x) {
-      come_back();
       queues_.join(std::move(x));
       flush_soon();
     },
@@ -57,40 +56,40 @@ caf::message_handler participant_actor::queue_handlers() {
   };
 }
 
-caf::behavior participant_actor::make_behavior() {
-  return queue_handlers().or_else(caf::message_handler{
-    // -- users
-    [this](join_shards& x) { join(std::move(x)); },
+caf::message_handler participant_actor::user_handlers() {
+  return {
+    [this](join_shards& x) {
+      sets_.emplace(self_.join(x.how), std::move(x.user));
+      flush_soon();
+    },
     [this](const drain_shards& x) {
-      for (auto& [id, set] : sets_)
-        if (set.user == x.user)
-          drain(id, set);
-      dismiss_waiting(x.user.get());
+      if (x.closes)
+        self_.close(set_of(x.user), actors::unstopped_ms());
+      else
+        self_.drain(set_of(x.user), actors::unstopped_ms());
       flush_soon();
     },
     [this](const follow_holders& x) {
-      for (const auto& [id, set] : sets_)
-        if (set.user == x.user)
-          self_.follow_holders(id);
+      self_.follow_holders(set_of(x.user));
+      flush_soon();
+    },
+    [this](const report_reachability& x) {
+      self_.set_reachable(set_of(x.user), x.owner.process, x.owner.address, x.owner.is_reachable);
       flush_soon();
     },
     [this](begin_presence& x) {
-      ++announcements_;
-      come_back();
-      self_.announce(std::move(x.value));
+      self_.announce(x.id, std::move(x.value));
       on_present_.push_back(std::move(x.done));
       flush_soon();
     },
-    [this](end_presence) {
-      --announcements_;
+    [this](end_presence x) {
+      self_.withdraw(x.id);
       flush_soon();
     },
     [this](leave_work& x) {
-      on_left_.push_back(std::move(x.done));
-      announcements_ = 0;
-      for (auto& [id, set] : sets_)
-        drain(id, set);
-      dismiss_waiting(nullptr);
+      on_handed_off_.push_back(std::move(x.handed_off));
+      on_left_.push_back(std::move(x.left));
+      self_.shut_down(actors::unstopped_ms());
       queues_.drain(nullptr);
       flush_soon();
     },
@@ -98,27 +97,34 @@ caf::behavior participant_actor::make_behavior() {
       self_.returned(x.set, x.number, x.failed, actors::unstopped_ms());
       flush_soon();
     },
-    // -- the cluster
-    [this](work_answered& x) {
-      self_.answered(x.id, store_reply_in(std::move(x.answer)), actors::unstopped_ms());
-      flush_soon();
-    },
-    [this](work_watched& x) {
-      const bool is_batch = std::holds_alternative<kv::watch_batch>(x.news);
-      self_.on_news(x.id, std::move(x.news), actors::unstopped_ms());
-      if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
-        client_->acknowledge_watch(found->second);
-      flush_soon();
-    },
-    // -- itself
-    [this](actors::alarm x) {
-      if (alarm_ms_ == x.at_ms)
-        alarm_ms_ = actors::never;
-      flush_soon();
-    },
-    [this](actors::flush) { act(); },
-    [this](actors::dismissed) { quit(); },
-  });
+  };
+}
+
+caf::behavior participant_actor::make_behavior() {
+  return queue_handlers()
+    .or_else(user_handlers())
+    .or_else(caf::message_handler{
+      // -- the cluster
+      [this](work_answered& x) {
+        self_.answered(x.id, store_reply_in(std::move(x.answer)), actors::unstopped_ms());
+        flush_soon();
+      },
+      [this](work_watched& x) {
+        const bool is_batch = std::holds_alternative<kv::watch_batch>(x.news);
+        self_.on_news(x.id, std::move(x.news), actors::unstopped_ms());
+        if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
+          client_->acknowledge_watch(found->second);
+        flush_soon();
+      },
+      // -- itself
+      [this](actors::alarm x) {
+        if (alarm_ms_ == x.at_ms)
+          alarm_ms_ = actors::never;
+        flush_soon();
+      },
+      [this](actors::flush) { act(); },
+      [this](actors::dismissed) { quit(); },
+    });
 }
 
 void participant_actor::flush_soon() {
@@ -129,6 +135,8 @@ void participant_actor::flush_soon() {
 /// Everything that waited in the mailbox was handled.
 void participant_actor::act() {
   flushes_soon_ = false;
+  const bool had_queue_workers = !queues_.empty();
+  self_.set_has_queue_workers(had_queue_workers);
   auto todo = self_.take_effects(actors::unstopped_ms());
   for (const auto id : todo.ended)
     if (const auto found = watches_.find(id); found != watches_.end()) {
@@ -137,23 +145,18 @@ void participant_actor::act() {
     }
   for (auto& each : todo.begun)
     watch(std::move(each));
-  // What is lost ends before the validity of a new lease is known, under which others may begin.
-  for (const bool lost_first : {true, false})
-    for (const auto& each : todo.calls)
-      if (each.what.is_lost == lost_first)
-        call_user(each);
-  for (const auto& [id, moved] : todo.moved)
-    report_holders(id, moved);
-  for (auto next = sets_.begin(); next != sets_.end();) {
-    const auto set = next++;
-    report(set->first, set->second);
-  }
+  notify_users(todo);
   // Now that calls know which shards are given up: others may have those as soon as this is read.
   for (auto& [id, what] : todo.requests)
     send(id, std::move(what));
   run_queue_workers();
-  report_presence();
-  leave_if_unneeded();
+  if (had_queue_workers && queues_.empty())
+    flush_soon(); // The lease may no longer be needed.
+  if (!on_present_.empty())
+    complete(on_present_, self_.presence(actors::unstopped_ms()));
+  complete(on_handed_off_, self_.hand_off());
+  if (self_.entry().has_left())
+    complete(on_left_, result<void>{});
   set_alarm();
 }
 
@@ -169,16 +172,10 @@ void participant_actor::run_queue_workers() {
               });
 }
 
-void participant_actor::report_presence() {
-  if (on_present_.empty())
-    return;
-  const auto why = why_outside({});
-  const bool is_there = self_.entry().is_registered(actors::unstopped_ms())
-                        || why.code == errc::name_taken;
-  if (!is_there && why.code == errc::unreachable)
-    return;
-  for (const auto& call_back : std::exchange(on_present_, {}))
-    call_back(is_there ? result<void>{} : why);
+void participant_actor::complete(waiters& waiting, const std::optional<result<void>>& outcome) {
+  if (outcome)
+    for (const auto& done : std::exchange(waiting, {}))
+      done(*outcome);
 }
 
 void participant_actor::send(sharding::request_id id, sharding::request what) {
@@ -203,30 +200,39 @@ void participant_actor::watch(kv::watch_begin what) {
                       });
 }
 
+/// Zero: the set no longer exists.
+sharding::set_id participant_actor::set_of(const shard_user* user) const {
+  const auto found = std::find_if(sets_.begin(), sets_.end(),
+                                  [user](const auto& x) { return x.second.get() == user; });
+  return found != sets_.end() ? found->first : sharding::set_id{};
+}
+
+/// Lost shards go first: the expiry of a new lease must not apply to them.
+void participant_actor::notify_users(const sharding::participant::effects& effects) {
+  for (const auto& each : effects.calls)
+    if (each.what.is_lost())
+      call_user(each);
+  for (const auto& [id, user] : sets_)
+    user->set_valid_until(self_.entry().valid_until_ms());
+  for (const auto& each : effects.calls)
+    if (!each.what.is_lost())
+      call_user(each);
+  for (const auto& [id, moved] : effects.moved)
+    report_holders(id, moved);
+  for (const auto& [id, address] : effects.departed)
+    sets_.at(id)->on_departed(address);
+  for (const auto& [id, status] : effects.statuses)
+    sets_.at(id)->set_status(status);
+  for (auto next = sets_.begin(); next != sets_.end();)
+    next = self_.find(next->first) == nullptr ? sets_.erase(next) : std::next(next);
+}
+
 void participant_actor::call_user(const sharding::participant::user_call& x) {
-  const auto found = sets_.find(x.set);
-  if (!x.what.is_lost)
-    tell_lease(*found->second.user);
-  found->second.user->call(x.what, [self = caf::actor_cast<caf::actor>(this), set = x.set,
-                                    number = x.what.number](bool failed) {
-    actors::anon_send(self, shard_call_returned{set, number, failed});
+  sets_.at(x.set)->call(x.what, [self = caf::actor_cast<caf::actor_addr>(this), set = x.set,
+                                 number = x.what.number](bool failed) {
+    if (const auto alive = caf::actor_cast<caf::actor>(self))
+      actors::anon_send(alive, shard_call_returned{set, number, failed});
   });
-}
-
-void participant_actor::tell_lease(shard_user& to) const {
-  to.set_lease(self_.entry().lease(actors::unstopped_ms()), self_.entry().valid_until_ms());
-}
-
-/// Of what a process takes part in: why it doesn't.
-error participant_actor::why_outside(const error& refused) const {
-  if (self_.entry().waits_for_name())
-    return make_error(errc::name_taken,
-                      "Another process is named '" + self_.entry().name()
-                        + "', or the previous process's lease hasn't expired yet.");
-  for (const auto& why : {self_.entry().failure(), refused})
-    if (why.code != errc::none && !sharding::may_pass(why.code))
-      return why;
-  return make_error(errc::unreachable, "The cluster hasn't responded yet.");
 }
 
 void participant_actor::report_holders(sharding::set_id id,
@@ -239,99 +245,7 @@ void participant_actor::report_holders(sharding::set_id id,
   out.reserve(moved.size());
   for (const auto number : moved)
     out.emplace_back(number, holders->find(number));
-  found->second.user->set_holders(std::move(out));
-}
-
-/// Says how the set stands, if that is new. Forgets it once it is drained.
-void participant_actor::report(sharding::set_id id, set_state& x) {
-  const auto* holder = self_.find(id);
-  tell_lease(*x.user);
-  auto state = holder->refusal();
-  if (state.code == errc::none && !holder->joined())
-    state = why_outside(holder->failure());
-  if (x.said != state.code) {
-    x.said = state.code;
-    x.user->set_state(state.code == errc::none ? result<void>{} : state);
-  }
-  auto hanging = holder->hanging();
-  if (hanging != x.hanging) {
-    x.hanging = hanging;
-    x.user->set_hanging(std::move(hanging));
-  }
-  if (!holder->is_drained())
-    return;
-  const auto user = std::move(x.user);
-  self_.forget(id);
-  sets_.erase(id);
-  user->on_drained();
-  join_waiting();
-  flush_soon(); // Its watches are to end.
-}
-
-/// Once: two users would both take each shard for their own. Who comes back to a set that the
-/// process is still leaving waits for that.
-void participant_actor::join(join_shards x) {
-  if (self_.has_joined(x.how.name)) {
-    const bool stays = std::any_of(sets_.begin(), sets_.end(), [&](const auto& set) {
-      return set.second.name == x.how.name && !set.second.is_leaving;
-    });
-    const bool others_wait = std::any_of(waiting_.begin(), waiting_.end(), [&](const auto& other) {
-      return other.how.name == x.how.name;
-    });
-    if (!stays && !others_wait) {
-      waiting_.push_back(std::move(x));
-      return;
-    }
-    x.user->set_state(
-      make_error(errc::invalid_argument, "This process has already joined '" + x.how.name + "'."));
-    return x.user->on_drained();
-  }
-  come_back();
-  auto name = x.how.name;
-  sets_.emplace(self_.join(std::move(x.how)),
-                set_state{std::move(x.user), std::move(name), std::nullopt, {}, false});
-  flush_soon();
-}
-
-void participant_actor::join_waiting() {
-  for (auto& each : std::exchange(waiting_, {}))
-    join(std::move(each));
-}
-
-void participant_actor::drain(sharding::set_id id, set_state& x) {
-  x.is_leaving = true;
-  x.user->on_leaving();
-  self_.drain(id, actors::unstopped_ms());
-}
-
-/// Of `user`, or of all if it is null.
-void participant_actor::dismiss_waiting(const shard_user* user) {
-  const auto gone = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const auto& x) {
-    return user != nullptr && x.user.get() != user;
-  });
-  const std::vector<join_shards> left(gone, waiting_.end());
-  waiting_.erase(gone, waiting_.end());
-  for (const auto& each : left)
-    each.user->on_drained();
-}
-
-void participant_actor::come_back() {
-  leaves_ = false;
-  self_.come_back();
-}
-
-/// A process that has nothing to do with others has no lease.
-void participant_actor::leave_if_unneeded() {
-  if (!sets_.empty() || !queues_.empty() || announcements_ > 0)
-    return;
-  if (!std::exchange(leaves_, true)) {
-    self_.leave();
-    flush_soon();
-  }
-  if (!self_.entry().has_left())
-    return;
-  for (const auto& call_back : std::exchange(on_left_, {}))
-    call_back();
+  found->second->set_holders(std::move(out));
 }
 
 void participant_actor::set_alarm() {
@@ -346,18 +260,11 @@ void participant_actor::set_alarm() {
 
 void participant_actor::on_exit() {
   queues_.close();
-  for (auto& [id, x] : std::exchange(sets_, {})) {
-    x.user->set_state(make_error(errc::shutting_down));
-    x.user->on_drained();
-  }
-  for (const auto& each : std::exchange(waiting_, {})) {
-    each.user->set_state(make_error(errc::shutting_down));
-    each.user->on_drained();
-  }
-  for (const auto& call_back : std::exchange(on_present_, {}))
-    call_back(make_error(errc::shutting_down));
-  for (const auto& call_back : std::exchange(on_left_, {}))
-    call_back();
+  const auto stopped = make_error(errc::shutting_down);
+  for (const auto& [id, user] : std::exchange(sets_, {}))
+    user->set_status({false, stopped, {}, true});
+  for (auto* waiting : {&on_present_, &on_handed_off_, &on_left_})
+    complete(*waiting, result<void>{stopped});
   client_->close();
   std::exchange(on_end_, nullptr)();
 }

@@ -8,7 +8,9 @@
 #include "actors/signals.hpp"
 #include "api/client_handle.hpp"
 #include "api/jobs/queue_host.hpp"
+#include "api/sharding/entities/signals.hpp"
 #include "network/resolver.hpp" // Its numbers of messages come before this one.
+#include "runtime/sharding/calls/outbound_calls.hpp"
 #include "runtime/sharding/participant.hpp"
 
 #include <caf/actor.hpp>
@@ -34,20 +36,14 @@ public:
 
   /// Calls the user, and then `returned`, which says whether the callback has thrown.
   virtual void call(const sharding::shard_call& what, std::function<void(bool)> returned) = 0;
-  /// The process's lease, and until when what hangs on it is surely its own, as an
-  /// `unstopped_time`.
-  virtual void set_lease(lease_id lease, std::uint64_t valid_until_ms) = 0;
-  /// Called each time that this changes: it takes part, or why not.
-  virtual void set_state(const result<void>& takes_part) = 0;
-  /// Callbacks that take too long.
-  virtual void set_hanging(std::vector<std::uint32_t> shards) = 0;
+  /// The earliest expiry of the process's lease, as an `unstopped_time`; zero: there is no lease.
+  virtual void set_valid_until(std::uint64_t ms) = 0;
+  virtual void set_status(const sharding::set_status& status) = 0;
   /// These shards have another holder than before; as of now, all holders are known.
   virtual void set_holders(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>>) = 0;
-  /// The process is to leave, and gives back all that it has: what is under way may end first.
-  virtual void on_leaving() = 0;
-  /// It has given back everything. The last call.
-  virtual void on_drained() = 0;
+  /// The unreachable process at this address has left the set.
+  virtual void on_departed(const std::string& address) = 0;
 };
 
 // -- messages -------------------------------------------------------------------------------------
@@ -57,27 +53,36 @@ struct join_shards {
   std::shared_ptr<shard_user> user;
 };
 
-/// Answered by `on_drained`.
 struct drain_shards {
-  std::shared_ptr<shard_user> user;
+  const shard_user* user = nullptr;
+  bool closes = false; ///< The user's object is destroyed.
 };
 
 /// Answered by `set_holders`, again and again.
 struct follow_holders {
-  std::shared_ptr<shard_user> user;
+  const shard_user* user = nullptr;
 };
 
-/// The process is there for others to see, until as many `end_presence` have come. `done` is called
-/// when they see it, or when its name is taken.
+struct report_reachability {
+  const shard_user* user = nullptr;
+  calls::reachability owner;
+};
+
+/// Lists the process until `end_presence`. `done` is called when other processes can see the value,
+/// or when the process's name is taken.
 struct begin_presence {
+  std::uint64_t id = 0;
   std::string value;
   std::function<void(result<void>)> done;
 };
-struct end_presence {};
+struct end_presence {
+  std::uint64_t id = 0;
+};
 
-/// Gives back everything, and ends the lease. `done` is called then.
+/// Starts a graceful shutdown.
 struct leave_work {
-  std::function<void()> done;
+  std::function<void(result<void>)> handed_off; ///< All shard callbacks have returned or timed out.
+  std::function<void(result<void>)> left;       ///< The lease is revoked.
 };
 
 struct work_answered {
@@ -117,47 +122,33 @@ protected:
   void on_exit() override;
 
 private:
-  struct set_state {
-    std::shared_ptr<shard_user> user;
-    std::string name;
-    std::optional<errc> said; ///< As in `shard_user::set_state`; `none`: it takes part.
-    std::vector<std::uint32_t> hanging;
-    bool is_leaving = false;
-  };
+  using waiters = std::vector<std::function<void(result<void>)>>;
 
+  caf::message_handler user_handlers();
   caf::message_handler queue_handlers();
   void flush_soon();
   void act();
   void send(sharding::request_id id, sharding::request what);
   void run_queue_workers();
   void watch(kv::watch_begin what);
+  sharding::set_id set_of(const shard_user* user) const;
+  void notify_users(const sharding::participant::effects& effects);
   void call_user(const sharding::participant::user_call& x);
-  void tell_lease(shard_user& to) const;
-  error why_outside(const error& refused) const;
-  void report(sharding::set_id id, set_state& x);
   void report_holders(sharding::set_id id, const std::vector<std::uint32_t>& moved);
-  void join(join_shards x);
-  void join_waiting();
-  void drain(sharding::set_id id, set_state& x);
-  void dismiss_waiting(const shard_user* user);
-  void come_back();
-  void report_presence();
-  void leave_if_unneeded();
+  static void complete(waiters& waiting, const std::optional<result<void>>& outcome);
   void set_alarm();
 
   sharding::participant self_;
   queue_host queues_;
   const std::shared_ptr<client_handle> client_;
   std::function<void()> on_end_;
-  std::map<sharding::set_id, set_state> sets_;
-  std::vector<join_shards> waiting_; ///< The process is still leaving sets of these names.
+  std::map<sharding::set_id, std::shared_ptr<shard_user>> sets_;
   std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< Those of the participant, as the
                                                            ///< process knows them.
-  std::size_t announcements_ = 0;
-  std::vector<std::function<void(result<void>)>> on_present_;
-  std::vector<std::function<void()>> on_left_;
+  waiters on_present_;
+  waiters on_handed_off_;
+  waiters on_left_;
   std::uint64_t alarm_ms_ = actors::never;
-  bool leaves_ = false; ///< Nobody needs the process's entry.
   bool flushes_soon_ = false;
 };
 
@@ -177,4 +168,9 @@ QUORATE_MESSAGE(shared_work, quorate::api::join_queue)
 QUORATE_MESSAGE(shared_work, quorate::api::drain_queue)
 QUORATE_MESSAGE(shared_work, quorate::api::handlers_returned)
 QUORATE_MESSAGE(shared_work, quorate::api::poll_answered)
+QUORATE_MESSAGE(shared_work, quorate::api::report_reachability)
+QUORATE_MESSAGE(shared_work, quorate::api::entity_input_ready)
+QUORATE_MESSAGE(shared_work, quorate::api::passivate_entity)
+QUORATE_MESSAGE(shared_work, quorate::api::message_bounced)
+QUORATE_MESSAGE(shared_work, quorate::api::entity_terminated)
 QUORATE_MESSAGES_END(shared_work)

@@ -6,6 +6,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/sharding/keys.hpp"
 
+#include <atomic>
 #include <future>
 #include <utility>
 
@@ -16,9 +17,14 @@ namespace {
 std::vector<present_process> processes_in(const watched_map& all, const std::string& self) {
   std::vector<present_process> out;
   const auto prefix = sharding::processes_prefix();
-  for (auto& [key, entry] : all.all()) {
+  const auto entries = all.all();
+  for (const auto& [key, entry] : entries) {
     auto name = sharding::unescaped(std::string_view{key}.substr(prefix.size()));
-    if (name && *name != self)
+    if (!name || *name == self)
+      continue;
+    const auto flag = entries.find(sharding::key_of_announcement(*name));
+    if (flag == entries.end() || flag->second.lease != entry.lease
+        || flag->second.value != sharding::announced_no)
       out.push_back({std::move(*name), entry.value});
   }
   return out;
@@ -38,7 +44,8 @@ public:
   result<void> begin(std::string value) {
     api::answer_promise<void> promise;
     auto seen = promise.future();
-    announced_ = client_->work().send(api::begin_presence{std::move(value), std::move(promise)});
+    announced_ = client_->work().send(
+      api::begin_presence{id_, std::move(value), std::move(promise)});
     if (!announced_)
       return make_error(errc::shutting_down);
     const bool in_time = seen.wait_for(client_->work().how().deadline) == std::future_status::ready;
@@ -46,7 +53,7 @@ public:
   }
   void end() {
     if (std::exchange(announced_, false))
-      client_->work().send_if_started(api::end_presence{});
+      client_->work().send_if_started(api::end_presence{id_});
   }
 
   std::vector<present_process> others() const {
@@ -59,6 +66,8 @@ public:
 private:
   const std::shared_ptr<client::state> client_;
   const watched_map all_;
+  static inline std::atomic<std::uint64_t> last_id{0};
+  const std::uint64_t id_ = ++last_id;
   bool announced_ = false;
 };
 

@@ -1,10 +1,10 @@
 #include "quorate/shards.hpp"
-#include "runtime/base/limits.hpp"
 #include "runtime/kv/own_keys.hpp"
 #include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace quorate {
@@ -17,8 +17,14 @@ public:
   void add(const sharding::shard_key& key, const key_value& x) {
     using kind = sharding::shard_key_kind;
     const auto number = sharding::read_number(x.value);
-    if (key.kind == kind::count && number)
-      set_.shards.resize(std::min<std::uint64_t>(*number, limits::shards_max));
+    if (key.kind == kind::count)
+      add_layout(x);
+    else if (key.kind == kind::quota)
+      failing_.insert(key.process);
+    else if (key.kind == kind::unreachable)
+      reporters_[key.process].push_back(key.reporter);
+    else if (key.kind == kind::evicted)
+      set_.evicted.push_back(key.process);
     else if (key.kind == kind::deaths && number)
       deaths_[key.process] = *number;
     else if (key.kind == kind::member)
@@ -36,12 +42,21 @@ public:
         set_.shards[number] = std::move(place);
     for (auto& [since, member] : members_) {
       member.deaths = deaths_[member.process];
+      member.is_failing = failing_.count(member.process) != 0;
+      member.unreachable_from = reporters_[member.process];
       set_.members.push_back(std::move(member));
     }
     return std::move(set_);
   }
 
 private:
+  void add_layout(const key_value& entry) {
+    if (const auto layout = sharding::read_layout(entry.value)) {
+      set_.shards.resize(layout->count);
+      set_.hash = layout->hash;
+    }
+  }
+
   static void add_holder(shard_place& to, const key_value& x) {
     to.holder = x.value;
     to.token = fencing_token{x.created.value};
@@ -53,6 +68,8 @@ private:
   }
 
   shard_set set_;
+  std::set<std::string> failing_;
+  std::map<std::string, std::vector<std::string>> reporters_; ///< By unreachable process.
   std::map<std::string, std::uint64_t> deaths_;
   std::map<revision, shard_member> members_; ///< In the order in which they joined.
   std::map<std::uint32_t, shard_place> places_;
@@ -79,6 +96,11 @@ result<std::vector<shard_set>> list_shards(client from, const std::string& name)
   for (auto& [set, reader] : sets)
     out.push_back(reader.finish(set));
   return out;
+}
+
+std::uint32_t shard_of_key(const shard_set& set, std::string_view key) noexcept {
+  const auto count = static_cast<std::uint32_t>(std::max<std::size_t>(set.shards.size(), 1));
+  return sharding::shard_layout{count, set.hash}.shard_of(key);
 }
 
 } // namespace quorate

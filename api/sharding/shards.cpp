@@ -23,6 +23,8 @@ result<void> check_shards(const std::string& name, const shards_options& how) {
     return refuse("shards_options::value is limited to 4 KiB.");
   if (how.patience <= std::chrono::milliseconds::zero())
     return refuse("shards_options::patience must be greater than zero.");
+  if (how.mailbox_max == 0 || how.handler_threads_max == 0)
+    return refuse("shards_options::mailbox_max and handler_threads_max must be greater than zero.");
   return {};
 }
 
@@ -31,6 +33,7 @@ sharding::shard_options message_of(const std::string& name, const shards_options
   sharding::shard_options out;
   out.name = name;
   out.count = how.count;
+  out.hash = how.hash;
   out.weight = how.weight;
   out.value = how.value;
   out.address = std::move(address);
@@ -38,148 +41,171 @@ sharding::shard_options message_of(const std::string& name, const shards_options
   return out;
 }
 
-} // namespace
-
-shards::state::state(std::shared_ptr<client::state> of, std::string name, shard_callbacks work,
-                     const shards_options& how)
-  : client_(std::move(of)),
-    name_(std::move(name)),
-    keys_(name_),
-    work_(std::move(work)),
-    how_(message_of(name_, how, work_.on_call ? client_->work().how().address : "")),
-    calls_to_shards_(client_->work().calls()->join({name_, work_.on_call, how.patience},
-                                                   client_->handle().queue_for_user())) {
-  // nop
-}
-
-void shards::state::join(client::callback<void> done) {
-  {
-    const std::lock_guard guard{mutex_};
-    joined_ = std::move(done);
-  }
-  if (!client_->work().send(api::join_shards{how_, shared_from_this()})) {
-    set_state(make_error(errc::shutting_down));
-    on_drained();
-  }
-}
-
-// -- what the actor says --------------------------------------------------------------------------
-
-shard shards::state::as_user_sees_it(const sharding::shard_call& x) const {
-  return {
-    x.number,
-    fencing_token{x.token.value},
-    {only(keys_.held(x.number)), compared_field::created, relation::equal, x.token.value, {}}};
-}
-
-std::shared_ptr<api::call_queue> shards::state::queue_of(std::uint32_t number) {
-  const std::lock_guard guard{mutex_};
-  auto& out = calls_[number];
-  if (out == nullptr)
-    out = client_->handle().queue_for_user();
-  return out;
-}
-
-/// In `mine` a shard is there from before its begin until its end.
-void shards::state::call(const sharding::shard_call& what, std::function<void(bool)> returned) {
-  auto queue = queue_of(what.number);
-  {
-    const std::lock_guard guard{mutex_};
-    if (what.begins)
-      mine_.insert_or_assign(what.number, as_user_sees_it(what));
-    else
-      mine_.erase(what.number);
-  }
-  client_->work().count(name_, [&](api::work_host::shard_counts& x) {
-    if (!what.begins) {
-      --x.held;
-      return;
-    }
-    ++x.begun_total;
-    ++x.held;
-  });
-  if (what.begins) {
-    calls_to_shards_->prepare(what.number, what.token);
-    return queue->add([self = shared_from_this(), which = as_user_sees_it(what),
-                       returned = std::move(returned)] { self->begin(which, returned); });
-  }
-  calls_to_shards_->end(what.number, what.is_lost,
-                        [self = shared_from_this(), queue, which = as_user_sees_it(what),
-                         returned = std::move(returned)] {
-                          queue->add([self, which, returned] { self->end(which, returned); });
-                        });
-}
-
-/// Others may call the shard as soon as its user has begun it.
-void shards::state::begin(const shard& which, const std::function<void(bool)>& returned) {
-  const bool failed = !call_user(work_.on_begin, which);
-  if (!failed)
-    calls_to_shards_->begin(which);
-  returned(failed);
-}
-
-void shards::state::end(const shard& which, const std::function<void(bool)>& returned) {
-  returned(!call_user(work_.on_end, which));
-}
-
-/// False: it has thrown, or isn't called any more.
-bool shards::state::call_user(const std::function<void(const shard&)>& callback,
-                              const shard& which) {
+/// False: the callback has thrown, or its queue is closed.
+bool run_shard_callback(api::call_queue& queue, const std::function<void(const shard&)>& callback,
+                        const shard& owned) {
   bool succeeded = callback == nullptr;
   if (callback)
-    queue_of(which.number)->call(api::callback_kind::may_block, [&] {
-      callback(which);
+    queue.call(api::callback_kind::may_block, [&] {
+      callback(owned);
       succeeded = true;
     });
   return succeeded;
 }
 
-void shards::state::set_lease(lease_id, std::uint64_t valid_until_ms) {
-  calls_to_shards_->set_valid_until(valid_until_ms);
-  const std::lock_guard guard{mutex_};
-  valid_until_ms_ = valid_until_ms;
+auto reachability_reporter(std::weak_ptr<client::state> store, const api::shard_user* user) {
+  return [store = std::move(store), user](calls::reachability owner) {
+    if (const auto alive = store.lock())
+      alive->work().send_if_started(api::report_reachability{user, std::move(owner)});
+  };
 }
 
-void shards::state::set_state(const result<void>& takes_part) {
-  client::callback<void> joined;
+} // namespace
+
+result<std::shared_ptr<shards::state>> shards::state::make(const client& store,
+                                                           const std::string& name,
+                                                           shard_callbacks callbacks,
+                                                           const shards_options& options,
+                                                           bool has_entities) {
+  if (auto valid = check_shards(name, options); !valid)
+    return valid.error();
+  const auto& process = client::state::of(store);
+  if ((callbacks.on_call || has_entities) && process->work().how().address.empty())
+    return make_error(
+      errc::invalid_argument,
+      "shard_callbacks::on_call: this process has no node, so it can't receive calls. "
+      "Start a node with `node::start`.");
+  if (auto may = api::may_wait(); !may)
+    return may.error();
+  return std::make_shared<state>(process, name, std::move(callbacks), options, has_entities);
+}
+
+shards::state::state(std::shared_ptr<client::state> store, const std::string& name,
+                     shard_callbacks callbacks, const shards_options& options, bool has_entities)
+  : client_(std::move(store)),
+    callbacks_(std::move(callbacks)),
+    options_(message_of(name, options,
+                        callbacks_.on_call || has_entities ? client_->work().how().address : "")),
+    calls_(client_->work().calls()->join(
+      {{name, options_.layout(), options_.patience_ms, options.mailbox_max, has_entities},
+       static_cast<std::uint64_t>(client_->work().how().lease.count()),
+       options.handler_threads_max,
+       callbacks_.on_call,
+       reachability_reporter(client_, this)},
+      client_->handle().queue_for_user())) {
+  // nop
+}
+
+result<void> shards::state::join() {
+  if (!client_->work().send(api::join_shards{options_, shared_from_this()}))
+    set_status({false, make_error(errc::shutting_down), {}, true});
+  std::unique_lock lock{mutex_};
+  if (!changed_.wait_for(lock, countable(client_->work().how().deadline),
+                         [this] { return status_.outside.code != errc::unreachable; }))
+    return make_error(errc::deadline_exceeded);
+  return status_.outside.code == errc::name_taken ? error{} : status_.outside;
+}
+
+// -- events from the participant ------------------------------------------------------------------
+
+/// `mine` lists a shard from before `on_begin` until its hand-off starts.
+void shards::state::call(const sharding::shard_call& event, std::function<void(bool)> returned) {
+  auto owned = api::make_shard(options_.name, event.number, event.token);
+  std::shared_ptr<api::call_queue> queue;
   {
     const std::lock_guard guard{mutex_};
-    state_ = takes_part;
-    if (takes_part || takes_part.error().code != errc::unreachable)
-      joined = std::exchange(joined_, nullptr);
+    auto& known = queues_[event.number];
+    if (known == nullptr) {
+      known = client_->handle().queue_for_user();
+      if (are_queues_closed_)
+        known->close();
+    }
+    queue = known;
+    if (event.begins)
+      mine_.insert_or_assign(event.number, owned);
+    else
+      mine_.erase(event.number);
   }
-  if (!joined)
-    return;
-  const bool waits = !takes_part && takes_part.error().code == errc::name_taken;
-  joined(waits ? result<void>{} : takes_part);
+  client_->work().count(options_.name, [&](api::work_host::shard_counts& counts) {
+    counts.begun_total += event.begins ? 1 : 0;
+    counts.held = event.begins ? counts.held + 1 : counts.held - 1;
+  });
+  if (!event.begins)
+    return calls_->drain(event.number, event.reason,
+                         [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
+                           queue->add([=] {
+                             returned(!run_shard_callback(*queue, self->callbacks_.on_end, owned)
+                                      || !is_graceful);
+                           });
+                         });
+  calls_->update(
+    [&](auto& all, std::uint64_t) { all.inbound().prepare(event.number, event.token); });
+  queue->add(
+    [self = shared_from_this(), queue, owned = std::move(owned), returned = std::move(returned)] {
+      const bool has_begun = run_shard_callback(*queue, self->callbacks_.on_begin, owned);
+      if (has_begun)
+        self->calls_->begin(owned);
+      else // No `on_end` follows.
+        self->client_->work().count(self->options_.name, [](auto& counts) { --counts.held; });
+      returned(!has_begun);
+    });
 }
 
-void shards::state::set_hanging(std::vector<std::uint32_t> numbers) {
-  client_->work().count(name_, [&](api::work_host::shard_counts& x) { x.hanging = numbers; });
-  for (const auto number : numbers)
-    calls_to_shards_->lose(number);
+void shards::state::set_valid_until(std::uint64_t ms) {
+  if (valid_until_ms_.exchange(ms) != ms)
+    calls_->update([ms](auto& all, std::uint64_t) { all.inbound().set_valid_until(ms); });
+}
+
+void shards::state::set_status(const sharding::set_status& status) {
+  auto& process = client_->work();
+  if (status.is_registered && !status.is_drained)
+    process.calls()->route_to(calls_);
+  calls_->update([&](auto& all, std::uint64_t) {
+    for (const auto number : status.hanging)
+      all.inbound().lose(number);
+  });
   const std::lock_guard guard{mutex_};
-  for (const auto number : numbers)
+  if (status.is_registered && !status_.is_drained)
+    process.count(options_.name, [&](auto& counts) {
+      counts.hanging = status.is_drained ? std::vector<std::uint32_t>{} : status.hanging;
+    });
+  status_ = status;
+  for (const auto number : status.hanging)
     mine_.erase(number);
+  changed_.notify_all();
 }
 
-void shards::state::on_leaving() {
-  // nop: `on_end` says what has to end first.
-}
-
-void shards::state::on_drained() {
+void shards::state::set_holders(
+  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> moved) {
+  calls_->update([&](auto& all, std::uint64_t now) {
+    for (const auto& [number, owner] : moved)
+      all.on_holder(number,
+                    owner
+                      ? std::optional{calls::holder{owner->process, owner->address, owner->token}}
+                      : std::nullopt,
+                    now);
+  });
   const std::lock_guard guard{mutex_};
-  drained_ = true;
-  mine_.clear();
-  news_.notify_all();
+  knows_holders_ = true;
+  for (auto& [number, owner] : moved)
+    if (owner)
+      holders_[number] = {std::move(owner->process), std::move(owner->value),
+                          fencing_token{owner->token.value}};
+    else
+      holders_.erase(number);
+  changed_.notify_all();
 }
 
-// -- what users ask -------------------------------------------------------------------------------
+void shards::state::on_departed(const std::string& address) {
+  calls_->update([&](auto& all, std::uint64_t) { all.outbound().stop_probing(address); });
+}
+
+// -- requests from the user -----------------------------------------------------------------------
 
 std::vector<shard> shards::state::mine() const {
   std::vector<shard> out;
   const std::lock_guard guard{mutex_};
-  if (actors::unstopped_ms() >= valid_until_ms_)
+  if (status_.is_drained || actors::unstopped_ms() >= valid_until_ms_)
     return out;
   for (const auto& [number, each] : mine_)
     out.push_back(each);
@@ -188,44 +214,22 @@ std::vector<shard> shards::state::mine() const {
 
 result<void> shards::state::takes_part() const {
   const std::lock_guard guard{mutex_};
-  return drained_ && state_ ? make_error(errc::shutting_down) : state_;
+  return status_.outside;
 }
 
 void shards::state::follow_holders() {
-  {
-    const std::lock_guard guard{mutex_};
-    if (std::exchange(follows_, true))
-      return;
-  }
-  client_->work().send_if_started(api::follow_holders{shared_from_this()});
+  if (!follows_holders_ && !follows_holders_.exchange(true))
+    client_->work().send_if_started(api::follow_holders{this});
 }
 
-void shards::state::set_holders(
-  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> moved) {
-  {
-    const std::lock_guard guard{mutex_};
-    knows_ = true;
-    for (const auto& [number, x] : moved)
-      if (x)
-        holders_[number] = {x->process, x->value, fencing_token{x->token.value}};
-      else
-        holders_.erase(number);
-    news_.notify_all();
-  }
-  for (auto& [number, x] : moved)
-    calls_to_shards_->on_holder(number, x ? std::optional{calls::holder{
-                                          std::move(x->process), std::move(x->address), x->token}}
-                                          : std::nullopt);
-}
-
-/// The first time, it waits until that is read.
+/// The first call waits until the owners are read.
 std::optional<shard_holder> shards::state::holder(std::uint32_t number) {
   follow_holders();
   const bool may_wait = static_cast<bool>(api::may_wait());
   std::unique_lock lock{mutex_};
   if (may_wait)
-    news_.wait_for(lock, countable(client_->work().how().deadline),
-                   [this] { return knows_ || drained_; });
+    changed_.wait_for(lock, countable(client_->work().how().deadline),
+                      [this] { return knows_holders_ || status_.is_drained; });
   const auto found = holders_.find(number);
   return found != holders_.end() ? std::optional{found->second} : std::nullopt;
 }
@@ -233,59 +237,48 @@ std::optional<shard_holder> shards::state::holder(std::uint32_t number) {
 void shards::state::call(std::string key, std::string input, std::chrono::milliseconds at_most,
                          client::callback<std::string> done) {
   follow_holders();
-  const auto number = sharding::shard_of(key, how_.count);
-  const auto longest = client_->work().how().deadline;
-  calls_to_shards_->start(number, std::move(key), std::move(input),
-                          countable(at_most.count() > 0 ? at_most : longest), std::move(done));
+  const auto timeout = at_most.count() > 0 ? at_most : client_->work().how().deadline;
+  calls_->start(std::move(key), std::move(input), countable(timeout), std::move(done));
 }
 
-/// The lease ends at the latest when its time is over, and callbacks that hang are given up.
+/// At the latest, the callbacks time out and the lease expires.
 void shards::state::drain() {
-  client_->work().send_if_started(api::drain_shards{shared_from_this()});
+  client_->work().send_if_started(api::drain_shards{this, false});
   if (!api::may_wait() || api::within_callback())
     return;
   std::unique_lock lock{mutex_};
-  const auto at_most = countable(std::chrono::milliseconds{how_.patience_ms})
+  const auto timeout = std::chrono::milliseconds{options_.patience_ms}
                        + client_->work().how().lease;
-  news_.wait_for(lock, at_most, [this] { return drained_; });
+  changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
 }
 
 void shards::state::end() {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::lacks_threads() || has_ended_.exchange(true))
     return;
   drain();
-  std::map<std::uint32_t, std::shared_ptr<api::call_queue>> calls;
-  {
-    const std::lock_guard guard{mutex_};
-    calls.swap(calls_);
-  }
-  for (const auto& [number, queue] : calls)
+  calls_->linger();
+  client_->work().send_if_started(api::drain_shards{this, true});
+  std::unique_lock lock{mutex_};
+  are_queues_closed_ = true;
+  const auto queues = queues_;
+  lock.unlock();
+  for (const auto& [number, queue] : queues)
     queue->close();
-  calls_to_shards_->close();
+  calls_->close();
 }
 
 // -- the public class -----------------------------------------------------------------------------
 
-result<shards> shards::join(const client& in, std::string name, shard_callbacks work,
-                            const shards_options& how) {
-  if (auto valid = check_shards(name, how); !valid)
-    return valid.error();
-  if (work.on_call && client::state::of(in)->work().how().address.empty())
-    return make_error(
-      errc::invalid_argument,
-      "shard_callbacks::on_call: this process has no node, so it can't receive calls. "
-      "Start a node with `node::start`.");
-  auto made = std::make_shared<state>(client::state::of(in), std::move(name), std::move(work), how);
-  if (auto may = api::may_wait(); !may)
-    return may.error();
-  auto answer = api::call_async<void>([&](auto done) { made->join(std::move(done)); });
-  const auto at_most = client::state::of(in)->work().how().deadline;
-  const bool in_time = answer.wait_for(at_most) == std::future_status::ready;
-  const auto joined = in_time ? answer.get() : make_error(errc::deadline_exceeded);
-  if (joined)
-    return shards{std::move(made)};
-  made->end();
-  return joined.error();
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
+result<shards> shards::join(const client& store, std::string name, shard_callbacks callbacks,
+                            const shards_options& options) {
+  const auto made = state::make(store, name, std::move(callbacks), options, false);
+  if (!made)
+    return made.error();
+  shards out{*made};
+  if (const auto joined = (*made)->join(); !joined)
+    return joined.error();
+  return out;
 }
 
 shards::shards(std::shared_ptr<state> from) : state_(std::move(from)) {
@@ -307,7 +300,7 @@ shards::~shards() {
 }
 
 std::uint32_t shards::of(std::string_view key) const noexcept {
-  return sharding::shard_of(key, state_->count());
+  return state_->calls()->options().layout.shard_of(key);
 }
 
 std::optional<shard_holder> shards::holder(std::uint32_t number) const {

@@ -8,8 +8,8 @@
 #include "api/sharding/calls/set_calls.hpp"
 #include "api/sharding/participant_actor.hpp"
 #include "api/sharding/work_host.hpp"
-#include "runtime/sharding/keys.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -28,16 +28,21 @@ namespace quorate {
 class shards::state final : public api::shard_user,
                             public std::enable_shared_from_this<shards::state> {
 public:
-  state(std::shared_ptr<client::state> of, std::string name, shard_callbacks work,
-        const shards_options& how);
+  /// Validates the arguments. `has_entities`: an `entity_host_actor` handles the calls.
+  static result<std::shared_ptr<state>> make(const client& store, const std::string& name,
+                                             shard_callbacks callbacks,
+                                             const shards_options& options, bool has_entities);
+  state(std::shared_ptr<client::state> store, const std::string& name, shard_callbacks callbacks,
+        const shards_options& options, bool has_entities);
 
-  void join(client::callback<void> done);
+  /// Blocks as `shards::join` does. `end` must follow, also after an error.
+  result<void> join();
   void drain();
-  /// As `drain`, and waits for callbacks.
+  /// Drains, and waits for running callbacks. Idempotent.
   void end();
 
-  std::uint32_t count() const noexcept {
-    return how_.count;
+  const std::shared_ptr<api::set_calls>& calls() const noexcept {
+    return calls_;
   }
   std::optional<shard_holder> holder(std::uint32_t number);
   void call(std::string key, std::string input, std::chrono::milliseconds at_most,
@@ -47,39 +52,31 @@ public:
 
   // -- what the actor says ------------------------------------------------------------------------
   void call(const sharding::shard_call& what, std::function<void(bool)> returned) override;
-  void set_lease(lease_id lease, std::uint64_t valid_until_ms) override;
-  void set_state(const result<void>& takes_part) override;
-  void set_hanging(std::vector<std::uint32_t> numbers) override;
+  void set_valid_until(std::uint64_t ms) override;
+  void set_status(const sharding::set_status& status) override;
   void set_holders(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> moved) override;
-  void on_leaving() override;
-  void on_drained() override;
+  void on_departed(const std::string& address) override;
 
 private:
-  shard as_user_sees_it(const sharding::shard_call& x) const;
-  std::shared_ptr<api::call_queue> queue_of(std::uint32_t number);
-  void begin(const shard& which, const std::function<void(bool)>& returned);
-  void end(const shard& which, const std::function<void(bool)>& returned);
-  bool call_user(const std::function<void(const shard&)>& callback, const shard& which);
   void follow_holders();
 
   const std::shared_ptr<client::state> client_;
-  const std::string name_;
-  const sharding::shard_keys keys_;
-  const shard_callbacks work_;
-  const sharding::shard_options how_;
-  const std::shared_ptr<api::set_calls> calls_to_shards_;
+  const shard_callbacks callbacks_;
+  const sharding::shard_options options_;
+  const std::shared_ptr<api::set_calls> calls_;
+  std::atomic<bool> follows_holders_{false};
+  std::atomic<bool> has_ended_{false};
+  std::atomic<std::uint64_t> valid_until_ms_{0};
 
-  mutable std::mutex mutex_; ///< Guards what follows.
-  std::condition_variable news_;
-  client::callback<void> joined_; ///< Empty once it was called.
-  result<void> state_ = make_error(errc::unreachable);
+  mutable std::mutex mutex_; ///< Guards what follows: the actor's state, copied for other threads.
+  std::condition_variable changed_;
+  sharding::set_status status_{false, make_error(errc::unreachable), {}, false};
   std::map<std::uint32_t, shard> mine_;
-  std::map<std::uint32_t, std::shared_ptr<api::call_queue>> calls_;
-  std::uint64_t valid_until_ms_ = 0;
-  bool drained_ = false;
-  bool follows_ = false; ///< It has asked who holds what,
-  bool knows_ = false;   ///< and knows it since.
+  std::map<std::uint32_t, std::shared_ptr<api::call_queue>> queues_; ///< For each shard's
+                                                                     ///< callbacks.
+  bool are_queues_closed_ = false;
+  bool knows_holders_ = false;
   std::map<std::uint32_t, shard_holder> holders_;
 };
 

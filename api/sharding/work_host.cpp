@@ -1,8 +1,38 @@
 #include "api/sharding/work_host.hpp"
 
+#include "api/facade.hpp"
 #include "api/sharding/calls/call_host.hpp"
+#include "api/sharding/participant_actor.hpp"
+
+#include <algorithm>
 
 namespace quorate::api {
+
+result<void> work_host::shut_down() {
+  answer_promise<void> on_handed_off;
+  answer_promise<void> on_left;
+  auto handed_off = on_handed_off.future();
+  const auto left = on_left.future();
+  if (!send_if_started(leave_work{std::exchange(on_handed_off, {}), std::exchange(on_left, {})}))
+    return {};
+  const auto sets = calls_->all();
+  result<void> outcome;
+  if (!within_callback()) { // The hand-off may be waiting for that very callback.
+    std::uint64_t patience_ms = 0;
+    for (const auto& each : sets)
+      patience_ms = std::max(patience_ms, each->options().patience_ms);
+    // A shard may still need its `on_begin` and its `on_end`.
+    const auto timeout = countable(std::chrono::milliseconds{2 * patience_ms}) + how_.deadline;
+    outcome = handed_off.wait_for(timeout) == std::future_status::ready
+                ? handed_off.get()
+                : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
+  }
+  // A stuck callback keeps the lease, so then only the release of its shard is awaited.
+  left.wait_for(outcome ? how_.deadline : std::chrono::seconds{1});
+  for (const auto& each : sets)
+    each->linger();
+  return outcome;
+}
 
 void work_host::close() {
   {

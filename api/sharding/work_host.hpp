@@ -1,6 +1,7 @@
 // A process's part in shared work, for all clients that belong to the process.
 #pragma once
 
+#include "quorate/result.hpp"
 #include "actors/framework/mail.hpp"
 
 #include <caf/actor.hpp>
@@ -99,6 +100,11 @@ public:
     const std::lock_guard guard{counting_};
     return job_counts_;
   }
+
+  /// Hands off the process's shards and jobs, and revokes its lease. Fails if a shard's callback
+  /// has thrown or timed out; a store without a quorum is no error, because the lease expires by
+  /// itself.
+  result<void> shut_down();
 
   /// The actor has ended, or must not start any more.
   void close();

@@ -1,11 +1,12 @@
 #include "quorate/watched_map.hpp"
 
-#include "api/facade.hpp"
-#include "api/user_calls.hpp"
-#include "api/watches/watch.hpp"
-#include "runtime/base/tables/error_table.hpp"
+#include "api/answers.hpp"
+#include "api/callbacks/call_queue.hpp"
+#include "api/records.hpp"
+#include "runtime/base/backoff.hpp"
+#include "runtime/client/range_copy.hpp"
 
-#include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <utility>
@@ -13,227 +14,175 @@
 
 namespace quorate {
 
-/// Shared by the user and the callbacks that are under way.
+/// Connects a `range_copy` to a client. After `start`, only the jobs of `calls_` change the copy.
 class watched_map::state : public std::enable_shared_from_this<watched_map::state> {
 public:
-  state(client from, key_range keys, on_change callback)
-    : client_(std::move(from)),
-      keys_(std::move(keys)),
+  state(client store, key_range keys, on_change callback)
+    : client_(std::move(store)),
       callback_(std::move(callback)),
-      calls_(client::state::handle_of(client_).queue_for_user()) {
+      calls_(handle().queue_for_user()),
+      copy_({std::move(keys.from), std::move(keys.to)}) {
     // nop
   }
 
-  /// Reads all keys, and waits until that is done.
-  result<void> read() {
-    auto found = client_.range(keys_);
-    if (!found)
-      return found.error();
-    begin(std::move(found).value());
+  result<void> start() {
+    read();
+    if (copy_.wants_read())
+      return copy_.failure();
+    open_watch();
     return {};
   }
 
   void end() {
     if (actors::process_exit::lacks_threads())
       return;
-    std::optional<api::own_watch> last;
-    {
-      const std::lock_guard guard{mutex_};
-      ended_ = true;
-      std::swap(last, watch_);
-      news_.notify_all();
-    }
+    locked([this] { ended_ = true; });
+    changed_.notify_all();
+    handle().close_watch(watch_);
     calls_->close();
   }
 
   std::optional<key_value> get(const std::string& key) const {
-    const std::lock_guard guard{mutex_};
-    const auto found = all_.find(key);
-    return found != all_.end() ? std::optional{found->second} : std::nullopt;
+    return locked([&] {
+      const auto found = copy_.all().find(key);
+      return found != copy_.all().end() ? std::optional{api::to_public(found->second)}
+                                        : std::nullopt;
+    });
   }
-  entries all() const {
-    const std::lock_guard guard{mutex_};
-    return all_;
-  }
-  entries all(const std::string& prefix) const {
-    const std::lock_guard guard{mutex_};
-    const auto keys = quorate::prefix(prefix);
-    const auto end = keys.to.empty() ? all_.end() : all_.lower_bound(keys.to);
-    return {all_.lower_bound(prefix), end};
+  entries all(const std::string& prefix = {}) const {
+    return locked([&] {
+      entries out;
+      for (auto next = copy_.all().lower_bound(prefix);
+           next != copy_.all().end() && next->first.compare(0, prefix.size(), prefix) == 0; ++next)
+        out.emplace_hint(out.end(), next->first, api::to_public(next->second));
+      return out;
+    });
   }
   revision at() const {
-    const std::lock_guard guard{mutex_};
-    return at_;
+    return locked([this] { return copy_.at(); });
   }
-
-  result<void> wait_for(revision at, std::chrono::milliseconds wait) const {
-    return wait_until([this, at] { return at_ >= at; }, wait);
-  }
-
-  result<revision> wait_for_change(revision after, std::chrono::milliseconds wait) const {
-    const auto changed = wait_until([this, after] { return changed_ > after; }, wait);
-    const std::lock_guard guard{mutex_};
-    return changed ? result<revision>{changed_} : changed.error();
-  }
-
-  /// `is_so` is called under the lock.
-  template <class Condition>
-  result<void> wait_until(Condition is_so, std::chrono::milliseconds wait) const {
-    if (auto may = api::may_wait(); !may)
-      return may;
-    std::unique_lock lock{mutex_};
-    const bool in_time = news_.wait_for(lock, countable(wait),
-                                        [&] { return is_so() || is_over_ || ended_; });
-    if (is_so())
-      return {};
-    if (ended_)
-      return make_error(errc::shutting_down);
-    if (in_time || failure_.code == errc::none)
-      return in_time ? failure_ : make_error(errc::deadline_exceeded);
-    return make_error(errc::deadline_exceeded, "The cache is stale: " + to_string(failure_));
-  }
-
   result<void> is_current() const {
-    const std::lock_guard guard{mutex_};
-    if (ended_)
-      return make_error(errc::shutting_down);
-    return failure_;
+    return locked([this] { return ended_ ? make_error(errc::shutting_down) : copy_.failure(); });
+  }
+
+  result<void> wait_for(revision at, std::chrono::milliseconds timeout) const {
+    return wait_until([this, at] { return copy_.at() >= at; }, timeout);
+  }
+  result<revision> wait_for_change(revision after, std::chrono::milliseconds timeout) const {
+    revision seen{};
+    const auto changed = wait_until([&] { return (seen = last_change_) > after; }, timeout);
+    return changed ? result<revision>{seen} : changed.error();
   }
 
 private:
-  /// Replaces the copy by what was read, and watches the keys from then on.
-  void begin(range_result found) {
-    std::vector<std::string> changed;
-    watch_options options;
-    options.from = revision{found.at.value + 1};
-    options.progress = true;
-    options.interruptions = true;
-    entries next;
-    for (auto& each : found.entries)
-      next.emplace(each.key, std::move(each));
-    {
-      const std::lock_guard guard{mutex_};
-      for (const auto& [key, has] : next)
-        if (const auto old = all_.find(key);
-            old == all_.end() || old->second.modified != has.modified)
-          changed.push_back(key);
-      for (const auto& [key, has] : all_)
-        if (next.count(key) == 0)
-          changed.push_back(key);
-      all_ = std::move(next);
-      at_ = found.at;
-      if (!changed.empty())
-        changed_ = found.at;
-      failure_ = {};
-      news_.notify_all();
-    }
-    parts_.clear(); // The rest of an incomplete write won't come: its keys were just read.
-    if (std::exchange(is_there_, true))
-      call_user(changed); // Before `watch_` begins, which reports later changes on another thread.
-    std::optional goes_on{api::own_watch{client::state::of(client_), keys_, options,
-                                         [self = weak_from_this()](const result<watch_update>& x) {
-                                           if (const auto alive = self.lock())
-                                             alive->handle(x);
-                                         }}};
+  api::client_handle& handle() const {
+    return client::state::handle_of(client_);
+  }
+
+  template <class Function>
+  std::invoke_result_t<Function> locked(Function function) const {
     const std::lock_guard guard{mutex_};
-    if (!ended_)
-      std::swap(watch_, goes_on); // The previous watch ends outside of the lock.
+    return function();
   }
 
-  void handle(const result<watch_update>& x) {
-    if (!x)
-      begin_anew(x.error());
-    else if (x->events.empty())
-      note_progress(*x);
-    else
-      apply(*x);
+  /// `condition` is called under the lock.
+  template <class Condition>
+  result<void> wait_until(Condition condition, std::chrono::milliseconds timeout) const {
+    if (auto may = api::may_wait(); !may)
+      return may;
+    std::unique_lock lock{mutex_};
+    const bool in_time = changed_.wait_for(lock, countable(timeout), [&] {
+      return condition() || copy_.has_failed_permanently() || ended_;
+    });
+    if (condition())
+      return {};
+    if (ended_)
+      return make_error(errc::shutting_down);
+    const auto& failure = copy_.failure();
+    if (in_time || failure.code == errc::none)
+      return in_time ? failure : make_error(errc::deadline_exceeded);
+    return make_error(errc::deadline_exceeded, "The cache is stale: " + to_string(failure));
   }
 
-  /// Reads the copy again until that works, or until an error that won't pass.
-  void begin_anew(error why) {
-    constexpr std::chrono::milliseconds pause_max{1'000};
-    for (std::chrono::milliseconds pause{20};; pause = std::min(2 * pause, pause_max)) {
-      fail(why);
-      if (will_last(why.code) || has_ended())
-        return;
-      const auto again = read();
-      if (again)
-        return;
-      why = again.error();
-      std::unique_lock lock{mutex_};
-      news_.wait_for(lock, pause, [this] { return ended_; });
-    }
-  }
-
-  /// Whether that error won't pass.
-  static bool will_last(errc why) {
-    return why == errc::shutting_down || base::has(why, base::same_for_ever);
-  }
-
-  bool has_ended() const {
-    const std::lock_guard guard{mutex_};
-    return ended_;
-  }
-
-  /// Handles an update without events: how far the watch has come, and whether a node serves it.
-  void note_progress(const watch_update& x) {
-    const std::lock_guard guard{mutex_};
-    at_ = std::max(at_, x.at);
-    failure_ = x.interrupted ? make_error(errc::unreachable, "No node currently serves the watch.")
-                             : error{};
-    news_.notify_all();
-  }
-
-  /// Collects the parts of a large write, and applies them together.
-  void apply(const watch_update& update) {
-    parts_.insert(parts_.end(), update.events.begin(), update.events.end());
-    if (!update.complete)
-      return;
-    std::vector<std::string> changed;
-    {
-      const std::lock_guard guard{mutex_};
-      for (auto& each : std::exchange(parts_, {})) {
-        changed.push_back(each.now.key);
-        if (each.erased)
-          all_.erase(each.now.key);
-        else
-          all_.insert_or_assign(each.now.key, std::move(each.now));
-      }
-      at_ = changed_ = std::max(at_, update.at);
-      news_.notify_all();
-    }
-    call_user(changed);
-  }
-
-  void fail(const error& why) {
-    const std::lock_guard guard{mutex_};
-    failure_ = why;
-    is_over_ = will_last(why.code);
-    news_.notify_all();
-  }
-
-  void call_user(const std::vector<std::string>& changed) {
-    if (callback_ && !changed.empty())
+  /// Applies an event to the copy, and notifies the user, except of the first read.
+  template <class Event>
+  void update(Event event) {
+    std::vector<std::string> keys;
+    const bool was_loaded = static_cast<bool>(copy_.at());
+    locked([&] {
+      for (auto& each : event())
+        keys.push_back(std::move(each.key));
+      if (!keys.empty())
+        last_change_ = copy_.at();
+    });
+    changed_.notify_all();
+    if (callback_ && was_loaded && !keys.empty())
       calls_->call(api::callback_kind::may_block, [&] {
-        callback_(watched_map{shared_from_this(), false}, changed);
+        callback_(watched_map{shared_from_this(), false}, keys);
       });
   }
 
-  client client_;
-  const key_range keys_;
+  /// Reads all pages, or until a request fails.
+  void read() {
+    for (bool succeeded = true; succeeded && copy_.wants_read();) {
+      auto page = api::call_and_wait<kv::range_reply>(
+        [this](client::callback<kv::range_reply> done) {
+          handle().submit(copy_.next_read(),
+                          api::answer_callback(std::move(done), api::reply_in<kv::range_reply>));
+        });
+      succeeded = static_cast<bool>(page);
+      update([&] {
+        return copy_.on_read(page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}}
+                                  : page.error());
+      });
+    }
+  }
+
+  void open_watch() {
+    auto request = copy_.watch_request();
+    const auto id = watch_ = request.id = api::client_handle::next_watch_id();
+    handle().open_watch(std::move(request), true,
+                        [weak = weak_from_this(), calls = calls_](client_side::watch_news news) {
+                          calls->add([weak, news = std::move(news)]() mutable {
+                            if (const auto self = weak.lock())
+                              self->on_news(std::move(news));
+                          });
+                        });
+    if (locked([this] { return ended_; }))
+      handle().close_watch(id);
+  }
+
+  void on_news(client_side::watch_news news) {
+    const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
+    for (auto& part : client_side::by_revision(std::move(news)))
+      update([&] { return copy_.on_news(std::move(part)); });
+    if (is_batch)
+      handle().acknowledge_watch(watch_);
+    if (copy_.wants_read())
+      reload();
+  }
+
+  /// Retries until the keys are read, the error is permanent, or the map is destroyed.
+  void reload() {
+    constexpr base::backoff retries{20, 1'000};
+    for (auto delay_ms = retries.first_ms; copy_.wants_read(); delay_ms = retries.next(delay_ms)) {
+      const auto slept = wait_until([] { return false; }, std::chrono::milliseconds{delay_ms});
+      if (slept.error().code != errc::deadline_exceeded)
+        return;
+      read();
+    }
+    open_watch();
+  }
+
+  const client client_;
   const on_change callback_;
   const std::shared_ptr<api::call_queue> calls_;
-  std::vector<key_event> parts_; ///< Parts of a write that isn't complete yet.
-  bool is_there_ = false;
+  std::atomic<kv::watch_id> watch_{};
 
-  mutable std::mutex mutex_; ///< Guards what follows.
-  mutable std::condition_variable news_;
-  entries all_;
-  revision at_{};
-  revision changed_{}; ///< As of the last change.
-  std::optional<api::own_watch> watch_;
-  error failure_;        ///< Why the copy isn't updated at present.
-  bool is_over_ = false; ///< It won't be updated any more.
+  mutable std::mutex mutex_; ///< Guards what follows against readers on other threads.
+  mutable std::condition_variable changed_;
+  client_side::range_copy copy_;
+  revision last_change_{};
   bool ended_ = false;
 };
 
@@ -247,7 +196,7 @@ result<watched_map> watched_map::start(client from, key_range keys, on_change ca
   if (auto may = api::may_wait(); !may)
     return may.error();
   auto made = std::make_shared<state>(std::move(from), std::move(keys), std::move(callback));
-  if (auto there = made->read(); !there)
+  if (auto there = made->start(); !there)
     return there.error();
   return watched_map{std::move(made), true};
 }

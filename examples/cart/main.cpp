@@ -3,24 +3,24 @@
 //
 //   cart --name n1 --initial-nodes n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
 //
-// and every option of a node (docs/options.md); `--http HOST:PORT` is its own.
+// and every option of a node (docs/options.md); `--api HOST:PORT` is its own.
 //
 //   PUT /carts/CUSTOMER/ITEM   the body is how many
 //   GET /carts/CUSTOMER        all items, as JSON
 //
 // run.sh starts three of them, restarts each while customers shop, and looks into the carts.
+#include "service/application.hpp"
+
 #include <caf/all.hpp>
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 #include <quorate/entities.hpp>
-#include <quorate/node_options_description.hpp>
+#include <quorate/in_actor.hpp>
 #include <quorate/quorate.hpp>
 
 #include <chrono>
-#include <csignal>
-#include <iostream>
+#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
@@ -55,67 +55,73 @@ typename Inspector::result_type inspect(Inspector& f, items& x) {
 
 namespace {
 
-namespace po = boost::program_options;
 using namespace std::chrono_literals;
 
 // -- a cart ---------------------------------------------------------------------------------------
 
-/// Keeps its items in the store, where nobody else writes them.
-class cart {
+/// Keeps its items in the store. While it awaits the store, it blocks no thread and handles no
+/// other message.
+class cart final : public caf::event_based_actor {
 public:
-  cart(quorate::entity me, quorate::client store) : me_(std::move(me)), store_(std::move(store)) {
+  cart(caf::actor_config& config, quorate::entity me, quorate::client store)
+    : caf::event_based_actor(config),
+      me_(std::move(me)),
+      store_(std::move(store)) {
     // nop
   }
 
-  caf::result<items> put(const put_item& x) {
-    auto next = load();
-    if (!next)
-      return quorate::to_caf_error(next.error());
-    next->count[x.name] = x.count;
-    quorate::txn write;
-    write.when = {me_.held().still_held}; // Another process may have the cart by now.
-    write.then = {quorate::put_request{"cart/" + me_.key(), nlohmann::json(next->count).dump()}};
-    saved_.reset(); // Until it is known what the store has.
-    const auto done = store_.run(write);
-    if (!done)
-      return quorate::to_caf_error(done.error());
-    if (!done->succeeded)
-      return caf::make_error(caf::sec::runtime_error, "The cart has moved; ask again.");
-    saved_ = *next;
-    return *next;
-  }
-
-  caf::result<items> list() {
-    const auto all = load();
-    if (!all)
-      return quorate::to_caf_error(all.error());
-    return *all;
+  caf::behavior make_behavior() override {
+    return {
+      [this](const put_item& item) {
+        return with_items([this, item](caf::response_promise& reply) {
+          items_->count[item.name] = item.count;
+          save(reply);
+        });
+      },
+      [this](const list_items&) {
+        return with_items([this](caf::response_promise& reply) { reply.deliver(*items_); });
+      },
+    };
   }
 
 private:
-  quorate::result<items> load() {
-    if (saved_)
-      return *saved_;
-    const auto found = store_.get("cart/" + me_.key());
-    if (!found)
-      return found.error();
-    saved_.emplace();
-    if (*found)
-      nlohmann::json::parse((*found)->value).get_to(saved_->count);
-    return *saved_;
+  /// Loads the items on first use.
+  caf::delegated<items> with_items(const std::function<void(caf::response_promise&)>& next) {
+    auto reply = make_response_promise();
+    if (items_)
+      return next(reply), caf::delegated<items>{};
+    auto on_loaded =
+      [=](const quorate::result<std::optional<quorate::versioned_value>>& found) mutable {
+        if (!found)
+          return reply.deliver(quorate::to_caf_error(found.error()));
+        items_.emplace();
+        if (*found)
+          nlohmann::json::parse((*found)->value).get_to(items_->count);
+        next(reply);
+      };
+    store_.get("cart/" + me_.key(), quorate::read_level::linearizable,
+               quorate::await_in(this, on_loaded));
+    return {};
+  }
+
+  void save(caf::response_promise reply) {
+    quorate::txn write;
+    write.when = {me_.held().still_held}; // Another process may have the cart by now.
+    write.then = {quorate::put_request{"cart/" + me_.key(), nlohmann::json(items_->count).dump()}};
+    auto on_saved = [=](const quorate::result<quorate::txn_result>& done) mutable {
+      if (done && done->succeeded)
+        return reply.deliver(*items_);
+      items_.reset(); // The next message loads what the store has.
+      reply.deliver(done ? caf::make_error(caf::sec::runtime_error, "The cart has moved; retry.")
+                         : quorate::to_caf_error(done.error()));
+    };
+    store_.run(write, quorate::await_in(this, on_saved));
   }
 
   const quorate::entity me_;
   quorate::client store_;
-  std::optional<items> saved_;
+  std::optional<items> items_;
 };
-
-caf::behavior cart_actor(caf::event_based_actor*, const quorate::entity& me,
-                         const quorate::client& store) {
-  const auto mine = std::make_shared<cart>(me, store);
-  return {[mine](const put_item& x) { return mine->put(x); },
-          [mine](const list_items&) { return mine->list(); }};
-}
 
 // -- HTTP -----------------------------------------------------------------------------------------
 
@@ -146,67 +152,37 @@ void add_routes(httplib::Server& to, caf::actor_system& host, const quorate::ent
 
 // -- the process ----------------------------------------------------------------------------------
 
-int fail(const quorate::error& why) {
-  std::cerr << "cart: " << to_string(why) << '\n';
-  return 1;
-}
-
-int run(const quorate::node_options& options, const quorate::endpoint& http, const sigset_t& ends) {
-  // Not the node's actor system: carts may wait for the store.
-  caf::actor_system_config config;
-  caf::actor_system host{config};
-  auto node = quorate::node::start(options);
-  if (!node)
-    return fail(node.error());
-  if (const auto joined = node->wait_until_joined(1min); !joined)
-    return fail(joined.error());
-
+quorate::result<void> run(quorate::service::application& self) {
+  const auto api = quorate::parse_endpoint(self.option("api"));
+  if (!api)
+    return api.error();
+  auto& host = self.actor_system();
+  const auto store = self.client();
   const auto messages = quorate::entity_messages{}
                           .add<put_item>("put_item")
                           .add<list_items>("list_items")
                           .add<items>("items");
-  const auto spawn_cart = [&host, store = node->client()](const quorate::entity& me) -> caf::actor {
-    return host.spawn(cart_actor, me, store);
-  };
-  const auto carts = quorate::entities::join(node->client(), host, "carts", messages, spawn_cart);
+  const auto spawn_cart = [&](const quorate::entity& me) { return host.spawn<cart>(me, store); };
+  quorate::entities_options options;
+  options.shards.hash = quorate::shard_hash::mixed;
+  const auto carts = quorate::entities::join(store, host, "carts", messages, spawn_cart, options);
   if (!carts)
-    return fail(carts.error());
+    return carts.error();
 
   httplib::Server server;
   add_routes(server, host, *carts);
-  if (!server.bind_to_port(http.host.c_str(), http.port))
-    return fail(make_error(quorate::errc::address_unusable, to_string(http) + " is in use."));
-  std::thread answers{[&server] { server.listen_after_bind(); }};
-
-  int signal = 0;
-  sigwait(&ends, &signal);
+  if (!server.bind_to_port(api->host.c_str(), api->port))
+    return make_error(quorate::errc::address_unusable, to_string(*api) + " is in use.");
+  std::thread serving{[&server] { server.listen_after_bind(); }};
+  self.wait_for_end();
   server.stop();
-  answers.join();
-  const auto stopped = node->stop(); // The carts move to the other processes first.
-  return stopped ? 0 : fail(stopped.error());
+  serving.join();
+  return {}; // The destructor of `carts` hands the carts off to the other processes.
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
-  // Before there are threads, which inherit it.
-  sigset_t ends;
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  sigaddset(&ends, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
-
-  auto known = quorate::node_options_description();
-  known.add_options()("http", po::value<std::string>()->default_value("127.0.0.1:8080"),
-                      "Where the service answers.")("help", "Show this.");
-  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
-  if (!line)
-    return fail(line.error());
-  if (line->count("help") > 0)
-    return std::cout << known, 0;
-  const auto options = quorate::read_options<quorate::node_options>(*line);
-  const auto http = quorate::parse_endpoint((*line)["http"].as<std::string>());
-  if (!options || !http)
-    return fail(options ? http.error() : options.error());
-  return run(*options, *http, ends);
+  return quorate::service::run_application(
+    argc, argv, {{"api", "127.0.0.1:8080", "The address of the shop's HTTP API."}}, run);
 }

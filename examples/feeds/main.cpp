@@ -150,7 +150,10 @@ int run(const quorate::node_options& options, const quorate::endpoint& http, con
   work.on_call = [&news](quorate::incoming_call x) {
     x.answer(news.latest(x.held(), std::string{x.key()}));
   };
-  const auto all = quorate::shards::join(store, "feeds", work, {shard_count});
+  quorate::shards_options layout;
+  layout.count = shard_count;
+  layout.hash = quorate::shard_hash::mixed;
+  const auto all = quorate::shards::join(store, "feeds", work, layout);
   if (!feeds || !all)
     return fail(feeds ? all.error() : feeds.error());
 

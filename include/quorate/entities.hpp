@@ -12,6 +12,7 @@
 #include <caf/error.hpp>
 #include <quorate/client.hpp>
 #include <quorate/entities/messages.hpp>
+#include <quorate/entities/stop_reason.hpp>
 #include <quorate/errc.hpp>
 #include <quorate/export.hpp>
 #include <quorate/result.hpp>
@@ -40,6 +41,12 @@ public:
   /// Returns a handle to another entity of the same `entities`.
   caf::actor at(std::string key) const;
 
+  /// Asks quorate to stop this actor: after its outstanding replies, it receives an `exit_msg`.
+  /// Messages that arrive meanwhile go to the key's next actor. Idempotent.
+  void passivate() const;
+  /// Returns why quorate has sent the `exit_msg`; for use in an exit handler, or in `on_exit`.
+  quorate::stop_reason stop_reason() const noexcept;
+
   class QUORATE_LOCAL context;
   entity(std::string key, std::shared_ptr<const context> within)
     : key_(std::move(key)),
@@ -61,12 +68,16 @@ struct entities_options {
   /// The delivery timeout of a message; zero: the client's request timeout. If the sender's own
   /// timeout in `request` is shorter, the message may still arrive after it.
   std::chrono::milliseconds deadline{};
-  /// The maximum number of actors in this process. Messages for further keys fail with
-  /// `overloaded`.
+  /// The maximum number of actors in this process. A message for a further key passivates the least
+  /// recently used entity, or fails with `overloaded` if all entities stay busy.
   std::size_t actors_max = 1'000'000;
-  /// Called for each one-way message that is or may be lost. Runs on any thread, and must not
-  /// block.
+  /// Called for each one-way message that is or may be lost, also because its handler is missing,
+  /// throws or returns an error. Runs on any thread, and must not block.
   std::function<void(const std::string& key, const error& reason)> on_lost{};
+  /// How long a passivation waits for the actor's outstanding replies before it sends the
+  /// `exit_msg`. A long poll delays a hand-off by this time. Limited to a third of
+  /// `shards_options::patience`.
+  std::chrono::milliseconds drain_timeout = std::chrono::seconds{3};
 };
 
 /// A set of entities. All processes that join under the same name share the keys, and each process
@@ -103,7 +114,8 @@ public:
   explicit entities(std::shared_ptr<state> implementation);
   entities(entities&&) noexcept;
   entities& operator=(entities&&) noexcept;
-  /// Stops this process's actors, and hands its shards to other processes.
+  /// Stops this process's actors, and hands its shards to other processes. Returns when each
+  /// one-way message from this process is handled or reported to `on_lost`.
   ~entities();
 
   /// Returns a location-transparent handle, which stays valid when the entity moves, stops or

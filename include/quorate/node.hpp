@@ -102,6 +102,10 @@ public:
   /// and it says goodbye. Takes an election timeout at most if nobody can take over, two if the
   /// disk doesn't answer. Errors: `deadline_exceeded`, and then it is killed; `shutting_down` if it
   /// ended before.
+  ///
+  /// The process's shards are handed off first, which waits for their callbacks for up to
+  /// `shards_options::patience`. If a callback throws or times out, the node still stops, and the
+  /// result is `deadline_exceeded`.
   result<void> stop();
 
   /// What the node says of itself; if it has ended without being asked to, that it halted, and why.

@@ -44,7 +44,7 @@ public:
   /// Removes the entry, and waits for a running callback (docs/embedding.md, Callbacks).
   ~presence();
 
-  /// Returns the other processes, sorted by name.
+  /// Returns the other processes that have a `presence`, sorted by name.
   std::vector<present_process> others() const;
   /// Returns the name under which the others see this process.
   const std::string& name() const noexcept;

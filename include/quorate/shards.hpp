@@ -10,8 +10,10 @@
 #include <quorate/fencing_token.hpp>
 #include <quorate/result.hpp>
 #include <quorate/shard.hpp>
+#include <quorate/shard_hash.hpp>
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <future>
@@ -49,6 +51,14 @@ struct shards_options {
   /// The callback timeout. A callback that exceeds it, or throws, loses its shard to another
   /// process.
   std::chrono::milliseconds patience = std::chrono::seconds{30};
+  /// How keys map to shards. Recorded with `count`, and the same in all processes. Prefer `mixed`
+  /// for a new set.
+  shard_hash hash = shard_hash::fnv1a;
+  /// The maximum number of calls or entity messages that wait for one key. More fail with
+  /// `overloaded`.
+  std::size_t mailbox_max = 65'536;
+  /// The maximum number of threads that run `on_call` at a time. More calls wait.
+  std::size_t handler_threads_max = 512;
 };
 
 /// The owner of a shard.
@@ -72,8 +82,8 @@ class QUORATE_EXPORT shards {
 public:
   /// Joins the set `name`. Returns when the process has joined, or is waiting for its own name,
   /// which another process or its previous incarnation may hold until a lease expires. Errors:
-  /// `invalid_argument`, also if other processes use another count, or this process has already
-  /// joined; those of a store request.
+  /// `invalid_argument`, also if other processes use another count or hash, or this process has
+  /// already joined; those of a store request.
   static result<shards> join(const client& store, std::string name, shard_callbacks callbacks,
                              const shards_options& options = {});
 
@@ -125,6 +135,9 @@ struct shard_member {
   /// How often the process exited without releasing its shards in about the last ten minutes. Each
   /// time lengthens the backoff before it gets shards again.
   std::uint64_t deaths = 0;
+  /// `on_begin` keeps failing, so the process gets no more shards until a trial succeeds.
+  bool is_failing = false;
+  std::vector<std::string> unreachable_from{}; ///< The callers that can't connect to the process.
 };
 
 /// The placement of a shard.
@@ -150,10 +163,31 @@ struct shard_set {
   /// In the order of joining; the first is the coordinator.
   std::vector<shard_member> members{};
   std::vector<shard_place> shards{}; ///< Indexed by shard number.
+  shard_hash hash = shard_hash::fnv1a;
+  std::vector<std::string> evicted{}; ///< The evicted processes, whether or not they are running.
 };
 
 /// Returns the named shard set, or all sets if `name` is empty. Errors: those of `client::range`.
 QUORATE_EXPORT result<std::vector<shard_set>> list_shards(client store,
                                                           const std::string& name = {});
+
+/// Returns the shard of a key. `set` must have shards.
+QUORATE_EXPORT std::uint32_t shard_of_key(const shard_set& set, std::string_view key) noexcept;
+
+/// Makes a process hand off its shards of the set `name`. The process gets no more, even after a
+/// restart, until `readmit_process`. Returns when the eviction is recorded.
+///
+/// `force` is for a process that doesn't respond: it also revokes the process's lease, so its
+/// shards of all sets and its running jobs move immediately, as after a crash.
+///
+/// Errors: `key_absent` if the process isn't a member; `precondition_failed` if no other process
+/// could take the shards, unless `force` is set; those of a store request.
+QUORATE_EXPORT result<void> evict_process(client store, const std::string& name,
+                                          const std::string& process, bool force = false);
+
+/// Undoes `evict_process`. Errors: `key_absent` if the process isn't evicted; those of a store
+/// request.
+QUORATE_EXPORT result<void> readmit_process(client store, const std::string& name,
+                                            const std::string& process);
 
 } // namespace quorate

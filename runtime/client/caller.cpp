@@ -1,5 +1,6 @@
 #include "runtime/client/caller.hpp"
 
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/tables/error_table.hpp"
@@ -262,9 +263,9 @@ void caller::retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
   end_attempt(id, pending);
   // Jitter keeps callers that failed together from coming back together.
   pending.retry_ms = now_ms + pending.backoff_ms / 2 + rng_.below(pending.backoff_ms / 2 + 1);
-  pending.backoff_ms = std::min(
-    pending.backoff_ms * 2,
-    std::max(options_.backoff_ms_max, (now_ms - pending.began_ms) / backoff_share));
+  const auto longest_ms = std::max(options_.backoff_ms_max,
+                                   (now_ms - pending.began_ms) / backoff_share);
+  pending.backoff_ms = base::backoff{0, longest_ms}.next(pending.backoff_ms);
   schedule(id, pending);
 }
 

@@ -1,5 +1,7 @@
 #include "runtime/client/detours.hpp"
 
+#include "runtime/base/backoff.hpp"
+
 #include <algorithm>
 
 namespace quorate::client_side {
@@ -43,7 +45,7 @@ bool detours::take_trial(const std::string& to, std::uint64_t now_ms) {
   if (found == failed_.end() || now_ms < found->second.again_ms)
     return false;
   auto& x = found->second;
-  x.pause_ms = std::min(2 * x.pause_ms, pause_ms_max);
+  x.pause_ms = base::backoff{0, pause_ms_max}.next(x.pause_ms);
   x.again_ms = now_ms + x.pause_ms;
   return true;
 }

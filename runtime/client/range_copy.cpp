@@ -1,5 +1,8 @@
 #include "runtime/client/range_copy.hpp"
 
+#include "runtime/base/tables/error_table.hpp"
+
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <variant>
@@ -23,6 +26,7 @@ std::vector<range_copy::change> range_copy::on_read(result<kv::store_reply> foun
   auto* reply = found ? std::get_if<kv::range_reply>(&*found) : nullptr;
   if (reply == nullptr) {
     pages_.clear(); // Perhaps that revision is compacted.
+    failure_ = found ? make_error(errc::malformed) : found.error();
     return {};
   }
   if (pages_.empty())
@@ -33,6 +37,7 @@ std::vector<range_copy::change> range_copy::on_read(result<kv::store_reply> foun
   if (reply->found.more && !records.empty())
     return {};
   state_ = state::watches;
+  failure_ = {};
   ++number_;
   at_ = read_at_;
   return replace(std::exchange(pages_, {}));
@@ -67,9 +72,19 @@ std::vector<range_copy::change> range_copy::on_news(watch_news what) {
     return apply(std::move(*batch));
   if (const auto* progress = std::get_if<watch_progress>(&what))
     at_ = std::max(at_, revision{progress->next.value - 1});
-  else if (std::holds_alternative<error>(what))
+  if (const auto* service = std::get_if<watch_service>(&what))
+    failure_ = service->works
+                 ? error{}
+                 : make_error(errc::unreachable, "No node currently serves the watch.");
+  if (auto* failed = std::get_if<error>(&what)) {
     state_ = state::empty;
+    failure_ = std::move(*failed);
+  }
   return {};
+}
+
+bool range_copy::has_failed_permanently() const noexcept {
+  return failure_.code == errc::shutting_down || base::has(failure_.code, base::same_for_ever);
 }
 
 std::vector<range_copy::change> range_copy::apply(kv::watch_batch batch) {
@@ -88,6 +103,21 @@ std::vector<range_copy::change> range_copy::apply(kv::watch_batch batch) {
     all_.insert_or_assign(each.now.key, std::move(each.now));
   }
   at_ = revision{batch.next.value - 1};
+  return out;
+}
+
+std::vector<watch_news> by_revision(watch_news news) {
+  auto* batch = std::get_if<kv::watch_batch>(&news);
+  if (batch == nullptr || batch->events.empty())
+    return {std::move(news)};
+  std::vector<watch_news> out;
+  for (auto& event : batch->events) {
+    const revision next{event.now.modified.value + 1};
+    if (out.empty() || std::get<kv::watch_batch>(out.back()).next != next)
+      out.emplace_back(kv::watch_batch{batch->id, {}, next, true});
+    std::get<kv::watch_batch>(out.back()).events.push_back(std::move(event));
+  }
+  std::get<kv::watch_batch>(out.back()).whole = batch->whole;
   return out;
 }
 

@@ -54,6 +54,12 @@ public:
   const std::map<std::string, kv::record>& all() const noexcept {
     return all_;
   }
+  /// Why changes don't reach the copy at present; `none`: the copy is current.
+  const error& failure() const noexcept {
+    return failure_;
+  }
+  /// Whether reading the keys again can't help.
+  bool has_failed_permanently() const noexcept;
 
 private:
   enum class state { empty, reads, watches };
@@ -65,10 +71,14 @@ private:
   std::uint64_t number_ = 0; ///< Of its watches.
   state state_ = state::empty;
   revision at_{};
+  error failure_;
   std::map<std::string, kv::record> all_;
   std::vector<kv::record> pages_;      ///< Of a range that takes several answers.
   revision read_at_{};                 ///< The revision of those.
   std::vector<kv::watch_event> parts_; ///< Of a write that isn't complete yet.
 };
+
+/// Splits a batch into one batch per revision, for an owner that wants to see each write.
+std::vector<watch_news> by_revision(watch_news news);
 
 } // namespace quorate::client_side

@@ -1,5 +1,6 @@
 #include "runtime/client/watch_client.hpp"
 
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/tables/error_table.hpp"
@@ -160,7 +161,8 @@ void watch_client::retry(watch& watched, std::uint64_t now_ms) {
   if (!std::exchange(watched.interrupted, true))
     effects_.news.emplace_back(watched.what.id, watch_service{false, watched.what.from});
   schedule(watched, now_ms + watched.backoff_ms / 2 + rng_.below(watched.backoff_ms / 2 + 1));
-  watched.backoff_ms = std::min(2 * watched.backoff_ms, options_.backoff_ms_max);
+  watched.backoff_ms = base::backoff{options_.backoff_ms_min, options_.backoff_ms_max}.next(
+    watched.backoff_ms);
 }
 
 /// Zero: no timer.

@@ -34,7 +34,7 @@ public:
     : done_lease_(done_lease),
       output_room_bytes_(leader.output_room_bytes) {}
 
-  void add(txn_batch batch) {
+  void add(txn_builder batch) {
     if (batch.empty())
       return;
     bytes_ += batch.bytes();

@@ -125,7 +125,7 @@ fallback_poller::step fallback_poller::record() {
   const auto& results = poll_.poll.results;
   if (results.empty())
     return read_claims({});
-  txn_batch batch;
+  txn_builder batch;
   if (const auto& first = results.front(); is_failure(first)) {
     if (!poll_.failed_job)
       return request(phase::read_failed, read_jobs({first.claim}));
@@ -199,7 +199,7 @@ fallback_poller::step fallback_poller::on_claims(const kv::range_result& page) {
 
 fallback_poller::step fallback_poller::on_page(const kv::range_result& page) {
   cursor_ = page.more && !page.records.empty() ? page.records.back().key + '\0' : "";
-  txn_batch occurrences;
+  txn_builder occurrences;
   std::size_t fired = 0;
   std::set<std::tuple<std::int64_t, revision, std::string, revision>> ready;
   for (const auto& record : page.records) {
@@ -214,7 +214,7 @@ fallback_poller::step fallback_poller::on_page(const kv::range_result& page) {
         ready.emplace(-std::int64_t{job->priority}, record.created, key->name, record.modified);
     }
   }
-  poll_.claims = txn_batch::unless_paused(keys_);
+  poll_.claims = unless_paused(keys_);
   auto slots = std::min<std::size_t>(poll_.poll.free_slots, claims_per_write_max);
   for (auto next = ready.begin(); next != ready.end() && slots > 0; ++next, --slots)
     poll_.claims.add(claim_job(keys_, std::get<2>(*next), std::get<3>(*next), poll_.poll.worker,
@@ -227,7 +227,7 @@ fallback_poller::step fallback_poller::on_page(const kv::range_result& page) {
 fallback_poller::step fallback_poller::claim() {
   if (poll_.claims.empty())
     return finish();
-  return request(phase::claim, kv::change{std::exchange(poll_.claims, txn_batch{}).take()});
+  return request(phase::claim, kv::change{std::exchange(poll_.claims, txn_builder{}).take()});
 }
 
 /// Reads the jobs of the oldest token. If a leader of level 5 has claimed more under that token

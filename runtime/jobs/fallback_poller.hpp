@@ -71,7 +71,7 @@ private:
     std::optional<kv::txn_result> failed_job; ///< As read for the first result.
     std::set<std::string> claimed_names;      ///< By any worker.
     std::vector<kv::job_claim> new_claims;
-    txn_batch claims;
+    txn_builder claims;
   };
   progress poll_;
 };

@@ -118,7 +118,7 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
   const auto& keys = state_.keys();
   poll.is_planned = true;
   poll.statuses.assign(request.results.size(), kv::result_status::postponed);
-  txn_batch batch;
+  txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
   for (std::size_t i = 0; i < request.results.size() && entry.has_room(batch.bytes()); ++i) {
     const auto& attempt = request.results[i];
@@ -156,7 +156,7 @@ struct queue_dispatcher::candidate {
   std::size_t free_slots = 0;
   std::size_t claimed = 0;
   std::size_t value_bytes = 0; ///< All claims of one entry are delivered in one reply.
-  txn_batch batch;
+  txn_builder batch;
 };
 
 std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
@@ -175,7 +175,7 @@ std::deque<queue_dispatcher::candidate> queue_dispatcher::candidates() const {
     if (next == polls_.end())
       next = polls_.begin();
     if (const auto slots = free_slots_of(next->second); slots != 0)
-      out.push_back({&next->second.request, slots, 0, 0, txn_batch::unless_paused(state_.keys())});
+      out.push_back({&next->second.request, slots, 0, 0, unless_paused(state_.keys())});
     else if (mutated(mutant::busy_worker_blocks_queue) && next->second.request.held != 0)
       return {};
   }
@@ -189,7 +189,7 @@ void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng
   for (auto& each : all)
     order.push_back(&each);
   auto& index = state_.index();
-  txn_batch poison_jobs;
+  txn_builder poison_jobs;
   std::size_t claim_bytes = 0;
   for (std::size_t i = 0;
        i < limits::jobs_per_batch_max && !order.empty() && index.best_ready() != nullptr

@@ -72,7 +72,7 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
   if (!has_maintenance(leader.wall_ms, has_worker))
     return;
   index_.wake_delayed(leader.wall_ms, woken_jobs_max);
-  txn_batch batch;
+  txn_builder batch;
   for (std::size_t i = 0;
        i < limits::jobs_per_batch_max && !crashed_.empty() && entry.has_room(batch.bytes()); ++i) {
     auto crash = crashed_.extract(crashed_.begin());
@@ -81,12 +81,12 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
     index_.set_reserved(crash.key(), true, leader.wall_ms);
     reserved.push_back(std::move(crash.key()));
   }
-  entry.add(std::exchange(batch, txn_batch{}));
+  entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0;
        i < checked_details_max && details_.has_due(leader.wall_ms) && entry.has_room(batch.bytes());
        ++i)
     check_details(leader, batch);
-  entry.add(std::exchange(batch, txn_batch{}));
+  entry.add(std::exchange(batch, txn_builder{}));
   for (std::size_t i = 0; i < checked_schedules_max && has_worker
                           && schedules_.has_due(leader.wall_ms) && entry.has_room(batch.bytes());
        ++i)
@@ -94,7 +94,7 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
   entry.add(std::move(batch));
 }
 
-void queue_state::fire_schedule(const leader_state& leader, txn_batch& batch) {
+void queue_state::fire_schedule(const leader_state& leader, txn_builder& batch) {
   const auto name = schedules_.first();
   const auto* stored = leader.store.find_content(keys_.schedule(name));
   if (stored == nullptr)
@@ -105,7 +105,7 @@ void queue_state::fire_schedule(const leader_state& leader, txn_batch& batch) {
 }
 
 /// Removes details without a job, and a failed job whose retention is over.
-void queue_state::check_details(const leader_state& leader, txn_batch& batch) {
+void queue_state::check_details(const leader_state& leader, txn_builder& batch) {
   const auto name = details_.first();
   const auto key = keys_.details(name);
   const auto* details = leader.store.find_content(key);

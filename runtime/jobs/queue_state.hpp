@@ -61,8 +61,8 @@ public:
   void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
 
 private:
-  void fire_schedule(const leader_state& leader, txn_batch& batch);
-  void check_details(const leader_state& leader, txn_batch& batch);
+  void fire_schedule(const leader_state& leader, txn_builder& batch);
+  void check_details(const leader_state& leader, txn_builder& batch);
 
   queue_keys keys_;
   queue_index index_;

@@ -117,7 +117,7 @@ std::size_t queue_worker::free_slots() const noexcept {
 }
 
 bool queue_worker::is_drained() const noexcept {
-  const bool is_refused = pace_.has_failed() && !sharding::may_pass(failure().code);
+  const bool is_refused = pace_.has_failed() && !sharding::is_transient(failure().code);
   return is_draining_ && handlers_ == 0 && results_.empty() && polls_.empty()
          && (is_drain_confirmed_ || !lease_ || is_refused);
 }
@@ -282,7 +282,7 @@ void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_
   if (reason.code != pace_.failure().code && reason.code != errc::lease_unknown)
     effects_.problems.push_back(reason);
   pace_.failed(now_ms, reason);
-  if (sharding::may_pass(reason.code))
+  if (sharding::is_transient(reason.code))
     return;
   pace_.pause(now_ms,
               refuses_content(reason.code) ? sharding::never - now_ms : operator_backoff_ms);

@@ -21,7 +21,7 @@ constexpr std::uint64_t cron_skew_ms_max = 24 * 3'600'000;
 } // namespace
 
 std::uint64_t schedule_firing::check(const queue_keys& keys, const schedule_state& schedule,
-                                     std::uint64_t wall_ms, txn_batch& batch) {
+                                     std::uint64_t wall_ms, txn_builder& batch) {
   const auto& name = schedule.name;
   problems_.erase(name);
   auto record = read_schedule(schedule.text);

@@ -38,7 +38,7 @@ public:
   /// Adds a due occurrence to `batch`. Returns the wall time at which to call again, unless the
   /// schedule's key changes before.
   std::uint64_t check(const queue_keys& keys, const schedule_state& schedule, std::uint64_t wall_ms,
-                      txn_batch& batch);
+                      txn_builder& batch);
   /// The schedule was removed.
   void forget(const std::string& name);
 

@@ -1,13 +1,12 @@
 #include "runtime/jobs/transitions.hpp"
 
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/sharding/comparisons.hpp"
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 namespace quorate::jobs {
 
@@ -16,25 +15,11 @@ namespace {
 /// The first line of a cause is stored with the failed job itself.
 constexpr std::size_t summary_bytes_max = 1'100;
 
-std::size_t encoded_bytes_of(const kv::txn_block& block) {
-  constexpr std::size_t overhead = 24;
-  std::size_t out = overhead;
-  for (const auto& condition : block.when)
-    out += overhead + 2 * condition.keys.from.size();
-  for (const auto& step : block.then)
-    if (const auto* written = std::get_if<kv::put_step>(&step))
-      out += overhead + written->key.size() + written->value.size();
-    else if (const auto* erased = std::get_if<kv::erase_step>(&step))
-      out += overhead + 2 * erased->keys.from.size();
-  return out;
-}
-
 /// Exponential backoff with equal jitter. `failures` is at least 1.
 std::uint64_t backoff_ms(const kv::retry_policy& policy, std::uint32_t failures,
                          base::random& rng) {
-  constexpr std::uint32_t doublings_max = 20;
-  const auto doubled = policy.first_backoff_ms << std::min(failures - 1, doublings_max);
-  const auto longest = std::min(doubled, policy.longest_backoff_ms);
+  const auto longest = base::backoff{policy.first_backoff_ms, policy.longest_backoff_ms}.after(
+    failures);
   return longest / 2 + rng.below(longest / 2 + 1);
 }
 
@@ -71,40 +56,10 @@ kv::txn_block if_unclaimed(const queue_keys& keys, std::string_view name, revisi
 
 } // namespace
 
-kv::comparison unchanged(std::string_view key, revision modified) {
-  return {kv::only(key), kv::compared::modified, kv::relation::equal, modified.value, {}};
-}
-
-kv::txn_step put(std::string key, shared_bytes value, lease_id lease) {
-  return kv::put_step{std::move(key), std::move(value), lease, false, false, false};
-}
-
-kv::txn_step erase(std::string_view key) {
-  return kv::erase_step{kv::only(key), false};
-}
-
-// -- batches --------------------------------------------------------------------------------------
-
-txn_batch txn_batch::unless_paused(const queue_keys& keys) {
-  txn_batch out;
-  out.transaction_.blocks.front().when.push_back(unchanged(keys.paused(), {}));
+txn_builder unless_paused(const queue_keys& keys) {
+  txn_builder out;
+  out.require(unchanged(keys.paused(), {}));
   return out;
-}
-
-void txn_batch::append(std::size_t parent, kv::txn_block block) {
-  auto& blocks = transaction_.blocks;
-  bytes_ += encoded_bytes_of(block);
-  blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
-  blocks.push_back(std::move(block));
-}
-
-void txn_batch::add(kv::txn_block block) {
-  append(0, std::move(block));
-}
-
-void txn_batch::add(kv::txn_block outer, kv::txn_block inner) {
-  append(0, std::move(outer));
-  append(transaction_.blocks.size() - 1, std::move(inner));
 }
 
 // -- state changes --------------------------------------------------------------------------------
@@ -123,7 +78,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.when.push_back(sharding::created(key, kv::relation::equal, claim.token));
+    out.when.push_back(client_side::created_at(key, claim.token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;

@@ -14,6 +14,7 @@
 #include "messages/queue.hpp"
 #include "messages/txn.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/client/txn_builder.hpp"
 #include "runtime/jobs/keys.hpp"
 #include "runtime/jobs/records.hpp"
 
@@ -26,41 +27,13 @@
 
 namespace quorate::jobs {
 
-/// Holds if the key was last written at that revision. Revision zero stands for an absent key.
-kv::comparison unchanged(std::string_view key, revision modified);
-kv::txn_step put(std::string key, shared_bytes value, lease_id lease = {});
-kv::txn_step erase(std::string_view key);
+using client_side::erase;
+using client_side::put;
+using client_side::txn_builder;
+using client_side::unchanged;
 
-/// One transaction of independent blocks.
-class txn_batch {
-public:
-  txn_batch() {
-    transaction_.blocks.emplace_back();
-  }
-  /// A batch whose blocks don't run while the queue is paused.
-  static txn_batch unless_paused(const queue_keys& keys);
-
-  void add(kv::txn_block block);
-  /// Adds `outer`, and `inner` as the last step of its first branch.
-  void add(kv::txn_block outer, kv::txn_block inner);
-
-  bool empty() const noexcept {
-    return transaction_.blocks.size() == 1;
-  }
-  /// An estimate of the encoded size.
-  std::size_t bytes() const noexcept {
-    return bytes_;
-  }
-  kv::txn take() && {
-    return std::move(transaction_);
-  }
-
-private:
-  void append(std::size_t parent, kv::txn_block block);
-
-  kv::txn transaction_;
-  std::size_t bytes_ = 0;
-};
+/// Starts a transaction whose blocks don't run while the queue is paused.
+txn_builder unless_paused(const queue_keys& keys);
 
 /// A waiting job as it was read. The views point into the values that were read.
 struct stored_job {

@@ -20,6 +20,10 @@ inline constexpr std::string_view claim_keys = "_quorate/1/claims/";
 /// The presence entries: one key for each process that takes part in sharding or queues.
 inline constexpr std::string_view process_keys = "_quorate/1/process/";
 
+/// Appended to a process's key, names the key that records whether the process has announced
+/// itself. Release 0.3.0 ignores that key, because an escaped name has no slash.
+inline constexpr std::string_view announced_suffix = "/announced";
+
 /// Never written. A role with a permission for exactly this key is *confined*: its write permission
 /// for `process_keys` covers only its user's entries (runtime/rights/process_owners.hpp).
 inline constexpr std::string_view own_processes_only_key = "_quorate/1/own-processes-only";

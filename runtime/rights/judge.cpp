@@ -166,11 +166,15 @@ bool judge::owns_process(const std::string& key) const {
 bool judge::may_put_process(const kv::put_step& put) const {
   if (!kv::is_process_key(put.key) || !put.lease || !is_confined())
     return false;
-  if (owns_process(put.key))
+  // A process's second key needs the same permission as its entry.
+  const auto entry = put.key.substr(0, put.key.find('/', kv::process_keys.size()));
+  if (entry != put.key && put.key.substr(entry.size()) != kv::announced_suffix)
+    return false;
+  if (owns_process(entry))
     return true;
-  const auto name = kv::unescaped(std::string_view{put.key}.substr(kv::process_keys.size()));
+  const auto name = kv::unescaped(std::string_view{entry}.substr(kv::process_keys.size()));
   return name && name->size() <= limits::name_bytes_max
-         && process_owners::is_vacant(*processes_.store, put.key) && !processes_.is_node_name(*name)
+         && process_owners::is_vacant(*processes_.store, entry) && !processes_.is_node_name(*name)
          && (*name == who_.user || rules_.find_user(*name) == nullptr);
 }
 

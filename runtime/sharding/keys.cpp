@@ -1,5 +1,6 @@
 #include "runtime/sharding/keys.hpp"
 
+#include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/own_keys.hpp"
 
@@ -37,6 +38,18 @@ std::optional<shard_key> about_process(shard_key_kind kind, std::string_view par
   return name ? std::optional{shard_key{kind, std::move(*name), 0}} : std::nullopt;
 }
 
+/// Parses `REPORTER/PROCESS`.
+std::optional<shard_key> read_report(std::string_view part) {
+  const auto slash = part.find('/');
+  if (slash == std::string_view::npos)
+    return std::nullopt;
+  auto reporter = unescaped(part.substr(0, slash));
+  auto process = unescaped(part.substr(slash + 1));
+  if (!reporter || !process)
+    return std::nullopt;
+  return shard_key{shard_key_kind::unreachable, std::move(*process), 0, std::move(*reporter)};
+}
+
 } // namespace
 
 // -- names ----------------------------------------------------------------------------------------
@@ -47,6 +60,10 @@ std::string processes_prefix() {
 
 std::string key_of_process(std::string_view name) {
   return processes_prefix() + escaped(name);
+}
+
+std::string key_of_announcement(std::string_view name) {
+  return key_of_process(name) + std::string{kv::announced_suffix};
 }
 
 // -- shards ---------------------------------------------------------------------------------------
@@ -61,11 +78,11 @@ std::string shard_keys::assigned(std::string_view process, std::uint32_t number)
 }
 
 std::string shard_keys::held(std::uint32_t number) const {
-  return prefix_ + "held/" + digits_of(number);
+  return held() + digits_of(number);
 }
 
 kv::key_range shard_keys::held_and_members() const {
-  return {prefix_ + "held/", kv::prefixed(members()).to};
+  return {held(), kv::prefixed(members()).to};
 }
 
 std::optional<shard_key> shard_keys::parse(std::string_view key) const {
@@ -91,9 +108,12 @@ std::optional<shard_key> shard_keys::parse(std::string_view key) const {
     out->number = *number;
     return out;
   }
-  constexpr std::array kinds{std::pair{"member/", shard_key_kind::member},
-                             std::pair{"heir/", shard_key_kind::heir},
-                             std::pair{"deaths/", shard_key_kind::deaths}};
+  if (const auto part = rest_behind(*rest, "unreachable/"))
+    return read_report(*part);
+  constexpr std::array kinds{
+    std::pair{"quota/", shard_key_kind::quota}, std::pair{"evicted/", shard_key_kind::evicted},
+    std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::heir},
+    std::pair{"deaths/", shard_key_kind::deaths}};
   for (const auto& [folder, kind] : kinds)
     if (const auto part = rest_behind(*rest, folder))
       return about_process(kind, *part);
@@ -107,6 +127,20 @@ std::optional<std::uint64_t> read_number(std::string_view text) {
   const auto* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, out);
   return read.ec == std::errc{} && read.ptr == end ? std::optional{out} : std::nullopt;
+}
+
+std::string to_text(const shard_layout& layout) {
+  return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "");
+}
+
+std::optional<shard_layout> read_layout(std::string_view text) {
+  const auto space = text.find(' ');
+  const auto count = read_number(text.substr(0, space));
+  if (!count || *count == 0 || *count > limits::shards_max)
+    return std::nullopt;
+  const shard_layout out{static_cast<std::uint32_t>(*count),
+                         space == std::string_view::npos ? shard_hash::fnv1a : shard_hash::mixed};
+  return to_text(out) == text ? std::optional{out} : std::nullopt;
 }
 
 std::string to_text(const member_value& x) {

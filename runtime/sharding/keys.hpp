@@ -6,6 +6,7 @@
 
 #include "messages/txn.hpp"
 #include "runtime/kv/key_names.hpp"
+#include "runtime/sharding/shard_of.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -20,22 +21,30 @@ using kv::unescaped;
 /// Of the processes that are there; each key hangs on its process's lease.
 std::string processes_prefix();
 std::string key_of_process(std::string_view name);
+/// Has the value `announced_no` while the process has no `presence`. Release 0.3.0 doesn't write
+/// it.
+std::string key_of_announcement(std::string_view name);
+inline constexpr std::string_view announced_no = "no";
 
 /// What a key of a set of shards is about.
 enum class shard_key_kind : std::uint8_t {
-  count,    ///< How many shards there are.
-  step,     ///< How many changes the plan has had.
-  member,   ///< A process that takes part. Hangs on its lease.
-  heir,     ///< A process that waits until the former one of its name is gone. On its lease.
-  deaths,   ///< How often a process has ended without giving back what it had.
-  assigned, ///< A shard that the plan gives to a process.
-  held,     ///< A shard that a process has. Hangs on its lease.
+  count,       ///< The `shard_layout`.
+  step,        ///< How many changes the plan has had.
+  member,      ///< A process that takes part. Hangs on its lease.
+  heir,        ///< A process that waits until the former one of its name is gone. On its lease.
+  deaths,      ///< How often a process has ended without giving back what it had.
+  assigned,    ///< A shard that the plan gives to a process.
+  held,        ///< A shard that a process has. Hangs on its lease.
+  quota,       ///< The most shards that a failing process accepts. Attached to its lease.
+  unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
+  evicted,     ///< An operator has evicted a process.
 };
 
 struct shard_key {
   shard_key_kind kind{};
   std::string process;      ///< Unless it is about the whole set, or `held`.
   std::uint32_t number = 0; ///< Of `assigned` and `held`.
+  std::string reporter{};   ///< The caller that wrote an `unreachable` key.
 };
 
 /// The keys of the shards of one name.
@@ -68,6 +77,19 @@ public:
     return prefix_ + "assigned/" + escaped(process) + '/';
   }
   std::string assigned(std::string_view process, std::uint32_t number) const;
+  std::string quota(std::string_view process) const {
+    return prefix_ + "quota/" + escaped(process);
+  }
+  std::string evicted(std::string_view process) const {
+    return prefix_ + "evicted/" + escaped(process);
+  }
+  /// Without `process`, the prefix of all reports of `reporter`.
+  std::string unreachable(std::string_view reporter, std::string_view process = {}) const {
+    return prefix_ + "unreachable/" + escaped(reporter) + '/' + escaped(process);
+  }
+  std::string held() const {
+    return prefix_ + "held/";
+  }
   std::string held(std::uint32_t number) const;
   /// Who has what, and what members say of themselves: all that a reader needs.
   kv::key_range held_and_members() const;
@@ -89,6 +111,10 @@ struct member_value {
 
 std::string to_text(const member_value& x);
 std::optional<member_value> read_member_value(std::string_view text);
+
+/// `64` or `64 mixed`. Release 0.3.0 compares this text, so it can't join a set with another hash.
+std::string to_text(const shard_layout& layout);
+std::optional<shard_layout> read_layout(std::string_view text);
 
 /// A number that stands alone in a value. None: something else does.
 std::optional<std::uint64_t> read_number(std::string_view text);

@@ -34,6 +34,10 @@ public:
   std::vector<std::uint32_t> on_change(const std::vector<client_side::range_copy::change>& news);
 
   std::optional<known_holder> find(std::uint32_t number) const;
+  bool has_member(const std::string& process, const std::string& address) const {
+    const auto found = members_.find(process);
+    return found != members_.end() && found->second.address == address;
+  }
 
 private:
   struct place {

@@ -1,75 +1,72 @@
 #include "runtime/sharding/member_writes.hpp"
 
 #include "runtime/base/mutants.hpp"
+#include "runtime/client/txn_builder.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/sharding/comparisons.hpp"
 
 #include <utility>
 
 namespace quorate::sharding {
 
-namespace {
+using client_side::attached_to;
+using client_side::created_at;
+using client_side::erase;
+using client_side::in_one_block;
+using client_side::key_absent;
+using client_side::put;
+using client_side::read_keys;
+using client_side::read_values;
 
-kv::range_query look_at(const std::string& key, bool keys_only) {
-  kv::range_query out;
-  out.keys = kv::only(key);
-  out.keys_only = keys_only;
-  return out;
+kv::txn_step member_writes::entry(const member_value& as) const {
+  return put(keys_.member(process_), to_text(as), lease_);
 }
 
-} // namespace
-
-kv::txn in_one_block(kv::txn_block block) {
-  kv::txn out;
-  out.blocks.push_back(std::move(block));
-  return out;
+void member_writes::erase_reports(kv::txn_block& block) const {
+  block.then.push_back(erase(keys_.quota(process_)));
+  block.then.emplace_back(kv::erase_step{kv::prefixed(keys_.unreachable(process_))});
 }
 
-kv::put_step member_writes::entry(const member_value& as) const {
-  return {keys_.member(process_), shared_bytes{to_text(as)}, lease_, false, false, false};
-}
-
-kv::txn member_writes::join(std::uint32_t count, const member_value& as) const {
-  const shared_bytes count_text{std::to_string(count)};
-  const kv::put_step count_entry{keys_.count(), count_text, {}, false, false, false};
-  const kv::erase_step no_heir{kv::only(keys_.heir(process_)), false};
-  const auto joined = look_at(keys_.member(process_), true);
-  const kv::comparison nobody_there{
+kv::txn member_writes::join(const shard_layout& layout, const member_value& as) const {
+  const auto put_layout = put(keys_.count(), to_text(layout));
+  const auto no_heir = erase(keys_.heir(process_));
+  const auto joined = read_keys(kv::only(keys_.member(process_)));
+  const kv::erase_step no_assignments{kv::prefixed(keys_.prefix() + "assigned/")};
+  const kv::comparison has_no_members{
     kv::prefixed(keys_.members()), kv::compared::created, kv::relation::equal, 0, {}};
-  kv::txn out;
-  out.blocks.resize(3);
-  out.blocks[0].when = {created(keys_.count(), kv::relation::equal, {})};
-  out.blocks[0].then = {count_entry, entry(as), no_heir, joined};
-  out.blocks[0].otherwise = {kv::block_step{1}};
-  out.blocks[1].when = {
-    {kv::only(keys_.count()), kv::compared::value, kv::relation::equal, 0, count_text}};
-  out.blocks[1].then = {entry(as), no_heir, joined};
-  out.blocks[1].otherwise = {kv::block_step{2}};
-  out.blocks[2].when = {nobody_there};
-  out.blocks[2].then = {count_entry,
-                        kv::erase_step{kv::prefixed(keys_.prefix() + "assigned/"), false},
-                        entry(as), no_heir, joined};
-  out.blocks[2].otherwise = {look_at(keys_.count(), false)};
-  return out;
+  return client_side::first_match({
+    {{key_absent(keys_.count())}, {put_layout, entry(as), no_heir, joined}, {}},
+    {{client_side::value_equals(keys_.count(), to_text(layout))}, {entry(as), no_heir, joined}, {}},
+    {{has_no_members},
+     {put_layout, no_assignments, entry(as), no_heir, joined},
+     {read_values(kv::only(keys_.count()))}},
+  });
 }
 
 kv::txn member_writes::wait_for_name() const {
+  auto members = read_keys(kv::prefixed(keys_.members()));
+  members.limit = 2;
   kv::txn_block out;
-  out.then = {kv::put_step{keys_.heir(process_), {}, lease_, false, false, false}};
+  out.then = {read_values(kv::only(keys_.count())), members, put(keys_.heir(process_), {}, lease_)};
   return in_one_block(std::move(out));
 }
 
 kv::txn_block member_writes::drain(revision joined, const member_value& as) const {
-  kv::txn_block out;
-  out.when = {created(keys_.member(process_), kv::relation::equal, joined)};
-  out.then = {entry(as)};
-  return out;
+  return {{created_at(keys_.member(process_), joined)}, {entry(as)}, {}};
 }
 
 kv::txn member_writes::leave() const {
   kv::txn_block out;
-  out.when = {hangs_on(keys_.member(process_), lease_)};
-  out.then = {kv::erase_step{kv::only(keys_.member(process_)), false}};
+  out.when = {attached_to(keys_.member(process_), lease_)};
+  out.then = {erase(keys_.member(process_))};
+  erase_reports(out);
+  return in_one_block(std::move(out));
+}
+
+kv::txn member_writes::verify() const {
+  kv::txn_block out;
+  out.when = {attached_to(keys_.member(process_), lease_)};
+  out.then = {read_keys(kv::only(keys_.member(process_))), read_keys(kv::prefixed(keys_.held()))};
+  erase_reports(out);
   return in_one_block(std::move(out));
 }
 
@@ -78,19 +75,18 @@ kv::txn_block member_writes::claim(std::uint32_t number) const {
   const auto assigned = keys_.assigned(process_, number);
   kv::txn_block out;
   if (!mutated(mutant::held_shard_taken))
-    out.when = {created(assigned, kv::relation::unequal, {}),
-                created(held, kv::relation::equal, {})};
-  out.then = {kv::put_step{held, shared_bytes{process_}, lease_, false, false, false}};
-  out.otherwise = {look_at(held, true), look_at(assigned, true)};
+    out.when = {client_side::key_exists(assigned), key_absent(held)};
+  out.then = {put(held, process_, lease_)};
+  out.otherwise = {read_keys(kv::only(held)), read_keys(kv::only(assigned))};
   return out;
 }
 
 kv::txn_block member_writes::release(std::uint32_t number, revision token) const {
   const auto held = keys_.held(number);
-  const kv::erase_step no_assignment{kv::only(keys_.assigned(process_, number)), false};
+  const auto no_assignment = erase(keys_.assigned(process_, number));
   kv::txn_block out;
-  out.when = {token ? created(held, kv::relation::equal, token) : hangs_on(held, lease_)};
-  out.then = {kv::erase_step{kv::only(held), false}, no_assignment};
+  out.when = {token ? created_at(held, token) : attached_to(held, lease_)};
+  out.then = {erase(held), no_assignment};
   out.otherwise = {no_assignment};
   return out;
 }

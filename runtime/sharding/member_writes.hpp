@@ -13,8 +13,6 @@
 
 namespace quorate::sharding {
 
-kv::txn in_one_block(kv::txn_block block);
-
 class member_writes {
 public:
   member_writes(const shard_keys& keys, const std::string& process, lease_id lease) noexcept
@@ -26,12 +24,16 @@ public:
 
   /// Joins if all agree on the count. Whoever comes when nobody takes part may change it. The last
   /// step of the block that was entered last finds this member, or the count that others have.
-  kv::txn join(std::uint32_t count, const member_value& as) const;
-  /// Tells the others that this process waits for its name.
+  kv::txn join(const shard_layout& layout, const member_value& as) const;
+  /// Tells the others that this process waits for its name. Its first steps read the layout and up
+  /// to two members.
   kv::txn wait_for_name() const;
   /// From then on it is to get nothing. `as`: without weight.
   kv::txn_block drain(revision joined, const member_value& as) const;
   kv::txn leave() const;
+  /// Its first steps read the member's key and the keys of all owned shards. Deletes the member's
+  /// `member_reports`, which may be outdated too.
+  kv::txn verify() const;
 
   /// Takes a shard that is assigned to it and free. Else its steps find who holds it, and whether
   /// it is still assigned.
@@ -41,7 +43,8 @@ public:
   kv::txn_block release(std::uint32_t number, revision token) const;
 
 private:
-  kv::put_step entry(const member_value& as) const;
+  kv::txn_step entry(const member_value& as) const;
+  void erase_reports(kv::txn_block& block) const;
 
   const shard_keys& keys_;
   const std::string& process_;

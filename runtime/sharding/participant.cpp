@@ -14,17 +14,11 @@ participant::shard_set::shard_set(const shard_options& options, const std::strin
   : how(options),
     holder(options, process),
     assigned(holder.assigned_keys()),
-    rank(shard_keys{options.name}.members()) {
+    rank(shard_keys{options.name}.members(), options.weight > 0) {
   // nop
 }
 
 // -- of its user ----------------------------------------------------------------------------------
-
-set_id participant::join(shard_options how) {
-  const set_id id{++last_id_};
-  sets_.try_emplace(id, how, entry_.name());
-  return id;
-}
 
 /// It hears of the end of its lease first: whoever stood still would begin what others have by now.
 shard_holder& participant::present_holder(shard_set& of, std::uint64_t now_ms) {
@@ -35,11 +29,6 @@ shard_holder& participant::present_holder(shard_set& of, std::uint64_t now_ms) {
 const shard_holder* participant::find(set_id which) const {
   const auto found = sets_.find(which);
   return found != sets_.end() ? &found->second.holder : nullptr;
-}
-
-bool participant::has_joined(const std::string& name) const {
-  return std::any_of(sets_.begin(), sets_.end(),
-                     [&name](const auto& x) { return x.second.how.name == name; });
 }
 
 void participant::follow_holders(set_id which) {
@@ -61,15 +50,6 @@ void participant::note_holders(set_id id, shard_set& x,
                                const std::vector<client_side::range_copy::change>& news) {
   if (x.held->at())
     moved_.emplace_back(id, x.holders->on_change(news));
-}
-
-void participant::drain(set_id which, std::uint64_t now_ms) {
-  if (const auto found = sets_.find(which); found != sets_.end())
-    present_holder(found->second, now_ms).drain(now_ms);
-}
-
-void participant::forget(set_id which) {
-  sets_.erase(which); // `take_effects` ends its watches, and answers to it find nobody.
 }
 
 void participant::returned(set_id which, std::uint32_t number, bool failed, std::uint64_t now_ms) {
@@ -99,6 +79,8 @@ void participant::answered(request_id which, answer what, std::uint64_t now_ms) 
     x.planner->answered(std::move(what), now_ms);
   else if (by.which == part::assigned || by.which == part::plan || by.which == part::holders)
     on_read(by.set, x, by.which, std::move(what), now_ms);
+  if (by.which == part::holder && x.holder.has_diverged())
+    entry_.lose_lease();
 }
 
 void participant::on_read(set_id id, shard_set& x, part which, answer what, std::uint64_t now_ms) {
@@ -107,6 +89,8 @@ void participant::on_read(set_id id, shard_set& x, part which, answer what, std:
   else
     x.reads.failed(now_ms);
   if (which == part::assigned) {
+    if (what && x.assigned.at())
+      x.holder.verify_ownership();
     const auto news = x.assigned.on_read(std::move(what));
     present_holder(x, now_ms).on_assigned(news, x.assigned.at(), now_ms);
     return;
@@ -145,9 +129,19 @@ void participant::on_news(kv::watch_id which, client_side::watch_news what, std:
 participant::effects participant::take_effects(std::uint64_t now_ms) {
   effects out;
   out.moved = std::exchange(moved_, {});
+  for (auto next = sets_.begin(); next != sets_.end();) {
+    auto& [id, set] = *next;
+    register_set(set, now_ms);
+    if (set.registered == registration::accepted)
+      work_on(id, set, out, now_ms);
+    report_status(id, set, out);
+    next = set.is_closed && set.holder.is_drained() ? sets_.erase(next) : std::next(next);
+  }
+  if (needs_lease())
+    entry_.come_back();
+  else
+    entry_.leave();
   ask({{}, part::entry}, entry_.next_request(now_ms), out);
-  for (auto& [id, x] : sets_)
-    work_on(id, x, out, now_ms);
   for (auto next = watches_.begin(); next != watches_.end();) {
     const auto known = next++;
     if (sets_.count(known->second.set) != 0)
@@ -168,25 +162,29 @@ void participant::ask(address by, std::optional<request> what, effects& out) {
 
 void participant::work_on(set_id id, shard_set& x, effects& out, std::uint64_t now_ms) {
   auto& holder = present_holder(x, now_ms);
+  report_departures(id, x, out);
   follow_rank(id, x);
   if (x.planner)
     ask({id, part::planner}, x.planner->next_request(now_ms), out);
-  holder.stay_until_planned(x.planner && !x.planner->has_planned(holder.free_since(), now_ms));
+  holder.stay_until_planned(x.rank.is_first()
+                            && !x.planner->has_planned(holder.free_since(), now_ms));
   ask({id, part::holder}, holder.next_request(now_ms), out);
   for (const auto& each : holder.take_calls())
     out.calls.push_back({id, each});
   ask({id, part::seniority}, x.rank.next_request(now_ms), out);
   read_copies(id, x, out, now_ms);
   keep_watch({id, part::assigned}, x.watches_assigned, &x.assigned, out);
-  keep_watch({id, part::seniority}, x.watches_rank, &x.rank, out);
+  for (std::size_t i = 0; i < x.watches_rank.size(); ++i)
+    keep_watch({id, part::seniority}, x.watches_rank[i], x.rank.watched(i), out);
   keep_watch({id, part::plan}, x.watches_plan, x.plan ? &*x.plan : nullptr, out);
   keep_watch({id, part::holders}, x.watches_held, x.held ? &*x.held : nullptr, out);
 }
 
-/// The first member gets a planner, and loses it with its place.
+/// The coordinator and the standbys have a planner, which restarts when their role changes.
 void participant::follow_rank(set_id id, shard_set& x) {
   x.rank.on_joined(x.holder.joined());
-  if (x.rank.is_first() == x.planner.has_value())
+  const bool plans = x.rank.is_first() || x.rank.is_standby();
+  if (x.planner ? plans && x.planner->is_standby() == x.rank.is_standby() : !plans)
     return;
   x.planner.reset();
   x.plan.reset();
@@ -195,9 +193,9 @@ void participant::follow_rank(set_id id, shard_set& x) {
     const bool is_outdated = by.set == id && (by.which == part::planner || by.which == part::plan);
     next = is_outdated ? requests_.erase(next) : std::next(next);
   }
-  if (!x.rank.is_first())
+  if (!plans)
     return;
-  x.planner.emplace(x.how.name, x.how.count, entry_.name(), x.holder.joined());
+  x.planner.emplace(x.how.name, x.how.count, entry_.name(), x.holder.joined(), x.rank.is_standby());
   x.plan.emplace(x.planner->keys());
 }
 
@@ -232,6 +230,8 @@ void participant::keep_watch(address of, watch& present, const Part* wanted, eff
 std::uint64_t participant::due_ms() const {
   auto out = entry_.due_ms();
   for (const auto& [id, x] : sets_) {
+    if (x.registered != registration::accepted)
+      continue;
     out = std::min({out, x.holder.due_ms(), x.rank.due_ms()});
     if (x.planner)
       out = std::min(out, x.planner->due_ms());

@@ -3,7 +3,7 @@
 // became of them comes in.
 //
 //   participant self{{"n1"}, rng};
-//   self.join({"orders"}, now);
+//   self.join({"orders"});
 //   auto todo = self.take_effects(now);
 //
 // Thread safety: none; one owner. Complexity: O(sets) an event, beside that of the parts.
@@ -20,6 +20,7 @@
 #include "runtime/sharding/shard_holder.hpp"
 #include "runtime/sharding/shard_planner.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -34,29 +35,46 @@ using request_id = strong<struct work_request_tag, std::uint64_t>;
 /// Names a set of shards that this process has joined.
 using set_id = strong<struct shard_set_tag, std::uint64_t>;
 
+/// The state of a set, as its user sees it.
+struct set_status {
+  /// The process has accepted the join: calls for the set's name belong to this set.
+  bool is_registered = false;
+  /// Why the process isn't a member; `unreachable` until the cluster responds. `none`: it is a
+  /// member.
+  error outside;
+  std::vector<std::uint32_t> hanging; ///< Shards whose callback has timed out or thrown.
+  bool is_drained = false;
+};
+
 class participant {
 public:
   participant(entry_options how, base::random rng);
 
   // -- of its user --------------------------------------------------------------------------------
 
-  void announce(std::string value) {
-    entry_.announce(std::move(value));
+  /// Lists the process until `withdraw`. The announcement with the highest id provides the value.
+  void announce(std::uint64_t id, std::string value);
+  void withdraw(std::uint64_t id);
+  /// The outcome of `announce`; none: it isn't known yet.
+  std::optional<result<void>> presence(std::uint64_t now_ms) const;
+
+  /// A second join of one name waits while the first set drains, and is refused otherwise.
+  set_id join(const shard_options& options);
+  /// Hands off the set's shards. The set still follows the owners, so that calls keep working.
+  void drain(set_id id, std::uint64_t now_ms);
+  /// Drains the set, and then removes it.
+  void close(set_id id, std::uint64_t now_ms);
+  /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
+  void shut_down(std::uint64_t now_ms);
+  /// Whether the shard callbacks since `shut_down` have succeeded; none: some are still running.
+  std::optional<result<void>> hand_off() const;
+  /// The process keeps a lease while it has sets, announcements or queue workers.
+  void set_has_queue_workers(bool has) noexcept {
+    has_queue_workers_ = has;
   }
-  /// It hasn't joined that set yet.
-  set_id join(shard_options how);
-  bool has_joined(const std::string& name) const;
-  /// Gives all shards of that set back.
-  void drain(set_id which, std::uint64_t now_ms);
-  /// It is drained, and nothing is under way.
-  void forget(set_id which);
-  /// Ends the process's lease. Sets that weren't drained are lost.
-  void leave() {
-    entry_.leave();
-  }
-  void come_back() noexcept {
-    entry_.come_back();
-  }
+  /// Passes on what the set's calls have found out about the process at `address`.
+  void set_reachable(set_id id, const std::string& process, const std::string& address,
+                     bool is_reachable);
   /// From now on it knows who holds each shard of that set.
   void follow_holders(set_id which);
   /// Null: nobody has asked for that, or it isn't read yet.
@@ -88,6 +106,9 @@ public:
     std::vector<user_call> calls;
     /// Shards with another holder than before; none: the holders of the set are known now.
     std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved;
+    std::vector<std::pair<set_id, set_status>> statuses; ///< Only those that have changed.
+    /// Unreachable addresses whose process has left the set, and which need no more probes.
+    std::vector<std::pair<set_id, std::string>> departed;
   };
   /// Also notices what time has changed.
   effects take_effects(std::uint64_t now_ms);
@@ -105,6 +126,8 @@ private:
     kv::watch_id id{};
   };
 
+  enum class registration { pending, accepted, refused };
+
   /// One set, with the copies of keys that its parts need.
   struct shard_set {
     shard_set(const shard_options& how, const std::string& process);
@@ -116,13 +139,26 @@ private:
     std::optional<shard_planner> planner;
     std::optional<client_side::range_copy> plan;
     watch watches_assigned;
-    watch watches_rank;
+    std::array<watch, seniority::watched_max> watches_rank;
     watch watches_plan;
     std::optional<known_holders> holders;
     std::optional<client_side::range_copy> held;
     watch watches_held;
     request_pace reads;
+    registration registered = registration::pending;
+    bool is_closed = false;
+    bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off`.
+    std::optional<set_status> reported;
+    std::map<std::string, std::string> unreachable; ///< The names of processes, by address.
   };
+
+  // -- participant_sets.cpp
+  void register_set(shard_set& joining, std::uint64_t now_ms);
+  void report_status(set_id id, shard_set& set, effects& out) const;
+  static void report_departures(set_id id, shard_set& set, effects& out);
+  error reason_outside(const error& failure) const;
+  void publish_announcement();
+  bool needs_lease() const;
 
   shard_holder& present_holder(shard_set& of, std::uint64_t now_ms);
   void work_on(set_id id, shard_set& x, effects& out, std::uint64_t now_ms);
@@ -140,6 +176,8 @@ private:
   std::map<request_id, address> requests_;
   std::map<kv::watch_id, address> watches_;
   std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved_;
+  std::map<std::uint64_t, std::string> announcements_;
+  bool has_queue_workers_ = false;
   std::uint64_t last_id_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <set>
 #include <tuple>
+#include <utility>
 
 namespace quorate::sharding {
 
@@ -17,16 +18,47 @@ bool is_settled(const shard_picture& in, const shard_in_plan& x) {
   return x.assigned_to != nobody && in.members[x.assigned_to].weight > 0;
 }
 
+/// Processes whose quota is below their share get their quota. The others share the rest by weight.
+struct division {
+  std::vector<bool> is_capped;
+  std::uint64_t shards = 0;  ///< The rest.
+  std::uint64_t weights = 0; ///< The sum over the processes that share the rest.
+  bool ignores_quotas = false;
+};
+
+division divide(const shard_picture& picture) {
+  const auto& members = picture.members;
+  division by_weight{std::vector<bool>(members.size()), picture.shards.size(), 0, false};
+  for (const auto& each : members)
+    by_weight.weights += each.weight;
+  auto out = by_weight;
+  for (bool changed = true; std::exchange(changed, false);)
+    for (member_index i = 0; i < members.size(); ++i) {
+      const auto& member = members[i];
+      if (out.is_capped[i] || member.quota >= out.shards
+          || member.quota * out.weights >= out.shards * member.weight)
+        continue;
+      out.is_capped[i] = changed = true;
+      out.shards -= member.quota;
+      out.weights -= member.weight;
+    }
+  by_weight.ignores_quotas = true;
+  return out.weights > 0 ? out : by_weight;
+}
+
 /// How many shards each process lacks to its part. Counted in parts of a shard, so that nothing is
 /// rounded.
 class balance {
 public:
-  explicit balance(const shard_picture& of) : members_(of.members), lacks_(of.members.size(), 0) {
-    for (const auto& each : members_)
-      weights_ += static_cast<std::int64_t>(each.weight);
-    const auto count = static_cast<std::int64_t>(of.shards.size());
+  explicit balance(const shard_picture& of)
+    : members_(of.members),
+      shares_(divide(of)),
+      weights_(static_cast<std::int64_t>(shares_.weights)),
+      lacks_(of.members.size(), 0) {
     for (member_index i = 0; i < members_.size(); ++i)
-      lacks_[i] = count * static_cast<std::int64_t>(members_[i].weight);
+      lacks_[i] = static_cast<std::int64_t>(shares_.is_capped[i]
+                                              ? members_[i].quota * shares_.weights
+                                              : shares_.shards * members_[i].weight);
     for (const auto& each : of.shards)
       if (is_settled(of, each))
         lacks_[each.assigned_to] -= weights_;
@@ -39,11 +71,19 @@ public:
     return order_.empty();
   }
 
+  bool ignores_quotas() const noexcept {
+    return shares_.ignores_quotas;
+  }
+
   /// Adds a shard to the process that lacks most. Returns that.
   member_index add(member_index avoids) {
     auto first = order_.begin();
-    if (order_.size() > 1 && std::get<2>(*first) == avoids)
-      ++first;
+    if (std::get<2>(*first) == avoids) {
+      const auto other = std::find_if(std::next(first), order_.end(), [this](const place& x) {
+        return !shares_.is_capped[std::get<2>(x)] || lacks_[std::get<2>(x)] > 0;
+      });
+      first = other != order_.end() ? other : first;
+    }
     const auto to = std::get<2>(*first);
     change(to, -weights_);
     return to;
@@ -84,7 +124,8 @@ private:
   }
 
   const std::vector<member_in_plan>& members_;
-  std::int64_t weights_ = 0;
+  const division shares_;
+  const std::int64_t weights_;
   std::vector<std::int64_t> lacks_; ///< Times `weights_`.
   std::set<place> order_;           ///< Of all that have a weight.
 };
@@ -164,7 +205,7 @@ std::vector<shard_change> plan_shards(const shard_picture& picture, bool rebalan
     if (!shard.held)
       out.push_back({number, to});
   }
-  if (rebalances)
+  if (rebalances && !parts.ignores_quotas())
     take_back(picture, order, parts, out);
   return out;
 }

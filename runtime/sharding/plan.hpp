@@ -15,10 +15,13 @@ namespace quorate::sharding {
 /// The place of a process in `shard_picture::members`.
 using member_index = std::size_t;
 inline constexpr member_index nobody = SIZE_MAX;
+inline constexpr std::uint64_t no_quota = UINT64_MAX;
 
 struct member_in_plan {
   std::uint64_t weight = 1; ///< 0: it gets nothing, and gives back what it has.
   std::uint64_t since = 0;  ///< Larger for whoever joined later.
+  /// The most shards that the process accepts. Ignored if the quotas leave shards without an owner.
+  std::uint64_t quota = no_quota;
 };
 
 struct shard_in_plan {

@@ -2,8 +2,8 @@
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/client/renewals.hpp"
+#include "runtime/client/txn_builder.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/sharding/comparisons.hpp"
 #include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
@@ -27,7 +27,7 @@ process_entry::process_entry(entry_options how, base::random rng)
   // nop
 }
 
-void process_entry::announce(std::string value) {
+void process_entry::announce(std::optional<std::string> value) {
   has_new_value_ = has_new_value_ || value != value_;
   value_ = std::move(value);
 }
@@ -96,23 +96,17 @@ request process_entry::ask(step what, std::variant<kv::change, kv::store_request
 /// Takes the name if no process holds it: the key is absent, or attached to no lease. Rewrites the
 /// entry if this process has created it, whatever another client has made of it since.
 kv::txn process_entry::naming() const {
+  using namespace client_side;
   const auto key = key_of_process(how_.name);
-  std::vector<kv::comparison> cases{hangs_on(key, {}), hangs_on(key, lease_)};
+  const std::vector<kv::txn_step> steps{
+    put(key, value_.value_or(""), lease_),
+    put(key_of_announcement(how_.name), std::string{value_ ? "yes" : announced_no}, lease_),
+    read_keys(kv::only(key))};
+  std::vector<kv::txn_block> cases{{{attached_to(key, {})}, steps, {}},
+                                   {{attached_to(key, lease_)}, steps, {}}};
   if (created_)
-    cases.push_back(created(key, kv::relation::equal, created_));
-  kv::range_query read_back;
-  read_back.keys = kv::only(key);
-  read_back.keys_only = true;
-  kv::txn out;
-  for (auto& condition : cases) {
-    if (!out.blocks.empty())
-      out.blocks.back().otherwise = {kv::block_step{static_cast<std::uint32_t>(out.blocks.size())}};
-    out.blocks.push_back(
-      {{std::move(condition)},
-       {kv::put_step{key, shared_bytes{value_}, lease_, false, false, false}, read_back},
-       {}});
-  }
-  return out;
+    cases.push_back({{created_at(key, created_)}, steps, {}});
+  return first_match(std::move(cases));
 }
 
 // -- answers --------------------------------------------------------------------------------------
@@ -196,7 +190,7 @@ void process_entry::on_look(const answer& what, std::uint64_t now_ms) {
   const auto& records = found->found.records;
   if (!waits_for_name_) { // The check after a renewal: a damaged entry is written again.
     has_new_value_ = has_new_value_ || records.empty() || records.front().lease != lease_
-                     || records.front().value.view() != value_;
+                     || records.front().value.view() != value_.value_or("");
     return;
   }
   waits_for_name_ = !records.empty() && records.front().lease;

@@ -36,8 +36,14 @@ class process_entry {
 public:
   process_entry(entry_options how, base::random rng);
 
-  /// What others see of it.
-  void announce(std::string value);
+  /// Sets the value that `presence` shows to other processes. None: the process isn't listed.
+  void announce(std::optional<std::string> value);
+  /// Whether the store has the last announcement.
+  bool is_published(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) && !has_new_value_ && under_way_ != step::name;
+  }
+  /// Revokes the lease. Unless the process leaves, it then requests a new lease.
+  void lose_lease();
 
   /// What the cluster is asked next; none: nothing now. Its answer comes before the next call.
   std::optional<request> next_request(std::uint64_t now_ms);
@@ -91,7 +97,6 @@ private:
               std::uint64_t until_ms);
   std::uint64_t at_most_ms() const;
   kv::txn naming() const;
-  void lose_lease();
   std::uint64_t end_of(std::uint64_t ttl_ms) const;
   void on_grant(answer what, std::uint64_t now_ms);
   void on_keep_alive(const answer& what, std::uint64_t now_ms);
@@ -109,7 +114,7 @@ private:
   std::uint64_t until_ms_ = 0;
   std::uint64_t renew_ms_ = 0;
   std::vector<lease_id> old_leases_; ///< That may still live, and keep the name.
-  std::string value_;
+  std::optional<std::string> value_;
   bool is_registered_ = false;
   revision created_{}; ///< Of its entry, while it is registered.
   bool has_new_value_ = false;

@@ -7,9 +7,9 @@
 
 #include "quorate/result.hpp"
 #include "messages/store.hpp"
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/tables/error_table.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -19,6 +19,9 @@
 namespace quorate::sharding {
 
 inline constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();
+
+/// Between failed requests to the store.
+inline constexpr base::backoff request_backoff{20, 1'000};
 
 struct request {
   std::variant<kv::change, kv::store_request> content;
@@ -40,7 +43,7 @@ inline result<kv::change_result> change_in(answer&& from) {
 
 /// Whether the same request may succeed a little later. Clients ask again by themselves, so any
 /// other refusal has come to stay.
-inline bool may_pass(errc refusal) noexcept {
+inline bool is_transient(errc refusal) noexcept {
   return refusal == errc::deadline_exceeded || refusal == errc::outcome_unknown
          || refusal == errc::lease_unknown || base::has(refusal, base::ask_again);
 }
@@ -61,9 +64,7 @@ public:
   }
   void failed(std::uint64_t now_ms, error why = {}) {
     failure_ = std::move(why);
-    constexpr std::uint64_t first_ms = 20;
-    constexpr std::uint64_t longest_ms = 1'000;
-    pause_ms_ = std::min(std::max(2 * pause_ms_, first_ms), longest_ms);
+    pause_ms_ = request_backoff.next(pause_ms_);
     pause(now_ms, pause_ms_);
   }
   void pause(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {

@@ -1,6 +1,7 @@
 #include "runtime/sharding/seniority.hpp"
 
 #include "runtime/kv/key_ranges.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <utility>
 #include <variant>
@@ -11,10 +12,11 @@ void seniority::on_joined(revision at) {
   if (at == joined_)
     return;
   joined_ = at;
+  is_standby_ = false;
   state_ = at ? state::unknown : state::outside;
 }
 
-/// The youngest of those that are older.
+/// Reads the nearest older members. Where they are mostly observers, the set gets a spare standby.
 std::optional<request> seniority::next_request(std::uint64_t now_ms) {
   if (state_ != state::unknown || asked_for_ || !pace_.allows(now_ms))
     return std::nullopt;
@@ -23,8 +25,7 @@ std::optional<request> seniority::next_request(std::uint64_t now_ms) {
   out.what.keys = kv::prefixed(members_);
   out.what.by = kv::ordering::created;
   out.what.descending = true;
-  out.what.limit = 1;
-  out.what.keys_only = true;
+  out.what.limit = can_own_shards_ ? 4 * watched_max : 1;
   out.what.created_max = revision{joined_.value - 1};
   return request{kv::store_request{std::move(out)}, never};
 }
@@ -39,22 +40,29 @@ void seniority::answered(answer what, std::uint64_t now_ms) {
     return;
   if (reply->found.records.empty()) {
     state_ = state::first;
+    is_standby_ = false;
     return;
   }
   state_ = state::waits;
-  before_ = reply->found.records.front().key;
-  from_ = revision{reply->store.value + 1};
-  ++watch_;
+  const revision from{reply->store.value + 1};
+  watched_.clear();
+  for (const auto& older : reply->found.records)
+    if (const auto value = read_member_value(older.value.view());
+        value && value->weight > 0 && watched_.size() < watched_max)
+      watched_.push_back({older.key, from, ++watch_});
+  is_standby_ = can_own_shards_ && watched_.size() < watched_max;
+  if (watched_.size() < watched_max)
+    watched_ = {{reply->found.records.front().key, from, ++watch_}};
 }
 
 std::uint64_t seniority::due_ms() const {
   return state_ == state::unknown && !asked_for_ ? pace_.not_before_ms() : never;
 }
 
-kv::watch_begin seniority::watch_request() const {
+kv::watch_begin seniority::predecessor::watch_request() const {
   kv::watch_begin out;
-  out.keys = kv::only(before_);
-  out.from = from_;
+  out.keys = kv::only(key);
+  out.from = from;
   out.puts = false;
   return out;
 }

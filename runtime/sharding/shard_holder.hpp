@@ -10,13 +10,16 @@
 // Thread safety: none; one owner. Complexity: O(log shards) an event.
 #pragma once
 
+#include "quorate/entities/stop_reason.hpp"
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
 #include "runtime/client/range_copy.hpp"
 #include "runtime/sharding/keys.hpp"
+#include "runtime/sharding/member_reports.hpp"
 #include "runtime/sharding/member_writes.hpp"
 #include "runtime/sharding/process_entry.hpp"
 #include "runtime/sharding/request.hpp"
+#include "runtime/sharding/start_breaker.hpp"
 
 #include <cstdint>
 #include <map>
@@ -35,6 +38,11 @@ struct shard_options {
   std::string address; ///< Where it takes calls; empty: it takes none.
   /// A callback that takes longer gets its shard taken from it.
   std::uint64_t patience_ms = 30'000;
+  shard_hash hash = shard_hash::fnv1a;
+
+  shard_layout layout() const noexcept {
+    return {count, hash};
+  }
 };
 
 /// Begins or ends a shard at its user.
@@ -42,7 +50,12 @@ struct shard_call {
   std::uint32_t number = 0;
   revision token{}; ///< Since when this process holds it.
   bool begins = false;
-  bool is_lost = false; ///< It ends because others may have it by now.
+  stop_reason reason = stop_reason::none; ///< Why the shard is released.
+
+  /// Whether another process may own the shard already.
+  bool is_lost() const noexcept {
+    return reason == stop_reason::shard_lost;
+  }
 };
 
 class shard_holder {
@@ -57,6 +70,16 @@ public:
                    std::uint64_t now_ms);
   /// The keys of all that is assigned to it.
   kv::key_range assigned_keys() const;
+  /// The store's history has a gap, as after a restore: compares the owned shards with the store.
+  void verify_ownership() noexcept {
+    needs_verification_ = true;
+  }
+  /// The store disagrees about what this process owns. Only a new lease repairs that.
+  bool has_diverged() const noexcept {
+    return has_diverged_;
+  }
+  /// Reports to the coordinator whether this process can connect to `owner`.
+  void set_reachable(const std::string& owner, bool is_reachable);
 
   // -- requests, as those of `process_entry` ------------------------------------------------------
 
@@ -83,12 +106,27 @@ public:
   }
   /// It has given all back and taken its leave, or lost everything.
   bool is_drained() const;
+  bool is_draining() const noexcept {
+    return drains_;
+  }
+  /// Whether a callback is running, and hasn't timed out.
+  bool awaits_callbacks() const noexcept {
+    return !callbacks_.empty();
+  }
+  /// Whether a shard was released during the drain although its callback had thrown or timed out.
+  bool has_failed_hand_off() const noexcept {
+    return has_failed_hand_off_;
+  }
 
   // -- how it stands ------------------------------------------------------------------------------
 
   /// Since when it takes part, which orders the members; zero: it doesn't yet.
   revision joined() const noexcept {
     return joined_;
+  }
+  /// Whether the process waits for its name, and has checked the set's layout.
+  bool is_successor() const noexcept {
+    return is_heir_;
   }
   /// It can't take part: others have joined with another count.
   const error& refusal() const noexcept {
@@ -125,7 +163,7 @@ private:
     }
   };
 
-  enum class step { none, wait, join, drain, exchange, leave };
+  enum class step { none, wait, join, drain, exchange, leave, report, verify };
   using timers = std::set<std::pair<std::uint64_t, std::uint32_t>>;
 
   bool wants(const shard& x) const;
@@ -133,12 +171,17 @@ private:
   void review_all(std::uint64_t now_ms);
   void call(std::uint32_t number, shard& x, bool begins, std::uint64_t now_ms);
   void look_at_clock(std::uint64_t now_ms);
+  void on_failure(std::uint32_t number, shard& failed, std::uint64_t now_ms);
+  void report_quota();
   bool has_nothing() const;
 
   request ask(step what, kv::txn content);
   member_writes writes() const;
   kv::txn exchange();
 
+  void on_waiting(const kv::change_result& done);
+  void on_verified(const kv::change_result& done);
+  void refuse_layout(std::string_view recorded);
   void on_joined(const kv::change_result& done);
   void on_exchanged(const kv::change_result& done, std::uint64_t now_ms);
   void on_claimed(shard& x, const kv::block_done& done, revision at, std::uint64_t now_ms);
@@ -157,6 +200,12 @@ private:
   bool says_so_ = false;      ///< In the exchange that is under way.
   std::uint64_t says_ms_ = 0; ///< It says so then, if it has given back nothing before.
   bool stays_ = false;
+  bool has_failed_hand_off_ = false;
+  bool needs_verification_ = false;
+  bool has_diverged_ = false;
+  bool last_report_failed_ = false; ///< Then claims and releases go first.
+  start_breaker breaker_;
+  member_reports reports_;
   revision free_since_{};
   request_pace pace_;
   step under_way_ = step::none;

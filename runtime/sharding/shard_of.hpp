@@ -4,19 +4,47 @@
 // Thread safety: a pure function.
 #pragma once
 
+#include "quorate/shard_hash.hpp"
+
 #include <cstdint>
 #include <string_view>
 
 namespace quorate::sharding {
 
-/// FNV-1a of 64 bits, modulo the number of shards. O(bytes).
-constexpr std::uint32_t shard_of(std::string_view key, std::uint32_t count) noexcept {
+/// 64-bit FNV-1a. O(bytes).
+constexpr std::uint64_t fnv1a(std::string_view key) noexcept {
   std::uint64_t hash = 0xcbf29ce484222325;
   for (const char each : key) {
     hash ^= static_cast<unsigned char>(each);
     hash *= 0x100000001b3;
   }
-  return static_cast<std::uint32_t>(hash % count);
+  return hash;
 }
+
+/// The shard of a key under `shard_hash::fnv1a`.
+constexpr std::uint32_t shard_of(std::string_view key, std::uint32_t count) noexcept {
+  return static_cast<std::uint32_t>(fnv1a(key) % count);
+}
+
+/// The upper 32 bits of FNV-1a after MurmurHash3's finalizer. Under `shard_hash::mixed`, each shard
+/// is one range of positions.
+constexpr std::uint32_t position_of(std::string_view key) noexcept {
+  auto hash = fnv1a(key);
+  hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccd;
+  hash = (hash ^ (hash >> 33)) * 0xc4ceb9fe1a85ec53;
+  return static_cast<std::uint32_t>(hash >> 32);
+}
+
+/// The settings on which all processes of a set must agree.
+struct shard_layout {
+  std::uint32_t count = 64;
+  shard_hash hash = shard_hash::fnv1a;
+
+  constexpr std::uint32_t shard_of(std::string_view key) const noexcept {
+    if (hash == shard_hash::fnv1a)
+      return sharding::shard_of(key, count);
+    return static_cast<std::uint32_t>(std::uint64_t{position_of(key)} * count >> 32);
+  }
+};
 
 } // namespace quorate::sharding

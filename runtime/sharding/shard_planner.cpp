@@ -2,8 +2,8 @@
 
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
+#include "runtime/client/txn_builder.hpp"
 #include "runtime/kv/key_ranges.hpp"
-#include "runtime/sharding/comparisons.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -21,8 +21,7 @@ constexpr std::uint64_t gathers_ms_max = 2'000;
 constexpr std::uint64_t inheritance_ms = 1'000;
 
 /// A process that has died gets nothing for so long; twice as long after each further death.
-constexpr std::uint64_t first_rest_ms = 2'000;
-constexpr std::uint64_t longest_rest_ms = 300'000;
+constexpr base::backoff crash_backoff{2'000, 300'000};
 /// A death is forgotten when nothing has happened for so long.
 constexpr std::uint64_t forgets_ms = 600'000;
 
@@ -31,20 +30,17 @@ constexpr std::uint64_t forgets_ms = 600'000;
 constexpr std::uint64_t takes_ms = 3'000;
 constexpr std::uint64_t avoids_ms = 60'000;
 
-std::uint64_t rest_after(std::uint64_t deaths) {
-  auto out = first_rest_ms;
-  for (; deaths > 1 && out < longest_rest_ms; --deaths)
-    out *= 2;
-  return std::min(out, longest_rest_ms);
-}
+/// How long a standby waits for the coordinator to assign a shard that has no owner.
+constexpr std::uint64_t takeover_delay_ms = 2'000;
 
 } // namespace
 
 shard_planner::shard_planner(const std::string& name, std::uint32_t count, std::string self,
-                             revision joined)
+                             revision joined, bool is_standby)
   : keys_(name),
     self_(std::move(self)),
     joined_(joined),
+    is_standby_(is_standby),
     shards_(count) {
   // nop
 }
@@ -99,6 +95,20 @@ void shard_planner::apply(const shard_key& key, const std::optional<kv::record>&
     return;
   case shard_key_kind::step:
     step_ = number();
+    if (step_ != own_step_)
+      takeover_ms_ = never;
+    return;
+  case shard_key_kind::quota:
+    known(key.process, now_ms).quota = now ? number() : no_quota;
+    return;
+  case shard_key_kind::evicted:
+    known(key.process, now_ms).is_evicted = now.has_value();
+    return;
+  case shard_key_kind::unreachable:
+    if (now)
+      unreachable_[key.reporter].insert(key.process);
+    else if (unreachable_[key.reporter].erase(key.process); unreachable_[key.reporter].empty())
+      unreachable_.erase(key.reporter);
     return;
   case shard_key_kind::held:
     if (key.number < shards_.size())
@@ -173,27 +183,54 @@ std::optional<request> shard_planner::next_request(std::uint64_t now_ms) {
   const auto members = add_members(picture, now_ms);
   for (auto& each : shards_)
     picture.shards.push_back(in_plan(each, members, now_ms));
-  kv::txn out;
-  out.blocks.resize(1);
-  auto& block = out.blocks.front();
-  const auto step = keys_.step();
-  block.when = {created(keys_.member(self_), kv::relation::equal, joined_)};
-  if (step_ == 0)
-    block.when.push_back(created(step, kv::relation::equal, {}));
-  else
-    block.when.push_back({kv::only(step), kv::compared::value, kv::relation::equal, 0,
-                          shared_bytes{std::to_string(step_)}});
-  if (mutated(mutant::plan_of_outdated_copy))
-    block.when.pop_back();
-  block.then = {
-    kv::put_step{step, shared_bytes{std::to_string(step_ + 1)}, {}, false, false, false}};
-  note_deaths(block, now_ms);
-  for (const auto& each : plan_shards(picture, may_rebalance(now_ms)))
-    change(block, each);
-  if (block.then.size() == 1)
+  forget_departed();
+  const auto changes = is_standby_ ? standby_changes(std::move(picture), now_ms)
+                                   : coordinator_changes(picture, now_ms);
+  if (is_standby_ && changes.empty())
     return std::nullopt;
+  using namespace client_side;
+  txn_builder write;
+  write.require(created_at(keys_.member(self_), joined_));
+  if (!mutated(mutant::plan_of_outdated_copy))
+    write.require(step_ == 0 ? key_absent(keys_.step())
+                             : value_equals(keys_.step(), std::to_string(step_)));
+  note_deaths(write, now_ms);
+  for (const auto& each : changes)
+    change(write, each);
+  if (write.empty())
+    return std::nullopt;
+  own_step_ = step_ + 1;
+  write.add(put(keys_.step(), std::to_string(own_step_)));
   asks_ = true;
-  return request{kv::change{std::move(out)}, never};
+  return request{kv::change{std::move(write).take()}, never};
+}
+
+/// A draining process releases its shards by itself. An evicted or unreachable process has to be
+/// told.
+std::vector<shard_change> shard_planner::coordinator_changes(const shard_picture& picture,
+                                                             std::uint64_t now_ms) {
+  auto out = plan_shards(picture, may_rebalance(now_ms));
+  for (std::uint32_t number = 0; number < shards_.size(); ++number) {
+    const auto owner = picture.shards[number].assigned_to;
+    if (owner != nobody && shards_[number].held && picture.members[owner].weight == 0
+        && processes_.at(names_[owner]).weight > 0)
+      out.push_back({number, nobody});
+  }
+  return out;
+}
+
+std::vector<shard_change> shard_planner::standby_changes(shard_picture picture,
+                                                         std::uint64_t now_ms) {
+  auto& members = picture.members;
+  const auto coordinator = std::min_element(
+    members.begin(), members.end(), [](const auto& a, const auto& b) { return a.since < b.since; });
+  if (coordinator != members.end())
+    coordinator->weight = 0; // An unresponsive coordinator wouldn't take shards either.
+  auto out = plan_shards(picture, false);
+  takeover_ms_ = out.empty() ? never : std::min(takeover_ms_, now_ms + takeover_delay_ms);
+  if (!is_due(takeover_ms_, now_ms))
+    out.clear();
+  return out;
 }
 
 void shard_planner::answered(answer what, std::uint64_t now_ms) {
@@ -219,7 +256,8 @@ bool shard_planner::may_rebalance(std::uint64_t now_ms) {
 
 /// Whoever has shards has rested, even if this planner hasn't seen it.
 bool shard_planner::rests(const process& x, std::uint64_t now_ms) {
-  return x.deaths > 0 && x.shards == 0 && !is_due(x.changed_ms + rest_after(x.deaths), now_ms);
+  return x.deaths > 0 && x.shards == 0
+         && !is_due(x.changed_ms + crash_backoff.after(x.deaths), now_ms);
 }
 
 /// Once. A process that dies again and again would keep its shards from others each time.
@@ -227,22 +265,35 @@ bool shard_planner::is_inherited(const process& x, std::uint64_t now_ms) {
   return !x.joined && x.has_heir && x.deaths == 0 && !is_due(x.changed_ms + inheritance_ms, now_ms);
 }
 
-/// Those that have to rest count only if there is nobody else.
+std::set<std::string> shard_planner::unreachable_members() const {
+  if (unreachable_.empty())
+    return {};
+  std::set<std::string> owners;
+  for (const auto& [name, each] : processes_)
+    if (each.joined && each.weight > 0 && !each.is_evicted)
+      owners.insert(name);
+  return unreachable_owners(unreachable_, owners);
+}
+
+/// A process that is unreachable, or in its crash backoff, gets shards only if no other process
+/// can.
 std::map<std::string, member_index> shard_planner::add_members(shard_picture& to,
                                                                std::uint64_t now_ms) {
   std::map<std::string, member_index> out;
   std::vector<std::uint64_t> resting;
   names_.clear();
+  const auto unreachable = unreachable_members();
   bool has_some = false;
   for (const auto& [name, x] : processes_) {
     if (!x.joined)
       continue;
-    const bool is_resting = rests(x, now_ms);
-    has_some = has_some || (!is_resting && x.weight > 0);
-    resting.push_back(is_resting ? x.weight : 0);
+    const bool is_resting = rests(x, now_ms) || unreachable.count(name) != 0;
+    const auto weight = x.is_evicted ? 0 : x.weight;
+    has_some = has_some || (!is_resting && weight > 0);
+    resting.push_back(is_resting ? weight : 0);
     out.emplace(name, names_.size());
     names_.push_back(name);
-    to.members.push_back({is_resting ? 0 : x.weight, x.joined.value});
+    to.members.push_back({is_resting ? 0 : weight, x.joined.value, x.quota});
   }
   for (std::size_t i = 0; !has_some && i < resting.size(); ++i)
     to.members[i].weight = resting[i];
@@ -272,48 +323,42 @@ shard_in_plan shard_planner::in_plan(shard& x, const std::map<std::string, membe
   return out;
 }
 
-/// One transaction may have so many steps; what is left follows in the next one.
-constexpr std::size_t steps_max = limits::txn_steps_max - 8;
-
-void shard_planner::note_deaths(kv::txn_block& in, std::uint64_t now_ms) {
+void shard_planner::forget_departed() {
   for (auto next = processes_.begin(); next != processes_.end();) {
-    auto& [name, x] = *next;
-    const bool is_known = x.joined || x.shards > 0 || x.has_heir;
-    if (!is_known && x.deaths == 0) {
-      next = processes_.erase(next);
-      continue;
-    }
-    const auto key = keys_.deaths(name);
-    if (in.then.size() >= steps_max / 2)
-      due_ms_ = now_ms;
-    else if (x.has_died && !is_inherited(x, now_ms))
-      in.then.emplace_back(
-        kv::put_step{key, shared_bytes{std::to_string(x.deaths + 1)}, {}, false, false, false});
-    else if (x.deaths > 0 && is_due(x.changed_ms + forgets_ms, now_ms))
-      in.then.emplace_back(kv::erase_step{kv::only(key), false});
-    ++next;
+    const auto& each = next->second;
+    const bool has_keys = each.joined || each.shards > 0 || each.has_heir || each.deaths > 0
+                          || each.is_evicted || each.quota != no_quota;
+    next = has_keys ? std::next(next) : processes_.erase(next);
   }
 }
 
-void shard_planner::change(kv::txn_block& in, const shard_change& what) {
-  if (in.then.size() >= steps_max)
-    return;
-  auto& x = shards_[what.number];
-  const auto no_assignment = [&](const std::string& of) {
-    return kv::erase_step{kv::only(keys_.assigned(of, what.number)), false};
-  };
-  if (what.to == nobody) {
-    x.taken_back = true;
-    in.then.emplace_back(no_assignment(x.owner));
-    return;
+/// Leaves half of the transaction to assignments. The remaining changes go into the next
+/// transaction.
+void shard_planner::note_deaths(client_side::txn_builder& write, std::uint64_t now_ms) {
+  for (const auto& [name, each] : processes_) {
+    if (!write.has_room_for(limits::txn_steps_max / 2))
+      due_ms_ = now_ms;
+    else if (each.has_died && !is_inherited(each, now_ms))
+      write.add(client_side::put(keys_.deaths(name), std::to_string(each.deaths + 1)));
+    else if (each.deaths > 0 && is_due(each.changed_ms + forgets_ms, now_ms))
+      write.add(client_side::erase(keys_.deaths(name)));
   }
-  const auto& to = names_[what.to];
-  in.when.push_back(created(keys_.held(what.number), kv::relation::equal, {}));
-  in.then.emplace_back(kv::put_step{keys_.assigned(to, what.number), {}, {}, false, false, false});
-  for (const auto& former : {x.owner, x.other})
+}
+
+void shard_planner::change(client_side::txn_builder& write, const shard_change& move) {
+  constexpr std::size_t steps_max = 4; // Including the write of the step number.
+  if (!write.has_room_for(steps_max))
+    return;
+  auto& moved = shards_[move.number];
+  moved.taken_back = true;
+  if (move.to == nobody)
+    return write.add(client_side::erase(keys_.assigned(moved.owner, move.number)));
+  const auto& to = names_[move.to];
+  write.require(client_side::key_absent(keys_.held(move.number)));
+  write.add(client_side::put(keys_.assigned(to, move.number), {}));
+  for (const auto& former : {moved.owner, moved.other})
     if (!former.empty() && former != to)
-      in.then.emplace_back(no_assignment(former));
-  x.taken_back = true;
+      write.add(client_side::erase(keys_.assigned(former, move.number)));
 }
 
 } // namespace quorate::sharding

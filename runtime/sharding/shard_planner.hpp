@@ -1,6 +1,7 @@
-// Gives the shards of one name to its members. Only the first member plans; its changes count only
-// while it is the first, and follow each other without a gap, so two that both take themselves for
-// the first can't mix their plans.
+// Assigns the shards of one set to its members. The oldest member is the coordinator. A standby
+// assigns only shards without an owner, and only if the coordinator doesn't, so that a dead
+// coordinator blocks no hand-off until its lease expires. Each change compares and increments a
+// step number, so two planners can't mix their plans.
 //
 // What it remembers for itself alone (how long somebody has been there, who hasn't taken a shard)
 // is lost with it. The next one then waits a little longer, or tries once more.
@@ -10,13 +11,16 @@
 #pragma once
 
 #include "runtime/client/range_copy.hpp"
+#include "runtime/client/txn_builder.hpp"
 #include "runtime/sharding/keys.hpp"
 #include "runtime/sharding/plan.hpp"
+#include "runtime/sharding/reachability.hpp"
 #include "runtime/sharding/request.hpp"
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,7 +29,12 @@ namespace quorate::sharding {
 class shard_planner {
 public:
   /// `self`: the process that plans, and since when it is a member.
-  shard_planner(const std::string& name, std::uint32_t count, std::string self, revision joined);
+  shard_planner(const std::string& name, std::uint32_t count, std::string self, revision joined,
+                bool is_standby = false);
+
+  bool is_standby() const noexcept {
+    return is_standby_;
+  }
 
   /// All keys of these shards, which it has to know.
   kv::key_range keys() const;
@@ -52,6 +61,8 @@ private:
     bool has_died = false;        ///< Once more, which isn't written down yet.
     bool has_heir = false;        ///< Its next life waits for the name.
     std::size_t shards = 0;       ///< That are assigned to it.
+    std::uint64_t quota = no_quota;
+    bool is_evicted = false;
   };
 
   struct shard {
@@ -78,8 +89,12 @@ private:
   std::map<std::string, member_index> add_members(shard_picture& to, std::uint64_t now_ms);
   shard_in_plan in_plan(shard& x, const std::map<std::string, member_index>& members,
                         std::uint64_t now_ms);
-  void note_deaths(kv::txn_block& in, std::uint64_t now_ms);
-  void change(kv::txn_block& in, const shard_change& what);
+  std::set<std::string> unreachable_members() const;
+  std::vector<shard_change> coordinator_changes(const shard_picture& picture, std::uint64_t now_ms);
+  std::vector<shard_change> standby_changes(shard_picture picture, std::uint64_t now_ms);
+  void forget_departed();
+  void note_deaths(client_side::txn_builder& write, std::uint64_t now_ms);
+  void change(client_side::txn_builder& write, const shard_change& move);
 
   /// Whether that time has come; else it is when to look again.
   bool is_due(std::uint64_t at_ms, std::uint64_t now_ms) noexcept {
@@ -91,6 +106,10 @@ private:
   shard_keys keys_;
   std::string self_;
   revision joined_;
+  bool is_standby_;
+  std::uint64_t takeover_ms_ = never; ///< When a standby stops waiting for the coordinator.
+  std::uint64_t own_step_ = 0;        ///< The step number of this planner's last request.
+  unreachable_reports unreachable_;
   std::map<std::string, process> processes_;
   std::vector<shard> shards_;
   std::vector<std::string> names_; ///< Of the members in the present picture.

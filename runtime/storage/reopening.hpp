@@ -2,6 +2,7 @@
 #pragma once
 
 #include "quorate/errc.hpp"
+#include "runtime/base/backoff.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -24,7 +25,7 @@ public:
   std::uint64_t next_pause_ms() noexcept {
     constexpr std::uint64_t longest_ms = 5'000;
     const auto out = pause_ms_;
-    pause_ms_ = std::min(2 * pause_ms_, longest_ms);
+    pause_ms_ = base::backoff{0, longest_ms}.next(pause_ms_);
     return out;
   }
 

@@ -35,6 +35,38 @@ TEST(shards_verb, shows_who_has_which_part) {
   EXPECT_EQ(object["sets"][0]["shards"][7]["holder"], process);
 }
 
+TEST(shard_verbs, locate_a_key_and_evict_its_owner) {
+  command_cluster quorate{1};
+  EXPECT_EQ(quorate.run({"shard", "locate", "feeds", "ann"}).code, exit_refused);
+  shards_options options;
+  options.count = 8;
+  options.hash = shard_hash::mixed;
+  const auto wait_for_shards = [](const shards& owner, std::size_t count) {
+    while (owner.mine().size() != count)
+      std::this_thread::sleep_for(1ms);
+  };
+  const auto first = shards::join(quorate.nodes().client(), "feeds", {}, options);
+  ASSERT_TRUE(first);
+  wait_for_shards(*first, 8);
+  const auto process = first->holder(0)->process;
+  const auto located = quorate.run({"shard", "locate", "feeds", "ann", "--json"}).object();
+  EXPECT_EQ(located["shard"], first->of("ann"));
+  EXPECT_EQ(located["holder"], process);
+  EXPECT_THAT(quorate.run({"shard", "evict", "feeds", "typo"}).err, HasSubstr("no member"));
+  EXPECT_THAT(quorate.run({"shard", "evict", "feeds", process}).err, HasSubstr("No other process"));
+
+  const auto second = shards::join(quorate.nodes().client(), "feeds", {}, options);
+  ASSERT_TRUE(second);
+  EXPECT_EQ(quorate.run({"shard", "evict", "feeds", process, "--json"}).object()["evicted"], true);
+  wait_for_shards(*second, 8);
+  EXPECT_THAT(quorate.run({"shards", "feeds"}).out, HasSubstr(process + " is evicted."));
+  EXPECT_EQ(quorate.run({"shard", "readmit", "feeds", process}).out, "readmitted.\n");
+  wait_for_shards(*first, 4);
+  EXPECT_EQ(quorate.run({"shard", "readmit", "feeds", process}).code, exit_refused);
+  EXPECT_EQ(quorate.run({"shard", "evict", "feeds", process, "--force"}).code, exit_ok);
+  wait_for_shards(*second, 8);
+}
+
 } // namespace
 
 } // namespace quorate::app

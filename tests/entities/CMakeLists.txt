@@ -1,5 +1,5 @@
 quorate_test(NAME entity_fields_tests SOURCES fields_test.cpp)
-quorate_test(NAME entities_tests SOURCES encoding_test.cpp entities_test.cpp ACTORS)
+quorate_test(NAME entities_tests SOURCES encoding_test.cpp entities_test.cpp lifecycle_test.cpp process_test.cpp ACTORS)
 
 add_test(NAME entity_fields.are_no_actors
          COMMAND "${CMAKE_CXX_COMPILER}" -std=c++17 -fsyntax-only "-I${PROJECT_SOURCE_DIR}/include"
@@ -12,6 +12,12 @@ if(TARGET quorate_cart AND QUORATE_BUILD_ROCKSDB)
            COMMAND bash "${PROJECT_SOURCE_DIR}/examples/cart/run.sh" $<TARGET_FILE:quorate_cart>)
   set_tests_properties(example.carts_keep_what_they_confirm_when_processes_restart
                        PROPERTIES TIMEOUT 180 RUN_SERIAL TRUE)
+endif()
+
+if(TARGET quorate_event_loop)
+  add_test(NAME example.event_loop_continues_by_asio_and_by_a_coroutine COMMAND quorate_event_loop)
+  set_tests_properties(example.event_loop_continues_by_asio_and_by_a_coroutine
+                       PROPERTIES TIMEOUT 60 PASS_REGULAR_EXPRESSION "^Asio: revision 2\ncoroutine: revision 3\n$")
 endif()
 
 if(TARGET entity_crowd)

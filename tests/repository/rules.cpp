@@ -118,9 +118,9 @@ bool may_include_caf(const std::string& path) {
   // An example may show a service that has an actor system of its own.
   return module == "actors" || module == "network" || module == "api" || module == "tests"
          || module == "examples" || path == "include/quorate/caf.hpp"
-         || path == "include/quorate/entities.hpp"
+         || path == "include/quorate/entities.hpp" || path == "include/quorate/in_actor.hpp"
          || path == "include/quorate/entities/messages.hpp"
-         || starts_with(path, "bench/entity_crowd/");
+         || starts_with(path, "bench/entity_crowd/") || starts_with(path, "bench/calls/");
 }
 
 const names host_file_headers{"fcntl.h", "sys/stat.h", "sys/statvfs.h", "unistd.h"};
@@ -155,6 +155,8 @@ bool may_include_library(const std::string& path, std::string_view header) {
   // Header only, for those who link Boost themselves.
   if (path == "include/quorate/node_options_description.hpp")
     return header == "boost/program_options.hpp";
+  if (path == "include/quorate/asio.hpp")
+    return starts_with(header, "boost/asio/");
   return module != "include" && module != "messages";
 }
 

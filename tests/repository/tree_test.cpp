@@ -81,7 +81,8 @@ TEST(tree, has_a_runtime_without_clocks_and_randomness) {
 
 TEST(tree, knows_the_version_of_caf_in_one_folder) {
   const std::set<std::string> others{"include/quorate/entities/messages.hpp",
-                                     "tests/actors/by_hand.hpp", "tests/repository/tree_test.cpp"};
+                                     "include/quorate/in_actor.hpp", "tests/actors/by_hand.hpp",
+                                     "tests/repository/tree_test.cpp"};
   for (const auto& file : tree())
     if (is_cxx(file) && file.path.rfind("actors/framework/", 0) != 0
         && others.count(file.path) == 0) {

@@ -146,6 +146,8 @@ TEST_F(two_confined_users, change_only_their_own_presence_entries) {
   EXPECT_EQ(shop.revoke(lease_of_billing).error().code, errc::not_authorised);
   for (const char* name : {"b1", "n1", "billing"}) // A process, a node, and another user.
     EXPECT_EQ(shop.run(put_entry(name, lease)).error().code, errc::not_authorised) << name;
+  for (const char* key : {"b1/announced", "n1/announced", "s2/other"})
+    EXPECT_EQ(shop.run(put_entry(key, lease)).error().code, errc::not_authorised) << key;
   EXPECT_EQ(shop.run(put_entry("s2", {})).error().code, errc::not_authorised) << "without a lease";
   EXPECT_EQ(shop.run(put_entry("s2", lease_of_billing)).error().code, errc::not_authorised);
   EXPECT_TRUE(shop.run(put_entry("s2", lease)));

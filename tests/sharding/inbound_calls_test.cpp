@@ -22,15 +22,15 @@ protected:
 
   a_holder_of_shards() {
     calls_.set_valid_until(lease_end_ms);
-    calls_.prepare(7, revision{70});
-    calls_.begin(7, revision{70});
+    calls_.prepare(0, revision{70});
+    calls_.begin(0, revision{70});
   }
 
-  /// A call for shard 7 that may take a second.
+  /// A call for the only shard that may take a second.
   static request call_for(std::string key, std::uint64_t round = 1) {
     request out;
     out.shards = "carts";
-    out.number = 7;
+    out.number = 0;
     out.token = revision{70};
     out.round = round;
     out.at_most_ms = 1'000;
@@ -42,13 +42,16 @@ protected:
   }
 
   /// Takes all effects; `begun()`, `answers()` and `refusals()` say what they were.
-  void look() {
+  void look(std::uint64_t now_ms = 0) {
+    started_.clear();
+    while (auto next = calls_.next_call(now_ms))
+      started_.push_back(std::move(*next));
     last_ = calls_.take_effects();
   }
   std::vector<std::string> begun() const {
     std::vector<std::string> out;
-    for (const auto& each : last_.begun_calls)
-      out.push_back(each.what.key);
+    for (const auto& each : started_)
+      out.push_back(each.content.key);
     return out;
   }
   using ids = std::vector<std::uint64_t>;
@@ -66,10 +69,17 @@ protected:
     return why != nullptr ? why->code : errc::none;
   }
   run_id only_run() const {
-    return last_.begun_calls.size() == 1 ? last_.begun_calls.front().id : run_id{};
+    return started_.size() == 1 ? started_.front().id : run_id{};
   }
 
-  inbound_calls calls_{"carts"};
+  bool is_drained() const {
+    return !last_.drained.empty();
+  }
+
+  static constexpr std::uint64_t patience_ms = 50;
+  static constexpr std::size_t mailbox_max = 4;
+  inbound_calls calls_{{"carts", {1}, patience_ms, mailbox_max}};
+  std::vector<started_call> started_;
   inbound_calls::effects last_;
 };
 
@@ -92,7 +102,7 @@ TEST_F(a_holder_of_shards, begins_calls_for_one_key_one_after_the_other) {
   look();
   EXPECT_EQ(answer(), errc::none);
   ASSERT_TRUE(only_run());
-  EXPECT_EQ(last_.begun_calls.front().by, bob);
+  EXPECT_EQ(started_.front().caller, bob);
 }
 
 TEST_F(a_holder_of_shards, begins_the_next_call_early_if_the_one_before_lets_it) {
@@ -101,8 +111,8 @@ TEST_F(a_holder_of_shards, begins_the_next_call_early_if_the_one_before_lets_it)
   receive(ann, 3, call_for("a"));
   look();
   const auto first = only_run();
-  calls_.let_next_begin(first, 1);
-  calls_.let_next_begin(first, 1); // That lets one begin, not two.
+  calls_.let_next_begin(first);
+  calls_.let_next_begin(first); // That lets one begin, not two.
   look();
   const auto second = only_run();
   ASSERT_TRUE(second);
@@ -130,7 +140,7 @@ TEST_F(a_holder_of_shards, refuses_calls_for_what_it_does_not_hold) {
 /// Its user needs so long for the beginning that the shard is given up, or the lease ends.
 TEST_F(a_holder_of_shards, takes_no_calls_for_what_it_lost_before_it_began) {
   calls_.prepare(8, revision{80});
-  calls_.end(8, true, 5);
+  calls_.lose(8);
   calls_.begin(8, revision{80});
   calls_.prepare(9, revision{90});
   calls_.set_valid_until(0);
@@ -165,21 +175,21 @@ TEST_F(a_holder_of_shards, lets_running_calls_end_before_a_shard_moves) {
   receive(ann, 2, call_for("a"));
   look();
   const auto running = only_run();
-  calls_.end(7, false, 5);
+  calls_.drain(0, stop_reason::rebalance, 5);
   look();
   EXPECT_EQ(refusals(), ids{2}) << "it finds the next holder";
-  EXPECT_FALSE(calls_.is_quiet(7));
+  EXPECT_FALSE(is_drained());
   calls_.handled(running, {shared_bytes{"done"}}, 6);
   look();
   EXPECT_EQ(answer(), errc::none);
-  EXPECT_TRUE(calls_.is_quiet(7));
+  EXPECT_TRUE(is_drained());
 }
 
 TEST_F(a_holder_of_shards, tells_callers_at_once_that_a_shard_is_lost) {
   receive(ann, 1, call_for("a"));
   look();
   const auto running = only_run();
-  calls_.end(7, true, 5);
+  calls_.drain(0, stop_reason::shard_lost, 5);
   look();
   EXPECT_EQ(answer(), errc::outcome_unknown);
   calls_.handled(running, {shared_bytes{"done"}}, 6);
@@ -200,8 +210,8 @@ TEST_F(a_holder_of_shards, does_not_answer_by_its_next_lease_what_began_by_the_l
   receive(ann, 1, call_for("a"));
   look();
   const auto running = only_run();
-  calls_.end(7, false, 5);   // The shard moves, and waits for the call,
-  calls_.set_valid_until(0); // which the lease doesn't.
+  calls_.drain(0, stop_reason::rebalance, 5); // The shard moves, and waits for the call,
+  calls_.set_valid_until(0);                  // which the lease doesn't.
   calls_.set_valid_until(2 * lease_end_ms);
   look();
   EXPECT_EQ(answer(), errc::outcome_unknown);
@@ -221,11 +231,11 @@ TEST_F(a_holder_of_shards, drops_what_a_lost_caller_waited_for) {
   look();
   EXPECT_TRUE(last_.answers.empty());
   ASSERT_TRUE(only_run());
-  EXPECT_EQ(last_.begun_calls.front().by, ann);
+  EXPECT_EQ(started_.front().caller, ann);
   calls_.handled(only_run(), {}, 2);
   look();
   EXPECT_TRUE(begun().empty());
-  EXPECT_EQ(calls_.running(), 0U);
+  EXPECT_EQ(calls_.in_flight(), 0U);
 }
 
 TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
@@ -236,7 +246,7 @@ TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
   receive(ann, 3, patient);
   look();
   calls_.handled(only_run(), {}, 1'000);
-  look();
+  look(1'000);
   ASSERT_EQ(last_.answers.size(), 2U);
   EXPECT_EQ(std::get<error>(last_.answers.back().what.content.content).code,
             errc::deadline_exceeded);
@@ -251,14 +261,60 @@ TEST_F(a_holder_of_shards, refuses_more_than_may_wait) {
   receive(ann, 2, big);
   receive(ann, 3, big);
   look();
-  EXPECT_EQ(refusals(), ids{3});
-  EXPECT_EQ(last_.refusals.front().what.why.code, errc::overloaded);
+  EXPECT_EQ(answer(), errc::overloaded);
+  EXPECT_TRUE(refusals().empty()) << "a refusal would delay the caller's other keys";
 }
 
 TEST_F(a_holder_of_shards, knows_the_shards_whose_calls_hang) {
   receive(ann, 1, call_for("a"), 100);
-  EXPECT_TRUE(calls_.hanging(50, 149).empty());
-  EXPECT_EQ(calls_.hanging(50, 150), texts{"a"});
+  look(100);
+  EXPECT_TRUE(calls_.hanging(149).empty());
+  EXPECT_EQ(calls_.hanging(150), texts{"a"});
+}
+
+TEST_F(a_holder_of_shards, bounds_each_mailbox_and_still_serves_other_keys) {
+  for (std::uint64_t id = 1; id <= mailbox_max + 1; ++id)
+    receive(ann, id, call_for("hot"));
+  receive(ann, 9, call_for("cold"));
+  look();
+  EXPECT_EQ(answer(), errc::overloaded);
+  EXPECT_EQ(begun(), (texts{"hot", "cold"}));
+  calls_.tick(calls_.due_ms());
+  EXPECT_EQ(calls_.counts().queued, 0U) << "calls also expire behind a stuck handler";
+  EXPECT_EQ(calls_.counts().expired_total, mailbox_max - 1);
+}
+
+TEST_F(a_holder_of_shards, rejects_a_call_with_another_count_or_in_the_wrong_shard) {
+  auto other_count = call_for("a");
+  other_count.count = 12;
+  receive(ann, 1, other_count);
+  look();
+  EXPECT_EQ(answer(), errc::invalid_argument);
+  calls_.prepare(1, revision{70});
+  calls_.begin(1, revision{70});
+  auto without_count = call_for("a");
+  without_count.number = 1;
+  receive(ann, 2, without_count);
+  look();
+  EXPECT_EQ(answer(), errc::invalid_argument);
+  EXPECT_TRUE(begun().empty());
+}
+
+TEST_F(a_holder_of_shards, abandons_unanswered_calls_but_waits_for_executing_handlers) {
+  receive(ann, 1, call_for("long poll"));
+  receive(ann, 2, call_for("blocking"));
+  look();
+  const auto blocking = started_.at(1).id;
+  calls_.handler_returned(started_.at(0).id);
+  calls_.drain(0, stop_reason::rebalance, 0);
+  EXPECT_EQ(calls_.due_ms(), patience_ms / 2);
+  calls_.tick(patience_ms / 2);
+  look();
+  EXPECT_EQ(answer(), errc::outcome_unknown);
+  EXPECT_FALSE(is_drained());
+  calls_.handler_returned(blocking);
+  look();
+  EXPECT_TRUE(is_drained());
 }
 
 } // namespace

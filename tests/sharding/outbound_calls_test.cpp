@@ -222,11 +222,42 @@ TEST_F(a_caller, has_so_many_bytes_under_way_and_no_more) {
   const shared_bytes half{std::string(limits::calls_under_way_bytes_max / 2, 'x')};
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
-  const auto refused = calls_.start({7, "key", {}, 1'000, {}}, 0);
+  const auto refused = calls_.start({7, "key", half, 1'000, {}}, 0);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::overloaded);
   calls_.tick(1'000);
-  EXPECT_TRUE(calls_.start({7, "key", {}, 2'000, {}}, 1'000));
+  EXPECT_TRUE(calls_.start({7, "key", half, 2'000, {}}, 1'000));
+}
+
+TEST_F(a_caller, keeps_a_reserve_for_other_keys_when_a_hot_key_reaches_the_limit) {
+  while (calls_.start({7, "hot", {}, 1'000, {}}, 0))
+    ASSERT_LE(calls_.under_way(), limits::calls_under_way_max + 64);
+  EXPECT_GE(calls_.under_way(), limits::calls_under_way_max);
+  EXPECT_TRUE(calls_.start({7, "cold", {}, 1'000, {}}, 0));
+}
+
+TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
+  calls_.on_holder(7, n2_, 0);
+  start();
+  std::uint64_t now_ms = 0;
+  const auto fail_and_retry = [&] {
+    if (!last_.connect.empty())
+      calls_.on_closed(n2_.address, gone_, now_ms);
+    calls_.tick(now_ms = calls_.due_ms());
+    look();
+  };
+  while (last_.reachable.empty() && now_ms < 20'000)
+    fail_and_retry();
+  ASSERT_EQ(last_.reachable.size(), 1U);
+  EXPECT_FALSE(last_.reachable.front().is_reachable);
+  EXPECT_GT(now_ms, outbound_options{}.lease_ms) << "a crashed process leaves by itself";
+  calls_.on_holder(7, n3_, now_ms);
+  fail_and_retry();
+  EXPECT_EQ(last_.connect.size(), 1U);
+  calls_.on_open(n2_.address, now_ms);
+  look();
+  ASSERT_EQ(last_.reachable.size(), 1U);
+  EXPECT_TRUE(last_.reachable.front().is_reachable);
 }
 
 } // namespace

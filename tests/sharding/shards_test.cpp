@@ -198,11 +198,11 @@ TEST(a_plan, is_not_made_anew_for_shards_that_are_taken) {
 TEST(a_process, says_why_the_cluster_refuses_it) {
   process_entry late{{"p1"}, base::random{1}};
   late.answered(refused_at(late, errc::deadline_exceeded), 0);
-  EXPECT_TRUE(may_pass(late.failure().code));
+  EXPECT_TRUE(is_transient(late.failure().code));
   process_entry refused{{"p1"}, base::random{1}};
   refused.answered(refused_at(refused, errc::feature_level_too_low), 0);
   EXPECT_EQ(refused.failure().code, errc::feature_level_too_low);
-  EXPECT_FALSE(may_pass(refused.failure().code));
+  EXPECT_FALSE(is_transient(refused.failure().code));
   refused.leave();
   EXPECT_TRUE(refused.has_left()) << "there is no lease that it could end";
 }

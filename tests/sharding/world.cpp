@@ -55,6 +55,12 @@ void process::cut_off(std::uint64_t for_ms) {
   cut_until_ms_ = world_.now_ms() + for_ms;
 }
 
+void process::lose_history() {
+  for (const auto id : std::exchange(watches_, {}))
+    work_.on_news(id, make_error(errc::compacted), world_.now_ms());
+  act();
+}
+
 void process::wake() {
   if (world_.now_ms() < wakes_ms_)
     return;
@@ -70,6 +76,8 @@ void process::act() {
     });
   for (const auto id : todo.ended)
     world_.watches_.end(watcher_, id);
+  for (const auto& each : todo.begun)
+    watches_.insert(each.id);
   for (const auto& each : todo.begun)
     world_.later(*this, 500, [each](process& x) {
       x.world_.watches_.begin(x.watcher_, each, x.world_.store_);
@@ -115,7 +123,7 @@ void process::send(const request& what, const taker& then) {
 
 void process::call_user(const participant::user_call& x) {
   const auto& habits = world_.how_.users;
-  const bool fails = world_.draw_.chance(habits.fail_percent);
+  const bool fails = world_.draw_.chance(habits.fail_percent) || is_broken_;
   const bool hangs = world_.draw_.chance(habits.hang_percent);
   const auto number = x.what.number;
   if (x.what.begins) {
@@ -251,6 +259,11 @@ void world::send_news() {
       x.act();
     });
   }
+}
+
+void world::write(kv::txn_step step) {
+  EXPECT_TRUE(execute({kv::change{client_side::in_one_block({{}, {std::move(step)}, {}})}}));
+  send_news();
 }
 
 void world::run_for(std::uint64_t ms) {

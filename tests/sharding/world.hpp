@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,17 @@ public:
   void freeze(std::uint64_t for_ms);
   /// Nothing leaves and nothing arrives for so long.
   void cut_off(std::uint64_t for_ms);
+  /// Whether all of its callbacks throw.
+  void set_broken(bool is_broken) noexcept {
+    is_broken_ = is_broken;
+  }
+  /// Passes an event to the participant, and performs the effects.
+  void tell(const std::function<void(participant&)>& event) {
+    event(work_);
+    act();
+  }
+  /// Fails all of its watches, as a restore does.
+  void lose_history();
 
   const std::string& name() const noexcept {
     return name_;
@@ -89,6 +101,8 @@ private:
   kv::watcher_id watcher_;
   bool exists_ = true;
   bool drains_ = false;
+  bool is_broken_ = false;
+  std::set<kv::watch_id> watches_;
   std::uint64_t frozen_until_ms_ = 0;
   std::uint64_t cut_until_ms_ = 0;
   std::uint64_t wakes_ms_ = never;
@@ -117,6 +131,9 @@ public:
   }
   /// All keys with their values, for whoever reads about a failure.
   std::string keys() const;
+
+  /// Changes the store as an operator does.
+  void write(kv::txn_step step);
 
   void run_for(std::uint64_t ms);
   /// Returns how long it took; nothing if it didn't come true in time.

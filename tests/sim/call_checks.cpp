@@ -80,30 +80,57 @@ void call_checks::require_in_time(worker_number by, micros still_until, micros n
 
 // -- of the holder --------------------------------------------------------------------------------------------------
 
-void call_checks::begins(call_number which, worker_number by, std::uint32_t shard, revision token,
-                         micros now) {
-  auto& x = at(which);
-  require(x.is == phase::waits, "a call is handled once", "call", which, "at", by, "and", x.at);
-  require(x.may_begin, "a call that failed for certain is seen by nobody", "call", which, "at", by);
-  require(shards_.may_be_held(shard, token, now), "a call begins at whoever holds the shard",
-          "call", which, "at", by, "shard", shard, "token", token.value);
-  const auto last = last_begun_.emplace(std::pair{x.by, x.key}, which);
-  require(last.second || last.first->second < which,
-          "calls of one caller for one key stay in order", "call", which, "after",
-          last.first->second);
-  last.first->second = which;
+void call_checks::require_may_start(const calls::started_call& started, micros now) {
+  const auto& content = started.content;
+  require(shards_.may_be_held(content.number, content.token, now),
+          "a call begins at whoever holds the shard", "call", std::string{content.input.view()},
+          "shard", content.number, "token", content.token.value);
+  require(now < ms(started.deadline_ms), "an expired call doesn't start", "call",
+          std::string{content.input.view()});
+}
+
+void call_checks::record_start(call_number id, worker_number owner, std::uint32_t shard,
+                               revision token) {
+  auto& started = at(id);
+  require(started.is == phase::waits, "a call is handled once", "call", id, "at", owner, "and",
+          started.at);
+  require(started.may_begin, "a call that failed for certain is seen by nobody", "call", id, "at",
+          owner);
+  started.is = phase::runs;
+  started.at = owner;
+  started.shard = shard;
+  started.token = token;
+  running_.emplace(owner, id);
+}
+
+void call_checks::require_order(call_number id) {
+  const auto last = last_begun_.emplace(std::pair{at(id).by, at(id).key}, id);
+  require(last.second || last.first->second < id, "calls of one caller for one key stay in order",
+          "call", id, "after", last.first->second);
+  last.first->second = id;
+}
+
+void call_checks::reaches_entity(call_number id, worker_number owner, std::uint32_t shard,
+                                 revision token, micros now) {
+  record_start(id, owner, shard, token);
+  if (shards_.is_held(shard, token, now))
+    require_order(id);
+}
+
+void call_checks::handler_returns(call_number id) {
+  running_.erase({at(id).at, id});
+}
+
+void call_checks::begins(call_number which, worker_number by, std::uint32_t shard, revision token) {
+  record_start(which, by, shard, token);
+  require_order(which);
   for (auto each = running_.lower_bound({by, 0}); each != running_.end() && each->first == by;
        ++each) {
     const auto& other = at(each->second);
-    require(!other.holds_key || other.key != x.key, "calls for one key begin one after the other",
-            "call", which, "while", each->second);
+    require(!other.holds_key || other.key != at(which).key,
+            "calls for one key begin one after the other", "call", which, "while", each->second);
   }
-  x.is = phase::runs;
-  x.at = by;
-  x.shard = shard;
-  x.token = token;
-  x.holds_key = true;
-  running_.emplace(by, which);
+  at(which).holds_key = true;
 }
 
 void call_checks::lets_next_begin(call_number which) {
@@ -118,11 +145,9 @@ void call_checks::answers(call_number which, micros now) {
   running_.erase({x.at, which});
 }
 
-void call_checks::require_none_runs(worker_number by, std::uint32_t shard) const {
-  for (auto each = running_.lower_bound({by, 0}); each != running_.end() && each->first == by;
-       ++each)
-    require(calls_.at(each->second).shard != shard, "a shard ends after its calls", "shard", shard,
-            "at", by, "call", each->second);
+bool call_checks::has_running_handler(worker_number owner, std::uint32_t shard) const {
+  return std::any_of(running_.lower_bound({owner, 0}), running_.lower_bound({owner + 1, 0}),
+                     [&](const auto& x) { return calls_.at(x.second).shard == shard; });
 }
 
 void call_checks::died(worker_number which, micros now) {

@@ -6,6 +6,7 @@
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/shard_checks.hpp"
@@ -53,12 +54,18 @@ public:
 
   // -- of the holder ------------------------------------------------------------------------------------------------
 
-  void begins(call_number which, worker_number at, std::uint32_t shard, revision token, micros now);
+  /// The call leaves its queue.
+  void require_may_start(const calls::started_call& started, micros now);
+  /// An actor may take a delivered message after its shard has moved. Its writes are fenced then.
+  void reaches_entity(call_number id, worker_number owner, std::uint32_t shard, revision token,
+                      micros now);
+  /// The handler has returned, perhaps without a reply.
+  void handler_returns(call_number id);
+  bool has_running_handler(worker_number owner, std::uint32_t shard) const;
+  void begins(call_number which, worker_number at, std::uint32_t shard, revision token);
   void lets_next_begin(call_number which);
   /// The handler has answered.
   void answers(call_number which, micros now);
-  /// The user is told to end the shard.
-  void require_none_runs(worker_number at, std::uint32_t shard) const;
   void died(worker_number which, micros now);
 
   /// How many calls were made.
@@ -86,6 +93,8 @@ private:
     bool was_held = false; ///< When it was answered.
   };
 
+  void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
+  void require_order(call_number id);
   call& at(call_number which) {
     return calls_.at(which);
   }

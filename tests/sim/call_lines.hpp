@@ -50,6 +50,9 @@ public:
   void leave(const call_party& who);
   /// All connections of that process break, and it makes no new ones for so long.
   void cut_off(const call_party& who, micros lasts);
+  void reconnect(const call_party& party) {
+    cut_until_.erase(&party);
+  }
 
   /// Answered by `on_open` or `on_closed`.
   void connect(call_party& from, const std::string& address);

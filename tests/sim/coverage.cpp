@@ -153,6 +153,7 @@ constexpr std::string_view situation_names[] = {
   "shard_of_a_lost_process",
   "call_answered",
   "call_sent_again",
+  "entity_activated",
   "call_unknown",
   "procedure_done",
   "procedure_repeated",

@@ -155,6 +155,7 @@ enum class situation : std::uint8_t {
   shard_of_a_lost_process,
   call_answered,
   call_sent_again,
+  entity_activated,
   call_unknown,
   procedure_done,
   procedure_repeated,

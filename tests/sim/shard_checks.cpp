@@ -79,10 +79,14 @@ void shard_checks::require_ended(worker_number by, micros now) {
             by);
 }
 
-bool shard_checks::may_be_held(std::uint32_t shard, revision token, micros now) {
+bool shard_checks::is_held(std::uint32_t shard, revision token, micros now) {
   follow(now);
   const auto held = held_.find(shard);
-  if (held != held_.end() && held->second == token)
+  return held != held_.end() && held->second == token;
+}
+
+bool shard_checks::may_be_held(std::uint32_t shard, revision token, micros now) {
+  if (is_held(shard, token, now))
     return true;
   const auto since = held_by_.find({shard, token});
   return since != held_by_.end() && log_.store().leases().count(since->second) == 0

@@ -61,6 +61,8 @@ public:
   /// Whether a process may think that it holds a shard since then. One that gives it back knows
   /// that; one whose lease is over may notice a little later, by its own clock.
   bool may_be_held(std::uint32_t shard, revision token, micros now);
+  /// Whether a write under this fencing token would succeed.
+  bool is_held(std::uint32_t shard, revision token, micros now);
   /// The shards whose user works on them, under the token that the log knows.
   std::size_t worked_on_by(worker_number which) const;
 

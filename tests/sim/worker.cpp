@@ -56,7 +56,11 @@ worker::worker(world& in, base::random draw, const worker_options& how, shared_w
     sharing_(how.process, draw_.fork(3)),
     shards_(sharing_.join(how.shards)),
     calls_(in, draw_.fork(4), how.calls, common.calls, common.lines,
-           {how.process.name, number, how.shards.name, how.shards.count,
+           {how.process.name, number, how.shards.name, how.shards.layout(), how.shards.patience_ms,
+            how.process.ttl_ms,
+            [this](const calls::reachability& x) {
+              sharing_.set_reachable(shards_, x.process, x.address, x.is_reachable);
+            },
             [this](action what) { arrive(std::move(what)); }, [this] { return still_until_; }}) {
   sharing_.follow_holders(shards_);
   if (how.jobs.concurrency != 0)
@@ -105,6 +109,7 @@ void worker::work() {
 
 /// Whether there was anything to do.
 bool worker::work_once() {
+  sharing_.set_has_queue_workers(jobs_ && !jobs_->queue().is_drained());
   auto wanted = sharing_.take_effects(now_ms());
   tell_user(wanted);
   for (auto& [id, what] : wanted.requests)
@@ -179,11 +184,11 @@ void worker::submit(sharding::request what, hears_store then) {
 /// is known, under which others may begin.
 void worker::tell_user(const sharding::participant::effects& news) {
   for (const auto& each : news.calls)
-    if (each.what.is_lost)
+    if (each.what.is_lost())
       call(each);
   calls_.set_valid_until(sharing_.entry().valid_until_ms());
   for (const auto& each : news.calls)
-    if (!each.what.is_lost)
+    if (!each.what.is_lost())
       call(each);
   const auto* holders = sharing_.holders(shards_);
   for (const auto& [set, moved] : news.moved)
@@ -192,8 +197,10 @@ void worker::tell_user(const sharding::participant::effects& news) {
         calls_.on_holder(shard, calls::holder{x->process, x->address, x->token});
       else
         calls_.on_holder(shard, std::nullopt);
-  if (const auto* mine = sharing_.find(shards_))
-    for (const auto shard : mine->hanging())
+  for (const auto& [set, address] : news.departed)
+    calls_.stop_probing(address);
+  for (const auto& [set, status] : news.statuses)
+    for (const auto shard : status.hanging)
       calls_.lose(shard);
 }
 
@@ -208,12 +215,13 @@ void worker::call(const sharding::participant::user_call& what) {
     return run_callback(what);
   }
   checks_.ends(number_, shard, world_.now());
-  calls_.end(shard, what.what.is_lost, [this, what] { run_callback(what); });
+  calls_.end(shard, what.what.reason,
+             [this, what](bool is_graceful) { run_callback(what, is_graceful); });
 }
 
 /// The process hears a little later that it has returned, because it has threads.
-void worker::run_callback(const sharding::participant::user_call& what) {
-  const bool fails = draw_.chance(how_.fail_percent);
+void worker::run_callback(const sharding::participant::user_call& what, bool is_graceful) {
+  const bool fails = draw_.chance(how_.fail_percent) || !is_graceful;
   const auto lasts_ms = draw_.chance(how_.hang_percent) ? 3 * how_.shards.patience_ms
                                                         : draw_.below(how_.call_ms_max + 1);
   const auto is_heard_after = draw_.chance(10) ? draw_.below(ms(2)) : 0;
@@ -256,7 +264,7 @@ void worker::retire() {
     calls_.stop();
     if (jobs_)
       jobs_->queue().drain();
-    sharing_.drain(shards_, now_ms());
+    sharing_.shut_down(now_ms());
   });
 }
 
@@ -267,8 +275,7 @@ bool worker::finish_retirement() {
   const auto* shards = sharing_.find(shards_);
   if (shards != nullptr && shards->is_drained() && calls_.is_idle()
       && (!jobs_ || jobs_->queue().is_drained())) {
-    sharing_.forget(shards_);
-    sharing_.leave();
+    sharing_.close(shards_, now_ms());
     return true;
   }
   if (shards == nullptr && sharing_.entry().has_left())

@@ -69,7 +69,7 @@ public:
   /// History is gone that somebody may need.
   void compact(revision to);
   /// From now on its callbacks neither hang nor fail, and it reaches all nodes.
-  void calm_down() noexcept {
+  void calm_down() {
     how_.hang_percent = how_.fail_percent = 0;
     cut_until_.clear();
     calls_.calm_down();
@@ -119,7 +119,7 @@ private:
   void submit(sharding::request what, hears_store then);
   void tell_user(const sharding::participant::effects& news);
   void call(const sharding::participant::user_call& what);
-  void run_callback(const sharding::participant::user_call& what);
+  void run_callback(const sharding::participant::user_call& what, bool is_graceful = true);
   bool finish_retirement();
 
   // -- connections (worker_links.cpp) ---------------------------------------------------------------------------------

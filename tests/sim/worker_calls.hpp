@@ -8,6 +8,7 @@
 #include "runtime/sharding/calls/shard_calls.hpp"
 #include "tests/sim/call_checks.hpp"
 #include "tests/sim/call_lines.hpp"
+#include "tests/sim/worker_entities.hpp"
 #include "tests/sim/world.hpp"
 
 #include <cstdint>
@@ -29,6 +30,10 @@ struct calling_habits {
   std::uint64_t lets_next_percent = 0;
   /// A shard that moves waits longer for its handlers than these wait for their own calls.
   bool outwaits_inner_calls = false;
+  std::uint64_t silent_percent = 0; ///< Handlers that return without a reply.
+  std::uint64_t burst_max = 1;      ///< Calls that a user makes for one key at a time.
+  std::size_t mailbox_max = limits::calls_under_way_max;
+  std::optional<entity_habits> entities; ///< None: plain handlers take the calls.
 };
 
 class worker_calls final : public call_party {
@@ -37,7 +42,10 @@ public:
     std::string process;
     worker_number number = 0;
     std::string shards; ///< The name of the set.
-    std::uint32_t count = 0;
+    sharding::shard_layout layout;
+    std::uint64_t patience_ms = 0;
+    std::uint64_t lease_ms = 0;
+    std::function<void(const calls::reachability&)> report;
     std::function<void(std::function<void()>)> arrive;
     std::function<micros()> still_until; ///< When the process went on last.
   };
@@ -47,7 +55,7 @@ public:
 
   /// Its users begin to call.
   void begin();
-  void calm_down() noexcept;
+  void calm_down();
   /// Runs `fault` once, after the next call has arrived and before the process handles the call.
   void before_next_request(std::function<void()> fault) {
     before_next_request_ = std::move(fault);
@@ -69,18 +77,21 @@ public:
   // -- shards of the process ----------------------------------------------------------------------------------------
 
   void prepare(std::uint32_t shard, revision token) {
-    calls_.prepare(shard, token);
+    calls_.inbound().prepare(shard, token);
   }
   void has_begun(std::uint32_t shard, revision token) {
-    calls_.begin(shard, token);
+    calls_.inbound().begin(shard, token);
   }
   /// `then`: once no call of it runs any more.
-  void end(std::uint32_t shard, bool is_lost, std::function<void()> then);
+  void end(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
   void lose(std::uint32_t shard) {
-    calls_.end(shard, true, now_ms());
+    calls_.inbound().lose(shard);
+  }
+  void stop_probing(const std::string& address) {
+    calls_.outbound().stop_probing(address);
   }
   void set_valid_until(std::uint64_t ms) {
-    calls_.set_valid_until(ms);
+    calls_.inbound().set_valid_until(ms);
   }
   void on_holder(std::uint32_t shard, std::optional<calls::holder> has) {
     calls_.on_holder(shard, std::move(has), now_ms());
@@ -94,11 +105,9 @@ public:
     calls_.tick(now_ms());
   }
   /// Everything that was due is done.
-  void require_in_time() const {
-    checks_.require_in_time(by_.number, by_.still_until(), world_.now());
-  }
+  void require_in_time() const;
   std::uint64_t due_ms() const {
-    return calls_.due_ms();
+    return std::min(calls_.due_ms(), entities_ ? entities_->due_ms() : calls::never);
   }
 
   // -- connections --------------------------------------------------------------------------------------------------
@@ -107,18 +116,18 @@ public:
     by_.arrive(std::move(what));
   }
   void on_open(const std::string& address) override {
-    calls_.on_open(address, now_ms());
+    calls_.outbound().on_open(address, now_ms());
   }
   void on_closed(const std::string& address, const error& why) override {
-    calls_.on_closed(address, why, now_ms());
+    calls_.outbound().on_closed(address, why, now_ms());
   }
   void on_reply(wire::call<calls::reply> x) override {
-    calls_.on_reply(x.id, std::move(x.content), now_ms());
+    calls_.outbound().on_reply(x.id, std::move(x.content), now_ms());
   }
   void on_refused(wire::call_refused x) override;
   void on_request(calls::caller_id by, wire::call<calls::request> x) override;
   void on_caller_gone(calls::caller_id by) override {
-    calls_.on_gone(by);
+    calls_.inbound().on_gone(by);
   }
 
 private:
@@ -131,10 +140,17 @@ private:
     std::uint32_t shard = 0;           ///< The shard that is called.
   };
 
+  struct hand_off {
+    micros since = 0;
+    std::function<void(bool)> then;
+  };
+
   void call_again();
   void call(std::uint64_t key, std::optional<calls::origin> from, then_go_on then);
   void finish(const calls::outbound_calls::finished& x);
-  void handle(const calls::inbound_calls::begun& x);
+  void on_drained(calls::drained_shard shard);
+  bool start_handlers();
+  void handle(const calls::started_call& x);
   void answer(calls::run_id which, call_number number);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
@@ -149,7 +165,9 @@ private:
   std::function<void()> before_next_request_;
   calls::shard_calls calls_;
   std::map<wire::call_id, made> made_;
-  std::map<std::uint32_t, std::function<void()>> ending_; ///< Shards that wait for their calls.
+  std::map<std::uint32_t, hand_off> ending_; ///< Shards that wait for their calls.
+  std::optional<worker_entities> entities_;
+  std::map<calls::run_id, call_number> unanswered_; ///< Until the cluster heals.
   bool stops_ = false;
   bool calm_ = false;
 };

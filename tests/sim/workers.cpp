@@ -35,6 +35,32 @@ calling_habits draw_calling_habits(base::random& draw, std::uint64_t ttl_ms) {
   return out;
 }
 
+/// Half of the seeds have entities. Limits are often small enough for four keys to reach them.
+void draw_handlers(base::random draw, worker_options& options) {
+  const auto percent = [&draw](std::uint64_t most) {
+    return draw.chance(60) ? draw.between(1, most) : 0;
+  };
+  auto& calls = options.calls;
+  options.shards.hash = draw.chance(50) ? shard_hash::mixed : shard_hash::fnv1a;
+  calls.silent_percent = percent(3);
+  calls.burst_max = draw.between(1, 6);
+  if (draw.chance(20))
+    calls.mailbox_max = draw.between(1, 4);
+  if (draw.chance(50))
+    return;
+  options.call_ms_max = 1; // A set of entities has no `on_begin` and `on_end` of its own.
+  auto& entities = calls.entities.emplace();
+  entities.table.actors_max = draw.between(1, 5);
+  entities.table.idle_timeout_ms = draw.between(1, draw.chance(50) ? 300 : 20'000);
+  entities.table.drain_timeout_ms = draw.between(0, 1'000);
+  entities.table.patience_ms = options.shards.patience_ms;
+  entities.handler_ms_max = std::min<std::uint64_t>(calls.handler_ms_max, 15);
+  entities.quit_percent = percent(60);
+  entities.slow_percent = percent(8);
+  entities.silent_percent = percent(20);
+  entities.throw_percent = percent(40);
+}
+
 job_habits draw_job_habits(base::random draw, bool large_values) {
   job_habits out;
   if (draw.chance(35) && !large_values)
@@ -67,6 +93,7 @@ worker_options draw_habits(base::random& draw, bool large_values) {
     out.fail_percent = draw.between(1, 5);
   out.calls = draw_calling_habits(draw, out.process.ttl_ms);
   out.calls.outwaits_inner_calls = out.shards.patience_ms >= 1'500;
+  draw_handlers(draw.fork(7), out);
   out.jobs = draw_job_habits(draw.fork(6), large_values);
   return out;
 }
@@ -88,6 +115,8 @@ workers::workers(world& in, base::random draw, std::size_t count, bool large_val
     places_.push_back({habits_, nullptr, 0, false});
     places_.back().how.process.name = places_.back().how.shards.address = "p" + std::to_string(i);
   }
+  if (draw_.fork(8).chance(10)) // A process whose callbacks always throw.
+    places_.back().how.fail_percent = 100;
   newcomer_.how = habits_;
   newcomer_.how.process.name = newcomer_.how.shards.address = "newcomer";
   newcomer_.how.hang_percent = newcomer_.how.fail_percent = 0;
@@ -134,7 +163,9 @@ void workers::befall() {
 void workers::strike(place& x) {
   const auto nodes = draw_.next();
   const auto mood = draw_.below(120);
-  if (mood >= 100)
+  if (mood >= 116) // Long enough for its callers to report the process.
+    x.present->cut_off_from_others(seconds(15));
+  else if (mood >= 100)
     x.present->cut_off_from_others(draw_.chance(50) ? 0 : draw_.between(ms(50), ms(800)));
   else if (mood < 30)
     x.present->cut_off(nodes, draw_.chance(30) ? 0 : draw_.between(ms(50), ms(800)));

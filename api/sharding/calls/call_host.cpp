@@ -1,5 +1,6 @@
 #include "api/sharding/calls/call_host.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/tables/metrics.hpp"
 
 #include <algorithm>
@@ -9,9 +10,10 @@ namespace quorate::api {
 
 namespace {
 
-/// A set's calls have ids that begin with its number; the rest is enough for a million calls a
-/// second for twelve days, and more than anybody has at a time.
-constexpr unsigned bits_of_call = 40;
+/// A call's id starts with its set's number. The other bits last for eight years at a million calls
+/// per second.
+constexpr unsigned bits_of_call = 48;
+constexpr std::uint64_t set_numbers = std::uint64_t{1} << (64 - bits_of_call);
 
 } // namespace
 
@@ -54,13 +56,20 @@ std::array<std::uint64_t, call_counts::bounds_us.size()> call_counts::times() co
 std::shared_ptr<set_calls> call_host::join(set_calls::settings how,
                                            std::shared_ptr<call_queue> users) {
   const std::lock_guard guard{mutex_};
-  const auto number = ++last_set_;
-  auto name = how.shards;
+  QUORATE_CHECK(sets_.size() < set_numbers);
+  do
+    last_set_ = (last_set_ + 1) % set_numbers;
+  while (sets_.count(last_set_) != 0);
+  const auto number = last_set_;
   auto out = std::make_shared<set_calls>(std::move(how), shared_from_this(),
                                          (number << bits_of_call) + 1, std::move(users));
   sets_.emplace(number, out);
-  by_name_[std::move(name)] = out;
   return out;
+}
+
+void call_host::route_to(const std::shared_ptr<set_calls>& set) {
+  const std::lock_guard guard{mutex_};
+  by_name_[set->options().shards] = set;
 }
 
 void call_host::leave(const set_calls& which) {
@@ -78,7 +87,7 @@ void call_host::leave(const set_calls& which) {
 void call_host::close() {
   is_closed_ = true;
   for (const auto& each : all())
-    each->end_own();
+    each->close_outbound();
 }
 
 std::vector<std::shared_ptr<set_calls>> call_host::all() const {
@@ -93,13 +102,18 @@ std::vector<std::shared_ptr<set_calls>> call_host::all() const {
 std::vector<std::string> call_host::hanging() const {
   std::vector<std::string> out;
   for (const auto& each : all())
-    for (const auto& key : each->hanging())
-      out.push_back(each->shards() + '/' + key);
+    each->update([&](auto& state, std::uint64_t now) {
+      for (const auto& key : state.inbound().hanging(now))
+        out.push_back(each->options().shards + '/' + key);
+    });
   return out;
 }
 
 void add_counters(std::vector<counter>& to, const call_host& from) {
   using base::metric;
+  for (const auto& each : from.all())
+    if (each == from.set_of(each->options().shards))
+      each->add_counters(to);
   const auto outcomes = from.counts().outcomes();
   if (const auto hanging = from.hanging().size(); hanging > 0 || !outcomes.empty())
     base::add(to, metric::calls_hanging, hanging);
@@ -134,13 +148,12 @@ call_host::caller call_host::find(calls::caller_id which) const {
 // -- what connections say -------------------------------------------------------------------------
 
 void call_host::on_open(const std::string& address) {
-  for (const auto& each : all())
-    each->on_open(address);
+  update_all([&](auto& state, std::uint64_t now) { state.outbound().on_open(address, now); });
 }
 
 void call_host::on_closed(const std::string& address, const error& why) {
-  for (const auto& each : all())
-    each->on_closed(address, why);
+  update_all(
+    [&](auto& state, std::uint64_t now) { state.outbound().on_closed(address, why, now); });
 }
 
 /// Most are for one set.
@@ -153,7 +166,13 @@ void call_host::on_answers(std::vector<answer> all) {
     const auto to = std::find_if(
       from, all.end(), [&](const answer& x) { return id_of(x).value >> bits_of_call != set; });
     if (const auto known = set_of(id_of(*from)))
-      known->on_answers({std::make_move_iterator(from), std::make_move_iterator(to)});
+      known->update([&](auto& state, std::uint64_t now) {
+        for (auto each = from; each != to; ++each)
+          if (auto* reply = std::get_if<wire::call<calls::reply>>(&*each))
+            state.outbound().on_reply(reply->id, std::move(reply->content), now);
+          else if (auto* refusal = std::get_if<wire::call_refused>(&*each))
+            state.outbound().on_refused(refusal->id, std::move(refusal->why), now);
+      });
     from = to;
   }
 }
@@ -195,7 +214,10 @@ void call_host::pass_on(calls::caller_id by, call_permits::requests all,
                         const result<void>& permitted) {
   const auto set = set_of(all.front().content.shards);
   if (set != nullptr && permitted)
-    return set->on_requests(by, std::move(all));
+    return set->update([&](auto& state, std::uint64_t now) {
+      for (auto& each : all)
+        state.inbound().received(by, each.id, std::move(each.content), now);
+    });
   const auto back = find(by).back;
   if (back == nullptr)
     return;
@@ -216,8 +238,7 @@ void call_host::on_caller_gone(calls::caller_id by) {
   }
   if (how_.permits != nullptr)
     how_.permits->forget(by);
-  for (const auto& each : all())
-    each->on_caller_gone(by);
+  update_all([by](auto& state, std::uint64_t) { state.inbound().on_gone(by); });
 }
 
 } // namespace quorate::api

@@ -84,6 +84,8 @@ public:
   }
 
   std::shared_ptr<set_calls> join(set_calls::settings how, std::shared_ptr<call_queue> users);
+  /// The process has accepted the set's join: routes the calls for its name to it.
+  void route_to(const std::shared_ptr<set_calls>& set);
   void leave(const set_calls& which);
   /// Ends all calls that are made, and refuses later ones: the process has no actors any more.
   void close();
@@ -91,6 +93,14 @@ public:
     return is_closed_;
   }
   std::vector<std::shared_ptr<set_calls>> all() const;
+  /// Calls `set_calls::update` for each set.
+  template <class Event>
+  void update_all(const Event& event) const {
+    for (const auto& each : all())
+      each->update(event);
+  }
+  /// Returns the set to which calls for this name are routed, or null.
+  std::shared_ptr<set_calls> set_of(const std::string& shards) const;
 
   struct caller {
     std::string name;
@@ -112,7 +122,6 @@ public:
 
 private:
   std::shared_ptr<set_calls> set_of(wire::call_id which) const;
-  std::shared_ptr<set_calls> set_of(const std::string& shards) const;
   void pass_on(calls::caller_id by, call_permits::requests all, const result<void>& permitted);
 
   const settings how_;

@@ -1,22 +1,12 @@
 #include "api/sharding/calls/incoming_call.hpp"
 
-#include "runtime/base/limits.hpp"
-
 #include <utility>
 
 namespace quorate {
 
 void incoming_call::state::answer(result<std::string> with) {
-  if (is_answered_.exchange(true))
-    return;
-  if (!with)
-    return by_->handled(id_, {with.error()});
-  if (with->size() > limits::call_bytes_max)
-    return by_->handled(
-      id_, {make_error(errc::answer_too_long, "The call was handled, but its reply has "
-                                                + std::to_string(with->size())
-                                                + " bytes; the limit is 4 MiB.")});
-  by_->handled(id_, {shared_bytes{std::move(*with)}});
+  if (!is_answered_.exchange(true))
+    by_->handled(id_, std::move(with));
 }
 
 incoming_call::incoming_call(std::shared_ptr<state> from) : state_(std::move(from)) {

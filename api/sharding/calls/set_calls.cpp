@@ -1,10 +1,11 @@
 #include "api/sharding/calls/set_calls.hpp"
 
-#include "actors/lease_signals.hpp"
 #include "api/sharding/calls/call_host.hpp"
 #include "api/sharding/calls/incoming_call.hpp"
 #include "api/user_calls.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/tables/metrics.hpp"
+#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 
@@ -39,39 +40,39 @@ origin_scope::~origin_scope() {
   origin_of_thread = before_;
 }
 
-set_calls::set_calls(settings how, std::shared_ptr<call_host> host, std::uint64_t first_id,
+shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
+  const auto key = sharding::shard_keys{set_name}.held(number);
+  return {number,
+          fencing_token{token.value},
+          {only(key), compared_field::created, relation::equal, token.value, {}}};
+}
+
+set_calls::set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
                      std::shared_ptr<call_queue> users)
-  : how_(std::move(how)),
+  : settings_(std::move(options)),
     host_(std::move(host)),
     users_(std::move(users)),
-    calls_({how_.shards, first_id}, host_->process()) {
+    calls_({settings_.inbound.shards, first_id, settings_.inbound.layout.count, settings_.lease_ms},
+           settings_.inbound, host_->process()) {
   // nop
 }
 
-// -- the pure part, and what it wants ---------------------------------------------------------------
+// -- effects --------------------------------------------------------------------------------------
 
-template <class Event>
-void set_calls::act(Event event) {
+void set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
   work rest;
-  {
-    const std::lock_guard guard{mutex_};
-    const auto now = actors::unstopped_ms();
-    event(now);
-    while (carry_out(calls_.take_effects(now), rest, now)) {
-      // nop
-    }
-    for (auto next = ending_.begin(); next != ending_.end();) {
-      if (!calls_.inbound().is_quiet(next->first)) {
-        ++next;
-        continue;
-      }
-      rest.quiet.push_back(std::move(next->second));
-      next = ending_.erase(next);
-    }
-    set_timer(now);
-    rest.starts_thread = !begun_.empty() && !std::exchange(thread_comes_, true);
-    rest.more_follows = std::max(made_.size(), calls_.inbound().running()) >= busy_from;
+  while (carry_out(calls_.take_effects(now_ms), rest, now_ms)) {
+    // nop
   }
+  set_timer(now_ms);
+  const auto& inbound = calls_.inbound();
+  const bool needs_handler = options().has_entities
+                               ? inbound.has_entity_input(entities_await_replies_)
+                               : inbound.has_ready_calls()
+                                   && handler_threads_ < settings_.handler_threads_max;
+  rest.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
+  rest.more_follows = std::max(made_.size(), inbound.in_flight()) >= busy_from;
+  lock.unlock();
   finish(std::move(rest));
 }
 
@@ -90,18 +91,19 @@ bool set_calls::carry_out(calls::shard_calls::effects todo, work& rest, std::uin
       rest.ended.emplace_back(std::move(found->second), std::move(each.answer));
       made_.erase(found);
     }
-  for (auto& each : todo.begun) {
-    const auto held = shards_.find(each.what.number);
-    begun_.emplace_back(std::move(each), held != shards_.end() ? held->second : shard{});
-  }
+  for (const auto& each : todo.drained)
+    rest.notifications.emplace_back([then = std::move(on_drained_.extract(each.number).mapped()),
+                                     each] { then(each.is_graceful); });
+  for (const auto& each : todo.reachable)
+    rest.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
   return !todo.sent.empty();
 }
 
 void set_calls::send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms) {
   auto to = host_->transport().find(x.address);
   if (to == nullptr || !to->send(x.what))
-    return calls_.on_refused(x.what.id, make_error(errc::unreachable, "The connection was closed."),
-                             now_ms);
+    return calls_.outbound().on_refused(
+      x.what.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
   rest.written.push_back(std::move(to));
 }
 
@@ -126,9 +128,11 @@ void set_calls::finish(work rest) {
                         std::chrono::duration_cast<std::chrono::microseconds>(took));
     tell_caller(call.done, std::move(answer));
   }
-  if (rest.starts_thread)
-    users_->run([self = shared_from_this()] { self->handle_all(); });
-  for (const auto& each : rest.quiet)
+  if (rest.wakes_handler && options().has_entities)
+    users_->call(callback_kind::must_not_block, wake_entities_);
+  else if (rest.wakes_handler)
+    users_->run([self = shared_from_this()] { self->run_handlers(); });
+  for (const auto& each : rest.notifications)
     each();
 }
 
@@ -140,18 +144,18 @@ void set_calls::set_timer(std::uint64_t now_ms) {
   host_->call_in(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
                  [weak = weak_from_this(), due_ms] {
                    if (const auto self = weak.lock())
-                     self->act([&](std::uint64_t now) {
+                     self->update([&](auto& state, std::uint64_t now) {
                        if (self->wakes_ms_ == due_ms)
                          self->wakes_ms_ = calls::never;
-                       self->calls_.tick(now);
+                       state.tick(now);
                      });
                  });
 }
 
 // -- calls that are made ----------------------------------------------------------------------------
 
-void set_calls::start(std::uint32_t number, std::string key, std::string input,
-                      std::chrono::milliseconds at_most, answer_taker done) {
+void set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
+                      answer_taker done) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::call_bytes_max;
@@ -161,8 +165,9 @@ void set_calls::start(std::uint32_t number, std::string key, std::string input,
                        "The call's key and input have " + std::to_string(key.size()) + " and "
                          + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
   std::optional<error> refused;
-  act([&](std::uint64_t now) {
-    if (host_->is_closed()) {
+  const auto number = options().layout.shard_of(key);
+  update([&](auto& state, std::uint64_t now) {
+    if (is_closed_ || host_->is_closed()) {
       refused = make_error(errc::shutting_down);
       return;
     }
@@ -170,10 +175,10 @@ void set_calls::start(std::uint32_t number, std::string key, std::string input,
     what.number = number;
     what.key = std::move(key);
     what.input = std::move(input);
-    what.until_ms = now + static_cast<std::uint64_t>(std::max<std::int64_t>(at_most.count(), 0));
+    what.until_ms = now + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     if (origin_of_thread != nullptr)
       what.from = *origin_of_thread;
-    const auto id = calls_.start(std::move(what), now);
+    const auto id = state.outbound().start(std::move(what), now);
     if (id)
       made_.emplace(id->value, pending{std::exchange(done, nullptr), since});
     else
@@ -185,154 +190,140 @@ void set_calls::start(std::uint32_t number, std::string key, std::string input,
   tell_caller(done, *refused);
 }
 
-void set_calls::on_holder(std::uint32_t number, std::optional<calls::holder> has) {
-  act([&](std::uint64_t now) { calls_.on_holder(number, std::move(has), now); });
-}
-
-void set_calls::on_open(const std::string& address) {
-  act([&](std::uint64_t now) { calls_.on_open(address, now); });
-}
-
-void set_calls::on_closed(const std::string& address, const error& why) {
-  act([&](std::uint64_t now) { calls_.on_closed(address, why, now); });
-}
-
-void set_calls::on_answers(std::vector<network::call_events::answer> all) {
-  act([&](std::uint64_t now) {
-    for (auto& each : all)
-      if (auto* reply = std::get_if<wire::call<calls::reply>>(&each)) {
-        calls_.on_reply(reply->id, std::move(reply->content), now);
-      } else {
-        auto& refusal = std::get<wire::call_refused>(each);
-        calls_.on_refused(refusal.id, std::move(refusal.why), now);
-      }
-  });
-}
-
-void set_calls::hurry_calls_from(const calls::origin& from) {
-  act([&](std::uint64_t now) { calls_.hurry_calls_from(from, now); });
-}
-
-void set_calls::forget_origin(const calls::origin& from) {
-  act([&](std::uint64_t) { calls_.forget_origin(from); });
-}
-
 // -- calls that are handled -------------------------------------------------------------------------
 
-void set_calls::prepare(std::uint32_t number, revision token) {
-  const std::lock_guard guard{mutex_};
-  calls_.prepare(number, token);
-}
-
-void set_calls::begin(shard which) {
-  if (!how_.on_call)
+void set_calls::begin(shard owned) {
+  if (!settings_.on_call && !options().has_entities)
     return;
-  act([&](std::uint64_t) {
-    const auto number = which.number;
-    calls_.begin(number, revision{which.token.value});
-    shards_.insert_or_assign(number, std::move(which));
+  update([&](auto& state, std::uint64_t) {
+    const auto number = owned.number;
+    state.inbound().begin(number, revision{owned.token.value});
+    shards_.insert_or_assign(number, std::move(owned));
   });
 }
 
-void set_calls::end(std::uint32_t number, bool is_lost, std::function<void()> then) {
-  const calls::origin from{how_.shards, number};
-  const auto forget = [host = host_, from] {
-    for (const auto& each : host->all())
-      each->forget_origin(from);
-  };
-  act([&](std::uint64_t now) {
-    calls_.end(number, is_lost, now);
-    shards_.erase(number);
-    if (!calls_.inbound().is_quiet(number))
-      ending_[number] = [forget, then = std::exchange(then, nullptr)] {
-        forget();
-        then();
-      };
-  });
-  if (then)
-    return then();
-  for (const auto& each : host_->all())
-    each->hurry_calls_from(from);
-  if (!is_ending(number)) // It has ended since, perhaps before all of them were told.
-    forget();
-}
-
-bool set_calls::is_ending(std::uint32_t number) const {
-  const std::lock_guard guard{mutex_};
-  return ending_.count(number) != 0;
-}
-
-void set_calls::lose(std::uint32_t number) {
-  act([&](std::uint64_t now) { calls_.end(number, true, now); });
-}
-
-void set_calls::set_valid_until(std::uint64_t ms) {
-  act([ms, this](std::uint64_t) { calls_.set_valid_until(ms); });
-}
-
-void set_calls::on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) {
-  act([&](std::uint64_t now) {
-    for (auto& each : all)
-      calls_.received(by, each.id, std::move(each.content), now);
+/// The shard's handlers may wait for calls to any set of the process.
+void set_calls::drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then) {
+  const calls::origin from{options().shards, number};
+  host_->update_all(
+    [&](auto& state, std::uint64_t now) { state.outbound().hurry_calls_from(from, now); });
+  update([&](auto& state, std::uint64_t now) {
+    on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
+      host_->update_all([&](auto& each, std::uint64_t) { each.outbound().forget_origin(from); });
+      then(is_graceful);
+    };
+    state.inbound().drain(number, reason, now);
   });
 }
 
-void set_calls::on_caller_gone(calls::caller_id by) {
-  act([&](std::uint64_t) { calls_.on_gone(by); });
-}
-
-/// Until none is left. Whoever takes one while others wait calls for one more thread, so short
-/// calls share a thread, and a long one holds up nobody.
-void set_calls::handle_all() {
-  for (bool is_new = true;; is_new = false) {
-    std::optional<std::pair<calls::inbound_calls::begun, shard>> next;
-    bool wants_help = false;
-    {
-      const std::lock_guard guard{mutex_};
-      if (is_new)
-        thread_comes_ = false;
-      if (begun_.empty())
-        return;
-      next = std::move(begun_.front());
-      begun_.pop_front();
-      wants_help = !begun_.empty() && !std::exchange(thread_comes_, true);
-    }
-    if (wants_help)
-      users_->run([self = shared_from_this()] { self->handle_all(); });
-    handle(std::move(next->first), std::move(next->second));
+/// A thread that takes a call while more calls are ready requests one more thread. So short calls
+/// share a thread, and a long call delays no other key.
+void set_calls::run_handlers() {
+  for (calls::run_id previous{};;) {
+    std::optional<calls::started_call> next;
+    shard owned;
+    update([&](auto& state, std::uint64_t now) {
+      if (previous) {
+        state.inbound().handler_returned(previous);
+      } else {
+        is_handler_waking_ = false;
+        ++handler_threads_;
+      }
+      next = state.inbound().next_call(now);
+      if (next)
+        owned = shards_.at(next->content.number);
+      else
+        --handler_threads_;
+    });
+    if (!next)
+      return;
+    previous = next->id;
+    const calls::origin from{options().shards, owned.number};
+    incoming_call call{
+      std::make_shared<incoming_call::state>(shared_from_this(), next->id, std::move(next->content),
+                                             host_->find(next->caller).name, std::move(owned))};
+    users_->call(callback_kind::may_block, [&] {
+      const origin_scope scope{from};
+      settings_.on_call(std::move(call));
+    });
   }
 }
 
-void set_calls::handle(calls::inbound_calls::begun x, shard of) {
-  const calls::origin from{how_.shards, of.number};
-  incoming_call call{std::make_shared<incoming_call::state>(
-    shared_from_this(), x.id, std::move(x.what), host_->find(x.by).name, std::move(of))};
-  users_->call(callback_kind::may_block, [&] {
-    const origin_scope scope{from};
-    how_.on_call(std::move(call));
+void set_calls::handled(calls::run_id id, result<std::string> reply) {
+  if (reply && reply->size() > limits::call_bytes_max)
+    reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
+                                                + std::to_string(reply->size())
+                                                + " bytes; the limit is 4 MiB.");
+  auto content = reply ? calls::reply{shared_bytes{std::move(*reply)}}
+                       : calls::reply{reply.error()};
+  update(
+    [&](auto& state, std::uint64_t now) { state.inbound().handled(id, std::move(content), now); });
+}
+
+void set_calls::let_next_begin(calls::run_id id) {
+  update([id](auto& state, std::uint64_t) { state.inbound().let_next_begin(id); });
+}
+
+// -- entities -------------------------------------------------------------------------------------
+
+calls::entity_input set_calls::take_entity_input() {
+  calls::entity_input out;
+  update([&](auto& state, std::uint64_t now) {
+    is_handler_waking_ = true; // Until `apply`.
+    out = state.inbound().take_entity_input(now);
+  });
+  return out;
+}
+
+void set_calls::apply(calls::entity_output output, const sharding::entity_table& table) {
+  update([&](auto& state, std::uint64_t now) {
+    is_handler_waking_ = false;
+    entities_await_replies_ = table.awaits_replies();
+    entity_counts_ = table.counts();
+    state.inbound().apply(std::move(output), now);
   });
 }
 
-void set_calls::handled(calls::run_id which, calls::reply answer) {
-  act([&](std::uint64_t now) { calls_.handled(which, std::move(answer), now); });
+void set_calls::linger() {
+  // A hand-off takes milliseconds. The last process of a set waits in vain.
+  constexpr std::chrono::seconds timeout{2};
+  if (!is_needed_by_others())
+    one_way_messages_.wait_for(timeout);
 }
 
-void set_calls::let_next_begin(calls::run_id which) {
-  act([&](std::uint64_t now) { calls_.let_next_begin(which, now); });
+// -- the whole set --------------------------------------------------------------------------------
+
+void set_calls::add_counters(std::vector<counter>& counters) {
+  using base::metric;
+  const auto add = [&](metric name, std::uint64_t value) {
+    base::add(counters, name, value, options().shards);
+  };
+  update([&](auto& state, std::uint64_t) {
+    const auto inbound = state.inbound().counts();
+    add(metric::calls_queued, inbound.queued);
+    add(metric::calls_expired_total, inbound.expired_total);
+    add(metric::calls_rejected_total, inbound.rejected_total);
+    if (options().has_entities || lost_messages_ > 0)
+      add(metric::entity_messages_lost_total, lost_messages_);
+    if (!options().has_entities)
+      return;
+    add(metric::entities_active, entity_counts_.active);
+    add(metric::entities_activated_total, entity_counts_.activated_total);
+    add(metric::entities_passivated_total, entity_counts_.passivated_total);
+    add(metric::entities_killed_total, entity_counts_.killed_total);
+  });
 }
 
-std::vector<std::string> set_calls::hanging() const {
-  const std::lock_guard guard{mutex_};
-  return calls_.inbound().hanging(static_cast<std::uint64_t>(how_.patience.count()),
-                                  actors::unstopped_ms());
-}
-
-void set_calls::end_own() {
-  act([&](std::uint64_t) { calls_.close(make_error(errc::shutting_down)); });
+void set_calls::close_outbound() {
+  update([this](auto& state, std::uint64_t) {
+    is_closed_ = true;
+    state.outbound().close(make_error(errc::shutting_down));
+  });
 }
 
 void set_calls::close() {
-  end_own();
+  update([](auto& state, std::uint64_t) { state.inbound().close(); });
+  close_outbound();
   host_->leave(*this);
   users_->close();
 }

@@ -3,13 +3,17 @@
 #pragma once
 
 #include "quorate/shard.hpp"
+#include "quorate/status.hpp"
+#include "actors/lease_signals.hpp"
 #include "api/callbacks/call_queue.hpp"
+#include "api/callbacks/wait_group.hpp"
 #include "network/calls/call_connection.hpp"
 #include "runtime/sharding/calls/shard_calls.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -37,58 +41,78 @@ private:
   const calls::origin* const before_;
 };
 
+/// Returns a shard as the public API shows it.
+shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
+
 /// Thread safety: all methods may be called from any thread.
 class set_calls : public std::enable_shared_from_this<set_calls> {
 public:
   using answer_taker = std::function<void(result<std::string>)>;
-  using handler = std::function<void(incoming_call)>;
 
   struct settings {
-    std::string shards; ///< The name of the set.
-    handler on_call;    ///< Null: this process handles none.
-    std::chrono::milliseconds patience{};
+    calls::inbound_options inbound;
+    std::uint64_t lease_ms = 0;
+    std::size_t handler_threads_max = 1;
+    std::function<void(incoming_call)> on_call; ///< Null: the set has entities, or handles no
+                                                ///< calls.
+    std::function<void(calls::reachability)> on_reachability;
   };
 
-  /// `first_id`: of its calls. `users`: on whose threads `on_call` is called.
-  set_calls(settings how, std::shared_ptr<call_host> host, std::uint64_t first_id,
+  /// `first_id`: the id of the first call. `users`: provides the threads for `on_call`.
+  set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
             std::shared_ptr<call_queue> users);
 
-  // -- calls that are made --------------------------------------------------------------------------
-
-  void start(std::uint32_t number, std::string key, std::string input,
-             std::chrono::milliseconds at_most, answer_taker done);
-  void on_holder(std::uint32_t number, std::optional<calls::holder> has);
-  void on_open(const std::string& address);
-  void on_closed(const std::string& address, const error& why);
-  void on_answers(std::vector<network::call_events::answer> all);
-
-  // -- calls that are handled -----------------------------------------------------------------------
-
-  /// Before its user begins it, and after that.
-  void prepare(std::uint32_t number, revision token);
-  void begin(shard which);
-  /// `then` is called once no call of that shard runs any more.
-  void end(std::uint32_t number, bool is_lost, std::function<void()> then);
-  /// It is given up, because something takes too long there.
-  void lose(std::uint32_t number);
-  void set_valid_until(std::uint64_t ms);
-  void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all);
-  void on_caller_gone(calls::caller_id by);
-  void handled(calls::run_id which, calls::reply answer);
-  void let_next_begin(calls::run_id which);
-
-  /// A shard of this process is to end, or has ended: what its own calls ask is to end soon.
-  void hurry_calls_from(const calls::origin& from);
-  void forget_origin(const calls::origin& from);
-
-  const std::string& shards() const noexcept {
-    return how_.shards;
+  /// Calls `event(state_machine, now_ms)` under the lock, and performs the effects.
+  template <class Event>
+  void update(Event event) {
+    std::unique_lock lock{mutex_};
+    const auto now_ms = actors::unstopped_ms();
+    event(calls_, now_ms);
+    perform_effects(lock, now_ms);
   }
-  /// Keys of calls that run for longer than users want.
-  std::vector<std::string> hanging() const;
-  /// Ends all calls that are made.
-  void end_own();
-  /// Likewise, and waits for those that are handled.
+
+  void start(std::string key, std::string input, std::chrono::milliseconds timeout,
+             answer_taker done);
+  void handled(calls::run_id id, result<std::string> reply);
+  void let_next_begin(calls::run_id id);
+
+  /// `on_begin` has returned.
+  void begin(shard owned);
+  /// Calls `then` when no call and no entity of the shard runs, with whether all stopped
+  /// gracefully.
+  void drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
+
+  // -- entities -------------------------------------------------------------------------------------
+
+  /// `wake` is called when there is input, and then not again before `apply`. Set it before the
+  /// join.
+  void wake_entities_by(std::function<void()> wake) {
+    wake_entities_ = std::move(wake);
+  }
+  calls::entity_input take_entity_input();
+  void apply(calls::entity_output output, const sharding::entity_table& table);
+
+  /// One-way messages that are neither handled nor reported yet.
+  wait_group& one_way_messages() noexcept {
+    return one_way_messages_;
+  }
+  /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
+  /// owners.
+  void linger();
+  /// Returns the new total.
+  std::uint64_t count_lost_message() noexcept {
+    return ++lost_messages_;
+  }
+
+  // -- the whole set --------------------------------------------------------------------------------
+
+  const calls::inbound_options& options() const noexcept {
+    return settings_.inbound;
+  }
+  void add_counters(std::vector<counter>& counters);
+  /// Fails the outbound calls, also future calls, with `shutting_down`.
+  void close_outbound();
+  /// Also redirects the queued calls, and waits for the running handlers.
   void close();
 
 private:
@@ -96,38 +120,41 @@ private:
     answer_taker done;
     std::chrono::steady_clock::time_point since;
   };
-  /// What is to be done without the lock.
+  /// The effects that are performed without the lock.
   struct work {
     std::vector<std::shared_ptr<network::call_connection>> written;
     std::vector<std::pair<pending, result<shared_bytes>>> ended;
-    bool starts_thread = false; ///< For calls that have begun.
-    std::vector<std::function<void()>> quiet;
-    bool more_follows = false; ///< Others are about to say something, too.
+    std::vector<std::function<void()>> notifications;
+    bool wakes_handler = false;
+    bool more_follows = false; ///< More messages are about to be written.
   };
 
-  template <class Event>
-  void act(Event event);
+  void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
   bool carry_out(calls::shard_calls::effects todo, work& rest, std::uint64_t now_ms);
   void send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms);
   template <class Answer>
   void answer(calls::caller_id to, const Answer& x, work& rest);
   void finish(work rest);
-  void handle_all();
-  void handle(calls::inbound_calls::begun x, shard of);
+  void run_handlers();
   void set_timer(std::uint64_t now_ms);
-  bool is_ending(std::uint32_t number) const;
 
-  const settings how_;
+  const settings settings_;
   const std::shared_ptr<call_host> host_;
   const std::shared_ptr<call_queue> users_;
+  std::function<void()> wake_entities_;
+  wait_group one_way_messages_;
+  std::atomic<std::uint64_t> lost_messages_{0};
 
-  mutable std::mutex mutex_; ///< Guards what follows.
+  std::mutex mutex_; ///< Guards what follows.
   calls::shard_calls calls_;
-  std::unordered_map<std::uint64_t, pending> made_; ///< By call.
-  std::map<std::uint32_t, shard> shards_;           ///< Until they end.
-  std::map<std::uint32_t, std::function<void()>> ending_;
-  std::deque<std::pair<calls::inbound_calls::begun, shard>> begun_; ///< To be handled.
-  bool thread_comes_ = false; ///< One more is about to look at them.
+  std::unordered_map<std::uint64_t, pending> made_; ///< By call id.
+  std::map<std::uint32_t, shard> shards_;
+  std::map<std::uint32_t, std::function<void(bool)>> on_drained_;
+  std::size_t handler_threads_ = 0;
+  bool is_handler_waking_ = false; ///< A thread, or the entities' host, is about to take calls.
+  bool entities_await_replies_ = false;
+  sharding::entity_counts entity_counts_;
+  bool is_closed_ = false;
   std::uint64_t wakes_ms_ = calls::never;
 };
 

@@ -1,13 +1,14 @@
 #include "api/sharding/entities/entities.hpp"
 
+#include "actors/framework/foreign_actors.hpp"
 #include "actors/framework/light_actor.hpp"
 #include "api/facade.hpp"
-#include "api/sharding/calls/set_calls.hpp"
-#include "api/sharding/entities/local_entities.hpp"
+#include "api/sharding/entities/entity_host_actor.hpp"
 
 #include <caf/system_messages.hpp>
 
-#include <mutex>
+#include <iostream>
+#include <optional>
 #include <utility>
 
 namespace quorate {
@@ -38,37 +39,11 @@ public:
 
 protected:
   void receive(caf::mailbox_element& mail) override {
-    if (mail.mid.is_response() || is_of_system(mail.content()))
-      return;
-    const bool asks = mail.mid.is_request();
-    auto bytes = encode_mail(all_->known(), mail.content(), asks);
-    const actors::asker by{mail};
-    if (!bytes)
-      return end(by, asks, bytes.error());
-    entities::state::outgoing_mail out;
-    out.key = key_;
-    out.bytes = std::move(*bytes);
-    out.by = entity_of(mail.sender);
-    out.done = [self = caf::strong_actor_ptr{ctrl()}, this, by, asks](result<std::string> answer) {
-      if (!answer)
-        return end(by, asks, answer.error());
-      if (!asks)
-        return;
-      auto content = decode_answer(all_->known(), *answer);
-      const bool is_error = static_cast<bool>(error_in(content));
-      by.answer(std::move(content), is_error);
-    };
-    all_->send(std::move(out));
+    if (!mail.mid.is_response() && !is_of_system(mail.content()))
+      all_->send(key_, mail);
   }
 
 private:
-  void end(const actors::asker& by, bool asks, const error& why) const {
-    if (asks)
-      by.answer(caf::make_message(to_caf_error(why)), true);
-    else
-      all_->lose(key_, why);
-  }
-
   const std::string key_;
   const std::shared_ptr<entities::state> all_;
 };
@@ -77,103 +52,131 @@ private:
 
 } // namespace api
 
-const shard& entity::held() const noexcept {
-  return context_->held();
+// -- the set --------------------------------------------------------------------------------------
+
+entities::state::state(caf::actor_system& system,
+                       std::shared_ptr<const entity_messages::state> known,
+                       const entities_options& options, std::shared_ptr<shards::state> set,
+                       std::shared_ptr<api::call_queue> users)
+  : system_(system),
+    messages_(std::move(known)),
+    deadline_(options.deadline),
+    on_lost_(options.on_lost),
+    users_(std::move(users)),
+    set_(std::move(set)),
+    processes_(set_) {
+  // nop
 }
 
-caf::actor entity::at(std::string key) const {
-  const auto all = context_->all();
-  return all != nullptr ? all->at(std::move(key)) : caf::actor{};
-}
-
-// -- all of them ----------------------------------------------------------------------------------
-
-caf::actor entities::state::at(std::string key) {
-  return actors::make_light_actor<api::entity_actor>(host_, std::move(key), shared_from_this());
-}
-
-void entities::state::send(outgoing_mail x) {
-  {
-    const std::shared_lock guard{mutex_};
-    if (shards_)
-      return pass_on(std::move(x));
-  }
-  {
-    const std::lock_guard guard{mutex_};
-    if (shards_)
-      return pass_on(std::move(x));
-    if (!has_ended_) {
-      early_.push_back(std::move(x));
-      return;
-    }
-  }
-  x.done(make_error(errc::shutting_down));
-}
-
-void entities::state::pass_on(outgoing_mail x) const {
-  std::optional<api::origin_scope> asked_by;
-  if (x.by != nullptr)
-    asked_by.emplace(x.by->origin());
-  shards_->call(std::move(x.key), std::move(x.bytes), deadline_, std::move(x.done));
-}
-
-void entities::state::set_shards(quorate::shards joined) {
-  const std::lock_guard guard{mutex_};
-  shards_.emplace(std::move(joined));
-  for (auto& each : std::exchange(early_, {}))
-    pass_on(std::move(each));
+void entities::state::start_host(spawn_function spawn, const entities_options& options) {
+  const auto ms = [](std::chrono::milliseconds x) {
+    return static_cast<std::uint64_t>(countable(x).count());
+  };
+  const sharding::entity_options lifecycle{options.actors_max, ms(options.quiet_time),
+                                           ms(options.drain_timeout), ms(options.shards.patience)};
+  const actors::logger_scope scope;
+  host_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
+                                                             std::move(spawn));
+  transport()->wake_entities_by(
+    [host = host_.address()] { api::notify_host(host, api::entity_input_ready{}); });
 }
 
 void entities::state::end() {
-  if (shards_) // Nobody else ends it.
-    shards_->drain();
-  std::optional<quorate::shards> last;
-  std::vector<outgoing_mail> early;
-  {
-    const std::lock_guard guard{mutex_};
-    last.swap(shards_);
-    early.swap(early_);
-    has_ended_ = true;
+  if (actors::process_exit::lacks_threads())
+    return;
+  set_->end();
+  // Within a callback, the awaited work may need this thread.
+  const bool may_wait = !api::within_callback() && !actors::process_exit::has_begun();
+  const std::chrono::milliseconds timeout{may_wait ? transport()->options().patience_ms : 0};
+  if (const auto host = std::exchange(host_, nullptr)) {
+    api::answer_promise<void> promise;
+    const auto terminated = promise.future();
+    actors::ends_of(host).add([promise](const caf::error&) { promise({}); });
+    actors::anon_send(host, actors::dismissed{});
+    terminated.wait_for(timeout);
   }
-  last.reset();
-  for (const auto& each : early)
-    each.done(make_error(errc::shutting_down));
+  transport()->one_way_messages().wait_for(timeout);
   users_->close();
 }
 
-void entities::state::lose(const std::string& key, const error& why) {
-  if (on_lost_)
-    users_->add_call([self = shared_from_this(), key, why] { self->on_lost_(key, why); });
+caf::actor entities::state::at(std::string key) {
+  return actors::make_light_actor<api::entity_actor>(system_, std::move(key), shared_from_this());
 }
 
-result<entities> entities::join(const client& in, caf::actor_system& host, std::string name,
-                                const entity_messages& known, spawn_function spawn,
-                                const entities_options& how) {
-  const std::shared_ptr<const entity_messages::state> messages = known.all();
-  if (!messages->mistake.empty())
-    return make_error(errc::invalid_argument, messages->mistake);
-  if (how.quiet_time <= std::chrono::milliseconds::zero())
+void entities::state::send(const std::string& key, caf::mailbox_element& mail) {
+  const bool is_request = mail.mid.is_request();
+  client::callback<std::string> done;
+  if (is_request)
+    done = [known = messages_, requester = actors::asker{mail}](const result<std::string>& reply) {
+      auto content = reply ? api::decode_answer(*known, *reply)
+                           : caf::make_message(to_caf_error(reply.error()));
+      const bool is_error = static_cast<bool>(api::error_in(content));
+      requester.answer(std::move(content), is_error);
+    };
+  else
+    done = track_one_way(key);
+  auto bytes = api::encode_mail(*messages_, mail.content(), is_request);
+  if (!bytes)
+    return done(bytes.error());
+  // A hand-off shortens the timeouts of an entity's requests, except those of its exit handler.
+  const auto sender = is_request ? api::entity_of(mail.sender) : nullptr;
+  std::optional<api::origin_scope> scope;
+  if (sender != nullptr && sender->reason == stop_reason::none)
+    scope.emplace(sender->common->origin);
+  set_->call(key, std::move(*bytes), deadline_, std::move(done));
+}
+
+client::callback<std::string> entities::state::track_one_way(const std::string& key) {
+  transport()->one_way_messages().add();
+  return [self = shared_from_this(), key](const result<std::string>& outcome) {
+    if (outcome)
+      return self->transport()->one_way_messages().done();
+    self->users_->add([self, key, reason = outcome.error()] {
+      self->report_lost(key, reason);
+      self->transport()->one_way_messages().done();
+    });
+  };
+}
+
+/// Without `on_lost`, writes a line at the 1st, 2nd, 4th, 8th loss and so on.
+void entities::state::report_lost(const std::string& key, const error& reason) {
+  const auto total = transport()->count_lost_message();
+  bool is_reported = false;
+  if (on_lost_)
+    users_->call(api::callback_kind::may_block, [&] {
+      is_reported = true;
+      on_lost_(key, reason);
+    });
+  if (!is_reported && (total & (total - 1)) == 0)
+    std::cerr << "quorate: one-way messages to entities may be lost: " + std::to_string(total)
+                   + " so far, the last with " + std::string{to_string(reason.code)}
+                   + ". entities_options::on_lost receives the details.\n";
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
+result<entities> entities::join(const client& store, caf::actor_system& host, std::string name,
+                                const entity_messages& messages, spawn_function spawn,
+                                const entities_options& options) {
+  const std::shared_ptr<const entity_messages::state> known = messages.all();
+  if (!known->mistake.empty())
+    return make_error(errc::invalid_argument, known->mistake);
+  if (options.quiet_time <= std::chrono::milliseconds::zero())
     return make_error(errc::invalid_argument,
                       "entities_options::quiet_time must be greater than zero.");
-  auto made = std::make_shared<state>(host, messages, how,
-                                      client::state::of(in)->handle().queue_for_user());
-  const auto settings = std::make_shared<api::entity_settings>(host, messages, std::move(spawn));
-  settings->quiet_ms = static_cast<std::uint64_t>(countable(how.quiet_time).count());
-  settings->actors_max = how.actors_max;
-  shard_callbacks work;
-  if (how.shards.weight > 0) {
-    const auto local = std::make_shared<api::local_entities>(settings, name, made);
-    work.on_begin = [local](const shard& one) { local->begin(one); };
-    work.on_end = [local](const shard& one) { local->end(one); };
-    work.on_call = [local](incoming_call call) { local->receive(std::move(call)); };
-  }
-  auto joined = shards::join(in, std::move(name), std::move(work), how.shards);
-  if (!joined) {
-    made->end();
+  if (options.drain_timeout < std::chrono::milliseconds::zero())
+    return make_error(errc::invalid_argument,
+                      "entities_options::drain_timeout must not be negative.");
+  const bool hosts_entities = options.shards.weight > 0;
+  const auto set = shards::state::make(store, name, {}, options.shards, hosts_entities);
+  if (!set)
+    return set.error();
+  entities out{std::make_shared<state>(host, known, options, *set,
+                                       client::state::handle_of(store).queue_for_user())};
+  if (hosts_entities)
+    out.state_->start_host(std::move(spawn), options);
+  if (const auto joined = (*set)->join(); !joined)
     return joined.error();
-  }
-  made->set_shards(std::move(joined).value());
-  return entities{std::move(made)};
+  return out;
 }
 
 entities::entities(std::shared_ptr<state> from) : state_(std::move(from)) {

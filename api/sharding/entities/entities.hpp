@@ -4,69 +4,57 @@
 #include "quorate/entities.hpp"
 #include "api/callbacks/call_queue.hpp"
 #include "api/sharding/entities/encoding.hpp"
+#include "api/sharding/shards.hpp"
 
 #include <caf/actor_system.hpp>
 
 #include <chrono>
 #include <functional>
 #include <memory>
-#include <optional>
-#include <shared_mutex>
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace quorate {
 
-/// The way to all entities, wherever they live. Their handles share it.
+/// Sends messages to entities, wherever they run. All handles of the set share it.
 ///
-/// Thread safety: all methods may be called from any thread.
+/// Thread safety: all methods may be called from any thread, except `start_host` and `end`.
 class entities::state : public std::enable_shared_from_this<entities::state> {
 public:
-  /// `users`: on whose threads `on_lost` is called.
-  state(caf::actor_system& host, std::shared_ptr<const entity_messages::state> known,
-        const entities_options& how, std::shared_ptr<api::call_queue> users)
-    : host_(host),
-      known_(std::move(known)),
-      deadline_(how.deadline),
-      on_lost_(how.on_lost),
-      users_(std::move(users)) {
-    // nop
-  }
+  /// `users`: provides the threads for `on_lost`.
+  state(caf::actor_system& system, std::shared_ptr<const entity_messages::state> known,
+        const entities_options& options, std::shared_ptr<shards::state> set,
+        std::shared_ptr<api::call_queue> users);
 
-  /// The first actors may send before `join` has returned: their messages wait for this.
-  void set_shards(quorate::shards joined);
-  const quorate::shards& processes() const {
-    return *shards_;
-  }
-  /// Ends this process's entities. Whoever has a handle hears `shutting_down` from now on.
+  void start_host(spawn_function spawn, const entities_options& options);
+  /// Stops this process's entities. Later messages from this process fail with `shutting_down`.
   void end();
 
   caf::actor at(std::string key);
-  struct outgoing_mail {
-    std::string key;
-    std::string bytes;
-    client::callback<std::string> done;
-    std::shared_ptr<const entity::context> by; ///< Null: it wasn't sent by an entity.
-  };
-  void send(outgoing_mail x);
-  void lose(const std::string& key, const error& why);
-  const entity_messages::state& known() const noexcept {
-    return *known_;
+  /// Takes a message that was sent to the handle of `key`.
+  void send(const std::string& key, caf::mailbox_element& mail);
+
+  const quorate::shards& processes() const noexcept {
+    return processes_;
+  }
+  const std::shared_ptr<api::set_calls>& transport() const noexcept {
+    return set_->calls();
+  }
+  const std::shared_ptr<const entity_messages::state>& messages() const noexcept {
+    return messages_;
   }
 
 private:
-  void pass_on(outgoing_mail x) const;
+  client::callback<std::string> track_one_way(const std::string& key);
+  void report_lost(const std::string& key, const error& reason);
 
-  caf::actor_system& host_;
-  const std::shared_ptr<const entity_messages::state> known_;
+  caf::actor_system& system_;
+  const std::shared_ptr<const entity_messages::state> messages_;
   const std::chrono::milliseconds deadline_;
   const std::function<void(const std::string&, const error&)> on_lost_;
   const std::shared_ptr<api::call_queue> users_;
-  std::shared_mutex mutex_; ///< Guards what follows.
-  std::optional<quorate::shards> shards_;
-  bool has_ended_ = false;
-  std::vector<outgoing_mail> early_;
+  const std::shared_ptr<shards::state> set_;
+  const quorate::shards processes_;
+  caf::actor host_; ///< Null: the process only sends messages.
 };
 
 } // namespace quorate

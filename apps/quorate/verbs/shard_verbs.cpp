@@ -34,13 +34,18 @@ std::string ranges_of(const std::vector<std::size_t>& numbers) {
 }
 
 json_object object_of_set(const shard_set& x) {
-  json_object out{
-    {"name", x.name}, {"members", json_object::array()}, {"shards", json_object::array()}};
+  json_object out{{"name", x.name},
+                  {"members", json_object::array()},
+                  {"shards", json_object::array()},
+                  {"hash", x.hash == shard_hash::mixed ? "mixed" : "fnv1a"},
+                  {"evicted", x.evicted}};
   for (const auto& each : x.members)
     out["members"].push_back({{"process", each.process},
                               {"value", each.value},
                               {"weight", each.weight},
-                              {"deaths", each.deaths}});
+                              {"deaths", each.deaths},
+                              {"failing", each.is_failing},
+                              {"unreachable_from", each.unreachable_from}});
   for (const auto& each : x.shards)
     out["shards"].push_back(
       {{"holder", each.holder}, {"assigned", each.assigned}, {"token", each.token.value}});
@@ -67,6 +72,20 @@ std::string text_of_sets(const std::vector<shard_set>& all) {
   return out;
 }
 
+std::string text_of_faults(const shard_set& set) {
+  std::string out;
+  for (const auto& process : set.evicted)
+    out += rest_of_line(process) + " is evicted.\n";
+  for (const auto& member : set.members) {
+    if (member.is_failing)
+      out += rest_of_line(member.process)
+             + " gets no more shards, because on_begin keeps failing.\n";
+    for (const auto& caller : member.unreachable_from)
+      out += rest_of_line(member.process) + " is unreachable from " + rest_of_line(caller) + ".\n";
+  }
+  return out;
+}
+
 /// A line for each process, and one for each shard that isn't where it should be.
 std::string text_of_set(const shard_set& x) {
   std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "DEATHS", "HOLDS", "VALUE"}};
@@ -89,7 +108,12 @@ std::string text_of_set(const shard_set& x) {
     out += at.waits() ? " has no owner" : " is being released by " + rest_of_line(at.holder);
     out += at.assigned.empty() ? ".\n" : ", and moves to " + rest_of_line(at.assigned) + ".\n";
   }
-  return out;
+  return out + text_of_faults(x);
+}
+
+int fail_for_unknown_set(call& in) {
+  return in.fail_with_advice(make_error(errc::key_absent, "There is no shard set of that name."),
+                             "'quorate shards' lists the shard sets.");
 }
 
 int show_shards(call& in) {
@@ -102,13 +126,56 @@ int show_shards(call& in) {
   if (!all)
     return in.fail(all.error());
   if (!name.empty() && all->empty())
-    return in.fail_with_advice(make_error(errc::key_absent, "There is no shard set of that name."),
-                               "'quorate shards' lists the shard sets.");
+    return fail_for_unknown_set(in);
   json_object body{{"sets", json_object::array()}};
   for (const auto& each : *all)
     body["sets"].push_back(object_of_set(each));
   return in.answer("cli-shards", std::move(body),
                    name.empty() ? text_of_sets(*all) : text_of_set(all->front()));
+}
+
+int locate_key(call& in) {
+  const auto& name = in.given().operands[0];
+  auto reached = in.cluster();
+  if (!reached)
+    return in.fail(reached.error());
+  const auto sets = list_shards((*reached)->client(), name);
+  if (!sets)
+    return in.fail(sets.error());
+  if (name.empty() || sets->empty() || sets->front().shards.empty())
+    return fail_for_unknown_set(in);
+  const auto number = shard_of_key(sets->front(), in.given().operands[1]);
+  const auto& shard = sets->front().shards[number];
+  const auto owner = shard.waits() ? ", which has no owner"
+                                   : ", owned by " + rest_of_line(shard.holder)
+                                       + " with fencing token " + std::to_string(shard.token.value);
+  return in.answer("cli-shard-location",
+                   {{"shard", number},
+                    {"holder", shard.holder},
+                    {"assigned", shard.assigned},
+                    {"token", shard.token.value}},
+                   "shard " + std::to_string(number) + owner
+                     + (shard.moves() ? ", and moving.\n" : ".\n"));
+}
+
+template <bool Evicts>
+int set_evicted(call& in) {
+  const auto& name = in.given().operands[0];
+  const auto& process = in.given().operands[1];
+  auto reached = in.cluster();
+  if (!reached)
+    return in.fail(reached.error());
+  const auto store = (*reached)->client();
+  const auto done = Evicts ? evict_process(store, name, process, in.given().has("force"))
+                           : readmit_process(store, name, process);
+  if (done)
+    return in.answer("cli-shard-eviction", {{"process", process}, {"evicted", Evicts}},
+                     Evicts ? "evicted.\n" : "readmitted.\n");
+  if (done.error().code == errc::key_absent)
+    return in.fail_with_advice(done.error(), "'quorate shards NAME' lists the set's processes.");
+  if (done.error().code == errc::precondition_failed)
+    return in.fail_with_advice(done.error(), "Start another process first, or add --force.");
+  return in.fail(done.error());
 }
 
 } // namespace
@@ -126,6 +193,37 @@ void add_shard_verbs(verb_table& to) {
      {{"shards", "check whether shards are moving"}, {"shards feeds", "show the owners"}},
      with_connection(),
      show_shards});
+  to.push_back(
+    {"shard locate",
+     "NAME KEY",
+     2,
+     2,
+     "show the shard and the owner of a key",
+     "Prints the key's shard in the set NAME, and the process that owns it. That process handles the key's calls, and hosts its entity.",
+     {{"shard locate carts customer/17", "find a customer's cart"}},
+     with_connection(),
+     locate_key});
+  auto force = force_option();
+  force.help = "also revoke the process's lease, as if the process had crashed";
+  to.push_back(
+    {"shard evict",
+     "NAME PROCESS",
+     2,
+     2,
+     "move all shards away from a process",
+     "The process hands off its shards of the set NAME, and gets no more until it is readmitted, even after a restart. Use --force for a process that doesn't respond: its shards of all sets and its running jobs then move immediately.",
+     {{"shard evict carts n3", "stop serving carts from n3"}},
+     with_connection({force}),
+     set_evicted<true>});
+  to.push_back({"shard readmit",
+                "NAME PROCESS",
+                2,
+                2,
+                "let an evicted process own shards again",
+                "Undoes 'quorate shard evict'.",
+                {{"shard readmit carts n3", "give n3 its share again"}},
+                with_connection(),
+                set_evicted<false>});
 }
 
 } // namespace quorate::app

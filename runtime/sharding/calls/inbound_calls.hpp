@@ -1,86 +1,112 @@
-// The calls that a process handles as the holder of shards, pure: which may begin now, which wait,
-// and what their callers hear.
+// The calls that a process handles as the owner of shards: one bounded queue per key, which is also
+// the mailbox of the key's entity.
 //
-//   inbound_calls calls{{"carts"}};
-//   calls.set_valid_until(lease_end);
+//   calls.set_valid_until(lease_expiry);
 //   calls.prepare(7, token);
-//   calls.begin(7, token);               // from now on, calls for shard 7 are taken
-//   calls.received(by, id, request, now);
-//   for (auto& each : calls.take_effects().begun) …   // the user's function, then `handled`
-//   calls.end(7, false, now);            // and once `is_quiet(7)`, another process may have it
+//   calls.begin(7, token);                      // accepts calls for shard 7
+//   calls.received(caller, id, request, now);
+//   while (auto call = calls.next_call(now))    // run the handler, then `handled`
+//   calls.drain(7, reason, now);                // until `effects::drained` has the shard
 //
-// A call begins only while this process surely holds the shard, and its answer leaves only then,
-// too: else its caller hears that the outcome is unknown. Those for one key begin one after the
-// other.
+// A call starts only before its deadline, and while this process certainly owns the shard. A reply
+// leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
+// for one key start one at a time, and keys take turns.
 //
-// Thread safety: none; one owner. Complexity: O(log calls) an event; O(calls) if a connection ends.
+// Thread safety: none; one owner. Complexity: O(log calls) per event; O(calls) when a connection
+// closes or a shard drains, and once per second while calls are queued.
 #pragma once
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
-#include "runtime/sharding/calls/call_time.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/sharding/calls/call_budget.hpp"
+#include "runtime/sharding/calls/started_call.hpp"
+#include "runtime/sharding/request.hpp"
+#include "runtime/sharding/shard_of.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace quorate::calls {
 
-/// A connection of a caller, as its owner numbers them.
-using caller_id = strong<struct caller_id_tag, std::uint64_t>;
-/// Names a call that has begun.
-using run_id = strong<struct run_id_tag, std::uint64_t>;
+using sharding::never;
+
+struct inbound_options {
+  std::string shards; ///< The name of the set.
+  sharding::shard_layout layout{};
+  std::uint64_t patience_ms = 30'000;
+  std::size_t mailbox_max = limits::calls_under_way_max; ///< Queued calls per key.
+  bool has_entities = false; ///< Calls start by `take_entity_input`, instead of `next_call`.
+};
+
+struct inbound_counts {
+  std::uint64_t queued = 0;
+  std::uint64_t expired_total = 0;
+  std::uint64_t rejected_total = 0;
+};
 
 class inbound_calls {
 public:
-  /// `shards`: the name of the set.
-  explicit inbound_calls(std::string shards) : shards_(std::move(shards)) {
+  explicit inbound_calls(inbound_options options) : options_(std::move(options)) {
     // nop
   }
 
-  // -- the process's shards -----------------------------------------------------------------------
+  // -- shards ---------------------------------------------------------------------------------------
 
-  /// This process holds the shard, and its user is about to begin it.
+  /// This process owns the shard, and is about to run `on_begin`.
   void prepare(std::uint32_t number, revision token);
-  /// The user has begun it: calls are taken, unless it was lost or given up meanwhile.
+  /// `on_begin` has returned: accepts calls, unless the shard was lost meanwhile.
   void begin(std::uint32_t number, revision token);
-  /// Refuses what hasn't begun. `is_lost`: another process may have the shard, so callers of what
-  /// runs hear at once that the outcome is unknown.
-  void end(std::uint32_t number, bool is_lost, std::uint64_t now_ms);
-  /// No call of that shard runs.
-  bool is_quiet(std::uint32_t number) const {
-    return running_in_.count(number) == 0;
-  }
-  /// How long what the process holds is surely its own. Zero: its lease is gone, so what runs is
-  /// lost, also of shards that had to end before; a later lease doesn't change that.
+  /// Redirects the queued calls, and waits for the running calls. After half of the callback
+  /// timeout, abandons the calls whose handler has returned without a reply.
+  void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
+  /// Another process may own the shard: redirects the queued calls, and fails the running calls.
+  void lose(std::uint32_t number);
+  /// Sets the earliest expiry of the process's lease. Zero: the lease has expired, so all running
+  /// calls fail, even if the process gets a new lease.
   void set_valid_until(std::uint64_t ms);
+  /// Redirects the queued calls of all shards, and accepts no more calls.
+  void close();
 
-  // -- callers ------------------------------------------------------------------------------------
+  // -- callers --------------------------------------------------------------------------------------
 
-  void received(caller_id by, wire::call_id id, request what, std::uint64_t now_ms);
-  /// Its connection has ended: what waits is dropped, and nobody hears of the others.
-  void on_gone(caller_id by);
+  void received(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
+  /// The caller's connection has closed: drops its queued calls, and the replies to its other
+  /// calls.
+  void on_gone(caller_id caller);
 
-  // -- the user -----------------------------------------------------------------------------------
+  // -- handlers -------------------------------------------------------------------------------------
 
-  void handled(run_id which, reply answer, std::uint64_t now_ms);
-  /// The next call for the same key may begin, although this one isn't handled yet.
-  void let_next_begin(run_id which, std::uint64_t now_ms);
+  bool has_ready_calls() const noexcept {
+    return !ready_.empty();
+  }
+  /// Starts a call. Its handler must run immediately, followed by `handler_returned`.
+  std::optional<started_call> next_call(std::uint64_t now_ms);
+  void handler_returned(run_id id);
+  void handled(run_id id, reply content, std::uint64_t now_ms);
+  /// Lets the next call for the same key start before this call has a reply.
+  void let_next_begin(run_id id);
 
-  // -- effects ------------------------------------------------------------------------------------
+  // -- entities -------------------------------------------------------------------------------------
 
-  struct begun {
-    run_id id{};
-    caller_id by{};
-    request what;
-  };
+  /// Finished calls alone are worth a wake-up only if the entity table `awaits_replies`.
+  bool has_entity_input(bool awaits_replies) const noexcept;
+  entity_input take_entity_input(std::uint64_t now_ms);
+  void apply(entity_output output, std::uint64_t now_ms);
+  /// The entity table no longer exists, so no shard waits for it.
+  void detach_entities();
+
+  // -- effects --------------------------------------------------------------------------------------
+
   struct answered {
     caller_id to{};
     wire::call<reply> what;
@@ -90,61 +116,100 @@ public:
     wire::call_refused what;
   };
   struct effects {
-    std::vector<begun> begun_calls;
     std::vector<answered> answers;
     std::vector<refused> refusals;
+    std::vector<drained_shard> drained;
   };
   effects take_effects() {
     return std::exchange(effects_, {});
   }
+  void tick(std::uint64_t now_ms);
+  std::uint64_t due_ms() const;
 
-  /// The keys of calls that have run for so long.
-  std::vector<std::string> hanging(std::uint64_t for_ms, std::uint64_t now_ms) const;
-  std::size_t running() const noexcept {
-    return running_.size();
+  /// The keys of the calls that have exceeded the callback timeout.
+  std::vector<std::string> hanging(std::uint64_t now_ms) const;
+  /// Queued and running calls.
+  std::size_t in_flight() const noexcept {
+    return running_.size() + budget_.calls();
+  }
+  inbound_counts counts() const noexcept {
+    return {budget_.calls(), expired_total_, rejected_total_};
   }
 
 private:
-  using key_of_shard = std::pair<std::uint32_t, std::string>;
-
-  struct waiting {
-    caller_id by{};
+  struct queued_call {
     wire::call_id id{};
-    request what;
-    std::uint64_t until_ms = 0;
+    started_call call;
+    call_budget::ticket ticket{};
   };
+  struct key_queue {
+    std::list<queued_call> calls;
+    run_id blocker{};      ///< The running call for which the queue waits.
+    bool is_ready = false; ///< The queue is in `ready_`.
+  };
+  using queues = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
+
   struct run {
-    caller_id by{};
+    caller_id caller{};
     wire::call_id id{};
-    key_of_shard key;
+    std::uint32_t shard = 0;
+    std::string key;
     std::uint64_t since_ms = 0;
-    bool holds_key = true;    ///< The next call for its key waits for it.
-    bool is_answered = false; ///< Its caller knows already that the outcome is unknown.
+    std::optional<queues::iterator> blocked; ///< The queue that waits for this call.
+    bool is_in_handler = false;
+    bool is_answered = false;
   };
+  using runs = std::map<run_id, run>;
 
-  error refusal_of(const request& what, std::uint64_t now_ms) const;
-  void refuse(const waiting& x, error why);
-  void start(waiting x, std::uint64_t now_ms);
-  void start_next(const key_of_shard& key, std::uint64_t now_ms);
-  void drop(const waiting& x);
-  void lose(run& x);
-
-  struct held_shard {
+  struct owned_shard {
     revision token{};
     bool has_begun = false;
   };
+  struct draining_shard {
+    std::size_t running = 0;
+    std::uint64_t abandon_ms = 0; ///< `never`: that time has passed.
+    bool awaits_entities = false;
+    bool is_graceful = true;
+  };
 
-  const std::string shards_;
-  std::map<std::uint32_t, held_shard> shards_held_;
+  // -- inbound_queues.cpp
+  bool owns(const request& content, std::uint64_t now_ms) const;
+  error check_layout(const request& content) const;
+  void refuse(const queued_call& queued);
+  void fail(const queued_call& queued, error reason);
+  queued_call pop(key_queue& queue);
+  void expire(const queued_call& queued);
+  template <class Predicate>
+  void remove_queued(Predicate should_remove);
+  void schedule(queues::iterator queue);
+  void stop_accepting(std::uint32_t number);
+  void requeue(started_call call, std::uint64_t now_ms);
+  void sweep(std::uint64_t now_ms);
+
+  void answer(run& running, reply content);
+  void fail_as_lost(run& running);
+  void unblock(run& running);
+  void finish(runs::iterator running);
+  void abandon_if_overdue(runs::iterator running);
+  void complete_drain(std::uint32_t number);
+
+  inbound_options options_;
+  std::map<std::uint32_t, owned_shard> owned_;
+  std::map<std::uint32_t, draining_shard> draining_;
   std::uint64_t valid_until_ms_ = 0;
-  std::map<run_id, run> running_;
+  bool is_closed_ = false;
+  queues queues_;
+  std::deque<queues::iterator> ready_; ///< Queues whose first call can start.
+  call_budget budget_;
+  runs running_;
   std::uint64_t last_run_ = 0;
-  std::map<std::uint32_t, std::size_t> running_in_;  ///< By shard; none: zero.
-  std::map<key_of_shard, std::deque<waiting>> busy_; ///< Keys of calls that run, and who waits.
-  std::size_t waiting_ = 0;
-  std::size_t waiting_bytes_ = 0;
-  /// The last round of a caller in which a call for that shard was refused.
+  std::uint64_t sweep_ms_ = never;   ///< When expired calls are removed from the queues.
+  std::uint64_t abandon_ms_ = never; ///< No later than the earliest time in `draining_`.
+  /// The last round in which a call was refused, by caller and shard.
   std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> refused_rounds_;
+  std::uint64_t expired_total_ = 0;
+  std::uint64_t rejected_total_ = 0;
+  entity_input for_entities_;
   effects effects_;
 };
 

@@ -1,6 +1,6 @@
 #include "runtime/sharding/calls/outbound_calls.hpp"
 
-#include "runtime/base/limits.hpp"
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/mutants.hpp"
 
 #include <algorithm>
@@ -10,12 +10,12 @@ namespace quorate::calls {
 namespace {
 
 /// A shard that moves has its next holder within milliseconds, as a rule.
-constexpr std::uint64_t first_refusal_pause_ms = 2;
-constexpr std::uint64_t longest_refusal_pause_ms = 200;
+constexpr base::backoff refusal_backoff{2, 200};
 /// For calls of a shard that is to end: ordinary ones are done by then.
 constexpr std::uint64_t longest_hurried_ms = 1'000;
-constexpr std::uint64_t first_connect_pause_ms = 20;
-constexpr std::uint64_t longest_connect_pause_ms = 1'000;
+constexpr base::backoff connect_backoff{20, 1'000};
+/// Added to the lease's TTL, so that a crashed process has left before it would be reported.
+constexpr std::uint64_t unreachable_margin_ms = 5'000;
 
 std::size_t bytes_of(const call_to_shard& x) {
   return x.key.size() + x.input.size();
@@ -30,9 +30,8 @@ error unknown(const std::string& why) {
 // -- of the user ----------------------------------------------------------------------------------
 
 result<wire::call_id> outbound_calls::start(call_to_shard what, std::uint64_t now_ms) {
-  const auto bytes = bytes_of(what);
-  if (calls_.size() >= limits::calls_under_way_max
-      || bytes_ + bytes > limits::calls_under_way_bytes_max)
+  const auto ticket = budget_.acquire(what.key, bytes_of(what));
+  if (!ticket)
     return make_error(errc::overloaded,
                       "This process has reached its limit of calls in flight to the shards of '"
                         + how_.shards + "'.");
@@ -41,9 +40,8 @@ result<wire::call_id> outbound_calls::start(call_to_shard what, std::uint64_t no
   if (what.from)
     if (const auto found = hurried_.find(*what.from); found != hurried_.end())
       what.until_ms = std::min(what.until_ms, found->second);
-  bytes_ += bytes;
   deadlines_.emplace(what.until_ms, id);
-  calls_.emplace_hint(calls_.end(), id, pending{std::move(what), 0, {}, {}});
+  calls_.emplace_hint(calls_.end(), id, pending{std::move(what), 0, {}, {}, *ticket});
   auto& by = lanes_[number];
   by.waiting.insert(by.waiting.end(), id);
   advance(number, by, now_ms);
@@ -87,6 +85,8 @@ void outbound_calls::on_holder(std::uint32_t number, std::optional<holder> has,
 
 void outbound_calls::on_open(const std::string& address, std::uint64_t now_ms) {
   auto& x = connections_[address];
+  if (x.is_reported)
+    effects_.reachable.push_back({x.process, address, true});
   x = {};
   x.is_open = true;
   advance_all(address, now_ms);
@@ -97,10 +97,8 @@ void outbound_calls::on_closed(const std::string& address, const error& why, std
   const bool was_open = x.is_open;
   x.is_open = x.is_wanted = false;
   x.failure = why;
-  if (!was_open) {
-    x.pause_ms = longer_pause(x.pause_ms, first_connect_pause_ms, longest_connect_pause_ms);
-    x.not_before_ms = now_ms + x.pause_ms;
-  }
+  if (!was_open)
+    connect_failed(address, x, now_ms);
   for (auto next = calls_.begin(); next != calls_.end();) {
     const auto each = next++;
     if (each->second.sent_to != address)
@@ -111,6 +109,37 @@ void outbound_calls::on_closed(const std::string& address, const error& why, std
       end(each, unknown("The connection closed before the reply arrived: " + why.message));
   }
   advance_all(address, now_ms);
+}
+
+void outbound_calls::connect_failed(const std::string& address, connection& failed,
+                                    std::uint64_t now_ms) {
+  failed.pause_ms = connect_backoff.next(failed.pause_ms);
+  failed.not_before_ms = now_ms + failed.pause_ms;
+  if (failed.process.empty())
+    return;
+  probes_.emplace(failed.not_before_ms, address);
+  failed.report_ms = std::min(failed.report_ms, now_ms + how_.lease_ms + unreachable_margin_ms);
+  if (now_ms >= failed.report_ms && !std::exchange(failed.is_reported, true))
+    effects_.reachable.push_back({failed.process, address, false});
+}
+
+/// Needs no call, so a process that has lost its shards gets them back when it is reachable again.
+void outbound_calls::probe(const std::string& address, std::uint64_t now_ms) {
+  const auto found = connections_.find(address);
+  if (found == connections_.end())
+    return;
+  auto& failed = found->second;
+  if (!failed.process.empty() && now_ms >= failed.not_before_ms
+      && !std::exchange(failed.is_wanted, true))
+    effects_.connect.push_back({failed.process, address, {}});
+}
+
+void outbound_calls::stop_probing(const std::string& address) {
+  const auto found = connections_.find(address);
+  if (found == connections_.end())
+    return;
+  found->second.is_reported = false; // The next failure erases the entry, unless a shard needs it.
+  found->second.report_ms = never;
 }
 
 void outbound_calls::on_reply(wire::call_id which, reply what, std::uint64_t now_ms) {
@@ -138,7 +167,7 @@ void outbound_calls::on_refused(wire::call_id which, error why, std::uint64_t no
     ++x.round;
     x.refused_first = which;
     if (x.has && x.has->token == x.sent_to) {
-      x.pause_ms = longer_pause(x.pause_ms, first_refusal_pause_ms, longest_refusal_pause_ms);
+      x.pause_ms = refusal_backoff.next(x.pause_ms);
       pause(number, x, now_ms + x.pause_ms);
     }
   }
@@ -187,14 +216,17 @@ void outbound_calls::advance_all(const std::string& address, std::uint64_t now_m
       is_needed = true;
       advance(number, x, now_ms);
     }
-  if (!is_needed && !connections_[address].is_open)
+  if (!is_needed && !connections_[address].is_open && !connections_[address].is_reported)
     connections_.erase(address);
 }
 
 bool outbound_calls::is_connected(std::uint32_t number, lane& x, std::uint64_t now_ms) {
   auto& to = connections_[x.has->address];
-  if (to.is_open || to.is_wanted)
-    return to.is_open;
+  if (to.is_open)
+    return true;
+  to.process = x.has->process;
+  if (to.is_wanted)
+    return false;
   if (now_ms < to.not_before_ms) {
     pause(number, x, to.not_before_ms);
     return false;
@@ -220,6 +252,7 @@ void outbound_calls::send(std::uint32_t number, lane& by, std::uint64_t now_ms) 
   request out;
   out.shards = how_.shards;
   out.number = number;
+  out.count = how_.count;
   out.token = by.has->token;
   out.round = by.round;
   out.at_most_ms = call.what.until_ms - std::min(call.what.until_ms, now_ms);
@@ -240,7 +273,7 @@ outbound_calls::calls::iterator outbound_calls::end(calls::iterator which,
   else
     by.sent.erase(id);
   deadlines_.erase({what.until_ms, id});
-  bytes_ -= bytes_of(what);
+  budget_.release(what.key, which->second.ticket);
   effects_.ended.push_back({id, std::move(answer)});
   return calls_.erase(which);
 }
@@ -272,6 +305,8 @@ void outbound_calls::tick(std::uint64_t now_ms) {
     end_early(late, errc::deadline_exceeded, reason_of_wait(late->second));
     advance(number, lanes_[number], now_ms);
   }
+  while (!probes_.empty() && probes_.begin()->first <= now_ms)
+    probe(probes_.extract(probes_.begin()).value().second, now_ms);
   while (!pauses_.empty() && pauses_.begin()->first <= now_ms) {
     const auto number = pauses_.begin()->second;
     pauses_.erase(pauses_.begin());
@@ -280,8 +315,9 @@ void outbound_calls::tick(std::uint64_t now_ms) {
 }
 
 std::uint64_t outbound_calls::due_ms() const {
-  return std::min(deadlines_.empty() ? never : deadlines_.begin()->first,
-                  pauses_.empty() ? never : pauses_.begin()->first);
+  return std::min({deadlines_.empty() ? never : deadlines_.begin()->first,
+                   pauses_.empty() ? never : pauses_.begin()->first,
+                   probes_.empty() ? never : probes_.begin()->first});
 }
 
 } // namespace quorate::calls

@@ -20,7 +20,8 @@
 #include "quorate/types.hpp"
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
-#include "runtime/sharding/calls/call_time.hpp"
+#include "runtime/sharding/calls/call_budget.hpp"
+#include "runtime/sharding/request.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,6 +35,8 @@
 
 namespace quorate::calls {
 
+using sharding::never;
+
 /// Who has a shard, as far as this process knows.
 struct holder {
   std::string process;
@@ -42,8 +45,17 @@ struct holder {
 };
 
 struct outbound_options {
-  std::string shards;         ///< The name of the set.
-  std::uint64_t first_id = 1; ///< Of its calls, which rise from there.
+  std::string shards;              ///< The name of the set.
+  std::uint64_t first_id = 1;      ///< Of its calls, which rise from there.
+  std::uint32_t count = 0;         ///< The set's shard count, which the owner verifies.
+  std::uint64_t lease_ms = 10'000; ///< The TTL of a process's lease.
+};
+
+/// Connections to a process have failed for longer than a crash would explain, or work again.
+struct reachability {
+  std::string process;
+  std::string address;
+  bool is_reachable = false;
 };
 
 /// A shard whose own call makes another one.
@@ -93,6 +105,8 @@ public:
   void on_open(const std::string& address, std::uint64_t now_ms);
   /// or can't be made, or has ended.
   void on_closed(const std::string& address, const error& why, std::uint64_t now_ms);
+  /// The unreachable process at this address has left the set.
+  void stop_probing(const std::string& address);
   void on_reply(wire::call_id which, reply what, std::uint64_t now_ms);
   /// Nobody has seen the call.
   void on_refused(wire::call_id which, error why, std::uint64_t now_ms);
@@ -112,6 +126,7 @@ public:
     std::vector<holder> connect;
     std::vector<outgoing> sent; ///< In this order.
     std::vector<finished> ended;
+    std::vector<reachability> reachable;
   };
   effects take_effects() {
     return std::exchange(effects_, {});
@@ -131,6 +146,7 @@ private:
     std::uint64_t round = 0;
     std::string sent_to; ///< Empty: it waits.
     error refusal;       ///< The last one.
+    call_budget::ticket ticket;
   };
   using calls = std::map<wire::call_id, pending>;
 
@@ -153,11 +169,16 @@ private:
     std::uint64_t pause_ms = 0;
     std::uint64_t not_before_ms = 0; ///< No attempt to connect is made before.
     error failure;
+    std::string process;             ///< Empty: no call of this set has needed the connection.
+    std::uint64_t report_ms = never; ///< From then on, a failed attempt is reported.
+    bool is_reported = false;
   };
 
   void advance(std::uint32_t number, lane& x, std::uint64_t now_ms);
   void advance_all(const std::string& address, std::uint64_t now_ms);
   bool is_connected(std::uint32_t number, lane& x, std::uint64_t now_ms);
+  void connect_failed(const std::string& address, connection& failed, std::uint64_t now_ms);
+  void probe(const std::string& address, std::uint64_t now_ms);
   void pause(std::uint32_t number, lane& x, std::uint64_t until_ms);
   void send(std::uint32_t number, lane& by, std::uint64_t now_ms);
   void wait_again(calls::iterator which);
@@ -171,10 +192,12 @@ private:
   calls calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
   std::map<origin, std::uint64_t> hurried_; ///< Until when calls of an ending shard may take.
-  std::size_t bytes_ = 0;                   ///< Of all calls.
+  call_budget budget_;
   std::map<std::uint32_t, lane> lanes_;
   std::map<std::string, connection> connections_;
   std::set<std::pair<std::uint64_t, std::uint32_t>> pauses_; ///< When a lane goes on.
+  std::set<std::pair<std::uint64_t, std::string>> probes_;   ///< When a failed address is tried
+                                                             ///< again.
   effects effects_;
 };
 

@@ -54,8 +54,9 @@ bool shard_calls::pass_on(effects& to, std::uint64_t now_ms) {
     handled_.received({}, each.what.id, std::move(each.what.content), now_ms);
   }
   append(to.ended, std::move(made.ended));
+  append(to.reachable, std::move(made.reachable));
   auto handled = handled_.take_effects();
-  append(to.begun, std::move(handled.begun_calls));
+  append(to.drained, std::move(handled.drained));
   for (auto& each : handled.answers) {
     if (each.to) {
       to.answers.push_back(std::move(each));

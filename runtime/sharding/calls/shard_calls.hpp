@@ -19,69 +19,20 @@ namespace quorate::calls {
 class shard_calls {
 public:
   /// `process`: the name of this one.
-  shard_calls(outbound_options how, std::string process)
-    : made_(how),
-      handled_(std::move(how.shards)),
+  shard_calls(outbound_options outbound, inbound_options inbound, std::string process)
+    : made_(std::move(outbound)),
+      handled_(std::move(inbound)),
       process_(std::move(process)) {
     // nop
   }
 
-  // -- calls that it makes: as those of `outbound_calls` --------------------------------------------
-
-  result<wire::call_id> start(call_to_shard what, std::uint64_t now_ms) {
-    return made_.start(std::move(what), now_ms);
-  }
-  void hurry_calls_from(const origin& from, std::uint64_t now_ms) {
-    made_.hurry_calls_from(from, now_ms);
-  }
-  void forget_origin(const origin& from) {
-    made_.forget_origin(from);
-  }
-  void close(const error& why) {
-    made_.close(why);
-  }
+  /// Replaces `outbound_calls::on_holder`: calls to this process's own shards need no connection.
   void on_holder(std::uint32_t number, std::optional<holder> has, std::uint64_t now_ms);
-  void on_open(const std::string& address, std::uint64_t now_ms) {
-    made_.on_open(address, now_ms);
-  }
-  void on_closed(const std::string& address, const error& why, std::uint64_t now_ms) {
-    made_.on_closed(address, why, now_ms);
-  }
-  void on_reply(wire::call_id which, reply what, std::uint64_t now_ms) {
-    made_.on_reply(which, std::move(what), now_ms);
-  }
-  void on_refused(wire::call_id which, error why, std::uint64_t now_ms) {
-    made_.on_refused(which, std::move(why), now_ms);
-  }
 
-  // -- calls that it handles: as those of `inbound_calls` -------------------------------------------
-
-  void prepare(std::uint32_t number, revision token) {
-    handled_.prepare(number, token);
+  outbound_calls& outbound() noexcept {
+    return made_;
   }
-  void begin(std::uint32_t number, revision token) {
-    handled_.begin(number, token);
-  }
-  void end(std::uint32_t number, bool is_lost, std::uint64_t now_ms) {
-    handled_.end(number, is_lost, now_ms);
-  }
-  void set_valid_until(std::uint64_t ms) {
-    handled_.set_valid_until(ms);
-  }
-  /// `by`: not zero, which is this process.
-  void received(caller_id by, wire::call_id id, request what, std::uint64_t now_ms) {
-    handled_.received(by, id, std::move(what), now_ms);
-  }
-  void on_gone(caller_id by) {
-    handled_.on_gone(by);
-  }
-  void handled(run_id which, reply answer, std::uint64_t now_ms) {
-    handled_.handled(which, std::move(answer), now_ms);
-  }
-  void let_next_begin(run_id which, std::uint64_t now_ms) {
-    handled_.let_next_begin(which, now_ms);
-  }
-  const inbound_calls& inbound() const noexcept {
+  inbound_calls& inbound() noexcept {
     return handled_;
   }
 
@@ -91,16 +42,18 @@ public:
     std::vector<holder> connect;
     std::vector<outbound_calls::outgoing> sent;
     std::vector<outbound_calls::finished> ended;
-    std::vector<inbound_calls::begun> begun;
+    std::vector<reachability> reachable;
+    std::vector<drained_shard> drained;
     std::vector<inbound_calls::answered> answers;
     std::vector<inbound_calls::refused> refusals;
   };
   effects take_effects(std::uint64_t now_ms);
   void tick(std::uint64_t now_ms) {
+    handled_.tick(now_ms);
     made_.tick(now_ms);
   }
   std::uint64_t due_ms() const {
-    return made_.due_ms();
+    return std::min(made_.due_ms(), handled_.due_ms());
   }
 
 private:

@@ -1,0 +1,45 @@
+#include "quorate/actor_system.hpp"
+
+#include "actors/framework/foreign_actors.hpp"
+#include "actors/framework/scheduling.hpp"
+#include "platform/held_signals.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
+#include <sched.h>
+
+#include <algorithm>
+#include <optional>
+#include <thread>
+
+namespace quorate {
+
+namespace {
+
+/// A woken worker would preempt the thread that is still delivering a batch of messages, and cause
+/// a context switch per message. Measured on two CPUs, that costs a third of the entities'
+/// throughput.
+void disable_wakeup_preemption() {
+  const sched_param unused{};
+  if (::sched_getscheduler(0) == SCHED_OTHER)
+    static_cast<void>(::sched_setscheduler(0, SCHED_BATCH, &unused)); // Only an optimization.
+}
+
+} // namespace
+
+std::shared_ptr<caf::actor_system> make_actor_system() {
+  struct configured_system {
+    caf::actor_system_config config;
+    std::optional<caf::actor_system> system;
+  };
+  constexpr unsigned workers_min = 4; // As CAF's own default.
+  const auto made = std::make_shared<configured_system>();
+  actors::set_scheduler(made->config, actors::scheduling::threads,
+                        std::max(workers_min, std::thread::hardware_concurrency()),
+                        disable_wakeup_preemption);
+  const platform::held_signals held;
+  const actors::logger_scope scope;
+  return {made, &made->system.emplace(made->config)};
+}
+
+} // namespace quorate

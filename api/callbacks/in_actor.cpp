@@ -1,0 +1,86 @@
+#include "quorate/in_actor.hpp"
+
+#include "actors/framework/light_actor.hpp"
+
+#include <caf/attachable.hpp>
+
+#include <mutex>
+
+namespace quorate::detail {
+
+namespace {
+
+/// Keeps the requester alive until it has its response, or terminates. A terminated requester is
+/// released immediately, because its actor system may be destroyed before the callback runs.
+class open_request {
+public:
+  /// Called before any other thread knows this object.
+  void set(const caf::mailbox_element& mail) {
+    requester_ = mail.sender;
+    id_ = mail.mid.response_id();
+  }
+
+  void close(bool responds) {
+    const std::lock_guard guard{mutex_}; // A terminating requester waits here for a running
+                                         // response.
+    const auto requester = std::exchange(requester_, nullptr);
+    if (requester == nullptr || !responds)
+      return;
+    actors::deliver(requester, nullptr, id_, caf::make_message(true));
+    requester->get()->detach(caf::attachable::token{caf::attachable::token::anonymous, this});
+  }
+
+private:
+  std::mutex mutex_;
+  caf::strong_actor_ptr requester_;
+  caf::message_id id_;
+};
+
+class close_on_exit final : public caf::attachable {
+public:
+  explicit close_on_exit(std::shared_ptr<open_request> request) : request_(std::move(request)) {
+    // nop
+  }
+  void actor_exited(const caf::error&, actors::execution_context*) override {
+    request_->close(false);
+  }
+  bool matches(const token& wanted) override {
+    return wanted.ptr == request_.get();
+  }
+
+private:
+  const std::shared_ptr<open_request> request_;
+};
+
+class responder_actor final : public actors::light_actor {
+public:
+  responder_actor(caf::actor_config& config, std::shared_ptr<open_request> request)
+    : actors::light_actor(config),
+      request_(std::move(request)) {
+    // nop
+  }
+  const char* name() const override {
+    return "quorate.responder";
+  }
+
+protected:
+  void receive(caf::mailbox_element& mail) override {
+    request_->set(mail);
+    mail.sender->get()->attach(caf::attachable_ptr{new close_on_exit{request_}});
+  }
+
+private:
+  const std::shared_ptr<open_request> request_;
+};
+
+} // namespace
+
+deferred_response defer_response(caf::actor_system& host) {
+  const auto request = std::make_shared<open_request>();
+  const std::shared_ptr<open_request> responds_at_last{
+    request.get(), [request](open_request*) { request->close(true); }};
+  return {actors::make_light_actor<responder_actor>(host, request),
+          [responds_at_last] { responds_at_last->close(true); }};
+}
+
+} // namespace quorate::detail

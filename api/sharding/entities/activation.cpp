@@ -1,0 +1,227 @@
+#include "api/sharding/entities/activation.hpp"
+
+#include "actors/framework/foreign_actors.hpp"
+#include "runtime/base/limits.hpp"
+
+#include <caf/attachable.hpp>
+#include <caf/system_messages.hpp>
+
+#include <exception>
+#include <utility>
+
+namespace quorate::api {
+
+namespace {
+
+/// Null for a blocking actor or a proxy, whose mailbox can't be observed.
+caf::scheduled_actor* as_scheduled(const caf::strong_actor_ptr& actor) {
+  return actor != nullptr ? dynamic_cast<caf::scheduled_actor*>(actor->get()) : nullptr;
+}
+
+bool is_terminating(const caf::weak_actor_ptr& actor) {
+  const auto alive = actor.lock();
+  auto* scheduled = as_scheduled(alive);
+  return scheduled != nullptr && actors::has_closed_mailbox(*scheduled);
+}
+
+/// While this thread enqueues a message: set if the mailbox rejects the message.
+thread_local bool* is_rejected_by_mailbox = nullptr;
+
+/// The sender of one message. One-way messages are requests too, so that a failure is reported. The
+/// reply doesn't go through the host, which may have to wait for a worker.
+class reply_actor final : public actors::light_actor {
+public:
+  reply_actor(caf::actor_config& config, std::shared_ptr<const entity::context> context,
+              const caf::strong_actor_ptr& receiver, calls::run_id call, bool wants_reply)
+    : actors::light_actor(config),
+      context_(std::move(context)),
+      receiver_(receiver.get()),
+      call_(call),
+      wants_reply_(wants_reply) {
+    // nop
+  }
+  ~reply_actor() override {
+    if (!has_response_)
+      context_->common->transport->handled(call_, entity_did_not_reply());
+  }
+
+  const char* name() const override {
+    return "quorate.entity_reply";
+  }
+
+protected:
+  void receive(caf::mailbox_element& mail) override {
+    if (!mail.mid.is_response() || has_response_.exchange(true))
+      return;
+    const auto failure = error_in(mail.content());
+    if (mail.sender != nullptr || !actors::is_no_answer(failure) || !is_terminating(receiver_))
+      context_->common->transport->handled(call_, reply_of(mail.content(), failure));
+    else if (is_rejected_by_mailbox != nullptr)
+      *is_rejected_by_mailbox = true;
+    else
+      notify_host(context_->common->host,
+                  message_bounced{context_->id, call_, std::this_thread::get_id()});
+  }
+
+private:
+  result<std::string> reply_of(const mail_content& content, const caf::error& failure) const {
+    if (failure && actors::is_no_answer(failure))
+      return entity_did_not_reply();
+    if (wants_reply_) {
+      auto bytes = encode_answer(*context_->common->messages, content);
+      if (bytes || bytes.error().code != errc::value_too_large)
+        return bytes;
+      return make_error(errc::answer_too_long,
+                        "The entity handled the message, but its reply exceeds 4 MiB.");
+    }
+    if (!failure)
+      return std::string{};
+    if (failure == caf::sec::unexpected_message)
+      return make_error(errc::invalid_argument, "The entity has no handler for this message.");
+    return make_error(errc::outcome_unknown,
+                      "The entity's handler threw, or returned an error: "
+                        + caf::to_string(failure).substr(0, limits::option_bytes_max));
+  }
+
+  const std::shared_ptr<const entity::context> context_;
+  const caf::weak_actor_ptr receiver_;
+  const calls::run_id call_;
+  const bool wants_reply_;
+  std::atomic<bool> has_response_{false};
+};
+
+/// The sender of a response to no request. CAF discards such a response, and with it this actor,
+/// when the receiver has taken all earlier messages and awaits nothing. No handler sees the
+/// response.
+class probe_actor final : public actors::light_actor {
+public:
+  probe_actor(caf::actor_config& config, std::shared_ptr<set_calls> transport,
+              const caf::strong_actor_ptr& receiver, calls::run_id call)
+    : actors::light_actor(config),
+      transport_(std::move(transport)),
+      receiver_(receiver.get()),
+      call_(call) {
+    // nop
+  }
+  ~probe_actor() override {
+    if (!is_terminating(receiver_))
+      transport_->let_next_begin(call_);
+  }
+
+  const char* name() const override {
+    return "quorate.entity_probe";
+  }
+
+protected:
+  void receive(caf::mailbox_element&) override {
+    // nop
+  }
+
+private:
+  const std::shared_ptr<set_calls> transport_;
+  const caf::weak_actor_ptr receiver_;
+  const calls::run_id call_;
+};
+
+/// Uses its destructor, because CAF 1.x calls `actor_exited` before it runs the actor's `on_exit`.
+class termination_notice final : public caf::attachable {
+public:
+  explicit termination_notice(const entity::context& context)
+    : host_(context.common->host),
+      id_(context.id) {
+    // nop
+  }
+  ~termination_notice() override {
+    notify_host(host_, entity_terminated{id_, std::this_thread::get_id()});
+  }
+
+private:
+  const caf::actor_addr host_;
+  const sharding::activation_id id_;
+};
+
+} // namespace
+
+error entity_did_not_reply() {
+  return make_error(errc::outcome_unknown,
+                    "The entity stopped, or dropped the message, before it replied.");
+}
+
+activation::activation(const entities::spawn_function& spawn, std::string key,
+                       std::shared_ptr<entity::context> context)
+  : context_(std::move(context)) {
+  caf::attachable_ptr notice{new termination_notice{*context_}};
+  std::string cause = " for this key.";
+  call_user(callback_kind::may_block, [&] {
+    try {
+      actor_ = caf::actor_cast<caf::strong_actor_ptr>(spawn(entity{std::move(key), context_}));
+    } catch (const std::exception& thrown) {
+      cause = std::string{": "} + thrown.what();
+    }
+  });
+  if (actor_ == nullptr) {
+    spawn_failure_ = std::make_unique<error>(
+      make_error(errc::invalid_argument, "No entity was spawned" + cause));
+    return;
+  }
+  set_entity_of(actor_, context_);
+  actor_->get()->attach(std::move(notice));
+}
+
+activation::~activation() {
+  set_entity_of(actor_, nullptr);
+}
+
+void activation::deliver(calls::run_id call, std::string_view message,
+                         actors::execution_context* worker) {
+  const auto& common = *context_->common;
+  auto mail = actor_ != nullptr ? decode_mail(*common.messages, message) : *spawn_failure_;
+  if (!mail)
+    return common.transport->handled(call, mail.error());
+  // Outlives the scope of `is_rejected_by_mailbox`, because its destructor may run callbacks.
+  const auto sender = actors::make_light_actor<reply_actor>(*actor_->home_system, context_, actor_,
+                                                            call, mail->wants_answer);
+  bool is_rejected = false;
+  is_rejected_by_mailbox = &is_rejected;
+  actors::deliver(actor_, caf::actor_cast<caf::strong_actor_ptr>(sender), caf::make_message_id(1),
+                  std::move(mail->content), worker);
+  is_rejected_by_mailbox = nullptr;
+  if (is_rejected)
+    bounced_.push_back({context_->id, call, {}});
+}
+
+void activation::probe(calls::run_id call, actors::execution_context* worker) {
+  const auto& transport = context_->common->transport;
+  if (as_scheduled(actor_) == nullptr)
+    return transport->let_next_begin(call);
+  // An actor counts its requests from one, and never reaches the highest id.
+  const auto id = caf::make_message_id(caf::message_id::request_id_mask).response_id();
+  auto sender = actors::make_light_actor<probe_actor>(*actor_->home_system, transport, actor_,
+                                                      call);
+  actors::deliver(actor_, caf::actor_cast<caf::strong_actor_ptr>(std::move(sender)), id,
+                  caf::make_message(true), worker);
+}
+
+/// CAF's own `send_exit` would overtake the delivered messages.
+void activation::stop(stop_reason reason) {
+  context_->reason = reason;
+  if (const auto handle = caf::actor_cast<caf::actor>(actor_))
+    actors::anon_send(handle, caf::exit_msg{handle.address(), caf::exit_reason::user_shutdown});
+}
+
+void activation::kill() {
+  if (const auto handle = caf::actor_cast<caf::actor>(actor_))
+    caf::anon_send_exit(handle, caf::exit_reason::kill);
+}
+
+std::vector<calls::run_id> activation::take_unhandled(std::thread::id thread) {
+  std::vector<calls::run_id> out;
+  for (const auto& each : std::exchange(bounced_, {}))
+    if (each.thread == thread || each.thread == std::thread::id{})
+      out.push_back(each.call);
+    else
+      context_->common->transport->handled(each.call, entity_did_not_reply());
+  return out;
+}
+
+} // namespace quorate::api

@@ -1,0 +1,50 @@
+// One actor of an entity, as its host drives it. The actor is the service's own, so this class
+// finds out from outside whether the actor has taken, answered, dropped or never seen a message
+// (ADR 36).
+#pragma once
+
+#include "actors/framework/light_actor.hpp"
+#include "api/sharding/entities/context.hpp"
+#include "api/sharding/entities/signals.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+namespace quorate::api {
+
+/// The error of a call whose actor has terminated, or has dropped the request.
+error entity_did_not_reply();
+
+/// Thread safety: none; owned by `entity_host_actor`.
+class activation {
+public:
+  /// Spawns the actor. If that fails, each delivery fails with the cause. In both cases the host
+  /// eventually receives `entity_terminated`.
+  activation(const entities::spawn_function& spawn, std::string key,
+             std::shared_ptr<entity::context> context);
+  activation(const activation&) = delete;
+  activation& operator=(const activation&) = delete;
+  ~activation();
+
+  void deliver(calls::run_id call, std::string_view message, actors::execution_context* worker);
+  void probe(calls::run_id call, actors::execution_context* worker);
+  void stop(stop_reason reason);
+  void kill();
+
+  void on_bounced(const message_bounced& bounce) {
+    bounced_.push_back(bounce);
+  }
+  /// The actor has terminated on this thread. Returns the calls that no handler has seen.
+  std::vector<calls::run_id> take_unhandled(std::thread::id thread);
+
+private:
+  const std::shared_ptr<entity::context> context_;
+  caf::strong_actor_ptr actor_;
+  std::unique_ptr<error> spawn_failure_;
+  std::vector<message_bounced> bounced_; ///< Without a thread: the mailbox was already closed.
+};
+
+} // namespace quorate::api

@@ -1,0 +1,62 @@
+// The state that an entity's actor shares with its host.
+#pragma once
+
+#include "quorate/entities.hpp"
+#include "actors/framework/mail.hpp"
+#include "api/sharding/calls/set_calls.hpp"
+#include "api/sharding/entities/encoding.hpp"
+#include "api/sharding/participant_actor.hpp"
+
+#include <caf/actor_addr.hpp>
+
+#include <atomic>
+#include <memory>
+#include <utility>
+
+namespace quorate {
+
+namespace api {
+
+/// The immutable state that the entities of one shard have in common.
+struct shard_context {
+  shard held;
+  calls::origin origin;
+  std::weak_ptr<entities::state> set;
+  std::shared_ptr<set_calls> transport;
+  std::shared_ptr<const entity_messages::state> messages;
+  caf::actor_addr host;
+};
+
+/// Does nothing if the host has terminated.
+template <class Message>
+void notify_host(const caf::actor_addr& host, Message message) {
+  if (const auto alive = caf::actor_cast<caf::actor>(host))
+    actors::anon_send(alive, std::move(message));
+}
+
+} // namespace api
+
+/// Belongs to one activation.
+class entity::context {
+public:
+  context(std::shared_ptr<const api::shard_context> shared, sharding::activation_id activation)
+    : common(std::move(shared)),
+      id(activation) {
+    // nop
+  }
+
+  const std::shared_ptr<const api::shard_context> common;
+  const sharding::activation_id id;
+  std::atomic<quorate::stop_reason> reason{quorate::stop_reason::none};
+};
+
+namespace api {
+
+/// Records that an actor of this process is an entity or, with null, no longer is.
+void set_entity_of(const caf::strong_actor_ptr& actor,
+                   std::shared_ptr<const entity::context> context);
+/// Null: the actor is no entity.
+std::shared_ptr<const entity::context> entity_of(const caf::strong_actor_ptr& actor);
+
+} // namespace api
+} // namespace quorate

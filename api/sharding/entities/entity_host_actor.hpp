@@ -1,0 +1,44 @@
+// Hosts `sharding::entity_table` in the service's actor system, and performs its commands.
+#pragma once
+
+#include "actors/framework/actor.hpp"
+#include "api/sharding/entities/activation.hpp"
+#include "runtime/sharding/entities/entity_table.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+
+namespace quorate::api {
+
+/// After `actors::dismissed`, passivates the remaining entities and terminates.
+class entity_host_actor final : public actors::event_actor {
+public:
+  entity_host_actor(caf::actor_config& config, sharding::entity_options options,
+                    std::shared_ptr<entities::state> set, entities::spawn_function spawn_entity);
+
+  const char* name() const override;
+
+protected:
+  caf::behavior make_behavior() override;
+  void on_exit() override;
+
+private:
+  void step_soon();
+  void step();
+  void perform(sharding::activation_id id, sharding::entity_commands::any& command);
+  std::shared_ptr<const shard_context> context_of(std::uint32_t shard, revision token);
+
+  sharding::entity_table table_;
+  std::shared_ptr<entities::state> set_;
+  entities::spawn_function spawn_;
+  std::optional<calls::entity_input> input_; ///< Set while a step is scheduled.
+  std::unordered_map<sharding::activation_id, activation> activations_;
+  std::map<std::uint32_t, std::shared_ptr<const shard_context>> shards_;
+  std::uint64_t alarm_ms_ = sharding::never;
+  bool is_dismissed_ = false;
+};
+
+} // namespace quorate::api

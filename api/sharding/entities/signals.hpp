@@ -1,0 +1,29 @@
+// The messages of `entity_host_actor`. participant_actor.hpp registers them with CAF.
+#pragma once
+
+#include "runtime/sharding/entities/entity_table.hpp"
+
+#include <thread>
+
+namespace quorate::api {
+
+struct entity_input_ready {};
+
+struct passivate_entity {
+  sharding::activation_id id{};
+};
+
+/// CAF has returned a message from a closed mailbox. That was the entity's own mailbox only if the
+/// same thread then reports `entity_terminated`; otherwise the entity has delegated the message.
+struct message_bounced {
+  sharding::activation_id id{};
+  calls::run_id call{};
+  std::thread::id thread;
+};
+
+struct entity_terminated {
+  sharding::activation_id id{};
+  std::thread::id thread;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,47 @@
+// Adapts any operation that takes a callback to Boost.Asio. `quorate.hpp` doesn't include it.
+//
+//   auto put = co_await quorate::async_operation<quorate::revision>(
+//     executor, [&](auto done) { store.put("greeting", "hello", quorate::any, std::move(done)); },
+//     boost::asio::use_awaitable);
+#pragma once
+
+#include <boost/asio/associated_executor.hpp>
+#include <boost/asio/async_result.hpp>
+#include <boost/asio/execution/outstanding_work.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/prefer.hpp>
+#include <quorate/client.hpp>
+#include <quorate/result.hpp>
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace quorate {
+
+/// Completes with a `result<T>` on the handler's associated executor, or else on `fallback`. The
+/// operation counts as outstanding work of that executor, whose context must outlive it.
+template <class T, class Executor, class Start, class Token>
+auto async_operation(Executor fallback, Start start, Token&& token) {
+  namespace asio = boost::asio;
+  const auto initiate = [](auto handler, Executor other, Start begin) {
+    auto executor = asio::prefer(asio::get_associated_executor(handler, other),
+                                 asio::execution::outstanding_work.tracked);
+    // Handlers are move-only, and a leftover copy of the callback must not keep the executor busy.
+    using operation = std::pair<decltype(executor), decltype(handler)>;
+    auto pending = std::make_shared<std::optional<operation>>(std::in_place, std::move(executor),
+                                                              std::move(handler));
+    begin(client::callback<T>{[pending](result<T> outcome) {
+      auto taken = std::move(**pending);
+      pending->reset();
+      asio::post(taken.first,
+                 [complete = std::move(taken.second), outcome = std::move(outcome)]() mutable {
+                   complete(std::move(outcome));
+                 });
+    }});
+  };
+  return asio::async_initiate<Token, void(result<T>)>(initiate, token, std::move(fallback),
+                                                      std::move(start));
+}
+
+} // namespace quorate

@@ -1,0 +1,46 @@
+// Adapts any operation that takes a callback to `co_await`. Needs C++20; `quorate.hpp` doesn't
+// include it.
+//
+//   auto put = co_await quorate::awaitable<quorate::revision>(on_my_loop, [&](auto done) {
+//     store.put("greeting", "hello", quorate::any, std::move(done));
+//   });
+#pragma once
+
+#include <quorate/client.hpp>
+#include <quorate/result.hpp>
+
+#include <coroutine>
+#include <optional>
+#include <utility>
+
+namespace quorate {
+
+/// `post(handle)` must schedule the coroutine on a thread of the service. It must not resume the
+/// coroutine itself, because in a process with a node it runs on the consensus thread. Don't
+/// destroy a suspended coroutine; `client::within` cancels an operation.
+template <class T, class Post, class Start>
+[[nodiscard]] auto awaitable(Post post, Start start) {
+  struct awaiter {
+    Post post;
+    Start start;
+    std::optional<result<T>> outcome;
+
+    bool await_ready() const noexcept {
+      return false;
+    }
+    /// The coroutine may resume on another thread, and destroy the awaiter, before this returns.
+    void await_suspend(std::coroutine_handle<> suspended) {
+      auto begin = std::move(start);
+      begin(client::callback<T>{[this, suspended, resume = post](result<T> x) mutable {
+        outcome.emplace(std::move(x));
+        resume(suspended);
+      }});
+    }
+    result<T> await_resume() {
+      return std::move(*outcome);
+    }
+  };
+  return awaiter{std::move(post), std::move(start), {}};
+}
+
+} // namespace quorate

@@ -1,0 +1,33 @@
+// Exponential backoff. Callers add jitter where many processes may retry together.
+//
+// Thread safety: pure functions.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+namespace quorate::base {
+
+/// The bounds of a delay that doubles with each failure.
+struct backoff {
+  std::uint64_t first_ms = 0;
+  std::uint64_t longest_ms = 0;
+
+  /// Returns the delay that follows `previous_ms`, which is zero before the first failure.
+  constexpr std::uint64_t next(std::uint64_t previous_ms) const noexcept {
+    if (previous_ms > longest_ms / 2)
+      return longest_ms;
+    return std::min(std::max(2 * previous_ms, first_ms), longest_ms);
+  }
+
+  /// Returns the delay after this many consecutive failures.
+  constexpr std::uint64_t after(std::uint64_t failures) const noexcept {
+    constexpr std::uint64_t doublings_max = 64;
+    std::uint64_t delay_ms = 0;
+    for (auto left = std::min(failures, doublings_max); left > 0; --left)
+      delay_ms = next(delay_ms);
+    return delay_ms;
+  }
+};
+
+} // namespace quorate::base

@@ -1,0 +1,56 @@
+// What `inbound_calls` exchanges with the code that runs handlers: a thread, or an `entity_table`.
+#pragma once
+
+#include "quorate/entities/stop_reason.hpp"
+#include "quorate/result.hpp"
+#include "quorate/types.hpp"
+#include "messages/calls.hpp"
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+namespace quorate::calls {
+
+/// Identifies a caller's connection. Zero stands for this process.
+using caller_id = strong<struct caller_id_tag, std::uint64_t>;
+/// Identifies a started call. Increases in the order in which calls start.
+using run_id = strong<struct run_id_tag, std::uint64_t>;
+
+struct started_call {
+  run_id id{};
+  caller_id caller{};
+  request content;
+  std::uint64_t deadline_ms = 0;
+  /// How many actors have terminated with this call in their mailbox, without handling any message.
+  std::uint32_t failed_activations = 0;
+};
+
+/// A shard in which no call and no entity runs any more.
+struct drained_shard {
+  std::uint32_t number = 0;
+  bool is_graceful = true; ///< False: an entity had to be killed.
+};
+
+/// From `inbound_calls` to an `entity_table`.
+struct entity_input {
+  std::vector<run_id> finished;
+  std::vector<started_call> started;
+  std::vector<run_id> contended; ///< Calls for which the next call of the same key waits.
+  std::vector<std::pair<std::uint32_t, stop_reason>> draining;
+};
+
+/// From an `entity_table` to `inbound_calls`. Must be applied before the next input is taken, or a
+/// later call could overtake a requeued call.
+struct entity_output {
+  std::vector<std::pair<run_id, error>> failed;
+  std::vector<started_call> requeued; ///< No handler has seen these calls. In order for each key.
+  std::vector<run_id> detached;       ///< A terminated actor has handled these calls.
+  std::vector<drained_shard> drained;
+
+  bool empty() const noexcept {
+    return failed.empty() && requeued.empty() && detached.empty() && drained.empty();
+  }
+};
+
+} // namespace quorate::calls

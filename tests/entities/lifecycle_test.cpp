@@ -1,0 +1,244 @@
+// Entities whose handlers quit, throw, wait or never reply, with real CAF actors.
+#include "quorate/in_actor.hpp"
+#include "tests/entities/service.hpp"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+
+namespace quorate::entity_tests {
+namespace {
+
+/// An entity whose handlers the test provides.
+class scripted final : public actors::event_actor {
+public:
+  struct script {
+    std::function<caf::result<int>(scripted&, int)> on_message;
+    std::function<void(scripted&)> on_exit_message = [](scripted& self) { self.quit(); };
+  };
+
+  scripted(caf::actor_config& config, entity identity, script handlers)
+    : actors::event_actor(config),
+      me(std::move(identity)),
+      script_(std::move(handlers)) {
+    // nop
+  }
+  void on_exit() override {
+    promises.clear();
+  }
+  caf::result<int> defer() {
+    promises.push_back(make_response_promise());
+    return caf::delegated<int>{};
+  }
+
+  const entity me;
+  std::vector<caf::response_promise> promises;
+  int handled = 0;
+
+protected:
+  caf::behavior make_behavior() override {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations" // CAF 0.17 has no other way.
+    set_exit_handler([this](caf::exit_msg&) { script_.on_exit_message(*this); });
+#pragma GCC diagnostic pop
+    return {[this](int x) { return script_.on_message(*this, x); }};
+  }
+
+private:
+  const script script_;
+};
+
+class an_entity : public ::testing::Test {
+protected:
+  an_entity() {
+    options_.on_lost = [this](const std::string&, const error&) { ++lost_; };
+  }
+  entities join(const scripted::script& script) {
+    const auto spawn = [this, script](const entity& me) -> caf::actor {
+      ++spawned_;
+      return all_.host().spawn<scripted>(me, script);
+    };
+    auto set = all_.join_with("scripted", spawn, options_);
+    EXPECT_TRUE(soon([&] { return !set.processes().mine().empty(); }));
+    return set;
+  }
+  static caf::result<int> echo(scripted&, int x) {
+    return x;
+  }
+
+  entities_options options_;
+  std::atomic<int> lost_{0};
+  std::atomic<int> spawned_{0};
+  std::atomic<int> seen_{0};
+  service all_;
+};
+
+TEST_F(an_entity, that_quits_leaves_its_mailbox_to_the_next_actor_in_order) {
+  const auto set = join({[this](scripted& self, int x) {
+    EXPECT_EQ(x, seen_++);
+    self.quit();
+    return x;
+  }});
+  for (int i = 0; i < 500; ++i)
+    actors::anon_send(set.at("a"), i);
+  EXPECT_EQ(all_.ask(set.at("a"), 500).value, 500);
+  EXPECT_EQ(lost_, 0);
+}
+
+TEST_F(an_entity, that_delegates_to_a_dead_actor_and_quits_handles_the_message_once) {
+  const auto dead = all_.host().spawn([] {});
+  caf::scoped_actor {
+    all_.host()
+    } -> wait_for(dead);
+  const auto set = join({[&](scripted& self, int x) -> caf::result<int> {
+    ++seen_;
+    self.quit();
+    self.make_response_promise().delegate(dead, x);
+    return caf::delegated<int>{};
+  }});
+  EXPECT_EQ(errc_of(all_.ask(set.at("a"), 1).why), errc::outcome_unknown);
+  EXPECT_EQ(seen_, 1);
+}
+
+TEST_F(an_entity, that_cannot_start_fails_its_messages_after_a_few_attempts) {
+  const auto set = all_.join_with("broken", [this](const entity& me) -> caf::actor {
+    ++spawned_;
+    if (me.key() == "throws")
+      throw std::runtime_error{"no database"};
+    return all_.host().spawn([] {});
+  });
+  EXPECT_NE(errc_of(all_.ask(set.at("quits"), 1).why), errc::none);
+  EXPECT_LE(spawned_, 3);
+  EXPECT_EQ(errc_of(all_.ask(set.at("throws"), 1).why), errc::invalid_argument);
+}
+
+TEST_F(an_entity, passivates_itself_and_learns_why_it_stops) {
+  std::atomic<stop_reason> reason{stop_reason::none};
+  auto set = std::make_optional(join({[](scripted& self, int passivates) {
+                                        if (passivates != 0)
+                                          self.me.passivate();
+                                        return ++self.handled;
+                                      },
+                                      [&](scripted& self) {
+                                        reason = self.me.stop_reason();
+                                        self.quit();
+                                      }}));
+  actors::anon_send(set->at("a"), 1);
+  EXPECT_EQ(all_.ask(set->at("a"), 0).value, 1) << "the next actor handles the next message";
+  EXPECT_EQ(reason, stop_reason::requested);
+  set.reset();
+  EXPECT_EQ(reason, stop_reason::shutdown);
+}
+
+TEST_F(an_entity, that_is_least_recently_used_makes_room_at_the_limit) {
+  options_.actors_max = 2;
+  const auto set = join({[](scripted& self, int) { return ++self.handled; }});
+  for (const auto* key : {"a", "b", "a", "c"})
+    EXPECT_GT(all_.ask(set.at(key), 0).value, 0);
+  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 3);
+  EXPECT_EQ(all_.ask(set.at("b"), 0).value, 1);
+}
+
+TEST_F(an_entity, with_a_long_poll_takes_more_messages_and_answers_in_its_exit_handler) {
+  options_.drain_timeout = 10ms;
+  auto set = std::make_optional(
+    join({[](scripted& self, int x) { return x == 0 ? self.defer() : x; },
+          [this](scripted& self) {
+            seen_ = static_cast<int>(self.promises.size());
+            self.promises.at(0).deliver(0);
+            self.quit();
+          }}));
+  actors::anon_send(set->at("room"), 0);
+  EXPECT_EQ(all_.ask(set->at("room"), 7).value, 7);
+  set.reset();
+  EXPECT_EQ(seen_, 1);
+  EXPECT_EQ(lost_, 0);
+}
+
+TEST_F(an_entity, that_ignores_its_exit_message_is_killed_and_replaced) {
+  options_.shards.patience = 1s;
+  const auto set = join({[](scripted& self, int) {
+                           self.me.passivate();
+                           return ++self.handled;
+                         },
+                         [this](scripted& self) {
+                           if (seen_++ > 0)
+                             self.quit();
+                         }});
+  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 1);
+  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 1);
+}
+
+TEST_F(an_entity, reports_one_way_messages_whose_handler_throws_or_is_missing) {
+  const auto set = join(
+    {[](scripted&, int) -> caf::result<int> { throw std::runtime_error{"bug"}; }});
+  actors::anon_send(set.at("a"), 1);
+  actors::anon_send(set.at("a"), std::string{"no handler"});
+  EXPECT_TRUE(soon([&] { return lost_ == 2; }));
+}
+
+TEST_F(an_entity, has_the_messages_of_its_exit_handler_reported_if_no_process_is_left) {
+  auto set = std::make_optional(join({echo, [](scripted& self) {
+                                        self.send(self.me.at(self.me.key()), 1);
+                                        self.quit();
+                                      }}));
+  for (int i = 0; i < 20; ++i)
+    EXPECT_EQ(all_.ask(set->at(key(i)), i).value, i);
+  set.reset();
+  EXPECT_EQ(lost_, 20);
+}
+
+TEST_F(an_entity, never_sees_messages_that_expired_while_it_awaited_the_store) {
+  options_.deadline = 1s;
+  client::callback<int> resume;
+  const auto set = join({[&](scripted& self, int x) {
+    if (x == 0)
+      resume = await_in(&self, [](const result<int>&) {});
+    return x == 2 ? seen_.load() : ++seen_;
+  }});
+  ASSERT_TRUE(soon([&] { return all_.ask(set.at("hot"), 2).value == 0; }));
+  actors::anon_send(set.at("hot"), 0);
+  ASSERT_TRUE(soon([&] { return seen_ == 1; }));
+  for (int i = 0; i < 100; ++i)
+    actors::anon_send(set.at("hot"), 1);
+  EXPECT_TRUE(soon([&] { return all_.ask(set.at("cold"), 2).value == 1; }));
+  ASSERT_TRUE(soon([&] { return lost_ >= 100; }));
+  resume(0);
+  EXPECT_TRUE(soon([&] { return all_.ask(set.at("hot"), 2).value > 0; }));
+  EXPECT_LE(seen_, 2) << "only one message waits in the actor's own mailbox";
+}
+
+TEST_F(an_entity, reads_and_writes_without_interleaving_by_await_in) {
+  auto store = all_.store();
+  const auto set = join({[&store](scripted& self, int) {
+    store.get("count", read_level::linearizable,
+              await_in(&self, [&](const result<std::optional<versioned_value>>& found) {
+                const int count = found && *found ? std::stoi((*found)->value) + 1 : 1;
+                store.put("count", std::to_string(count), any,
+                          await_in(&self, [&self, count](const result<revision>&) {
+                            self.promises.back().deliver(count);
+                          }));
+              }));
+    return self.defer();
+  }});
+  for (int i = 1; i < 50; ++i)
+    actors::anon_send(set.at("counter"), 0);
+  EXPECT_EQ(all_.ask(set.at("counter"), 0).value, 50);
+}
+
+TEST_F(an_entity, handles_messages_during_then_in_and_notices_a_dropped_callback) {
+  client::callback<int> pending;
+  std::atomic<errc> outcome{errc::none};
+  const auto set = join({[&](scripted& self, int x) {
+    if (x == 0)
+      pending = then_in(&self, [&](const result<int>& done) { outcome = done.error().code; });
+    return x;
+  }});
+  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 0);
+  EXPECT_EQ(all_.ask(set.at("a"), 1).value, 1);
+  pending = nullptr;
+  EXPECT_TRUE(soon([&] { return outcome == errc::shutting_down; }));
+}
+
+} // namespace
+} // namespace quorate::entity_tests

@@ -1,0 +1,216 @@
+// A service with entities. Each `join` counts as a process of a cluster that runs in this process.
+#pragma once
+
+#include "quorate/entities.hpp"
+#include "quorate/local_cluster.hpp"
+#include "actors/framework/actor.hpp"
+#include "actors/framework/mail.hpp"
+#include "actors/framework/scheduling.hpp"
+#include "tests/entities/messages.hpp"
+
+#include <caf/all.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate::entity_tests {
+
+using namespace std::chrono_literals;
+
+/// What all actors of a test have done, to judge them by.
+struct record {
+  std::mutex mutex;
+  std::map<std::string, int> sums;  ///< What a store would keep.
+  std::map<std::string, int> alive; ///< By key.
+  int most_alive = 0;               ///< Of one key.
+  int begun = 0;
+
+  void begin(const std::string& key) {
+    const std::lock_guard guard{mutex};
+    ++begun;
+    most_alive = std::max(most_alive, ++alive[key]);
+  }
+  void end(const std::string& key) {
+    const std::lock_guard guard{mutex};
+    --alive[key];
+  }
+  int sum_of(const std::string& key) {
+    const std::lock_guard guard{mutex};
+    return sums[key];
+  }
+};
+
+/// An entity, from its first message to its end.
+class life {
+public:
+  life(std::shared_ptr<record> in, std::string key) : in_(std::move(in)), key_(std::move(key)) {
+    in_->begin(key_);
+  }
+  life(const life&) = delete;
+  life& operator=(const life&) = delete;
+  ~life() {
+    in_->end(key_);
+  }
+  int add(int x) {
+    const std::lock_guard guard{in_->mutex};
+    return in_->sums[key_] += x;
+  }
+
+private:
+  const std::shared_ptr<record> in_;
+  const std::string key_;
+};
+
+class keeper final : public actors::event_actor {
+public:
+  keeper(caf::actor_config& config, entity me, std::shared_ptr<record> in)
+    : actors::event_actor(config),
+      me_(std::move(me)),
+      life_(std::make_unique<life>(std::move(in), me_.key())) {
+    // nop
+  }
+
+  void on_exit() override {
+    life_.reset();
+  }
+
+protected:
+  caf::behavior make_behavior() override {
+    return {
+      [this](const add_to& x) { return life_->add(x.summand); },
+      [this](const ask_sum&) { return life_->add(0); },
+      [this](const add_later& x) -> caf::result<int> { return add_answer_of(x.from); },
+      [this](const fail& x) -> caf::result<int> {
+        if (x.how == "quit")
+          quit();
+        if (x.how == "error")
+          return sum_error::too_much;
+        make_response_promise(); // And nobody keeps it.
+        return caf::delegated<int>{};
+      },
+    };
+  }
+
+private:
+  /// Takes no other message until it has the answer.
+  caf::delegated<int> add_answer_of(const std::string& other) {
+    const auto promise = std::make_shared<caf::response_promise>(make_response_promise());
+    request(me_.at(other), 20s, ask_sum{})
+      .await([this, promise](int sum) { promise->deliver(life_->add(sum)); },
+             [promise](const caf::error& why) { promise->deliver(why); });
+    return {};
+  }
+
+  const entity me_;
+  std::unique_ptr<life> life_;
+};
+
+inline entity_messages all_messages() {
+  return entity_messages{}
+    .add<add_to>("add")
+    .add<ask_sum>("ask_sum")
+    .add<add_later>("add_later")
+    .add<fail>("fail")
+    .add_errors<sum_error>("sum_error");
+}
+
+/// What came of a question.
+struct outcome {
+  int value = -1;
+  caf::error why;
+};
+
+class service {
+public:
+  service() : host_(with_two_threads(config_)) {
+    // nop
+  }
+
+  /// One more process that takes part.
+  entities join(const entities_options& how = {}) {
+    const auto keep = [this](const entity& me) -> caf::actor {
+      return host_.spawn<keeper>(me, done);
+    };
+    return join_with("sums", keep, how);
+  }
+  template <class Actor>
+  entities join_with(const std::string& name, Actor actor, entities_options how = {}) {
+    how.shards.count = 8;
+    auto out = entities::join(cluster_.client(), host_, name, all_messages(), actor, how);
+    if (!out)
+      throw std::runtime_error{to_string(out.error())};
+    return std::move(*out);
+  }
+
+  template <class Message>
+  outcome ask(const caf::actor& whom, Message what) {
+    outcome out;
+    caf::scoped_actor self{host_};
+    actors::request(self, whom, 30s, std::move(what))
+      .receive([&](int x) { out.value = x; }, [&](const caf::error& x) { out.why = x; });
+    return out;
+  }
+
+  caf::actor_system& host() noexcept {
+    return host_;
+  }
+  client store() {
+    return cluster_.client();
+  }
+
+  const std::shared_ptr<record> done = std::make_shared<record>();
+
+private:
+  static caf::actor_system_config& with_two_threads(caf::actor_system_config& x) {
+    actors::set_scheduler(x, actors::scheduling::threads, 2);
+    return x;
+  }
+  static local_cluster started() {
+    local_cluster_options how;
+    how.nodes = 1;
+    how.tick = 10ms;
+    how.deadline = 30s;
+    auto out = local_cluster::start(how);
+    if (!out)
+      throw std::runtime_error{to_string(out.error())};
+    return std::move(*out);
+  }
+
+  caf::actor_system_config config_;
+  caf::actor_system host_;
+  local_cluster cluster_ = started();
+};
+
+inline std::string key(int number) {
+  return "key/" + std::to_string(number);
+}
+
+template <class Condition>
+bool soon(const Condition& holds) {
+  for (int i = 0; i < 6'000 && !holds(); ++i)
+    std::this_thread::sleep_for(5ms);
+  return holds();
+}
+
+inline entities_options only_asks() {
+  entities_options how;
+  how.shards.weight = 0;
+  return how;
+}
+
+/// Both have some of the eight shards.
+inline bool share(const entities& a, const entities& b) {
+  return soon([&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
+}
+
+} // namespace quorate::entity_tests

@@ -1,0 +1,141 @@
+// A faulty process, caller or coordinator must not disturb the rest of a set.
+#include "runtime/client/txn_builder.hpp"
+#include "runtime/sharding/reachability.hpp"
+#include "tests/sharding/world.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quorate::sharding {
+namespace {
+
+class a_shard_set : public ::testing::Test {
+protected:
+  /// Processes join in the order of the calls.
+  process& add(const std::string& name, std::uint32_t weight = 1) {
+    auto& added = world_.start(name, weight);
+    world_.run_for(1'000);
+    return added;
+  }
+  bool gets(const process& owner, std::size_t shards, std::uint64_t within_ms) {
+    return world_.run_until([&] { return owner.begun().size() == shards; }, within_ms).has_value();
+  }
+
+  world world_{1, {16, 60'000, 0, {}}};
+  const shard_keys keys_{"jobs"};
+};
+
+TEST_F(a_shard_set, gives_a_failing_process_single_shards_until_it_recovers) {
+  const auto& healthy = add("healthy");
+  auto& broken = world_.start("broken");
+  broken.set_broken(true);
+  world_.run_for(5'000);
+  ASSERT_EQ(healthy.begun().size(), 16U);
+  const auto begins = world_.begins();
+  EXPECT_FALSE(gets(healthy, 14, 600'000));
+  EXPECT_LE(world_.begins() - begins, 2U * 6) << "a few trials, each there and back";
+  broken.set_broken(false);
+  EXPECT_TRUE(gets(broken, 8, 301'000));
+}
+
+TEST_F(a_shard_set, keeps_trying_its_only_process) {
+  auto& only = world_.start("only");
+  only.set_broken(true);
+  world_.run_for(600'000);
+  only.set_broken(false);
+  world_.run_for(11'000);
+  EXPECT_EQ(only.begun().size(), 16U);
+}
+
+TEST_F(a_shard_set, hands_shards_off_while_its_coordinator_is_dead) {
+  add("observer", 0);
+  add("second observer", 0);
+  auto& leaving = add("leaving");
+  const auto& staying = add("staying");
+  world_.kill("observer");
+  world_.kill("second observer");
+  leaving.drain();
+  EXPECT_TRUE(gets(staying, 16, 2'200)) << world_.keys();
+}
+
+TEST_F(a_shard_set, moves_shards_away_from_an_unreachable_process_and_back) {
+  auto& caller = add("caller");
+  const auto& owner = add("owner");
+  caller.tell([&](participant& x) { x.set_reachable(caller.set(), "owner", "", false); });
+  EXPECT_TRUE(gets(caller, 16, 100));
+  caller.tell([&](participant& x) { x.set_reachable(caller.set(), "owner", "", true); });
+  EXPECT_TRUE(gets(owner, 8, 100));
+}
+
+TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_caller) {
+  using names = std::set<std::string>;
+  const names owners{"a", "b", "c"};
+  EXPECT_EQ(unreachable_owners({{"web", {"a"}}}, owners), names{"a"});
+  EXPECT_EQ(unreachable_owners({{"web", {"a", "b"}}}, owners), names{});
+  EXPECT_EQ(unreachable_owners({{"a", {"c"}}, {"b", {"a"}}, {"c", {"a"}}}, owners), names{"a"});
+  EXPECT_EQ(unreachable_owners({{"web", {"a"}}}, {"a"}), names{});
+}
+
+TEST_F(a_shard_set, gives_an_evicted_process_nothing_until_it_is_readmitted) {
+  const auto& evicted = add("evicted");
+  const auto& other = add("other");
+  world_.write(client_side::put(keys_.evicted("evicted"), {}));
+  EXPECT_TRUE(gets(other, 16, 100));
+  EXPECT_FALSE(gets(evicted, 1, 600'000));
+  world_.write(client_side::erase(keys_.evicted("evicted")));
+  EXPECT_TRUE(gets(evicted, 8, 100));
+}
+
+TEST_F(a_shard_set, replaces_fencing_tokens_only_if_a_restored_store_disagrees) {
+  auto& owner = add("owner");
+  const auto before = owner.begun().at(3);
+  owner.lose_history();
+  EXPECT_FALSE(gets(owner, 15, 1'000));
+  world_.write(client_side::erase(keys_.held(3)));
+  world_.write(client_side::put(keys_.held(3), "owner", before.lease));
+  owner.lose_history();
+  world_.run_for(1'000);
+  ASSERT_EQ(owner.begun().size(), 16U);
+  EXPECT_GT(owner.begun().at(3).token, before.token);
+}
+
+TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name) {
+  add("restarted");
+  const auto refusal_for = [this](shard_layout layout) {
+    shard_options options;
+    options.name = "jobs";
+    options.count = layout.count;
+    options.hash = layout.hash;
+    shard_holder successor{options, "restarted"};
+    world_.store().execute(kv::lease_grant{lease_id{5}, 9'000});
+    successor.on_lease(lease_id{5}, name_state::taken, 0);
+    auto change = std::get<kv::change>(successor.next_request(0).value().content);
+    successor.answered(kv::store_reply{world_.store().execute(std::move(change))}, 0);
+    return successor.refusal().code;
+  };
+  EXPECT_EQ(refusal_for({12}), errc::none) << "the only member may change the layout";
+  add("other");
+  EXPECT_EQ(refusal_for({12}), errc::invalid_argument);
+  EXPECT_EQ(refusal_for({16, shard_hash::mixed}), errc::invalid_argument);
+  EXPECT_EQ(refusal_for({16}), errc::none);
+}
+
+TEST(the_mixed_hash, spreads_keys_with_repeated_parts_and_never_changes) {
+  constexpr shard_layout layout{64, shard_hash::mixed};
+  constexpr int keys = 20'000;
+  std::vector<int> sizes(layout.count);
+  for (int i = 0; i < keys; ++i)
+    ++sizes.at(layout.shard_of("tenant/" + std::to_string(i) + "/db/" + std::to_string(i)));
+  EXPECT_LT(*std::max_element(sizes.begin(), sizes.end()), keys / 64 * 5 / 4);
+  EXPECT_GT(*std::min_element(sizes.begin(), sizes.end()), keys / 64 * 3 / 4);
+  EXPECT_EQ(position_of("ann"), 0x6ef4c3abU);
+  EXPECT_EQ(to_text(layout), "64 mixed");
+  EXPECT_FALSE(read_layout("64 unknown"));
+}
+
+} // namespace
+} // namespace quorate::sharding
