@@ -57,9 +57,9 @@ quorate_executable(
   NAME quorate_calls
   OUTPUT calls
   SYSTEM_MALLOC
-  SOURCES calls/callers.cpp calls/echo.cpp calls/main.cpp calls/two_nodes.cpp cluster_files.cpp kv_load/histogram.cpp
-          own_process.cpp
-  LIBRARIES Boost::program_options nlohmann_json::nlohmann_json)
+  SOURCES calls/callers.cpp calls/echo.cpp calls/entity_load.cpp calls/main.cpp calls/two_nodes.cpp cluster_files.cpp
+          kv_load/histogram.cpp own_process.cpp
+  LIBRARIES quorate::caf Boost::program_options nlohmann_json::nlohmann_json)
 target_include_directories(quorate_calls PRIVATE "${PROJECT_SOURCE_DIR}")
 
 # What many entities cost in one process, most of which are idle.

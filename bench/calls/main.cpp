@@ -4,11 +4,13 @@
 // between two processes, and puts while there are no calls.
 #include "bench/calls/callers.hpp"
 #include "bench/calls/echo.hpp"
+#include "bench/calls/entity_load.hpp"
 #include "bench/calls/two_nodes.hpp"
 
 #include <boost/program_options.hpp>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cmath>
@@ -97,6 +99,23 @@ ordered_json many_callers(const shards& work, const settings& how) {
   return out;
 }
 
+/// Alternates between plain calls and entities, so that both see the same machine.
+ordered_json entities_beside_calls(two_nodes& nodes, const settings& options) {
+  entity_load load{nodes.client(), false};
+  const settings slice{options.seconds / turns, options.callers};
+  load.throughput(slice.callers, small_bytes, 0); // Activates the entities.
+  double calls = 0;
+  double requests = 0;
+  for (int i = 0; i < turns; ++i) {
+    calls += many_callers(nodes.work(), slice)["calls_a_second"].get<double>() / turns;
+    requests += load.throughput(slice.callers, small_bytes, slice.seconds) / turns;
+  }
+  return {{"requests_a_second", std::round(requests)},
+          {"plain_calls_a_second", std::round(calls)},
+          {"ratio", std::round(100 * requests / calls) / 100},
+          {"overload", load.overload(std::min(options.seconds, 2.0))}};
+}
+
 /// Calls of 1 MiB, a hundred a second: they fill a network of 1 Gbit/s.
 class large_calls {
 public:
@@ -162,7 +181,8 @@ ordered_json measure(bool with_tls, const settings& how) {
   two_nodes on{with_tls};
   return {{"one_caller", one_caller(on.work(), reference, how)},
           {"many_callers", many_callers(on.work(), how)},
-          {"calls_of_1_mib", puts_beside_calls(on, how)}};
+          {"calls_of_1_mib", puts_beside_calls(on, how)},
+          {"entities", entities_beside_calls(on, how)}};
 }
 
 void print(const std::string& connections, const ordered_json& x) {
@@ -172,6 +192,8 @@ void print(const std::string& connections, const ordered_json& x) {
   const auto& one = x["one_caller"];
   const auto& many = x["many_callers"];
   const auto& large = x["calls_of_1_mib"];
+  const auto& entities = x["entities"];
+  const auto& overload = entities["overload"];
   std::cout << connections << ":\n  a call of 64 bytes: " << times(one["calls"])
             << "\n  64 bytes by a bare connection: " << times(one["bare_connection"])
             << "\n  the former's p50 is " << one["times_as_long"] << " times the latter's\n  "
@@ -179,7 +201,11 @@ void print(const std::string& connections, const ordered_json& x) {
             << times(many) << "\n  a put: " << times(large["puts_alone"])
             << "\n  beside 100 calls of 1 MiB a second: " << times(large["puts_beside"])
             << "\n  the latter's p99 is " << large["times_as_long"] << " times the former's"
-            << std::endl;
+            << "\n  entities: " << entities["requests_a_second"] << " requests a second, "
+            << entities["ratio"] << " times plain calls\n  an overloaded entity recovers in "
+            << overload["recovery_ms"] << " ms, with a deadline of " << overload["deadline_ms"]
+            << " ms\n  another entity meanwhile: " << times(overload["other_key_during"])
+            << "; before: " << times(overload["other_key_before"]) << std::endl;
 }
 
 int run(const settings& how, bool json) {

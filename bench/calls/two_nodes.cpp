@@ -1,5 +1,7 @@
 #include "bench/calls/two_nodes.hpp"
 
+#include "bench/calls/entity_load.hpp"
+
 #include <unistd.h>
 
 #include <chrono>
@@ -33,6 +35,7 @@ node start_node(const node_options& options) {
   shard_callbacks work;
   work.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
   const auto all = require_result(shards::join(node.client(), "calls", work));
+  const entity_load entities{node.client(), true};
   for (;;)
     ::pause();
 }

@@ -1,0 +1,31 @@
+// Requests to entities in another process.
+#pragma once
+
+#include "quorate/client.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <cstddef>
+#include <memory>
+
+namespace quorate::bench {
+
+/// Thread safety: none. Errors: throws `std::runtime_error`.
+class entity_load {
+public:
+  /// The process either hosts all entities, which reply with their message, or sends the requests.
+  entity_load(const client& store, bool hosts_entities);
+  ~entity_load();
+
+  /// Keeps one request in flight for each of `keys` entities. Returns the requests per second.
+  double throughput(std::size_t keys, std::size_t bytes, double seconds);
+  /// Sends one entity ten times as many requests as it can handle. Measures another entity's
+  /// latency before and during the overload, and how long the overloaded entity needs to recover.
+  nlohmann::ordered_json overload(double seconds);
+
+private:
+  struct state;
+  std::unique_ptr<state> state_;
+};
+
+} // namespace quorate::bench
