@@ -106,9 +106,9 @@ struct node_options {
   std::uint32_t feature_level = 5;
 
   /// The nodes that found the cluster together, `name=host:port` each, 0 to 9; the same in the same
-  /// order on all of them, this one included. They become one cluster by themselves, whenever they
-  /// start; once there is one, these are seeds like others. `listen`, if it is left as it is, and
-  /// `advertise` follow from it.
+  /// order on all of them. They become one cluster by themselves, whenever they start. After that,
+  /// and for a node that isn't listed, they are seeds. For a listed node, the defaults of `listen`
+  /// and `advertise` follow from its entry.
   std::vector<std::string> initial_nodes{};
   /// What the policy of that cluster has other than by default, `knob=value` each; as many members
   /// as `initial_nodes` are always wanted. The same on all of them.
@@ -128,6 +128,14 @@ struct node_options {
   /// `server`: the node may become a learner and a voter. `worker`: it never does, and its row is
   /// removed soon after it stops. Use `worker` for application processes next to dedicated servers.
   std::string role = "server";
+
+  /// The node's failure domain, such as an availability zone or a rack; up to 255 bytes. Voters are
+  /// spread over zones. Empty: unknown.
+  std::string zone{};
+
+  /// Instead of `tls`: a file with a random secret that all nodes share (docs/security.md). It
+  /// secures the node's own port. Every holder of the secret has full access.
+  std::string tls_secret_file{};
 
   /// Where it listens, and where others reach it, by all of these.
   QUORATE_EXPORT std::string listen_address() const;
@@ -151,7 +159,7 @@ struct process_options {
   /// Where these clients reach it, if that isn't `etcd`; port 0: the one listened on. Has to name a
   /// host if `etcd` doesn't.
   std::string etcd_advertise{};
-  /// If the node has TLS: `mutual`, clients of etcd show a certificate; `server`, they may have a
+  /// If the port has TLS: `mutual`, clients of etcd show a certificate; `server`, they may have a
   /// password instead; `off`, their port is plain.
   std::string etcd_tls = "mutual";
   /// How long a simple token lives after its last use, and a signed one after it was made.
@@ -165,6 +173,15 @@ struct process_options {
   std::chrono::milliseconds etcd_progress_interval{5'000};
   /// The listen address of the job queues' HTTP API, or `off`.
   std::string queue_http = "off";
+  /// The lowest severity that is logged: `info`, `warning` or `error`.
+  std::string log_level = "info";
+  /// Serve `/metrics` without credentials, even when auth is enabled.
+  bool metrics_without_auth = false;
+  /// The etcd port's own certificate and key, from any CA, instead of the node's. `ca_file`
+  /// verifies client certificates; it is optional if `etcd_tls` is `server`.
+  tls_options etcd_tls_files{};
+  /// With `etcd_tls_files`: the common name of a client certificate is the client's user name.
+  bool etcd_common_name_auth = false;
 
   /// `invalid_argument`, naming the option and what is allowed.
   QUORATE_EXPORT result<void> validate() const;
@@ -199,6 +216,10 @@ struct remote_options {
   /// The name of this process among those that share work, up to 255 bytes. One that comes back
   /// under its former name soon gets the shards that it had. Empty: a new one each time.
   std::string work_name{};
+
+  /// Instead of `tls`: the file with the cluster's shared secret. The client connects as an
+  /// operator, and an empty `cluster_name` means `quorate`.
+  std::string tls_secret_file{};
 
   /// `invalid_argument`, naming the option and its range.
   QUORATE_EXPORT result<void> validate() const;

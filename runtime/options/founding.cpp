@@ -58,6 +58,12 @@ membership_policy initial_policy_of(const node_options& x) {
   return out;
 }
 
+bool is_initial_node(const node_options& options) {
+  const auto nodes = initial_nodes_of(options);
+  return std::any_of(nodes.begin(), nodes.end(),
+                     [&](const auto& node) { return node.name == options.name; });
+}
+
 result<void> check_founding(const node_options& options, const naming& called) {
   const auto list = called("initial-nodes");
   const auto nodes = initial_nodes_of(options);
@@ -71,11 +77,13 @@ result<void> check_founding(const node_options& options, const naming& called) {
       if (i->name == other->name || i->address == other->address)
         return disagreement(list + " has "
                             + in_quotes(i->name == other->name ? i->name : i->address) + " twice.");
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [&](const auto& node) { return node.name == options.name; }))
-    return disagreement(list + " doesn't contain " + in_quotes(options.name)
-                        + ", the name of this node.");
-  if (options.parked)
+  const bool is_listed = is_initial_node(options);
+  for (const auto& node : nodes) // Probably a misspelled name, which would block the bootstrap.
+    if (!is_listed && node.address == options.advertised_address())
+      return disagreement(list + " doesn't contain " + in_quotes(options.name)
+                          + ", the name of this node, but has its address under the name "
+                          + in_quotes(node.name) + '.');
+  if (options.parked && is_listed)
     return disagreement(called("parked") + " and " + list
                         + " contradict each other: initial nodes are members.");
   return check_all(initial_policy_of(options), [&](std::string_view knob) {

@@ -52,10 +52,15 @@ node_rows who_and_where() {
        "server: the node may become a learner and a voter; worker: it never does, and its row is "
        "removed soon after it stops."},
       word(text_form::node_role)),
+    option<&node_options::zone>(
+      {"zone", "zone",
+       "The node's failure domain, such as an availability zone or a rack; voters are spread over "
+       "zones."},
+      text_between(0, limits::name_bytes_max)),
     option<&node_options::initial_nodes>(
       {"initial-nodes", "initial_nodes",
-       "The nodes that bootstrap the cluster together, including this node; the same list on all "
-       "of them (docs/founding.md). After the bootstrap they serve as seeds."},
+       "The nodes that bootstrap the cluster together; the same list on all of them "
+       "(docs/founding.md). After the bootstrap, and for a node that isn't listed, they are seeds."},
       texts(0, limits::members_max, text_form::initial_node)),
     option<&node_options::initial_policy>(
       {"initial-policy", "initial_policy",
@@ -151,7 +156,12 @@ error disagreement(const std::string& sentence) {
   return make_error(errc::invalid_argument, sentence);
 }
 
-result<void> check_tls(const tls_options& tls, const naming& called) {
+result<void> check_tls(const tls_options& tls, const std::string& secret_file,
+                       const naming& called) {
+  if (tls.wanted() && !secret_file.empty())
+    return disagreement(called("tls-secret") + " replaces " + called("tls-ca") + ", "
+                        + called("tls-cert") + " and " + called("tls-key")
+                        + "; give either the secret or the certificates.");
   struct part {
     const char* option;
     const std::string* file;
@@ -182,11 +192,11 @@ result<void> check_together(const node_options& options, const naming& called) {
     return disagreement("storage: either that or " + called("data-dir") + '.');
   if (auto valid = check_procedures(options.procedures); !valid)
     return valid;
-  if (auto valid = check_tls(options.tls, called); !valid)
+  if (auto valid = check_tls(options.tls, options.tls_secret_file, called); !valid)
     return valid;
   if (auto valid = check_founding(options, called); !valid)
     return valid;
-  if (options.role == "worker" && (options.parked || !options.initial_nodes.empty()))
+  if (options.role == "worker" && (options.parked || is_initial_node(options)))
     return disagreement(called("role") + " is worker, which never becomes a member; give "
                         + called("seeds") + ", and neither " + called("initial-nodes") + " nor "
                         + called("parked") + '.');
@@ -194,7 +204,7 @@ result<void> check_together(const node_options& options, const naming& called) {
   const auto listen = parse_endpoint(address);
   if (!listen)
     return listen.error();
-  if (is_every_address(*listen) && options.advertise.empty() && options.initial_nodes.empty())
+  if (is_every_address(*listen) && options.advertise.empty() && !is_initial_node(options))
     return disagreement(
       called("listen") + " is " + in_quotes(address)
       + ", which names no host that other nodes could connect to; give that address with "

@@ -8,8 +8,9 @@ namespace options {
 
 namespace {
 
-std::vector<row<process_options>> all_process_rows() {
-  std::vector<row<process_options>> out;
+using process_rows = std::vector<row<process_options>>;
+
+void add_monitoring_rows(process_rows& out) {
   add_group(
     out, "Monitoring",
     {
@@ -21,12 +22,22 @@ std::vector<row<process_options>> all_process_rows() {
       option<&process_options::log_format>(
         {"log-format", "log_format", "The format of the log on standard error."},
         word(text_form::log_format)),
+      option<&process_options::log_level>(
+        {"log-level", "log_level", "The lowest severity that is logged."},
+        word(text_form::log_level)),
+      option<&process_options::metrics_without_auth>(
+        {"metrics-without-auth", "metrics_without_auth",
+         "Serve /metrics without credentials, even when auth is enabled."},
+        flag()),
       option<&process_options::exit_on_halt>(
         {"exit-on-halt", "exit_on_halt",
          "Exit when the node halts, so that a supervisor notices; by default the process stays "
          "up, reports the cause, and resumes if the cause is transient."},
         flag()),
     });
+}
+
+void add_etcd_rows(process_rows& out) {
   add_group(
     out, "etcd clients",
     {
@@ -40,9 +51,25 @@ std::vector<row<process_options>> all_process_rows() {
         address(text_form::reachable)),
       option<&process_options::etcd_tls>(
         {"etcd-tls", "etcd_tls",
-         "TLS on the etcd port, if the node uses TLS. mutual: clients need a certificate; "
-         "server: clients may log in with a password instead; off: plaintext."},
+         "TLS on the etcd port, if the port or the node has a certificate. mutual: clients need "
+         "a certificate; server: clients may log in with a password instead; off: plaintext."},
         word(text_form::tls_mode)),
+      option<&process_options::etcd_tls_files, &tls_options::certificate_file>(
+        {"etcd-cert", "etcd_tls_files.certificate_file",
+         "PEM file with the etcd port's own certificate, from any CA; allows TLS 1.2. By default "
+         "the port uses the node's certificate."},
+        path()),
+      option<&process_options::etcd_tls_files, &tls_options::key_file>(
+        {"etcd-key", "etcd_tls_files.key_file", "PEM file with the private key of etcd-cert."},
+        path()),
+      option<&process_options::etcd_tls_files, &tls_options::ca_file>(
+        {"etcd-ca", "etcd_tls_files.ca_file",
+         "PEM file with the CA certificates that verify etcd clients; needs etcd-cert."},
+        path()),
+      option<&process_options::etcd_common_name_auth>(
+        {"etcd-common-name-auth", "etcd_common_name_auth",
+         "The common name of a client certificate that etcd-ca verifies is the client's user name."},
+        flag()),
       option<&process_options::etcd_token_ttl>(
         {"etcd-token-ttl", "etcd_token_ttl",
          "The lifetime of a simple token after its last use, and of a JWT after it was issued."},
@@ -64,6 +91,12 @@ std::vector<row<process_options>> all_process_rows() {
          "The interval of progress notifications for idle watches that request them."},
         duration_between(std::chrono::milliseconds{100}, std::chrono::hours{24})),
     });
+}
+
+process_rows all_process_rows() {
+  process_rows out;
+  add_monitoring_rows(out);
+  add_etcd_rows(out);
   add_group(
     out, "Job queues",
     {
@@ -74,6 +107,25 @@ std::vector<row<process_options>> all_process_rows() {
         address(text_form::listen_or_off)),
     });
   return out;
+}
+
+result<void> check_etcd_tls(const process_options& options, const naming& called) {
+  const auto& files = options.etcd_tls_files;
+  if (options.etcd_common_name_auth && files.ca_file.empty())
+    return disagreement(called("etcd-common-name-auth") + " needs " + called("etcd-ca") + '.');
+  if (!files.wanted())
+    return {};
+  if (files.certificate_file.empty() || files.key_file.empty())
+    return disagreement("The etcd port's own TLS needs both " + called("etcd-cert") + " and "
+                        + called("etcd-key") + '.');
+  if (options.etcd_tls == "off")
+    return disagreement(called("etcd-cert") + " is given, but " + called("etcd-tls") + " is off.");
+  if (options.etcd_tls == "mutual" && files.ca_file.empty())
+    return disagreement(called("etcd-ca")
+                        + " is missing: it verifies client certificates. To "
+                          "accept clients without one, set "
+                        + called("etcd-tls") + " to server.");
+  return {};
 }
 
 } // namespace
@@ -87,6 +139,8 @@ const std::vector<row<process_options>>& table() {
 result<void> check_together(const process_options& options, const naming& called) {
   if (options.etcd == "off")
     return {};
+  if (auto valid = check_etcd_tls(options, called); !valid)
+    return valid;
   const auto listen = parse_endpoint(options.etcd);
   if (!listen)
     return listen.error();

@@ -72,7 +72,7 @@ const std::vector<row<remote_options>>& table() {
 }
 
 result<void> check_together(const remote_options& x, const naming& called) {
-  if (auto valid = check_tls(x.tls, called); !valid)
+  if (auto valid = check_tls(x.tls, x.tls_secret_file, called); !valid)
     return valid;
   return check_silence(x.link_heartbeat, x.link_timeout, called);
 }

@@ -45,6 +45,8 @@ std::string sentence_of(const rule& x, const std::string& what, const std::strin
 std::vector<std::string> words_of(text_form form) {
   if (form == text_form::log_format)
     return {"text", "json"};
+  if (form == text_form::log_level)
+    return {"info", "warning", "error"};
   if (form == text_form::tls_mode)
     return {"mutual", "server", "off"};
   if (form == text_form::node_role)
@@ -184,6 +186,7 @@ std::string range_of(const rule& allowed) {
   case text_form::listen_or_off:
     return "host:port, [ipv6]:port, :port or off";
   case text_form::log_format:
+  case text_form::log_level:
   case text_form::tls_mode:
   case text_form::jwt_method:
   case text_form::node_role:

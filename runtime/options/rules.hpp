@@ -29,6 +29,7 @@ enum class text_form : std::uint8_t {
   tls_mode,      ///< `mutual`, `server` or `off`.
   jwt_method,    ///< `RS256` and the like.
   node_role,     ///< `server` or `worker`.
+  log_level,     ///< `info`, `warning` or `error`.
 };
 
 struct rule {

@@ -141,6 +141,10 @@ std::vector<row<Options>> tls_rows(std::string_view certificate_help) {
       {"tls-key", "tls.key_file",
        "PEM file with the certificate's private key, readable only by its owner."},
       path()),
+    option<&Options::tls_secret_file>(
+      {"tls-secret", "tls_secret_file",
+       "File with the cluster's shared secret, for TLS without certificates (docs/security.md)."},
+      path()),
   };
 }
 

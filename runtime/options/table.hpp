@@ -79,9 +79,12 @@ result<void> check_founding(const node_options& options, const naming& called);
 /// The initial nodes and the initial policy of these options, unchecked.
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x);
 membership_policy initial_policy_of(const node_options& x);
+/// Returns whether the node is listed in its initial nodes. Other nodes use the list as seeds.
+bool is_initial_node(const node_options& options);
 
 /// The rules that nodes and clients have in common.
-result<void> check_tls(const tls_options& tls, const naming& called);
+result<void> check_tls(const tls_options& tls, const std::string& secret_file,
+                       const naming& called);
 result<void> check_silence(std::chrono::milliseconds link_heartbeat,
                            std::chrono::milliseconds link_timeout, const naming& called);
 

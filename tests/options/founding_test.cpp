@@ -36,6 +36,18 @@ TEST(initial_nodes, are_where_the_node_listens_unless_it_is_told_otherwise) {
   EXPECT_EQ(x.advertised_address(), "127.0.0.1:7411");
 }
 
+TEST(initial_nodes, need_not_list_this_node) {
+  auto node = one_of_three();
+  node.name = "n4";
+  node.listen = "0.0.0.0:7400";
+  EXPECT_FALSE(options::is_initial_node(node));
+  EXPECT_FALSE(node.validate()) << "the list has no address to advertise";
+  node.advertise = "db4:7400";
+  EXPECT_TRUE(node.validate());
+  node.role = "worker";
+  EXPECT_TRUE(node.validate());
+}
+
 TEST(initial_nodes, of_one_host_are_shown_at_ports_of_their_own) {
   auto x = one_of_three();
   EXPECT_EQ(presets_beside(x).http, "127.0.0.1:7401") << "each has a host of its own";
@@ -58,7 +70,12 @@ TEST(initial_nodes, are_refused_with_what_is_wrong_with_them) {
     std::string sentence;
   };
   const std::vector<wrong> all{
-    {[](auto& x) { x.name = "n4"; }, "initial_nodes doesn't contain 'n4', the name of this node."},
+    {[](auto& x) {
+       x.name = "n4";
+       x.listen = "db3:7400";
+     },
+     "initial_nodes doesn't contain 'n4', the name of this node, but has its address under the "
+     "name 'n3'."},
     {[](auto& x) { x.initial_nodes[2] = "n1=db3:7400"; }, "initial_nodes has 'n1' twice."},
     {[](auto& x) { x.initial_nodes[2] = "n3=db1:7400"; }, "initial_nodes has 'db1:7400' twice."},
     {[](auto& x) { x.initial_nodes[2] = "db3:7400"; },
