@@ -166,9 +166,11 @@ public:
       places_[protocol] = where;
   }
 
-  bool has(const std::string& protocol) const {
+  /// Returns where the protocol is served; empty: nowhere.
+  std::string location_of(const std::string& protocol) const {
     const std::lock_guard guard{mutex_};
-    return places_.count(protocol) != 0;
+    const auto found = places_.find(protocol);
+    return found != places_.end() ? found->second : std::string{};
   }
 
   std::vector<served_protocol> get() const {

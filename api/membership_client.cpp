@@ -133,12 +133,15 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
       auto page = query_new(to, asked, &ops::page_reply::page);
       if (!page)
         return page.error();
-      if (!asked.wanted.after)
-        out = std::move(page->nodes);
-      else if (page->nodes.version == out.version)
-        std::move(page->nodes.rows.begin(), page->nodes.rows.end(), std::back_inserter(out.rows));
-      else
+      auto& part = page->nodes;
+      if (!asked.wanted.after) {
+        out = std::move(part);
+      } else if (part.version == out.version) {
+        std::move(part.rows.begin(), part.rows.end(), std::back_inserter(out.rows));
+        std::move(part.labels.begin(), part.labels.end(), std::back_inserter(out.labels));
+      } else {
         break;
+      }
       asked.wanted.after = page->next;
     } while (asked.wanted.after);
     if (asked.wanted.after)

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -53,6 +54,7 @@ struct replica_seen {
   bool contacted = false;      ///< It has replied in this term.
   bool caught_up = false;
   std::uint64_t snapshot_bytes = 0; ///< It has so much of the image that is on its way to it.
+  bool awaits_promotion = false;    ///< A learner that only an operator may promote.
 };
 
 /// An outsider that sent its heartbeat.
@@ -81,6 +83,8 @@ struct node_news {
   boot_number boot;
   std::string address;
   node_versions versions;
+  std::string zone{};
+  std::optional<std::string> client_url{}; ///< None: not known yet, so the recorded URL stays.
 };
 
 struct intent_received {

@@ -66,6 +66,12 @@ inspected<Inspector, node_record> inspect(Inspector& f, node_record& x) {
 }
 
 template <class Inspector>
+inspected<Inspector, node_labels> inspect(Inspector& f, node_labels& x) {
+  return f.object(x).fields(f.field("node", x.node), f.field("zone", x.zone),
+                            f.field("client_url", x.client_url));
+}
+
+template <class Inspector>
 inspected<Inspector, membership_policy> inspect(Inspector& f, membership_policy& x) {
   return std::apply(
     [&](const auto&... row) { return f.object(x).fields(f.field(row.member, x.*row.value)...); },

@@ -130,6 +130,8 @@ struct join_request {
                           ///< refreshed.
   bool wants_join = true; ///< By its own view; the leader judges by its own record.
   bool has_log = false;   ///< Asks for a confirmed answer, on which it may retire its log.
+  std::string zone{};
+  std::optional<std::string> client_url{}; ///< None: not known yet, so the recorded URL stays.
 };
 
 /// What an outsider knows of the cluster.
@@ -184,6 +186,9 @@ struct cluster_identity {
   std::string name;
 };
 
+/// The format of a `delta` or `nodes_table` that ends with labels. Needs feature level 5.
+inline constexpr std::uint16_t format_with_labels = 2;
+
 /// One change of the nodes config: applies whole or not at all.
 struct delta {
   std::uint16_t format = 1;
@@ -202,6 +207,7 @@ struct delta {
   std::uint64_t log_time_ms = 0;
   digest result{};
   std::optional<automation_pause> pause; ///< The one from then on; one that ends at 0 is none.
+  std::vector<node_labels> labels{};     ///< New labels of changed rows, ascending by id.
 
   config_version version() const noexcept {
     return config_version{base.value + 1};
@@ -233,6 +239,7 @@ struct nodes_table {
                                          ///< window.
   std::uint64_t log_time_ms = 0;         ///< Of the newest delta.
   automation_pause pause;
+  std::vector<node_labels> labels{}; ///< Ascending by id.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -317,6 +324,13 @@ inspected<Inspector, join_request> inspect(Inspector& f, join_request& x) {
                             f.field("wants_join", x.wants_join), f.field("has_log", x.has_log));
 }
 
+/// Since feature level 5 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, join_request& x) {
+  f(1, x.zone);
+  f(2, x.client_url);
+}
+
 template <class Inspector>
 inspected<Inspector, view> inspect(Inspector& f, view& x) {
   return f.object(x).fields(f.field("version", x.version), f.field("leader", x.leader),
@@ -356,15 +370,22 @@ inspected<Inspector, cluster_identity> inspect(Inspector& f, cluster_identity& x
   return f.object(x).fields(f.field("cluster", x.cluster), f.field("name", x.name));
 }
 
+template <class Inspector, class T>
+bool inspect_labels(Inspector& f, T& x) {
+  return x.format != format_with_labels || f.object(x).fields(f.field("labels", x.labels));
+}
+
 template <class Inspector>
 inspected<Inspector, delta> inspect(Inspector& f, delta& x) {
-  return f.object(x).fields(
-    f.field("format", x.format), f.field("feature_level", x.feature_level), f.field("base", x.base),
-    f.field("base_digest", x.base_digest), f.field("changed", x.changed),
-    f.field("removed", x.removed), f.field("outgoing", x.outgoing), f.field("next_id", x.next_id),
-    f.field("policy", x.policy), f.field("identity", x.identity), f.field("config", x.config),
-    f.field("op", x.op), f.field("log_time_ms", x.log_time_ms), f.field("result", x.result),
-    f.field("pause", x.pause));
+  return f.object(x).fields(f.field("format", x.format), f.field("feature_level", x.feature_level),
+                            f.field("base", x.base), f.field("base_digest", x.base_digest),
+                            f.field("changed", x.changed), f.field("removed", x.removed),
+                            f.field("outgoing", x.outgoing), f.field("next_id", x.next_id),
+                            f.field("policy", x.policy), f.field("identity", x.identity),
+                            f.field("config", x.config), f.field("op", x.op),
+                            f.field("log_time_ms", x.log_time_ms), f.field("result", x.result),
+                            f.field("pause", x.pause))
+         && inspect_labels(f, x);
 }
 
 template <class Inspector>
@@ -380,7 +401,8 @@ inspected<Inspector, nodes_table> inspect(Inspector& f, nodes_table& x) {
                             f.field("outgoing", x.outgoing), f.field("history", x.history),
                             f.field("registrations", x.registrations),
                             f.field("tombstones", x.tombstones), f.field("evictions", x.evictions),
-                            f.field("log_time_ms", x.log_time_ms), f.field("pause", x.pause));
+                            f.field("log_time_ms", x.log_time_ms), f.field("pause", x.pause))
+         && inspect_labels(f, x);
 }
 
 } // namespace quorate::membership

@@ -133,6 +133,12 @@ inspected<Inspector, nodes_reply> inspect(Inspector& f, nodes_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("nodes", x.nodes));
 }
 
+/// Since feature level 5 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, nodes_reply& x) {
+  f(1, x.nodes.labels);
+}
+
 template <class Inspector>
 inspected<Inspector, transfer_request> inspect(Inspector& f, transfer_request& x) {
   return f.object(x).fields(f.field("from", x.from), f.field("to", x.to),

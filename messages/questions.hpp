@@ -310,4 +310,10 @@ inspected<Inspector, page_reply> inspect(Inspector& f, page_reply& x) {
   return f.object(x).fields(f.field("refusal", x.refusal), f.field("page", x.page));
 }
 
+/// Since feature level 5 (runtime/wire/late_fields.hpp).
+template <class Visitor>
+void late_fields(Visitor& f, page_reply& x) {
+  f(1, x.page.nodes.labels);
+}
+
 } // namespace quorate::ops

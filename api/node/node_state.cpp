@@ -92,7 +92,9 @@ void node::state::start(actors::disk storage, int socket) {
     if (seed != address_) // Not itself: a node that is to found a cluster asks its seeds first.
       setup.options.seeds.push_back(seed);
   setup.options.parked = options_.parked;
-  setup.options.initial_nodes = options::initial_nodes_of(options_);
+  setup.options.zone = options_.zone;
+  if (options::is_initial_node(options_)) // For any other node, they are only seeds.
+    setup.options.initial_nodes = options::initial_nodes_of(options_);
   setup.options.initial_policy = options::initial_policy_of(options_);
   setup.options.versions.feature_level = static_cast<std::uint16_t>(options_.feature_level);
   setup.controller = api::controller_settings(options_);

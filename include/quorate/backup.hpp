@@ -34,7 +34,7 @@ struct contents {
   std::string cluster_name{};
   fingerprint cluster{};
   /// The feature level that a build needs to restore the backup: 3, unless the cluster has used
-  /// procedures or auth.
+  /// procedures, auth, zones or etcd endpoints.
   std::uint16_t feature_level = 0;
   revision store{};
   revision readable{}; ///< The oldest readable revision.
@@ -111,6 +111,10 @@ struct restore_options {
   std::function<void(std::uint64_t done, std::uint64_t all)> progress{};
   /// Called with each difference in the new cluster, or requirement for its nodes. Optional.
   std::function<void(const std::string&)> warning{};
+
+  /// The number of nodes in the new cluster's `node_options::initial_nodes`. A lower target is
+  /// raised to it, as in a bootstrap.
+  std::uint32_t initial_node_count = 0;
 };
 
 /// The result of `restore`.

@@ -117,6 +117,17 @@ struct node_record {
   initiator by = initiator::node;
 };
 
+/// The location of a node, as the node last reported it. Replicated from feature level 5 on.
+struct node_labels {
+  node_id node{};
+  std::string zone{};       ///< `node_options::zone`; empty: unknown.
+  std::string client_url{}; ///< Where etcd clients reach the node; empty: it serves none.
+
+  friend bool operator==(const node_labels& a, const node_labels& b) {
+    return a.node == b.node && a.zone == b.zone && a.client_url == b.client_url;
+  }
+};
+
 /// What the cluster wants of its membership. Replicated; can be changed at run time
 /// (`membership_client::set_policy`). Durations are in milliseconds of log or leader time, 30 days
 /// at most each. What is out of range is refused as `policy_out_of_range`, a target as

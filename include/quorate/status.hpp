@@ -9,6 +9,7 @@
 #include <quorate/types.hpp>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -114,7 +115,17 @@ struct nodes_view {
   std::vector<node_row> rows{};      ///< Ascending by id.
   std::vector<transition> history{}; ///< The last 256 transitions, oldest first, registrations
                                      ///< apart.
+  std::vector<node_labels> labels{}; ///< Of the rows that have labels, ascending by id.
 };
+
+/// Returns a node's zone and client URL, which are empty if it has none.
+QUORATE_EXPORT node_labels labels_of(const nodes_view& nodes, node_id node);
+
+/// Returns the zones whose failure would leave no quorum, in alphabetical order, given that the
+/// voters in `down` have already failed. An empty list means that any one zone may fail. Returns
+/// `nullopt` unless every voter has a zone.
+QUORATE_EXPORT std::optional<std::vector<std::string>> critical_zones(
+  const nodes_view& nodes, const std::vector<node_id>& down = {});
 
 /// Which rows of the nodes table are wanted. Those of members, learners and whoever is leaving
 /// always are: there are few.

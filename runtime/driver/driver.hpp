@@ -89,6 +89,8 @@ public:
   void wish_for_archive(bool has_such_clients) noexcept {
     wishes_for_archive_ = has_such_clients;
   }
+  /// Where the process serves etcd clients at present; empty: nowhere. Set it before each tick.
+  void set_client_url(std::string url);
   /// The storage has room for more or for less than it said last. At first it has enough.
   void room_changed(disk_room now);
   /// The connection to that address closed: its process died.

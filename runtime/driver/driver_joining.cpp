@@ -145,7 +145,17 @@ bool driver::has_news() const {
 }
 
 membership::node_news driver::news() const {
-  return {marker_.id, boot_, options_.address, membership::told(options_.versions)};
+  return {marker_.id,       boot_,
+          options_.address, membership::told(options_.versions),
+          options_.zone,    options_.client_url};
+}
+
+/// An endpoint opens after its node starts, and closes before it stops. Neither gap clears the
+/// recorded URL, which monitors need most while the member is down.
+void driver::set_client_url(std::string url) {
+  constexpr std::uint64_t startup_grace_ms = 10'000;
+  if (!url.empty() || (!options_.client_url && awake_ms_ >= startup_grace_ms))
+    options_.client_url = std::move(url);
 }
 
 void driver::on(const std::string& from, membership::register_reply& m) {

@@ -207,7 +207,8 @@ void driver::on(const std::string& from, membership::join_request& m) {
   const auto every_ms = m.has_log ? options_.heartbeat_ms : heartbeat_ms();
   if (m.cluster == marker_.cluster && row != nullptr && row->storage == m.from.storage
       && !processes_.is_gone(m.from.storage, m.boot)) {
-    const membership::node_news said{m.from.id, m.boot, m.address, m.versions};
+    const membership::node_news said{m.from.id,  m.boot, m.address,
+                                     m.versions, m.zone, m.client_url};
     if (membership::differs(nodes, *row, said))
       effects_.controller.push_back(said);
     // A node that still has a log must not be admitted again: it would drop that later, and with it

@@ -7,6 +7,7 @@
 #include "runtime/kv/validation.hpp"
 #include "runtime/machine/memory.hpp"
 #include "runtime/membership/answers/answers.hpp"
+#include "runtime/membership/labels.hpp"
 #include "runtime/raft/configurations.hpp"
 
 #include <algorithm>
@@ -405,6 +406,7 @@ nodes_view driver::table() const {
   out.log_time_ms = leads() ? log_time_ms() : replica_->state.log_time_ms();
   for (const auto& [id, row] : nodes.rows())
     out.rows.push_back({row, nodes.role_of(id)});
+  membership::add_labels(out, nodes);
   return out;
 }
 

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -79,6 +80,9 @@ struct options {
   /// milliseconds.
   std::size_t keys_per_turn = 10'000;
   jobs::dispatcher_options queues;
+  std::string zone; ///< The node's failure domain; empty: unknown.
+  /// Where etcd clients reach the node; empty: nowhere. None: not known yet.
+  std::optional<std::string> client_url;
 };
 
 } // namespace quorate::driver

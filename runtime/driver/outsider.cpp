@@ -87,6 +87,8 @@ membership::join_request outsider::heartbeat(const storage::marker& self, boot_n
   out.known = hides_view ? config_version{} : view_.version;
   out.wants_join = !view_.own || view_.own->state != node_state::standby;
   out.has_log = has_log;
+  out.zone = options_.zone;
+  out.client_url = options_.client_url;
   return out;
 }
 

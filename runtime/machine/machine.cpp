@@ -323,7 +323,7 @@ kv::image_facts machine::facts() const {
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
   const bool has_more_than_store = rights_.revision() != 0 || sessions_.has_third_format()
-                                   || store_.has_archive();
+                                   || store_.has_archive() || !nodes_.labels().empty();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
                                           : std::min(nodes_.feature_level(), store_feature_level);
   out.applied = applied_.index;

@@ -35,7 +35,8 @@ void controller::on(const node_news& x, outputs& out) {
     return;
   const auto known = news_.find(x.id);
   if (known != news_.end() && known->second.boot == x.boot && known->second.address == x.address
-      && known->second.versions == x.versions)
+      && known->second.versions == x.versions && known->second.zone == x.zone
+      && known->second.client_url == x.client_url)
     return; // It waits for others.
   news_[x.id] = x;
   news_fresh_ = true;

@@ -4,6 +4,7 @@
 #include "runtime/base/hash.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/labels.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -98,6 +99,12 @@ position position_of(const node_record& row) noexcept {
 const node_record* nodes_config::find(node_id id) const {
   auto found = rows_.find(id);
   return found != rows_.end() ? &found->second : nullptr;
+}
+
+const node_labels& nodes_config::labels_of(node_id id) const {
+  static const node_labels none;
+  const auto found = labels_.find(id);
+  return found != labels_.end() ? found->second : none;
 }
 
 const node_record* nodes_config::find_name(std::string_view name) const {
@@ -213,7 +220,11 @@ delta nodes_config::complete(delta draft) const {
     sum += base::hash_of(row);
   }
   for (auto id : draft.removed)
-    sum -= base::hash_of(*find(id));
+    sum -= base::hash_of(*find(id)) + digest_of(labels_of(id));
+  for (const auto& labels : draft.labels)
+    sum += digest_of(labels) - digest_of(labels_of(labels.node));
+  if (!draft.labels.empty())
+    draft.format = format_with_labels;
   draft.result = digest{
     sum
     + extras_hash(draft.version(), draft.next_id, draft.identity.value_or(identity_),
@@ -241,10 +252,10 @@ std::vector<move> nodes_config::moves_of(const delta& change) const {
 }
 
 result<transition> nodes_config::apply(const delta& change) {
-  if (change.format != 1)
+  if (change.format != 1 && change.format != format_with_labels)
     return make_error(errc::malformed, "the membership entry has format "
                                          + std::to_string(change.format)
-                                         + ", and this build knows format 1");
+                                         + ", and this build knows formats 1 and 2");
   if (change.base != version_ || change.base_digest != current_digest())
     return make_error(errc::base_differs,
                       "the change was computed from version " + std::to_string(change.base.value)
@@ -270,6 +281,8 @@ result<transition> nodes_config::apply(const delta& change) {
 
   if (auto honest = check_losses(change); !honest)
     return honest.error();
+  if (auto valid = check_labels(*this, change.labels); !valid)
+    return valid.error();
 
   auto done = describe(change, moves);
   const bool other_members = context.members_after != members_
@@ -279,6 +292,8 @@ result<transition> nodes_config::apply(const delta& change) {
                                             });
   for (const auto& row : change.changed)
     put_row(row);
+  for (const auto& labels : change.labels)
+    put_labels(labels);
   for (auto id : change.removed)
     drop_row(id, change.op);
   outgoing_ = change.outgoing;
@@ -321,6 +336,14 @@ void nodes_config::put_row(const node_record& row) {
     learners_.insert(row.id);
 }
 
+void nodes_config::put_labels(const node_labels& labels) {
+  rows_digest_ += digest_of(labels) - digest_of(labels_of(labels.node));
+  if (is_unlabeled(labels))
+    labels_.erase(labels.node);
+  else
+    labels_[labels.node] = labels;
+}
+
 /// The name is forgotten unless another row has taken it over.
 void nodes_config::forget_name(const node_record& row) {
   if (auto held = names_.find(row.name); held != names_.end() && held->second == row.id)
@@ -351,6 +374,7 @@ void nodes_config::drop_row(node_id id, const operation& by) {
   if (!forgets(by.event, by.by))
     push_bounded(tombstones_, tombstone{id, row.name, by.why}, limits::tombstones_max);
   forget_name(row);
+  put_labels({id});
   storages_.erase(row.storage);
   members_.erase(id);
   learners_.erase(id);

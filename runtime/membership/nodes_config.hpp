@@ -111,6 +111,13 @@ public:
     return pause_;
   }
 
+  /// The labels of the nodes that have any.
+  const std::map<node_id, node_labels>& labels() const noexcept {
+    return labels_;
+  }
+  /// Returns empty labels for a node that has none.
+  const node_labels& labels_of(node_id id) const;
+
   /// Null: no row.
   const node_record* find(node_id id) const;
   /// A lost row has no name any more: whoever came back has it.
@@ -156,6 +163,7 @@ public:
 private:
   std::uint64_t extras_digest() const;
   void put_row(const node_record& row);
+  void put_labels(const node_labels& labels);
   void drop_row(node_id id, const operation& by);
   void forget_name(const node_record& row);
   void remember(const transition& done);
@@ -169,6 +177,7 @@ private:
   node_id next_id_{1};
   std::uint64_t log_time_ms_ = 0;
   std::map<node_id, node_record> rows_;
+  std::map<node_id, node_labels> labels_; // Included in `rows_digest_`.
   std::map<std::string, node_id, std::less<>> names_;
   std::map<storage_id, node_id> storages_;
   std::set<node_id> members_;

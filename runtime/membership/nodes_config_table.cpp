@@ -2,6 +2,7 @@
 // of a change.
 #include "runtime/base/check.hpp"
 #include "runtime/base/hash.hpp"
+#include "runtime/membership/labels.hpp"
 #include "runtime/membership/nodes_config.hpp"
 #include "runtime/membership/plan.hpp"
 
@@ -32,7 +33,7 @@ void nodes_config::check_all() const {
     QUORATE_CHECK(id == row.id && id < next_id_, "node", id.value);
     QUORATE_CHECK(!row.learner || row.state == node_state::auto_join, "node", id.value);
     QUORATE_CHECK((row.lost || find_name(row.name) == &row) && find_storage(row.storage) == &row);
-    sum += base::hash_of(row);
+    sum += base::hash_of(row) + digest_of(labels_of(id));
     members += row.state == node_state::member ? 1U : 0U;
     learners += row.learner ? 1U : 0U;
     parked += row.state == node_state::standby ? 1U : 0U;
@@ -84,6 +85,10 @@ nodes_table nodes_config::table() const {
   out.evictions = as_vector(evictions_);
   out.log_time_ms = log_time_ms_;
   out.pause = pause_;
+  for (const auto& [id, labels] : labels_)
+    out.labels.push_back(labels);
+  if (!labels_.empty())
+    out.format = format_with_labels;
   return out;
 }
 
@@ -91,8 +96,9 @@ result<nodes_config> nodes_config::load(const nodes_table& from) {
   auto bad = [](const std::string& what) {
     return make_error(errc::malformed, "the nodes table " + what);
   };
-  if (from.format != 1)
-    return bad("has format " + std::to_string(from.format) + ", and this build knows format 1");
+  if (from.format != 1 && from.format != format_with_labels)
+    return bad("has format " + std::to_string(from.format)
+               + ", and this build knows formats 1 and 2");
   nodes_config out;
   for (const auto& row : from.rows) {
     if (!row.id || row.id >= from.next_id || out.find(row.id) != nullptr)
@@ -104,6 +110,10 @@ result<nodes_config> nodes_config::load(const nodes_table& from) {
       return bad("has a learner that isn't auto_join: " + to_string(row.id));
     out.put_row(row);
   }
+  if (auto valid = check_labels(out, from.labels); !valid)
+    return valid.error();
+  for (const auto& labels : from.labels)
+    out.put_labels(labels);
   if (out.members_.empty() && from.version != config_version{})
     return bad("has no member");
   for (const auto& voter : from.outgoing)

@@ -80,6 +80,7 @@ void observations::add(const nodes_seen& report) {
     if (replica.caught_up && !node.caught_up)
       node.caught_up_since_ms = now_ms_;
     node.caught_up = replica.caught_up;
+    node.awaits_promotion = replica.awaits_promotion;
   }
   for (const auto& outsider : report.outsiders) {
     auto& node = touch(outsider.id, now_ms_,
@@ -165,6 +166,11 @@ std::uint64_t observations::healthy_ms(node_id id) const {
   if (id == leader_)
     return settled_ms();
   return live(id) ? now_ms_ - find(id)->healthy_since_ms : 0;
+}
+
+bool observations::awaits_promotion(node_id id) const {
+  const auto* node = find(id);
+  return node != nullptr && node->awaits_promotion;
 }
 
 bool observations::caught_up(node_id id) const {

@@ -28,6 +28,7 @@ struct observation {
   config_version known{};           ///< The version of an outsider's view.
   bool wants_join = true; ///< Whether the node wants to join, by its own view. Nothing is decided
                           ///< by it.
+  bool awaits_promotion = false;
 };
 
 /// Thread safety: none. Complexity: O(log nodes) each, memory O(nodes heard of).
@@ -88,6 +89,8 @@ public:
   /// A live learner or voter whose log is as good as the leader's.
   bool caught_up(node_id id) const;
   std::uint64_t caught_up_ms(node_id id) const;
+  /// Whether the node was added as a learner, so that only an operator may promote it.
+  bool awaits_promotion(node_id id) const;
   /// How many entries it lacks, as far as was heard: of all, if nothing was.
   std::uint64_t entries_behind(node_id id) const;
   /// Since when a learner hasn't made progress although it isn't caught up.

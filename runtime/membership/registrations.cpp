@@ -6,7 +6,9 @@
 #include "runtime/membership/answers/reports.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/labels.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::membership {
@@ -167,7 +169,8 @@ result<plan> plan_re_registration(const nodes_config& config, const proposal& wa
 
 bool differs(const nodes_config& config, const node_record& row, const node_news& said) {
   return row.address != said.address
-         || !(row.versions == recorded(said.versions, level_in_reach(config, {})));
+         || !(row.versions == recorded(said.versions, level_in_reach(config, {})))
+         || updated_labels(config, said).has_value();
 }
 
 std::optional<node_record> updated_row(const nodes_config& config, const node_news& said) {
@@ -215,9 +218,16 @@ result<plan> plan_update(const nodes_config& config, const proposal& want) {
                         to_string(said.id) + " has no row to update.");
     }
     draft.op.named.push_back(said.id);
-    if (auto row = updated_row(config, said))
+    if (auto row = updated_row(config, said)) {
       draft.changed.push_back(std::move(*row));
+      if (auto labels = updated_labels(config, said))
+        draft.labels.push_back(std::move(*labels));
+    }
   }
+  std::sort(draft.labels.begin(), draft.labels.end(),
+            [](const node_labels& a, const node_labels& b) { return a.node < b.node; });
+  if (!draft.labels.empty())
+    draft.op.why = "reported a new zone or client URL";
   settle_levels(config, draft.changed);
   for (const auto& row : draft.changed)
     if (!contains(draft.op.named, row.id))

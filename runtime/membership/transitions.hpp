@@ -80,8 +80,8 @@ enum class guard : std::uint8_t {
   live_quorum,        ///< A majority of the resulting voters is live.
   live_quorum_before, ///< And of the present ones.
   stuck, ///< A learner unreachable, or behind without progress, for `transition_timeout`;
-  ///< or an in-memory learner whose place a durable node needs.
-  dead,           ///< A member silent for `replace_after`, or lost.
+  ///< or a learner whose place a better candidate needs (`displaced_learner`).
+  dead,           ///< A member silent for `replace_after`, lost, or in a crowded zone (zones.hpp).
   replacement_on, ///< `replace_after` isn't off.
   leader_settled, ///< The leader has observed for `leader_settle`.
   budget_left,    ///< Fewer than `eviction_budget` replacements by the policy within the window.

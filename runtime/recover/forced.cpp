@@ -108,6 +108,7 @@ membership::nodes_table table_after(const found& from, const fingerprint& fresh)
     push_bounded(table.tombstones, membership::tombstone{each.id, each.name, done.why},
                  limits::tombstones_max);
   std::vector<node_record> rows;
+  table.labels.clear();
   for (auto& row : table.rows) {
     if (!stays(row, from.about.id))
       continue;
@@ -118,6 +119,8 @@ membership::nodes_table table_after(const found& from, const fingerprint& fresh)
       row.why = done.event;
       row.by = done.by;
     }
+    if (const auto& labels = from.replayed->nodes().labels_of(row.id); labels.node)
+      table.labels.push_back(labels);
     rows.push_back(std::move(row));
   }
   table.rows = std::move(rows);

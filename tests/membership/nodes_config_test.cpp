@@ -143,7 +143,7 @@ TEST(nodes_config, refuses_what_is_no_change_of_it) {
   disagreeing.config.learners.clear();
   expect_refused_whole(config, disagreeing, errc::malformed);
   auto of_tomorrow = parking(config, 5);
-  of_tomorrow.format = 2;
+  of_tomorrow.format = 3;
   expect_refused_whole(config, of_tomorrow, errc::malformed);
   auto twice = planned(config, wanted(lifecycle_event::remove, initiator::operator_, {5}));
   twice.removed = {node_id{77}};
@@ -290,7 +290,7 @@ TEST(nodes_config, does_not_load_a_table_that_breaks_an_invariant) {
     {"a storage twice", [](nodes_table& x) { x.rows[1].storage = x.rows[0].storage; }},
     {"a parked learner", [](nodes_table& x) { x.rows[5].learner = true; }},
     {"a member that learns", [](nodes_table& x) { x.rows[0].learner = true; }},
-    {"a format of tomorrow", [](nodes_table& x) { x.format = 2; }},
+    {"a format of tomorrow", [](nodes_table& x) { x.format = 3; }},
     {"no member",
      [](nodes_table& x) {
        for (auto& row : x.rows)

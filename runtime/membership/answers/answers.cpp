@@ -3,6 +3,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
+#include "runtime/membership/labels.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -247,6 +248,7 @@ result<nodes_page> page_of(const nodes_config& config, const observations& seen,
     add_many(out, config, wanted);
   else
     add_few(out, config, wanted);
+  add_labels(nodes, config);
   return out;
 }
 
