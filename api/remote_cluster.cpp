@@ -38,6 +38,17 @@ tls::identity identity_of(const remote_options& options, network::tls_files* tls
           options.name.empty() ? "unnamed" : options.name};
 }
 
+result<std::shared_ptr<network::tls_files>> open_client_tls(const remote_options& options) {
+  if (options.tls_secret_file.empty())
+    return api::open_tls_files(options.tls, [&options](const tls::identity& certified) {
+      return mismatch_of(options, certified);
+    });
+  auto self = identity_of(options, nullptr);
+  if (self.cluster_name.empty())
+    self.cluster_name = node_options{}.cluster_name;
+  return api::open_tls_secret(options.tls_secret_file, std::move(self));
+}
+
 api::system_options system_options_of(const remote_options& from,
                                       std::shared_ptr<network::tls_files> tls) {
   api::system_options to;
@@ -139,9 +150,7 @@ result<remote_cluster> remote_cluster::connect(remote_options options) {
     return whole.error();
   if (auto can = api::can_start(system_options_of(options, nullptr)); !can)
     return can.error();
-  auto tls = api::open_tls_files(options.tls, [&options](const tls::identity& certified) {
-    return mismatch_of(options, certified);
-  });
+  auto tls = open_client_tls(options);
   if (!tls)
     return tls.error();
   return remote_cluster{std::make_unique<state>(std::move(options), std::move(*tls))};

@@ -96,8 +96,15 @@ result<secure_server> secure_server::open_to_all(const tls_options& files,
   return open(files, std::move(protocols), true);
 }
 
+result<secure_server> secure_server::open_with_external_ca(const tls_options& files,
+                                                           std::vector<std::string> protocols,
+                                                           bool certificate_optional) {
+  return open(files, std::move(protocols), certificate_optional, true);
+}
+
 result<secure_server> secure_server::open(const tls_options& files,
-                                          std::vector<std::string> protocols, bool to_all) {
+                                          std::vector<std::string> protocols, bool to_all,
+                                          bool external_ca) {
   constexpr std::size_t name_bytes_max = 255; // RFC 7301, section 3.1.
   const auto is_name = [](const std::string& x) {
     return !x.empty() && x.size() <= name_bytes_max;
@@ -105,7 +112,7 @@ result<secure_server> secure_server::open(const tls_options& files,
   if (protocols.empty() || !std::all_of(protocols.begin(), protocols.end(), is_name))
     return make_error(errc::invalid_argument,
                       "A server needs at least one protocol, whose name has 1 to 255 bytes.");
-  auto found = network::tls_files::open(files, {std::move(protocols), true, to_all});
+  auto found = network::tls_files::open(files, {std::move(protocols), true, to_all, external_ca});
   if (!found)
     return found.error();
   auto made = std::make_unique<state>();

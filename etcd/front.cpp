@@ -46,7 +46,17 @@ std::string url_of(const front_options& options, std::uint16_t port) {
   auto at = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
   if (at.port == 0)
     at.port = port;
+  if (!options.advertise_scheme.empty())
+    return options.advertise_scheme + "://" + to_string(at);
   return (options.tls.wanted() ? "https://" : "http://") + to_string(at);
+}
+
+bool is_plaintext_url(const std::string& url) {
+  return url.rfind("http://", 0) == 0;
+}
+
+web::response not_found_page() {
+  return {404, "text/plain; charset=utf-8", "404 page not found\n", {}};
 }
 
 error invalid_option(const std::string& option, const std::string& sentence) {
@@ -70,7 +80,16 @@ result<void> front_options::validate() const {
       return invalid_option("advertise",
                             "'" + advertise + "' names no host that clients could connect to.");
   }
-  if (tls.wanted() && (tls.ca_file.empty() || tls.certificate_file.empty() || tls.key_file.empty()))
+  for (const auto* urls : {&extra_urls, &metrics_urls})
+    for (const auto& url : *urls)
+      if (!is_plaintext_url(url) && !tls.wanted())
+        return invalid_option("tls", "it is required by '" + url + "'.");
+  if (!advertise_scheme.empty() && advertise_scheme != "http" && advertise_scheme != "https")
+    return invalid_option("advertise_scheme", "it must be http, https or empty.");
+  if (external_ca && !tls.wanted())
+    return invalid_option("tls", "it is required by external_ca.");
+  const bool lacks_ca = tls.ca_file.empty() && !(external_ca && certificate_optional);
+  if (tls.wanted() && (lacks_ca || tls.certificate_file.empty() || tls.key_file.empty()))
     return invalid_option("tls", "all three files are required, or none of them.");
   if (tokens.ttl < std::chrono::seconds{1} || tokens.ttl > std::chrono::hours{24 * 7})
     return invalid_option("tokens.ttl", "it must be 1 s to 7 days.");
@@ -109,14 +128,15 @@ public:
     backend.progress_interval = options_.progress_interval;
     backend.signer = std::move(*signer);
     status_pages::sources pages{[&of = node_] { return of.status(); }, options_.metrics, nullptr};
-    pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
+    if (!options_.metrics_without_auth)
+      pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
     calls_.emplace(std::move(backend));
     tasks_.emplace();
     gateway_.emplace(*calls_, streams_, *tasks_, pending_calls_);
     grpc_.emplace(*calls_, streams_, *tasks_, pending_calls_);
     status_pages_.emplace(*calls_, *tasks_, std::move(pages), grpc_->counts(), pending_calls_);
     opened_.set_value();
-    return {};
+    return open_metrics_servers();
   }
 
   const std::string& address() const noexcept {
@@ -135,6 +155,8 @@ public:
     streams_.cancel_all();
     pending_calls_.wait_until(deadline);
     server_->stop();
+    for (auto& server : metrics_servers_)
+      server.stop();
   }
 
 private:
@@ -155,13 +177,40 @@ private:
     };
     out.keep_streams_open = false; // The gateway knows which of them last.
     out.tls = options_.tls;
+    out.on_tls_failure = options_.on_tls_failure;
     out.takes_anonymous = options_.certificate_optional;
+    if (options_.external_ca)
+      out.external_ca = web::external_clients{
+        options_.common_name_auth, options_.anonymous_access || !options_.certificate_optional};
+    for (const auto& url : options_.extra_urls)
+      out.also_listen.push_back({without_url_scheme(url), is_plaintext_url(url)});
     return out;
+  }
+
+  result<void> open_metrics_servers() {
+    const auto client_port = server_options();
+    for (const auto& url : options_.metrics_urls) {
+      web::server_options options;
+      options.listen = without_url_scheme(url);
+      if (!is_plaintext_url(url))
+        options.tls = client_port.tls;
+      options.takes_anonymous = client_port.takes_anonymous;
+      options.external_ca = client_port.external_ca;
+      options.on_request = [this](const web::exchange_ptr& exchange) {
+        if (!status_pages_->answer(exchange))
+          exchange->answer(not_found_page());
+      };
+      auto started = web::server::start(std::move(options));
+      if (!started)
+        return started.error();
+      metrics_servers_.push_back(std::move(*started));
+    }
+    return {};
   }
 
   void answer(const web::exchange_ptr& exchange) {
     if (!gateway_->answer(exchange) && !status_pages_->answer(exchange))
-      exchange->answer({404, "text/plain; charset=utf-8", "404 page not found\n", {}});
+      exchange->answer(not_found_page());
   }
 
   node& node_;
@@ -183,6 +232,7 @@ private:
     return grpc_->answer(exchange);
   };
   std::optional<web::server> server_;
+  std::vector<web::server> metrics_servers_;
 };
 
 result<front> front::start(node& of, front_options options) {

@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace quorate::etcd {
 
@@ -50,6 +51,26 @@ struct front_options {
   /// How often a watch without events reports its progress, if its client has asked for that;
   /// 100 ms to a day.
   std::chrono::milliseconds progress_interval{5'000};
+  /// `tls` has certificates of any CA instead of the node's, and TLS 1.2 is accepted. Verified
+  /// clients have full access while auth is disabled. With `certificate_optional`, `tls.ca_file`
+  /// may be empty.
+  bool external_ca = false;
+  /// With `external_ca`: the common name of a client certificate is the client's user name.
+  bool common_name_auth = false;
+  /// With `external_ca` and `certificate_optional`: clients without a certificate also have full
+  /// access while auth is disabled.
+  bool anonymous_access = false;
+  /// Serve `/metrics` without credentials, even when auth is enabled.
+  bool metrics_without_auth = false;
+  /// Further listen addresses, as `http://host:port` or, with `tls`, `https://host:port`.
+  std::vector<std::string> extra_urls{};
+  /// As `extra_urls`, but these serve only the health checks, the version and the metrics.
+  std::vector<std::string> metrics_urls{};
+  /// The scheme of the advertised URL, `http` or `https`. Empty: that of `listen`.
+  std::string advertise_scheme{};
+  /// Called when changed TLS files are unusable, so that the previous files stay in use. It must
+  /// not block.
+  std::function<void(const error&)> on_tls_failure{};
 
   /// `invalid_argument`, naming the option and what is allowed.
   result<void> validate() const;

@@ -4,6 +4,7 @@
 #include "platform/sockets.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/tls/certificate.hpp"
+#include "runtime/tls/shared_secret.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -29,7 +30,9 @@ bool is_for_others(const struct stat& key) {
   return (key.st_mode & others) != 0;
 }
 
-result<std::string> content_of(const char* option, const std::string& path, bool is_secret) {
+enum class tls_file_kind { certificates, key, secret };
+
+result<std::string> content_of(const char* option, const std::string& path, tls_file_kind kind) {
   if (path.empty())
     return make_error(errc::tls_unusable,
                       std::string{option}
@@ -54,24 +57,47 @@ result<std::string> content_of(const char* option, const std::string& path, bool
                       "is longer than " + std::to_string(limits::pem_bytes_max) + " bytes");
   }
   // What is no key, but in its place, is told as that later on.
-  if (is_secret && tls::holds_key(out) && is_for_others(facts))
+  const bool is_secret = kind == tls_file_kind::secret
+                         || (kind == tls_file_kind::key && tls::holds_key(out));
+  if (is_secret && is_for_others(facts))
     return unusable(option, path,
                     "is readable by other users: chmod 600 " + path
                       + " (640 is accepted if root owns the file)");
   return out;
 }
 
+result<tls::pem_files> read_shared_secret(const std::string& path, const tls::identity& owner) {
+  const auto secret = content_of("tls_secret_file", path, tls_file_kind::secret);
+  if (!secret)
+    return secret.error();
+  auto derived = tls::derive_from_secret(*secret, owner);
+  if (!derived)
+    return make_error(errc::tls_unusable,
+                      "tls_secret_file: " + path + ": " + derived.error().message);
+  return derived;
+}
+
 } // namespace
 
-tls_files::tls_files(tls_options where, tls::protocols spoken)
+tls_files::tls_files(tls_options where, tls::protocols spoken,
+                     std::optional<tls::identity> secret_owner)
   : where_(std::move(where)),
-    spoken_(std::move(spoken)) {
+    spoken_(std::move(spoken)),
+    secret_owner_(std::move(secret_owner)) {
   // nop
 }
 
 result<std::shared_ptr<tls_files>> tls_files::open(const tls_options& where,
                                                    tls::protocols spoken) {
-  const std::shared_ptr<tls_files> out{new tls_files(where, std::move(spoken))};
+  return load(std::shared_ptr<tls_files>{new tls_files(where, std::move(spoken), std::nullopt)});
+}
+
+result<std::shared_ptr<tls_files>> tls_files::open_secret(const std::string& path,
+                                                          tls::identity self) {
+  return load(std::shared_ptr<tls_files>{new tls_files({{}, {}, path}, {}, std::move(self))});
+}
+
+result<std::shared_ptr<tls_files>> tls_files::load(std::shared_ptr<tls_files> out) {
   out->seen_ = out->stamps_now(); // Before they are read: what changes meanwhile is read again.
   auto found = out->read();
   if (!found)
@@ -135,17 +161,27 @@ tls_files::stamps tls_files::stamps_now() const {
 }
 
 result<std::shared_ptr<const tls::credentials>> tls_files::read() const {
-  auto ca = content_of("ca_file", where_.ca_file, false);
+  const auto files = secret_owner_ ? read_shared_secret(where_.key_file, *secret_owner_)
+                                   : read_pem_files();
+  if (!files)
+    return files.error();
+  return tls::credentials::make(*files, static_cast<std::int64_t>(std::time(nullptr)), spoken_);
+}
+
+result<tls::pem_files> tls_files::read_pem_files() const {
+  const bool omits_ca = spoken_.external_ca && spoken_.may_be_anonymous && where_.ca_file.empty();
+  auto ca = omits_ca ? result<std::string>{std::string{}}
+                     : content_of("ca_file", where_.ca_file, tls_file_kind::certificates);
   if (!ca)
     return ca.error();
-  auto certificate = content_of("certificate_file", where_.certificate_file, false);
+  auto certificate = content_of("certificate_file", where_.certificate_file,
+                                tls_file_kind::certificates);
   if (!certificate)
     return certificate.error();
-  auto key = content_of("key_file", where_.key_file, true);
+  auto key = content_of("key_file", where_.key_file, tls_file_kind::key);
   if (!key)
     return key.error();
-  return tls::credentials::make({std::move(*ca), std::move(*certificate), std::move(*key)},
-                                static_cast<std::int64_t>(std::time(nullptr)), spoken_);
+  return tls::pem_files{std::move(*ca), std::move(*certificate), std::move(*key)};
 }
 
 } // namespace quorate::network

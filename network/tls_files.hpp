@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <string>
 
 namespace quorate::network {
 
@@ -26,6 +28,10 @@ public:
   /// that `tls::credentials::make` finds.
   static result<std::shared_ptr<tls_files>> open(const tls_options& where,
                                                  tls::protocols spoken = {});
+
+  /// Reads a shared secret, and derives credentials for `self`. Errors: `tls_unusable`.
+  static result<std::shared_ptr<tls_files>> open_secret(const std::string& path,
+                                                        tls::identity self);
 
   tls_files(const tls_files&) = delete;
   tls_files& operator=(const tls_files&) = delete;
@@ -56,14 +62,17 @@ private:
   };
   using stamps = std::array<stamp, 3>;
 
-  tls_files(tls_options where, tls::protocols spoken);
+  tls_files(tls_options where, tls::protocols spoken, std::optional<tls::identity> secret_owner);
+  static result<std::shared_ptr<tls_files>> load(std::shared_ptr<tls_files> out);
   static stamp stamp_of(const std::string& path);
   stamps stamps_now() const;
   result<std::shared_ptr<const tls::credentials>> read() const;
+  result<tls::pem_files> read_pem_files() const;
 
   const tls_options where_;
   const tls::protocols spoken_;
-  mutable std::mutex mutex_; ///< Guards what follows.
+  const std::optional<tls::identity> secret_owner_; ///< If set, the key file is a shared secret.
+  mutable std::mutex mutex_;                        ///< Guards what follows.
   std::shared_ptr<const tls::credentials> current_;
   stamps seen_;
   std::chrono::steady_clock::time_point looked_;

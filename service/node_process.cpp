@@ -5,6 +5,7 @@
 #include "service/queues/queue_server.hpp"
 
 #include <quorate/certificates.hpp>
+#include <quorate/endpoint.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -147,6 +148,12 @@ result<std::shared_ptr<void>> start_queue_server(const node_process& with, node&
   const auto& address = with.process.queue_http;
   if (address == "off")
     return std::shared_ptr<void>{};
+  if (const auto listen = parse_endpoint(address);
+      listen && !is_loopback(*listen) && !with.node.tls_secret_file.empty() && !with.node.insecure)
+    return make_error(errc::invalid_argument,
+                      "--queue-http is '" + address
+                        + "', and --tls-secret doesn't secure that port; use certificates, "
+                          "or listen on 127.0.0.1, or add --insecure.");
   return start_server("queue_http", address, log, end, [&]() -> result<std::shared_ptr<void>> {
     auto started = queue_server::start(address, with.node.tls, of.client());
     if (!started)

@@ -195,7 +195,7 @@ void connection::dispatch_request() {
   response_begun_ = false;
   is_disconnected_ = false;
   if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.from = peer_of(secure->peer());
+    request.from = peer_of(secure->peer(), context_.options.external_ca);
   set_state(connection_state::handling, no_limit);
   try {
     context_.options.on_request(

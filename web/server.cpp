@@ -12,6 +12,7 @@
 #include <quorate/errc.hpp>
 #include <quorate/secure_server.hpp>
 
+#include <list>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -55,17 +56,19 @@ result<void> validate(const server_options& options) {
 
 class server::state {
 public:
-  state(server_options options, platform::descriptor socket, std::optional<secure_server> tls)
-    : at_(platform::local_endpoint(socket.get())),
+  state(server_options options, std::vector<platform::descriptor> sockets,
+        std::optional<secure_server> tls)
+    : at_(platform::local_endpoint(sockets.front().get())),
       address_(to_string(at_)),
       tls_(std::move(tls)),
       calls_(std::make_shared<posted_calls>(
         [this] { boost::asio::post(loop_, [this] { calls_->run(); }); })),
       context_{std::move(options), loop_, calls_},
-      listener_(loop_, socket.release()),
-      accept_timer_(loop_, [this] { accept_all(); }),
       limits_timer_(loop_, [this] { enforce_limits(); }) {
-    wait_for_clients();
+    for (std::size_t i = 0; i < sockets.size(); ++i) {
+      const bool plaintext = !tls_ || (i > 0 && context_.options.also_listen[i - 1].plaintext);
+      wait_for_clients(listeners_.emplace_back(*this, sockets[i].release(), plaintext));
+    }
     thread_ = std::thread{[this] { loop_.run(); }};
   }
 
@@ -78,8 +81,10 @@ public:
     if (!thread_.joinable())
       return;
     calls_->post([this] {
-      listener_.close();
-      next_.close();
+      for (auto& source : listeners_) {
+        source.socket.close();
+        source.next.close();
+      }
       context_.connections.close_all();
       calls_->close();
       loop_.stop();
@@ -98,50 +103,65 @@ public:
   }
 
 private:
-  void wait_for_clients() {
-    listener_.async_wait(listener_.wait_read, [this](const auto& problem) {
+  struct listener {
+    listener(state& owner, int descriptor, bool is_plaintext)
+      : socket(owner.loop_, descriptor),
+        timer(owner.loop_, [this, &owner] { owner.accept_all(*this); }),
+        plaintext(is_plaintext) {
+      // nop
+    }
+
+    boost::asio::posix::stream_descriptor socket;
+    platform::descriptor next; ///< Accepted, and waits for a place.
+    bool have_settled = false; ///< The connections before it have had `settling_time`.
+    deadline timer;
+    const bool plaintext;
+  };
+
+  void wait_for_clients(listener& source) {
+    source.socket.async_wait(source.socket.wait_read, [this, &source](const auto& problem) {
       if (!problem)
-        accept_all();
+        accept_all(source);
     });
   }
 
-  void accept_all() {
+  void accept_all(listener& source) {
     for (int i = 0; i < accepted_in_turn_max; ++i) {
-      if (!next_.is_open()) {
-        auto accepted = platform::accept_connection(listener_.native_handle());
+      if (!source.next.is_open()) {
+        auto accepted = platform::accept_connection(source.socket.native_handle());
         if (!accepted) // To try at once again would only keep the processor busy.
-          return accept_timer_.set(pause_without_files);
+          return source.timer.set(pause_without_files);
         if (!accepted->is_open())
           break;
-        next_ = std::move(*accepted);
-        platform::close_when_peer_vanishes(next_.get());
+        source.next = std::move(*accepted);
+        platform::close_when_peer_vanishes(source.next.get());
         ++context_.accepted;
       }
-      if (const auto pause = make_room_for_next(); pause.count() > 0)
-        return accept_timer_.set(pause); // The others wait in the system's queue.
-      if (next_.is_open())
-        accept(std::exchange(next_, {}));
+      if (const auto pause = make_room_for_next(source); pause.count() > 0)
+        return source.timer.set(pause); // The others wait in the system's queue.
+      if (source.next.is_open())
+        accept(std::exchange(source.next, {}), source.plaintext);
     }
-    wait_for_clients();
+    wait_for_clients(source);
   }
 
   /// Returns how long the next connection has to wait for a place; zero if it needn't. It is closed
   /// if the port has its own maximum of connections, and none of them can be closed.
-  std::chrono::milliseconds make_room_for_next() {
+  std::chrono::milliseconds make_room_for_next(listener& source) {
     auto& connections = context_.connections;
     if (connections.has_room())
       return {};
-    const bool have_settled = std::exchange(have_settled_, false);
+    const bool have_settled = std::exchange(source.have_settled, false);
     const bool made_room = connections.make_room(have_settled ? connection_state::writing
                                                               : connection_state::closing);
     if (!made_room && !have_settled) {
-      have_settled_ = true;
+      source.have_settled = true;
       return settling_time;
     }
     if (!made_room && connections.size() < context_.options.limits.connections_max)
       return pause_without_room;
     if (!made_room)
-      next_.close();
+      source.next.close();
     ++context_.crowded_out;
     return {};
   }
@@ -152,28 +172,35 @@ private:
       limits_timer_.set(limits_period);
   }
 
-  void accept(platform::descriptor socket) {
+  void accept(platform::descriptor socket, bool plaintext) {
     auto& connections = context_.connections;
     if (connections.size() == 0)
       limits_timer_.set(limits_period);
     std::optional<secure_connection> secure;
-    if (tls_)
+    if (!plaintext) {
       secure = tls_->accept();
+      report_tls_failure();
+    }
     const auto next = std::make_shared<connection>(context_, std::move(socket), std::move(secure));
     connections.add(next);
     next->start();
   }
 
+  void report_tls_failure() {
+    const auto failure = tls_->failure();
+    const bool is_new = std::exchange(tls_failure_, failure.message) != failure.message;
+    if (is_new && failure.code != errc::none && context_.options.on_tls_failure)
+      context_.options.on_tls_failure(failure);
+  }
+
   const endpoint at_;
   const std::string address_;
   const std::optional<secure_server> tls_;
+  std::string tls_failure_; ///< The message that was reported last.
   boost::asio::io_context loop_{1};
   const std::shared_ptr<posted_calls> calls_;
   server_context context_;
-  boost::asio::posix::stream_descriptor listener_;
-  platform::descriptor next_; ///< Accepted, and waits for a place.
-  bool have_settled_ = false; ///< The connections before it have had `settling_time`.
-  deadline accept_timer_;
+  std::list<listener> listeners_;
   deadline limits_timer_;
   std::mutex stopping_;
   std::thread thread_; ///< Last: it uses all of the above.
@@ -188,18 +215,25 @@ result<server> server::start(server_options options) {
     std::vector<std::string> protocols{"http/1.1"};
     if (options.accept_http2)
       protocols.emplace_back("h2");
-    auto opened = options.takes_anonymous
+    auto opened = options.external_ca ? secure_server::open_with_external_ca(
+                    options.tls, std::move(protocols), options.takes_anonymous)
+                  : options.takes_anonymous
                     ? secure_server::open_to_all(options.tls, std::move(protocols))
                     : secure_server::open(options.tls, std::move(protocols));
     if (!opened)
       return opened.error();
     tls = std::move(*opened);
   }
-  auto listening = platform::listen_on(options.listen);
-  if (!listening)
-    return listening.error();
+  std::vector<platform::descriptor> sockets;
+  for (std::size_t i = 0; i <= options.also_listen.size(); ++i) {
+    auto listening = platform::listen_on(i == 0 ? options.listen
+                                                : options.also_listen[i - 1].address);
+    if (!listening)
+      return listening.error();
+    sockets.push_back(std::move(*listening));
+  }
   const platform::held_signals held;
-  return server{std::make_unique<state>(std::move(options), std::move(*listening), std::move(tls))};
+  return server{std::make_unique<state>(std::move(options), std::move(sockets), std::move(tls))};
 }
 
 server::server(std::unique_ptr<state> from) : state_(std::move(from)) {

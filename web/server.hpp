@@ -22,7 +22,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace quorate::web {
 
@@ -49,6 +51,11 @@ struct server_limits {
   std::chrono::milliseconds linger{1'000};
 };
 
+struct extra_listener {
+  std::string address;
+  bool plaintext = false; ///< Even if the server has TLS.
+};
+
 struct server_options {
   /// `host:port`, `[ipv6]:port` or `:port` for all addresses of the machine; port 0: any that is
   /// free.
@@ -71,6 +78,12 @@ struct server_options {
   tls_options tls;
   /// With TLS, whoever shows no certificate is heard, too.
   bool takes_anonymous = false;
+  /// If set, `tls` has certificates of any CA instead of those of a node.
+  std::optional<external_clients> external_ca;
+  /// Further listen addresses, which share the limits.
+  std::vector<extra_listener> also_listen;
+  /// Called on the server's thread when changed TLS files are unusable, once for each cause.
+  std::function<void(const error&)> on_tls_failure;
 };
 
 /// Thread safety: all methods may be called from any thread, except the destructor and moves.

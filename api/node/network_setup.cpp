@@ -1,5 +1,6 @@
 #include "api/node/network_setup.hpp"
 
+#include "api/process/paths.hpp"
 #include "network/calls/call_network.hpp"
 #include "network/tls_files.hpp"
 #include "runtime/wire/greeting.hpp"
@@ -20,6 +21,12 @@ result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& op
     return make_error(errc::tls_unusable, "certificate_file: " + options.certificate_file
                                             + " belongs to " + tls::to_uri(self) + mismatch + '.');
   return files;
+}
+
+result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tls::identity self) {
+  if (auto absolute = make_absolute(path); !absolute)
+    return absolute.error();
+  return network::tls_files::open_secret(path, std::move(self));
 }
 
 wire::hello make_hello(tls::identity self) {

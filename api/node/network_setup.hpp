@@ -23,6 +23,9 @@ using certificate_check = std::function<std::string(const tls::identity& self)>;
 result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& options,
                                                            const certificate_check& check);
 
+/// Credentials for `self` from a shared secret. Errors: `tls_unusable`.
+result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tls::identity self);
+
 /// The greeting of this build as `self`.
 wire::hello make_hello(tls::identity self);
 

@@ -41,6 +41,8 @@ result<actors::disk> disk_for(const node_options& options) {
 /// One with another node's certificate would be refused by everybody.
 result<std::shared_ptr<network::tls_files>> open_node_tls(const node_options& options,
                                                           const tls::identity& self) {
+  if (!options.tls_secret_file.empty())
+    return api::open_tls_secret(options.tls_secret_file, self);
   return api::open_tls_files(options.tls, [&self](const tls::identity& certified) {
     return certified == self ? std::string{} : ", but this node is " + tls::to_uri(self);
   });

@@ -32,7 +32,7 @@ std::shared_ptr<grpc_connection> grpc_connection::self() {
 
 std::shared_ptr<grpc_listener> grpc_connection::open(std::int32_t call, grpc_request request) {
   if (const auto* secure = channel_.secure(); secure != nullptr)
-    request.from = web::peer_of(secure->peer());
+    request.from = web::peer_of(secure->peer(), server_.options.external_ca);
   return on_call_(std::make_shared<grpc_exchange>(server_.calls, self(), call, std::move(request)));
 }
 

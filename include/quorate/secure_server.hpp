@@ -22,7 +22,7 @@
 
 namespace quorate {
 
-/// The server side of one TLS 1.3 connection. The caller does the socket I/O.
+/// The server side of one TLS connection. The caller does the socket I/O.
 ///
 /// Memory: at most 128 KiB until the handshake completes; afterwards the unread input and the
 /// untaken output.
@@ -88,6 +88,13 @@ public:
   /// accepted as an anonymous client.
   static result<secure_server> open_to_all(const tls_options& files,
                                            std::vector<std::string> protocols);
+  /// As `open`, for certificates of any CA, which need no quorate identity. TLS 1.2 is accepted,
+  /// too. A peer has the role `client`, no cluster name, and its certificate's common name as its
+  /// name. With `certificate_optional`, a peer without a certificate has an empty name, and
+  /// `files.ca_file` may be empty: then no client is asked for a certificate.
+  static result<secure_server> open_with_external_ca(const tls_options& files,
+                                                     std::vector<std::string> protocols,
+                                                     bool certificate_optional);
 
   secure_server(secure_server&&) noexcept;
   secure_server& operator=(secure_server&&) noexcept;
@@ -104,7 +111,8 @@ private:
   class QUORATE_LOCAL state;
   explicit QUORATE_LOCAL secure_server(std::unique_ptr<state> implementation);
   QUORATE_LOCAL static result<secure_server> open(const tls_options& files,
-                                                  std::vector<std::string> protocols, bool to_all);
+                                                  std::vector<std::string> protocols, bool to_all,
+                                                  bool external_ca = false);
 
   std::unique_ptr<state> state_;
 };

@@ -209,7 +209,8 @@ result<void> check_together(const node_options& options, const naming& called) {
       called("listen") + " is " + in_quotes(address)
       + ", which names no host that other nodes could connect to; give that address with "
       + called("advertise") + '.');
-  if (!is_loopback(*listen) && !options.tls.wanted() && !options.insecure)
+  if (!is_loopback(*listen) && !options.tls.wanted() && options.tls_secret_file.empty()
+      && !options.insecure)
     return disagreement(called(address == options.listen ? "listen" : "initial-nodes") + " is "
                         + in_quotes(address)
                         + ", and without TLS everyone who reaches it has full access; give "

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+struct evp_pkey_st; // OpenSSL's EVP_PKEY.
+
 namespace quorate::tls {
 
 /// A certificate with its key.
@@ -38,5 +40,12 @@ result<key_pair_pem> make_authority(std::string_view cluster_name, std::int64_t 
 result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
                            const identity& owner, std::int64_t now_s, int days,
                            const std::vector<std::string>& hosts = {});
+
+/// A CA with the given key, for any cluster. It is valid from 1970 to 2200, so clocks don't matter.
+/// Errors: `tls_unusable`.
+result<key_pair_pem> make_permanent_authority(evp_pkey_st& key);
+
+/// A certificate that is valid as long as such a CA. Errors: as `issue`.
+result<key_pair_pem> issue_permanent(const key_pair_pem& authority, const identity& owner);
 
 } // namespace quorate::tls

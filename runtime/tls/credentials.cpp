@@ -71,6 +71,19 @@ result<void> check_times(const certificate_facts& own, std::int64_t now_s) {
   return {};
 }
 
+result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) {
+  const auto authorities = read_certificates(pem);
+  if (!authorities)
+    return unusable("ca", authorities.error().message);
+  auto* store = SSL_CTX_get_cert_store(context);
+  X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  for (const auto& authority : *authorities)
+    if (X509_STORE_add_cert(store, authority.get()) != 1
+        || SSL_CTX_add_client_CA(context, authority.get()) != 1)
+      return unusable("ca", last_words() + '.');
+  return {};
+}
+
 } // namespace
 
 credentials::credentials(const protocols& spoken) : spoken_(spoken) {
@@ -119,6 +132,8 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   const clean_errors queue;
   if (are_swapped(from))
     return unusable("certificate", "The certificate and key files are swapped.");
+  if (spoken.external_ca)
+    return make_external(from, now_s, spoken);
   const auto authorities = read_certificates(from.ca);
   if (!authorities)
     return unusable("ca", authorities.error().message);
@@ -163,6 +178,47 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   out->expires_s_ = *expires_s;
   if (SSL_CTX_use_cert_and_key(out->context_, own, key->get(), between.get(), 1) != 1)
     return unusable("certificate", last_words() + '.');
+  return std::shared_ptr<const credentials>{std::move(out)};
+}
+
+result<std::shared_ptr<const credentials>> credentials::make_external(const pem_files& from,
+                                                                      std::int64_t now_s,
+                                                                      const protocols& spoken) {
+  const auto chain = read_certificates(from.certificate);
+  if (!chain)
+    return unusable("certificate", chain.error().message);
+  const auto key = read_key(from.key);
+  if (!key)
+    return unusable("key", key.error().message);
+  auto* own = chain->front().get();
+  if (X509_check_private_key(own, key->get()) != 1)
+    return unusable("key", "The key doesn't match the certificate.");
+  const auto expires_s = not_after_s(*own);
+  if (!expires_s)
+    return unusable("certificate", expires_s.error().message);
+  if (now_s >= *expires_s)
+    return unusable("certificate", "It expired at " + utc(*expires_s) + '.');
+
+  std::shared_ptr<credentials> out{new credentials{spoken}};
+  out->expires_s_ = *expires_s;
+  if (auto configured = out->configure(); !configured)
+    return configured.error();
+  auto* context = out->context_;
+  // HTTP/2 requires forward secrecy and AEAD (RFC 9113, section 9.2.2).
+  if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1
+      || SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
+    return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_words() + '.');
+  SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
+  if (from.ca.empty() && spoken.may_be_anonymous)
+    SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
+  else if (auto trusted = trust_client_authorities(context, from.ca); !trusted)
+    return trusted.error();
+  if (SSL_CTX_use_certificate(context, own) != 1
+      || SSL_CTX_use_PrivateKey(context, key->get()) != 1)
+    return unusable("certificate", last_words() + '.');
+  for (auto i = chain->begin() + 1; i != chain->end(); ++i)
+    if (SSL_CTX_add1_chain_cert(context, i->get()) != 1)
+      return unusable("certificate", last_words() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
 }
 

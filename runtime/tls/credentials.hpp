@@ -31,6 +31,9 @@ struct protocols {
   bool may_be_unnamed = false;
   /// A server takes whoever shows no certificate, too: as a client without a name.
   bool may_be_anonymous = false;
+  /// For a server only: certificates have no quorate identity, and TLS 1.2 is accepted. A peer is
+  /// a client that is named by its common name.
+  bool external_ca = false;
 };
 
 /// TLS 1.3 only, each end shows a certificate, no authority but the given ones is believed, and
@@ -66,6 +69,9 @@ private:
 
   explicit credentials(const protocols& spoken);
   result<void> configure();
+  static result<std::shared_ptr<const credentials>> make_external(const pem_files& from,
+                                                                  std::int64_t now_s,
+                                                                  const protocols& spoken);
   /// Whether it may be spoken; empty: the peer has named none.
   bool speaks(std::string_view protocol) const;
 

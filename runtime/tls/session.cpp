@@ -198,7 +198,7 @@ result<void> session::write(std::string_view plain) {
     return {};
   auto& records = parts_->records;
   // The peer is asked to do the same: it may send far more than this end, and needn't count.
-  if (records >= records_per_key_
+  if (records >= records_per_key_ && SSL_version(parts_->ssl.get()) == TLS1_3_VERSION
       && SSL_key_update(parts_->ssl.get(), SSL_KEY_UPDATE_REQUESTED) == 1)
     records = 0;
   records += 1 + plain.size() / record_bytes_max;

@@ -4,6 +4,7 @@
 #include "runtime/tls/certificate.hpp"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
@@ -71,22 +72,69 @@ result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certi
   return expires_s;
 }
 
-} // namespace
+/// Returns the subject's last common name, as etcd does; empty if there is none.
+std::string common_name_of(const X509* certificate) {
+  const auto* subject = X509_get_subject_name(certificate);
+  for (int i = X509_NAME_entry_count(subject) - 1; i >= 0; --i) {
+    const auto* entry = X509_NAME_get_entry(subject, i);
+    if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) != NID_commonName)
+      continue;
+    unsigned char* text = nullptr;
+    const auto size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(entry));
+    std::string name(text, text + std::max(size, 0));
+    OPENSSL_free(text);
+    return name;
+  }
+  return {};
+}
 
-int verify_peer(X509_STORE_CTX* chain, void* own) {
-  const auto& self = *static_cast<const identity*>(own);
+peer_check& peer_check_of(X509_STORE_CTX* chain) {
   const auto* ssl = static_cast<SSL*>(
     X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  auto& found = *static_cast<peer_check*>(SSL_get_app_data(ssl));
+  return *static_cast<peer_check*>(SSL_get_app_data(ssl));
+}
+
+bool lacks_shared_secret(X509_STORE_CTX* chain) {
+  std::array<char, 64> issuer{};
+  X509_NAME_oneline(X509_get_issuer_name(X509_STORE_CTX_get0_cert(chain)), issuer.data(),
+                    static_cast<int>(issuer.size()));
+  return X509_STORE_CTX_get_error(chain) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY
+         && std::string_view{issuer.data()}.rfind("/O=shared-secret/", 0) == 0;
+}
+
+bool verify_chain(X509_STORE_CTX* chain, peer_check& found) {
   if (X509_verify_cert(chain) != 1) {
     if (X509_STORE_CTX_get_error(chain) == X509_V_OK)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_UNSPECIFIED);
     found.refusal = "The peer's certificate is rejected: " + why_refused(chain) + '.';
+    if (lacks_shared_secret(chain))
+      found.refusal += " The peer uses a shared secret that this process doesn't have.";
     // There is one alert for both (RFC 8446, section 6.2); OpenSSL would say bad_certificate.
     if (X509_STORE_CTX_get_error(chain) == X509_V_ERR_CERT_NOT_YET_VALID)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_HAS_EXPIRED);
-    return 0;
+    return false;
   }
+  return true;
+}
+
+} // namespace
+
+int verify_external_client(X509_STORE_CTX* chain, void*) {
+  auto& found = peer_check_of(chain);
+  if (!verify_chain(chain, found))
+    return 0;
+  auto name = common_name_of(X509_STORE_CTX_get0_cert(chain));
+  if (name.size() > limits::name_bytes_max)
+    return refuse(chain, found, "The peer's common name is longer than 255 bytes.");
+  found.peer = identity{{}, wire::peer_role::client, std::move(name)};
+  return 1;
+}
+
+int verify_peer(X509_STORE_CTX* chain, void* own) {
+  const auto& self = *static_cast<const identity*>(own);
+  auto& found = peer_check_of(chain);
+  if (!verify_chain(chain, found))
+    return 0;
   auto facts = facts_of(*X509_STORE_CTX_get0_cert(chain));
   if (!facts)
     return refuse(chain, found, "The peer's certificate is rejected: " + facts.error().message);

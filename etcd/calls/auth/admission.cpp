@@ -57,17 +57,23 @@ void calls::clear(principal who, admission needed, bool is_operator,
       is_refused_while_off ? refusal(status_code::permission_denied, texts::forbidden) : outcome{},
       as);
   }
+  // While auth is disabled, the store lets no client certificate change users. A client of an
+  // external CA may, as in etcd, so it acts anonymously then.
+  const bool is_external_change = needed == admission::root_or_operator && is_operator
+                                  && who.by == proof::certificate;
   const bool is_for_root = needed == admission::root || needed == admission::root_or_operator;
   const auto level = needed == admission::root_or_operator ? read_level::linearizable
                                                            : read_level::local;
   state_->context->rights.admit(
     who, is_for_root ? clearance::root : clearance::any_user, level,
-    [shared = state_, who, is_refused_while_off,
+    [shared = state_, who, is_refused_while_off, is_external_change,
      on_admitted = std::move(on_admitted)](const result<access_status>& found) mutable {
       auto verdict = !found ? outcome_of(found.error())
                      : is_refused_while_off && !found->enabled
                        ? refusal(status_code::permission_denied, texts::forbidden)
                        : outcome{};
+      if (is_external_change && found && !found->enabled)
+        who = {proof::none};
       calls as{std::move(shared), std::move(who)};
       on_admitted(verdict, as);
     });

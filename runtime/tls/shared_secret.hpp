@@ -1,0 +1,18 @@
+// TLS credentials from a secret that all processes of a cluster share (docs/adr/0038).
+//
+// Thread safety: pure but for OpenSSL's random numbers, which any thread may draw.
+#pragma once
+
+#include "runtime/tls/credentials.hpp"
+
+#include <string_view>
+
+namespace quorate::tls {
+
+/// Derives a CA from each line of a secret file, and issues a certificate for `owner` with the
+/// first. A second line is trusted too, which allows rotation.
+///
+/// Errors: `tls_unusable`. The message never contains the secret.
+result<pem_files> derive_from_secret(std::string_view file_content, const identity& owner);
+
+} // namespace quorate::tls
