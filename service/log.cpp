@@ -370,6 +370,10 @@ void service_log::serves_queues(const std::string& url) {
   state_->write(level::info, {{"event", "queue_http"}, {"url", url}});
 }
 
+void service_log::setting(const std::string& name, const std::string& message) {
+  state_->write(level::warn, {{"event", "setting"}, {"name", name}, {"why", message}});
+}
+
 void service_log::stopping(const std::string& why) {
   state_->write(level::info, {{"event", "stopping"}, {"why", why}});
 }

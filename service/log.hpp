@@ -75,6 +75,8 @@ public:
   void serves_etcd(const std::string& url, const std::string& why_refused);
   /// `queue_http`: where the HTTP API of the job queues listens.
   void serves_queues(const std::string& url);
+  /// `setting`: a warning that a setting is ignored, or has an unexpected effect.
+  void setting(const std::string& name, const std::string& message);
   void stopping(const std::string& why);
   void stopped(const result<void>& how);
 

@@ -1,19 +1,39 @@
 // The command `quorate`: what it has from outside, and which verbs run something in this process.
 #include "apps/quorate/command/command.hpp"
 #include "apps/quorate/connection.hpp"
+#include "apps/quorate/etcd_variables.hpp"
 #include "apps/quorate/own_verbs.hpp"
 #include "apps/quorate/standard_streams.hpp"
 #include "apps/quorate/verbs/verbs.hpp"
 
+#include <filesystem>
 #include <iostream>
 #include <string>
 #include <vector>
 
 namespace app = quorate::app;
 
+namespace {
+
+void warn_about_etcd_variables(const std::string& verb) {
+  if (verb == "etcd" || verb == "serve" || verb == "dev") // These use the log.
+    return;
+  std::string names;
+  for (const auto& name : app::etcd_variables())
+    names += (names.empty() ? "" : ", ") + name;
+  if (!names.empty())
+    std::cerr << "quorate: warning: only 'quorate etcd' reads " << names << ".\n";
+}
+
+} // namespace
+
 int main(int argc, char** argv) {
   app::hold_standard_streams();
-  const std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
+  std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
+  if (argc > 0 && std::filesystem::path{argv[0]}.filename() == "etcd")
+    words.insert(words.begin(), "etcd");
+  if (!words.empty())
+    warn_about_etcd_variables(words.front());
   app::own_verbs own;
   own.cert = app::cert_command;
   own.demo = app::demo_command;

@@ -18,7 +18,7 @@ int demo_command(int argc, const char* const* argv);
 /// What is left of a cluster that has lost its majority goes on as another one.
 int recover_command(int argc, const char* const* argv);
 
-/// One node, until it is told to end: `serve`, and `dev`.
+/// One node, until it is told to end: `serve`, `dev` and `etcd`.
 int serve_command(int argc, const char* const* argv);
 
 /// Says what is wrong with the words after `quorate VERB`. Returns the exit code.

@@ -7,8 +7,12 @@
 #include "service/node_process.hpp"
 #include "apps/quorate/command/exit_codes.hpp"
 #include "apps/quorate/dev.hpp"
+#include "apps/quorate/etcd_variables.hpp"
 #include "apps/quorate/restored_name.hpp"
+#include "apps/quorate/systemd.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -44,9 +48,14 @@ po::options_description all_options() {
 /// The node's own port has the same rule.
 result<void> check_etcd(const serve_options& x) {
   const auto& etcd = x.process.etcd;
-  const bool has_tls = x.node.tls.wanted() && x.process.etcd_tls != "off";
+  const bool has_tls = x.etcd_tls_files().wanted();
   if (etcd == "off" || has_tls || x.node.insecure || is_loopback(*parse_endpoint(etcd)))
     return {};
+  if (!x.node.tls_secret_file.empty())
+    return make_error(errc::invalid_argument,
+                      "--etcd is '" + etcd
+                        + "', and --tls-secret doesn't secure that port; give --etcd-cert and "
+                          "--etcd-key, or listen on 127.0.0.1, or add --insecure.");
   if (x.node.tls.wanted())
     return make_error(
       errc::invalid_argument,
@@ -58,6 +67,32 @@ result<void> check_etcd(const serve_options& x) {
     "--etcd is '" + etcd
       + "', and without TLS every client that reaches it has full access; give --tls-ca, "
         "--tls-cert and --tls-key, or listen on 127.0.0.1, or add --insecure.");
+}
+
+std::vector<setting_note> notes_for(const node_options& node) {
+  std::vector<setting_note> notes;
+  for (auto& variable : etcd_variables())
+    notes.push_back({std::move(variable), "Ignored: only 'quorate etcd' reads etcd's variables."});
+  const auto is_own = [&node](const std::string& entry) {
+    const auto name = entry.substr(0, entry.rfind('='));
+    return name.substr(0, name.find_last_not_of(" \t") + 1) == node.name;
+  };
+  const auto& listed = node.initial_nodes;
+  if (!listed.empty() && std::none_of(listed.begin(), listed.end(), is_own))
+    notes.push_back({"--initial-nodes", "This node isn't listed, so it uses the list as seeds."});
+  return notes;
+}
+
+/// Tells systemd when the node has joined and knows a leader, unless the process stops first.
+void notify_when_ready(const std::string& socket_name, node& self, service::service_log& log,
+                       service::process_end& end) {
+  while (!end.wait_for(std::chrono::milliseconds{50})) {
+    if (const auto status = self.status(); !status || !status->leader)
+      continue;
+    if (const auto sent = notify_ready(socket_name); !sent)
+      log.failed("systemd", sent.error());
+    return;
+  }
 }
 
 result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
@@ -75,17 +110,26 @@ result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
   serve_options out{std::move(*node), std::move(*process)};
   if (auto valid = check_etcd(out); !valid)
     return valid.error();
+  out.notes = notes_for(out.node);
   return out;
 }
 
-int say_failure(const std::string& verb, const error& why) {
+} // namespace
+
+tls_options serve_options::etcd_tls_files() const {
+  if (process.etcd_tls == "off")
+    return {};
+  return process.etcd_tls_files.wanted() ? process.etcd_tls_files : node.tls;
+}
+
+int report_start_failure(const std::string& verb, const error& why) {
   std::cerr << "quorate " << verb << ": " << why.message << '\n';
   if (const auto next = advice_for(why.code); !next.empty() && why.code != errc::invalid_argument)
     std::cerr << next << '\n';
   return why.code == errc::invalid_argument ? exit_usage : exit_code_of(why.code);
 }
 
-int run(const std::string& verb, const serve_options& with, const etcd_starter& etcd) {
+int run_node(const std::string& verb, const serve_options& with, const etcd_starter& etcd) {
   service::process_end end; // Before there are other threads, which inherit what it does to
                             // signals.
   service::node_process what;
@@ -93,7 +137,16 @@ int run(const std::string& verb, const serve_options& with, const etcd_starter& 
   what.process = with.process;
   what.version = QUORATE_VERSION;
   what.exit_code = exit_code_of;
+  if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
+    what.work = [socket_name, &end](node& self, service::node_service& beside) {
+      notify_when_ready(socket_name, self, beside.log(), end);
+      end.wait();
+      return result<void>{};
+    };
+  auto notes = with.notes;
   what.start_beside = [&](node& of, service::node_service& beside) {
+    for (const auto& note : std::exchange(notes, {})) // This function may be retried.
+      beside.log().setting(note.name, note.message);
     result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
     if (with.process.etcd != "off")
       front = etcd(of, with, beside);
@@ -105,15 +158,15 @@ int run(const std::string& verb, const serve_options& with, const etcd_starter& 
   const auto outcome = service::run(what, end);
   using kind = service::node_process_outcome::kind;
   if (outcome.what == kind::not_started)
-    return say_failure(verb, outcome.why);
+    return report_start_failure(verb, outcome.why);
   return outcome.what == kind::done ? exit_ok : exit_code_of(outcome.why.code);
 }
 
-} // namespace
-
 int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
+  if (std::string_view{argv[0]} == "etcd")
+    return report_start_failure("etcd", exec_etcd_program(argc, argv));
   const std::string verb = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
-  const auto say = [&verb](const error& why) { return say_failure(verb, why); };
+  const auto say = [&verb](const error& why) { return report_start_failure(verb, why); };
   const auto known = all_options();
   const std::vector<std::string> words(argv + 1, argv + argc);
   const auto line = parse_command_line(words, known);
@@ -128,7 +181,7 @@ int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
     return say(options.error());
   if (!etcd && options->process.etcd != "off")
     return say(exec_etcd_program(argc, argv));
-  return run(verb, *options, etcd);
+  return run_node(verb, *options, etcd);
 }
 
 } // namespace quorate::app

@@ -12,12 +12,33 @@
 
 #include <functional>
 #include <memory>
+#include <string>
+#include <vector>
 
 namespace quorate::app {
+
+/// A warning about a setting, which is logged at the start.
+struct setting_note {
+  std::string name;
+  std::string message;
+};
+
+/// The members of `etcd::front_options` that only `quorate etcd` sets.
+struct etcd_port_options {
+  std::vector<std::string> extra_urls;
+  std::vector<std::string> metrics_urls;
+  std::string advertise_scheme;
+  bool anonymous_access = false;
+};
 
 struct serve_options {
   node_options node;
   process_options process;
+  etcd_port_options etcd_port{};
+  std::vector<setting_note> notes{};
+
+  /// Returns the TLS files of the etcd port; none if it is plaintext.
+  tls_options etcd_tls_files() const;
 };
 
 /// Starts what speaks etcd's protocol beside a node. It ends with the last who has it.
@@ -27,6 +48,12 @@ using etcd_starter = std::function<result<std::shared_ptr<void>>(
 /// `argv[0]` is the verb. Returns the exit code. Without `etcd`, and if the options want it, the
 /// process becomes the program that has it.
 int serve(int argc, const char* const* argv, const etcd_starter& etcd);
+
+/// Runs a node with validated options. Returns the exit code.
+int run_node(const std::string& verb, const serve_options& with, const etcd_starter& etcd);
+
+/// Prints the error, and returns the exit code.
+int report_start_failure(const std::string& verb, const error& why);
 
 /// The name of that program. It lies beside `quorate`, or where the installation keeps programs
 /// that nobody calls by hand.

@@ -1,5 +1,7 @@
 // The program that `quorate serve --etcd` becomes: the same, with etcd's protocol beside the node.
+#include "etcd/calls/calls.hpp"
 #include "etcd/front.hpp"
+#include "apps/quorate/etcd_config/etcd_command.hpp"
 #include "apps/quorate/private_files.hpp"
 #include "apps/quorate/serve.hpp"
 #include "apps/quorate/standard_streams.hpp"
@@ -35,20 +37,30 @@ quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,
   quorate::etcd::front_options options;
   options.listen = with.process.etcd;
   options.advertise = with.process.etcd_advertise;
-  const bool has_tls = with.node.tls.wanted() && with.process.etcd_tls != "off";
-  if (has_tls)
-    options.tls = with.node.tls;
+  options.tls = with.etcd_tls_files();
+  options.external_ca = with.process.etcd_tls_files.wanted();
+  const bool has_node_tls = options.tls.wanted() && !options.external_ca;
+  options.common_name_auth = with.process.etcd_common_name_auth;
+  options.metrics_without_auth = with.process.metrics_without_auth;
+  options.anonymous_access = with.etcd_port.anonymous_access;
+  options.extra_urls = with.etcd_port.extra_urls;
+  options.metrics_urls = with.etcd_port.metrics_urls;
+  options.advertise_scheme = with.etcd_port.advertise_scheme;
   options.certificate_optional = with.process.etcd_tls == "server";
   options.tokens = {with.process.etcd_token_ttl, with.process.etcd_jwt_key,
                     with.process.etcd_jwt_public_key, with.process.etcd_jwt_method};
   options.progress_interval = with.process.etcd_progress_interval;
   options.metrics = [&beside] { return beside.metrics(); };
+  if (options.external_ca) // The node reports failures of its own files.
+    options.on_tls_failure = [&beside](const quorate::error& failure) {
+      beside.log().failed("etcd_certificate", failure);
+    };
   auto made = quorate::etcd::front::start(of, std::move(options));
   if (!made)
     return made.error();
   const auto& url = made->url();
-  beside.log().serves_etcd(url, has_tls ? objection_to(with.node.tls.certificate_file, url)
-                                        : std::string{});
+  beside.log().serves_etcd(url, has_node_tls ? objection_to(with.node.tls.certificate_file, url)
+                                             : std::string{});
   return std::shared_ptr<void>{std::make_shared<quorate::etcd::front>(std::move(*made))};
 }
 
@@ -57,5 +69,8 @@ quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,
 int main(int argc, char** argv) {
   app::hold_standard_streams();
   // Behind the program's name comes the verb, as after `quorate`.
+  if (argc > 1 && std::string_view{argv[1]} == "etcd")
+    return app::with_output_written(
+      app::etcd_config::etcd_command({argv + 2, argv + argc}, quorate::etcd::version, start_front));
   return app::with_output_written(app::serve(argc - 1, argv + 1, start_front));
 }

@@ -20,12 +20,13 @@ struct own_name {
   std::string_view help{};   ///< Where the table's isn't true of a command.
 };
 
-constexpr std::array<own_name, 6> own_names{
+constexpr std::array<own_name, 7> own_names{
   {{"addresses", "address", "QUORATE_ADDRESS"},
    {"cluster-name", "cluster", "QUORATE_CLUSTER"},
    {"tls-ca", "tls-ca", "QUORATE_TLS_CA"},
    {"tls-cert", "tls-cert", "QUORATE_TLS_CERT"},
    {"tls-key", "tls-key", "QUORATE_TLS_KEY"},
+   {"tls-secret", "tls-secret", "QUORATE_TLS_SECRET"},
    {"deadline", "timeout", "QUORATE_TIMEOUT",
     "The timeout of the whole command, including connecting."}}};
 
@@ -161,7 +162,8 @@ option force_option() {
 }
 
 result<void> check_url_scheme(const std::string& addresses, const remote_options& options) {
-  if (options.tls.wanted() || addresses.find("https://") == std::string::npos)
+  if (options.tls.wanted() || !options.tls_secret_file.empty()
+      || addresses.find("https://") == std::string::npos)
     return {};
   return make_error(errc::invalid_argument,
                     "an https address needs TLS: give --tls-ca, --tls-cert and --tls-key.");

@@ -56,6 +56,14 @@ void add_serve(verb_table& to, own_main reads) {
            {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
+void add_etcd(verb_table& to, own_main reads) {
+  add_own(to, "etcd", reads, "run a node with etcd's flags, variables or YAML file",
+          "A link named etcd does the same. docs/etcd_configuration.md lists the settings that are "
+          "mapped, ignored and refused.",
+          {{"etcd --data-dir /var/lib/quorate", "a single member at localhost:2379"},
+           {"etcd --config-file etcd.yml --check-config", "show the resulting options"}});
+}
+
 } // namespace
 
 verb_table all_verbs(const own_verbs& own) {
@@ -78,6 +86,7 @@ verb_table all_verbs(const own_verbs& own) {
   end_section("Job queues and sharding");
   add_dev(table, own.serve);
   add_serve(table, own.serve);
+  add_etcd(table, own.serve);
   add_provision(table);
   add_demo(table, own.demo);
   end_section("Running nodes");

@@ -1,0 +1,124 @@
+#include "apps/quorate/etcd_config/etcd_command.hpp"
+
+#include "apps/quorate/command/exit_codes.hpp"
+#include "apps/quorate/etcd_config/translation.hpp"
+#include "apps/quorate/restored_name.hpp"
+
+#include <quorate/node_options_description.hpp>
+
+#include <algorithm>
+#include <filesystem>
+#include <iostream>
+#include <utility>
+
+namespace quorate::app::etcd_config {
+
+namespace {
+
+constexpr const char* etcd_usage = R"(usage: quorate etcd [FLAGS]
+
+Runs a node with etcd's flags, ETCD_* variables or YAML file. A link named etcd does the same.
+Ignored settings are logged, and unsupported security settings are refused.
+QUORATE_* variables set the options of 'quorate serve'. docs/etcd_configuration.md has the table.
+
+  --config-file FILE   Read etcd's YAML file instead of flags and ETCD_* variables.
+  --check-config       Print the resulting options and the ignored settings, and exit.
+  --version            Print the version, and exit.
+
+Examples:
+  quorate etcd --data-dir /var/lib/quorate
+  quorate etcd --config-file /etc/etcd/etcd.yml --check-config
+)";
+
+bool take_switch(std::vector<std::string>& arguments, const std::string& name) {
+  const auto before = arguments.size();
+  for (const auto* dashes : {"-", "--"})
+    arguments.erase(std::remove(arguments.begin(), arguments.end(), dashes + name),
+                    arguments.end());
+  return arguments.size() != before;
+}
+
+/// QUORATE_* variables override what etcd's settings are mapped to.
+result<serve_options> resolve_options(const std::vector<std::string>& arguments) {
+  const auto given = read_settings(arguments);
+  if (!given)
+    return given.error();
+  auto options = translate(*given);
+  if (!options)
+    return options;
+  auto node = read_options({}, options->node);
+  if (auto restored = node ? read_restored_name(node->data_dir) : ""; !restored.empty()) {
+    options->node.cluster_name = std::move(restored);
+    node = read_options({}, options->node);
+  }
+  if (!node)
+    return node.error();
+  auto process = read_options({}, options->process);
+  if (!process)
+    return process.error();
+  if (auto secure = check_peer_tls(*given, *node); !secure)
+    return secure.error();
+  options->node = std::move(*node);
+  options->process = std::move(*process);
+  return options;
+}
+
+template <class Options>
+void print_changed(const Options& options) {
+  const option_list<Options> defaults;
+  const option_list<Options> actual{options};
+  for (const auto& option : option_list<Options>::all())
+    if (actual.text(option.name) != defaults.text(option.name))
+      std::cout << option.name << " = " << actual.text(option.name) << '\n';
+}
+
+void print_options(const serve_options& options) {
+  print_changed(options.node);
+  print_changed(options.process);
+  for (const auto& address : options.etcd_port.extra_urls)
+    std::cout << "# clients also at " << address << '\n';
+  for (const auto& address : options.etcd_port.metrics_urls)
+    std::cout << "# metrics at " << address << '\n';
+  for (const auto& note : options.notes)
+    std::cerr << note.name << ": " << note.message << '\n';
+}
+
+/// The node creates only the data directory itself, but etcd also creates its parents.
+result<void> create_parents(std::string data_dir) {
+  data_dir.erase(data_dir.find_last_not_of('/') + 1);
+  const auto parent = std::filesystem::path{data_dir}.parent_path();
+  std::error_code failure;
+  if (!parent.empty())
+    std::filesystem::create_directories(parent, failure);
+  if (failure)
+    return make_error(errc::invalid_argument, "The data directory " + data_dir
+                                                + " can't be created: " + failure.message() + '.');
+  return {};
+}
+
+} // namespace
+
+int etcd_command(std::vector<std::string> arguments, std::string_view etcd_version,
+                 const etcd_starter& start_etcd) {
+  if (take_switch(arguments, "help") || take_switch(arguments, "h")) {
+    std::cout << etcd_usage;
+    return exit_ok;
+  }
+  if (take_switch(arguments, "version")) {
+    std::cout << "etcd Version: " << etcd_version << "\nquorate " QUORATE_VERSION "\n";
+    return exit_ok;
+  }
+  const bool only_check = take_switch(arguments, "check-config");
+  const auto options = resolve_options(arguments);
+  if (!options)
+    return report_start_failure("etcd", options.error());
+  if (only_check) {
+    print_options(*options);
+    return exit_ok;
+  }
+  if (auto created = create_parents(options->node.data_dir); !created)
+    return report_start_failure("etcd", created.error());
+  return run_node("etcd", *options, start_etcd);
+}
+
+} // namespace quorate::app::etcd_config

@@ -1,0 +1,16 @@
+// `quorate etcd`: runs a node with etcd's flags, environment variables or configuration file.
+#pragma once
+
+#include "apps/quorate/serve.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::app::etcd_config {
+
+/// Returns the exit code. `etcd_version` is the version that clients are told.
+int etcd_command(std::vector<std::string> arguments, std::string_view etcd_version,
+                 const etcd_starter& start_etcd);
+
+} // namespace quorate::app::etcd_config

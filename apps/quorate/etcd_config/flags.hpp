@@ -1,0 +1,30 @@
+// The settings of etcd 3.4 to 3.6, and how `quorate etcd` treats each (docs/etcd_configuration.md).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace quorate::app::etcd_config {
+
+enum class treatment : std::uint8_t {
+  mapped,
+  ignored,
+  refused,
+  refused_with_https, ///< Without an https client URL it has no effect in etcd either.
+  peer_tls,           ///< Refused, unless quorate's own TLS replaces it.
+};
+
+struct flag {
+  treatment handling = treatment::mapped;
+  bool is_boolean = false;
+  std::string_view harmless_value; ///< A value that is ignored instead of refused.
+  std::string_view explanation;
+};
+
+/// By name, without dashes and without the prefix `experimental-`.
+const std::map<std::string, flag, std::less<>>& all_flags();
+
+} // namespace quorate::app::etcd_config

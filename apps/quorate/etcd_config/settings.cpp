@@ -1,0 +1,131 @@
+#include "apps/quorate/etcd_config/settings.hpp"
+
+#include "apps/quorate/etcd_config/flags.hpp"
+#include "apps/quorate/etcd_variables.hpp"
+
+#include <quorate/option_list.hpp>
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+#include <utility>
+
+namespace quorate::app::etcd_config {
+
+namespace {
+
+std::string lower_case(std::string text) {
+  for (auto& c : text)
+    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return text;
+}
+
+result<void> read_variables(settings& target) {
+  for (const auto& variable : etcd_variables()) {
+    auto name = lower_case(variable.substr(variable.find('_') + 1));
+    std::replace(name.begin(), name.end(), '_', '-');
+    name = known_flag(name);
+    if (name.empty())
+      target.notes.push_back({variable, "Ignored: this variable is unknown."});
+    else if (auto set = target.set(name, {process_environment(variable).value_or(""), variable});
+             !set)
+      return set;
+  }
+  return {};
+}
+
+error unknown_flag(const std::string& name) {
+  std::vector<std::string> names;
+  for (const auto& entry : all_flags())
+    names.push_back(entry.first);
+  const auto nearest = nearest_option(name, names);
+  return make_error(errc::invalid_argument,
+                    "There is no flag '--" + name + "'"
+                      + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
+}
+
+/// Go's syntax: one or two dashes, and a boolean takes its value only after `=`.
+result<void> read_arguments(const std::vector<std::string>& arguments, settings& target) {
+  for (auto next = arguments.begin(); next != arguments.end(); ++next) {
+    const auto dashes = next->find_first_not_of('-');
+    if (dashes != 1 && dashes != 2)
+      return make_error(errc::invalid_argument,
+                        "Unexpected argument '" + *next + "'; write --flag=value.");
+    const auto sign = next->find('=');
+    const auto typed = next->substr(0, sign).substr(dashes);
+    const auto name = known_flag(typed);
+    if (name.empty())
+      return unknown_flag(typed);
+    setting given{"true", "--" + typed};
+    if (sign != std::string::npos) {
+      given.value = next->substr(sign + 1);
+    } else if (!all_flags().at(name).is_boolean) {
+      if (++next == arguments.end())
+        return make_error(errc::invalid_argument, given.origin + " needs a value.");
+      given.value = *next;
+    }
+    if (auto set = target.set(name, std::move(given)); !set)
+      return set;
+  }
+  return {};
+}
+
+} // namespace
+
+result<void> settings::set(const std::string& name, setting given) {
+  values.erase(name);
+  if (given.value.empty())
+    return {};
+  auto& value = (values[name] = std::move(given)).value;
+  if (!all_flags().at(name).is_boolean)
+    return {};
+  static const std::set<std::string> true_words{"true", "t", "1", "yes", "y", "on"};
+  static const std::set<std::string> false_words{"false", "f", "0", "no", "n", "off"};
+  const auto word = lower_case(value);
+  if (true_words.count(word) == 0 && false_words.count(word) == 0)
+    return invalid(name, "'" + value + "' is neither true nor false.");
+  value = true_words.count(word) != 0 ? "true" : "false";
+  return {};
+}
+
+std::string settings::get(const std::string& name, const std::string& fallback) const {
+  const auto found = values.find(name);
+  return found == values.end() ? fallback : found->second.value;
+}
+
+error settings::invalid(const std::string& name, const std::string& message) const {
+  const auto found = values.find(name);
+  return make_error(errc::invalid_argument,
+                    (found == values.end() ? "--" + name : found->second.origin) + ": " + message);
+}
+
+std::string known_flag(const std::string& name) {
+  constexpr std::string_view prefix = "experimental-";
+  const auto found = all_flags().find(name.substr(name.rfind(prefix, 0) == 0 ? prefix.size() : 0));
+  return found == all_flags().end() ? "" : found->first;
+}
+
+result<settings> read_settings(const std::vector<std::string>& arguments) {
+  settings direct;
+  if (auto read = read_variables(direct); !read)
+    return read.error();
+  if (auto read = read_arguments(arguments, direct); !read)
+    return read.error();
+  const auto path = direct.get("config-file");
+  if (path.empty())
+    return direct;
+  auto file = read_yaml_file(path);
+  if (!file)
+    return file;
+  file->notes.insert(file->notes.end(), direct.notes.begin(), direct.notes.end());
+  for (const auto& [name, given] : direct.values) {
+    if (name.rfind("root-password", 0) == 0) // Container images apply it in addition to the file.
+      file->values[name] = given;
+    else if (name != "config-file")
+      file->notes.push_back(
+        {given.origin, "Ignored: the configuration file replaces all flags and variables."});
+  }
+  return file;
+}
+
+} // namespace quorate::app::etcd_config

@@ -1,0 +1,36 @@
+// etcd's settings as text, from its command line, its environment variables or its YAML file.
+#pragma once
+
+#include "apps/quorate/serve.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::app::etcd_config {
+
+struct setting {
+  std::string value;  ///< Booleans are `true` or `false`, and lists are separated by commas.
+  std::string origin; ///< The flag, the variable, or the key with its file and line.
+};
+
+struct settings {
+  std::map<std::string, setting> values; ///< By the names of `all_flags`. No value is empty.
+  std::vector<setting_note> notes;
+
+  /// Sets a known flag; an empty value restores its default. Errors: `invalid_argument`.
+  result<void> set(const std::string& name, setting given);
+  std::string get(const std::string& name, const std::string& fallback = {}) const;
+  /// Returns an error that starts with the setting's origin.
+  error invalid(const std::string& name, const std::string& message) const;
+};
+
+/// Returns the name in `all_flags`; empty if the flag is unknown.
+std::string known_flag(const std::string& name);
+
+/// Flags override variables. As in etcd, a configuration file replaces both.
+result<settings> read_settings(const std::vector<std::string>& arguments);
+
+result<settings> read_yaml_file(const std::string& path);
+
+} // namespace quorate::app::etcd_config

@@ -1,0 +1,187 @@
+#include "apps/quorate/etcd_config/translation.hpp"
+
+#include "apps/quorate/etcd_config/flags.hpp"
+
+#include <quorate/option_list.hpp>
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+#include <utility>
+
+namespace quorate::app::etcd_config {
+
+namespace {
+
+result<std::uint64_t> number_of(const settings& given, const std::string& name,
+                                std::uint64_t fallback) {
+  const auto text = given.get(name, "0");
+  std::uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size())
+    return given.invalid(name, "'" + text + "' isn't a whole number.");
+  return number == 0 ? fallback : number;
+}
+
+/// Sets and validates a quorate option, if the etcd setting `name` is given.
+template <class Options>
+result<void> assign(const settings& given, const std::string& name, Options& target,
+                    const std::string& option, const std::string& value) {
+  const auto found = given.values.find(name);
+  if (found == given.values.end())
+    return {};
+  option_list<Options> list{target};
+  auto set = list.set_from(option_source::program, option, {value}, found->second.origin);
+  target = list.values();
+  return set;
+}
+
+/// The YAML file has durations as numbers of nanoseconds. Zero selects the default.
+template <class Options>
+result<void> assign_duration(const settings& given, const std::string& name, Options& target,
+                             const std::string& option) {
+  auto text = given.get(name);
+  if (text == "0" || text == "0s")
+    return {};
+  if (const auto nanoseconds = number_of(given, name, 0))
+    text = std::to_string(*nanoseconds / 1'000'000) + "ms";
+  return assign(given, name, target, option, text);
+}
+
+result<void> map_timing(const settings& given, serve_options& options) {
+  auto& node = options.node;
+  const auto heartbeat_ms = number_of(given, "heartbeat-interval", 100);
+  const auto election_ms = number_of(given, "election-timeout", 1'000);
+  const auto entries = number_of(given, "snapshot-count", node.snapshot_entries);
+  for (const auto* number : {&heartbeat_ms, &election_ms, &entries})
+    if (!*number)
+      return number->error();
+  if (*election_ms > 50'000 || *election_ms / 5 < *heartbeat_ms)
+    return given.invalid("election-timeout",
+                         "it must be at least 5 heartbeat intervals, and at most 50000 ms.");
+  // A tick has at most 1,000 ms, and the election timeout at most 1,000 ticks.
+  const auto tick_ms = std::clamp<std::uint64_t>(*heartbeat_ms, (*election_ms + 999) / 1'000,
+                                                 1'000);
+  node.tick = std::chrono::milliseconds{static_cast<std::int64_t>(tick_ms)};
+  node.election_ticks = static_cast<std::uint32_t>(*election_ms / tick_ms);
+  // A closed connection starts an election, so it must not time out earlier.
+  node.link_timeout = std::max(node.link_timeout, node.tick * node.election_ticks);
+  node.snapshot_entries = *entries;
+  if (auto set = assign_duration(given, "warning-unary-request-duration", node, "slow-request");
+      !set)
+    return set;
+  return assign_duration(given, "watch-progress-notify-interval", options.process,
+                         "etcd-progress-interval");
+}
+
+result<void> map_tokens(const settings& given, serve_options& options) {
+  const auto parts = split_list(given.get("auth-token"));
+  if (parts.empty() || parts.front() == "simple") {
+    const auto seconds = number_of(given, "auth-token-ttl", 300);
+    if (!seconds)
+      return seconds.error();
+    return assign(given, "auth-token-ttl", options.process, "etcd-token-ttl",
+                  std::to_string(*seconds) + 's');
+  }
+  if (parts.front() != "jwt")
+    return given.invalid("auth-token", "the token type must be simple or jwt.");
+  static const std::map<std::string, std::string> jwt_options{{"priv-key", "etcd-jwt-key"},
+                                                              {"pub-key", "etcd-jwt-public-key"},
+                                                              {"sign-method", "etcd-jwt-method"},
+                                                              {"ttl", "etcd-token-ttl"}};
+  for (auto part = parts.begin() + 1; part != parts.end(); ++part) {
+    const auto sign = part->find('=');
+    const auto option = jwt_options.find(part->substr(0, sign));
+    if (sign == std::string::npos || option == jwt_options.end())
+      return given.invalid("auth-token", "jwt accepts priv-key=, pub-key=, sign-method= and ttl=.");
+    if (auto set = assign(given, "auth-token", options.process, option->second,
+                          part->substr(sign + 1));
+        !set)
+      return set;
+  }
+  if (options.process.etcd_jwt_key.empty() && options.process.etcd_jwt_public_key.empty())
+    return given.invalid("auth-token", "jwt requires priv-key or pub-key.");
+  return {};
+}
+
+result<void> map_logging(const settings& given, serve_options& options) {
+  static const std::map<std::string, std::string> levels{{"debug", "info"},   {"info", "info"},
+                                                         {"warn", "warning"}, {"error", "error"},
+                                                         {"panic", "error"},  {"fatal", "error"}};
+  const auto level = levels.find(given.get("log-level", "info"));
+  if (level == levels.end())
+    return given.invalid("log-level", "it must be debug, info, warn, error, panic or fatal.");
+  options.process.log_level = level->second;
+  const auto format = given.get("log-format", "console");
+  if (format != "console" && format != "json")
+    return given.invalid("log-format", "it must be json or console.");
+  options.process.log_format = format == "json" ? "json" : "text";
+  return {};
+}
+
+/// No message contains a value, which may be a password.
+result<void> report_unmapped(const settings& given, serve_options& options) {
+  const bool https = options.process.etcd_tls != "off";
+  for (const auto& [name, entry] : given.values) {
+    const auto& known = all_flags().at(name);
+    const bool is_harmless = known.handling != treatment::ignored
+                             && entry.value == known.harmless_value;
+    if (known.handling == treatment::mapped || is_harmless)
+      continue;
+    const bool needs_https = known.handling == treatment::refused_with_https;
+    const std::string explanation{needs_https && !https ? "no client URL uses https"
+                                                        : known.explanation};
+    if (known.handling == treatment::refused || (needs_https && https))
+      return given.invalid(name, "this setting isn't supported: " + explanation + '.');
+    options.notes.push_back({entry.origin, "Ignored: " + explanation + '.'});
+  }
+  return {};
+}
+
+} // namespace
+
+std::vector<std::string> split_list(const std::string& text) {
+  constexpr const char* blanks = " \t\r\n";
+  std::vector<std::string> elements;
+  std::istringstream stream{text};
+  for (std::string element; std::getline(stream, element, ',');) {
+    element.erase(element.find_last_not_of(blanks) + 1);
+    if (!element.empty())
+      elements.push_back(element.substr(element.find_first_not_of(blanks)));
+  }
+  return elements;
+}
+
+result<serve_options> translate(const settings& given) {
+  serve_options options;
+  options.notes = given.notes;
+  options.node.name = given.get("name", "default");
+  options.node.data_dir = given.get("data-dir", options.node.name + ".etcd");
+  options.node.insecure = true; // An http URL asks for plaintext explicitly.
+  options.process.http = "off";
+  options.process.exit_on_halt = true;
+  options.process.metrics_without_auth = true;
+  for (const auto step :
+       {map_peer_urls, map_client_urls, map_timing, map_tokens, map_logging, report_unmapped})
+    if (auto done = step(given, options); !done)
+      return done.error();
+  return options;
+}
+
+result<void> check_peer_tls(const settings& given, const node_options& node) {
+  if (node.tls.wanted() || !node.tls_secret_file.empty())
+    return {};
+  for (const auto& [name, entry] : given.values) {
+    const auto& known = all_flags().at(name);
+    const bool has_peer_urls = name == "listen-peer-urls" || name == "initial-advertise-peer-urls"
+                               || name == "initial-cluster";
+    if ((known.handling == treatment::peer_tls && entry.value != known.harmless_value)
+        || (has_peer_urls && entry.value.find("https://") != std::string::npos))
+      return given.invalid(name,
+                           "etcd's peer TLS isn't supported. Give all members the same file "
+                           "from 'openssl rand -hex 32', and set QUORATE_TLS_SECRET to its path.");
+  }
+  return {};
+}
+
+} // namespace quorate::app::etcd_config

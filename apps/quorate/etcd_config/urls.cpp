@@ -1,0 +1,199 @@
+// Maps etcd's URL settings.
+#include "apps/quorate/etcd_config/translation.hpp"
+
+#include <quorate/endpoint.hpp>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace quorate::app::etcd_config {
+
+namespace {
+
+struct url {
+  bool https = false;
+  endpoint address;
+
+  std::string scheme() const {
+    return https ? "https" : "http";
+  }
+  /// In etcd, 0.0.0.0 includes IPv6.
+  std::string listen_address() const {
+    return to_string(is_every_address(address) ? endpoint{"", address.port} : address);
+  }
+  std::string listen_url() const {
+    return scheme() + "://" + listen_address();
+  }
+  /// Single containers often advertise 0.0.0.0, which connects to the local host.
+  std::string advertised_address() const {
+    return to_string(is_every_address(address) ? endpoint{"localhost", address.port} : address);
+  }
+};
+
+bool is_https(const url& candidate) {
+  return candidate.https;
+}
+
+result<url> parse_url(const settings& given, const std::string& name, const std::string& text) {
+  const bool https = text.rfind("https://", 0) == 0;
+  if (!https && text.rfind("http://", 0) != 0)
+    return given.invalid(name, "'" + text + "' must start with http:// or https://.");
+  auto address = parse_endpoint(without_url_scheme(text));
+  if (!address)
+    return given.invalid(name, address.error().message);
+  return url{https, std::move(*address)};
+}
+
+/// Sorts loopback addresses last. The result is empty only if setting and fallback are.
+result<std::vector<url>> parse_urls(const settings& given, const std::string& name,
+                                    const std::string& fallback = {}) {
+  constexpr std::size_t urls_max = 16;
+  const auto list = given.get(name, fallback);
+  std::vector<url> urls;
+  for (const auto& text : split_list(list)) {
+    auto parsed = parse_url(given, name, text);
+    if (!parsed)
+      return parsed.error();
+    urls.push_back(std::move(*parsed));
+  }
+  if (urls.size() > urls_max || (urls.empty() && !list.empty()))
+    return given.invalid(name, "1 to 16 URLs are expected.");
+  std::stable_partition(urls.begin(), urls.end(),
+                        [](const url& each) { return !is_loopback(each.address); });
+  return urls;
+}
+
+/// For settings of which quorate uses one URL.
+result<url> choose_url(const settings& given, const std::string& name, const std::string& fallback,
+                       serve_options& options) {
+  const auto urls = parse_urls(given, name, fallback);
+  if (!urls)
+    return urls.error();
+  if (urls->size() > 1)
+    options.notes.push_back(
+      {given.values.at(name).origin, "Only " + to_string(urls->front().address) + " is used."});
+  return urls->front();
+}
+
+/// Sorted by name: etcd allows another order on each member, but the bootstrap doesn't.
+result<std::map<std::string, url>> parse_initial_cluster(const settings& given) {
+  const std::string name = "initial-cluster";
+  std::map<std::string, url> members;
+  for (const auto& entry : split_list(given.get(name))) {
+    const auto sign = entry.find('=');
+    if (sign == 0 || sign == std::string::npos)
+      return given.invalid(name, "'" + entry + "' must have the form name=URL.");
+    const auto peer = parse_url(given, name, entry.substr(sign + 1));
+    if (!peer)
+      return peer.error();
+    members.emplace(entry.substr(0, sign), *peer);
+  }
+  return members;
+}
+
+result<void> map_members(const settings& given, const std::map<std::string, url>& members,
+                         node_options& node) {
+  const auto state = given.get("initial-cluster-state", "new");
+  if (state == "existing") { // Such a node must never bootstrap a cluster.
+    for (const auto& member : members)
+      node.seeds.push_back(member.second.advertised_address());
+    return {};
+  }
+  if (state != "new")
+    return given.invalid("initial-cluster-state", "'" + state + "' is neither new nor existing.");
+  if (members.count(node.name) == 0)
+    return given.invalid("initial-cluster",
+                         "it doesn't contain '" + node.name + "', the name of this member.");
+  for (const auto& [name, peer] : members)
+    node.initial_nodes.push_back(name + '=' + peer.advertised_address());
+  node.initial_policy = {"target_members=" + std::to_string(members.size())};
+  if (members.size() % 2 == 0)
+    node.initial_policy.emplace_back("allow_even=true");
+  return {};
+}
+
+result<void> map_client_tls(const settings& given, bool https, serve_options& options) {
+  auto& process = options.process;
+  if (!https) {
+    process.etcd_tls = "off";
+    for (const auto* name : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth"})
+      if (given.get(name, "false") != "false")
+        options.notes.push_back(
+          {given.values.at(name).origin, "Ignored, as in etcd: no client URL uses https."});
+    return {};
+  }
+  for (const auto* name : {"cert-file", "key-file"})
+    if (given.get(name).empty())
+      return given.invalid(name, "an https client URL requires it; --auto-tls isn't supported.");
+  process.etcd_tls_files = {given.get("trusted-ca-file"), given.get("cert-file"),
+                            given.get("key-file")};
+  process.etcd_common_name_auth = given.get("client-cert-auth") == "true";
+  // etcd requires client certificates whenever it has a CA, even without --client-cert-auth.
+  const bool has_ca = !process.etcd_tls_files.ca_file.empty();
+  if (process.etcd_common_name_auth && !has_ca)
+    return given.invalid("client-cert-auth", "it requires --trusted-ca-file.");
+  process.etcd_tls = has_ca ? "mutual" : "server";
+  options.etcd_port.anonymous_access = !has_ca;
+  return {};
+}
+
+} // namespace
+
+result<void> map_peer_urls(const settings& given, serve_options& options) {
+  auto& node = options.node;
+  const auto listen = choose_url(given, "listen-peer-urls", "http://localhost:2380", options);
+  if (!listen)
+    return listen.error();
+  auto members = parse_initial_cluster(given);
+  if (!members)
+    return members.error();
+  const auto own = members->find(node.name);
+  const auto& fallback = own != members->end() ? own->second : *listen;
+  const auto advertised = choose_url(given, "initial-advertise-peer-urls", fallback.listen_url(),
+                                     options);
+  if (!advertised)
+    return advertised.error();
+  node.listen = listen->listen_address();
+  node.advertise = advertised->advertised_address();
+  if (is_every_address(advertised->address))
+    options.notes.push_back(
+      {"--initial-advertise-peer-urls",
+       "No host is given, so members on other machines can't reach this member."});
+  if (members->empty())
+    members->emplace(node.name, *advertised);
+  return map_members(given, *members, node);
+}
+
+result<void> map_client_urls(const settings& given, serve_options& options) {
+  auto listen = parse_urls(given, "listen-client-urls", "http://localhost:2379");
+  auto http = parse_urls(given, "listen-client-http-urls");
+  auto metrics = parse_urls(given, "listen-metrics-urls");
+  for (const auto* urls : {&listen, &http, &metrics})
+    if (!*urls)
+      return urls->error();
+  listen->insert(listen->end(), http->begin(), http->end());
+  std::stable_partition(listen->begin(), listen->end(), is_https);
+  const auto& primary = listen->front();
+  if (!primary.https && std::any_of(metrics->begin(), metrics->end(), is_https))
+    return given.invalid("listen-metrics-urls", "https requires an https client URL.");
+  const auto advertised = choose_url(given, "advertise-client-urls", primary.listen_url(), options);
+  if (!advertised)
+    return advertised.error();
+  options.process.etcd = primary.listen_address();
+  options.process.etcd_advertise = advertised->advertised_address();
+  options.etcd_port.advertise_scheme = advertised->scheme();
+  for (const auto& each : *listen) {
+    if (&each != &primary)
+      options.etcd_port.extra_urls.push_back(each.listen_url());
+    if (!each.https && !is_loopback(each.address))
+      options.notes.push_back(
+        {"--listen-client-urls",
+         each.listen_url() + " has no TLS: unless auth is enabled, every client has full access."});
+  }
+  for (const auto& each : *metrics)
+    options.etcd_port.metrics_urls.push_back(each.listen_url());
+  return map_client_tls(given, primary.https, options);
+}
+
+} // namespace quorate::app::etcd_config
