@@ -1,0 +1,104 @@
+"""Runs what the files of deploy/ specify: deploy_test.py QUORATE TEST."""
+import contextlib
+import os
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+import yaml
+from hosts import Network, isolate, shell, skip
+
+PROJECT = Path(__file__).resolve().parents[3]
+CREATE_FILES, APPLY = re.findall(r"```sh\n(.*?)```", (PROJECT / "docs/kubernetes.md").read_text(), re.S)
+DOMAIN = ".quorate-peers.default.svc"
+
+
+def load(path):
+    return list(yaml.safe_load_all((PROJECT / "deploy" / path).read_text()))
+
+
+def compose_forms_a_cluster(network):
+    services = load("compose.yaml")[0]["services"]
+    for name, service in services.items():
+        network.add(name)
+        volume, path = service["volumes"][0].split(":")
+        network.start(name, service["command"], service["environment"], {path: volume})
+    for name, service in services.items():
+        shell(network.on(name, shlex.join(service["healthcheck"]["test"][1:])), 60)
+        shell(f"curl -sf http://{name}:7401/readyz", 60)
+    shell("etcdctl --endpoints n1:2379 put key value", 60)
+    assert shell("etcdctl --endpoints n3:2379 get key", 60).endswith("key\nvalue\n")
+
+
+class Pod:
+    def __init__(self, network, workload, name):
+        self.container = workload["spec"]["template"]["spec"]["containers"][0]
+        self.address = network.add(name + DOMAIN)
+        fields = {"metadata.name": name, "metadata.namespace": "default", "status.podIP": self.address}
+        variables = {}
+
+        def expand(text):
+            return re.sub(r"\$\((\w+)\)", lambda match: variables[match[1]], text)
+
+        for entry in self.container["env"]:
+            variables[entry["name"]] = (expand(entry["value"]) if "value" in entry
+                                        else fields.get(entry["valueFrom"]["fieldRef"]["fieldPath"], ""))
+        mounts = {mount["mountPath"]: name if mount["name"] == "data" else "."
+                  for mount in self.container["volumeMounts"]}
+        command = [expand(word) for word in self.container["command"] + self.container["args"]]
+        self.process = network.start(name + DOMAIN, command, variables, mounts)
+
+    def wait_until_ready(self):
+        ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
+        for probe in "startupProbe", "livenessProbe", "readinessProbe":
+            request = self.container[probe]["httpGet"]
+            shell(f"curl -sf http://{self.address}:{ports[request['port']]}{request['path']}", 60)
+
+
+def pods_form_a_cluster(network):
+    shell(CREATE_FILES)
+    for entry in ",".join(re.findall(r"--from-file=(\S+)", APPLY)).split(","):
+        key, file = entry.split("=")
+        os.symlink(file, key)
+    servers, workers = load("kubernetes/servers.yaml")[-1], load("kubernetes/workers.yaml")[0]
+    pods = [Pod(network, servers, f"quorate-{i}") for i in range(servers["spec"]["replicas"] + 1)]
+    pods.append(Pod(network, workers, "quorate-worker-a"))
+    for pod in pods:
+        pod.wait_until_ready()
+    etcdctl = f"etcdctl --cacert ca.pem --cert app.pem --key app.key --endpoints https://quorate-0{DOMAIN}:2379"
+    shell(etcdctl + " put key value", 60)
+    pods[0].process.terminate()
+    assert pods[0].process.wait() == 0
+    Pod(network, servers, "quorate-0").wait_until_ready()
+    assert shell(etcdctl + " get key", 60).endswith("key\nvalue\n")
+    shell(network.on("quorate-0" + DOMAIN, "quorate status --tls-secret secret | grep '3/3 live'"), 60)
+
+
+def api_server_accepts_the_manifests(network):
+    if not shutil.which("kube-apiserver") or not shutil.which("kubectl"):
+        skip("kube-apiserver or kubectl isn't in the PATH")
+    shell(CREATE_FILES + "echo test-token,admin,1,system:masters >tokens.csv")
+    network.spawn(["quorate", "etcd"])
+    network.spawn("""kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir . --advertise-address 192.0.2.1
+        --token-auth-file tokens.csv --service-account-issuer test --service-account-key-file app.pem
+        --service-account-signing-key-file app.key --service-cluster-ip-range 198.51.100.0/24""".split())
+    os.symlink(PROJECT / "deploy", "deploy")
+    kubectl = """kubectl() { command kubectl "$@" --server https://192.0.2.1:6443 --token test-token \\
+        --certificate-authority apiserver.crt --warnings-as-errors; }\n"""
+    shell(kubectl + "kubectl get --raw /readyz", 200)
+    shell(kubectl + "kubectl label namespace default pod-security.kubernetes.io/warn=restricted", 30)
+    assert shell(kubectl + APPLY).count(" created\n") == 7
+
+
+if __name__ == "__main__":
+    isolate()
+    search_path = f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
+    with tempfile.TemporaryDirectory() as directory:
+        os.environ.clear()
+        os.environ.update(PATH=search_path, HOME=directory)
+        os.chdir(directory)
+        with contextlib.closing(Network()) as test_network:
+            globals()[sys.argv[2]](test_network)

@@ -1,0 +1,78 @@
+"""Hosts as network namespaces on a private bridge, with a private /etc/hosts."""
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+BRIDGE = """mount -t tmpfs none /run && ip link set lo up && ip link add hub type bridge &&
+ip address add 192.0.2.1/24 dev hub && ip link set hub up"""
+
+
+def skip(reason):
+    print("skipped:", reason)
+    sys.exit(77)
+
+
+def isolate():
+    """Restarts this script in new namespaces. All its child processes end with it."""
+    if os.getpid() == 1:
+        return
+    unshare = ["unshare", "-rnmp", "--kill-child", "--mount-proc"]
+    probe = BRIDGE + " && ip netns add probe && ip link add type veth"
+    if subprocess.run(unshare + ["sh", "-c", probe]).returncode != 0:
+        skip("this user can't create network namespaces")
+    os.execvp("unshare", unshare + [sys.executable, "-B"] + sys.argv)
+
+
+def shell(command, retry_s=0):
+    """Returns the output of a command that must succeed."""
+    deadline = time.monotonic() + retry_s
+    while True:
+        done = subprocess.run(["bash", "-ec", command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        if done.returncode == 0:
+            return done.stdout
+        assert time.monotonic() < deadline, f"{command}\n{done.stdout}"
+        time.sleep(0.2)
+
+
+class Network:
+    def __init__(self):
+        self.addresses = {"localhost": "127.0.0.1"}
+        self.last = 1
+        self.processes = []
+        shell(BRIDGE + " && echo 127.0.0.1 localhost >/run/hosts && mount --bind /run/hosts /etc/hosts")
+
+    def add(self, name):
+        """Creates a host with a new address, and returns that address."""
+        self.last += 1
+        address = self.addresses[name] = f"192.0.2.{self.last}"
+        shell(f"""ip netns add {address}
+            ip link add v{self.last} type veth peer name eth0 netns {address}
+            ip link set v{self.last} master hub up""")
+        shell(self.on(name, f"sh -ec 'ip address add {address}/24 dev eth0; ip link set eth0 up; ip link set lo up'"))
+        Path("/run/hosts").write_text("".join(f"{ip} {host}\n" for host, ip in self.addresses.items()))
+        return address
+
+    def on(self, name, command=""):
+        return f"nsenter --net=/run/netns/{self.addresses[name]} {command}"
+
+    def start(self, name, command, variables, mounts):
+        """`mounts` maps paths of the container to directories, which replace them in all settings."""
+        def relocate(text):
+            for path, directory in mounts.items():
+                os.makedirs(directory, exist_ok=True)
+                text = text.replace(path, os.path.abspath(directory))
+            return text
+
+        return self.spawn(self.on(name).split() + [relocate(word) for word in command],
+                          os.environ | {key: relocate(value) for key, value in variables.items()})
+
+    def spawn(self, command, environment=None):
+        self.processes.append(subprocess.Popen(command, env=environment))
+        return self.processes[-1]
+
+    def close(self):
+        for process in self.processes:
+            process.kill()
+            process.wait()
