@@ -4,13 +4,16 @@
 #include "actors/signals.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/driver/effects.hpp"
+#include "runtime/driver/health/audit_trail.hpp"
 #include "runtime/driver/health/slow_requests.hpp"
 
+#include <caf/actor_clock.hpp>
 #include <caf/actor_control_block.hpp>
 #include <caf/response_promise.hpp>
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -23,6 +26,9 @@ struct waiting_caller {
   std::uint64_t attempt = 0;
   caf::response_promise promise;
   driver::watched_request watched;
+  driver::request_class kind = driver::request_class::other;
+  caf::actor_clock::time_point arrived{};
+  std::string user{};
 };
 
 /// Keeps callers by token. A token is an index into a list, and is used again after its answer: so

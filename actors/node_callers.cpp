@@ -4,6 +4,7 @@
 
 #include <caf/all.hpp>
 
+#include <chrono>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -13,6 +14,8 @@ namespace quorate::actors {
 namespace {
 
 errc outcome_of(const driver::reply_body& body) {
+  if (const auto* refused = std::get_if<kv::refusal>(std::get_if<kv::store_reply>(&body)))
+    return refused->why.code;
   const auto* reply = std::get_if<kv::reply>(&body);
   const auto* refusal = reply != nullptr ? std::get_if<error>(reply) : nullptr;
   return refusal != nullptr ? refusal->code : errc::none;
@@ -22,13 +25,11 @@ errc outcome_of(const driver::reply_body& body) {
 template <class T>
 constexpr bool is_forwarded = base::is_one_of<T, wire::forward_request, wire::forwarded_request>;
 
-bool is_read(const client_side::request_content& x) {
-  if (const auto* one_key = std::get_if<kv::request>(&x))
-    return std::holds_alternative<kv::read_request>(*one_key);
-  const auto* store = std::get_if<kv::store_request>(&x);
-  return store != nullptr
-         && (std::holds_alternative<kv::range_request>(*store)
-             || std::holds_alternative<kv::txn_read_request>(*store));
+driver::request_class class_of_content(const client_side::request_content& content) {
+  if (const auto* one_key = std::get_if<kv::request>(&content))
+    return driver::class_of(*one_key);
+  const auto* store = std::get_if<kv::store_request>(&content);
+  return store != nullptr ? driver::class_of(*store) : driver::request_class::other;
 }
 
 } // namespace
@@ -37,24 +38,29 @@ void node_actor::handle(client_requests& requests) {
   const auto* log = driver_->consensus();
   const auto last = log != nullptr ? log->current().last.index : log_index{};
   const auto asked_ms = stood_still_ms_ != 0 ? stood_still_ms_ : process_.now_ms(clock());
+  const auto now = clock().now();
   for (auto& request : requests.all) {
     if (std::holds_alternative<ops::nodes_request>(request.content)) {
       replies_.add(current_sender(), {request.client, request.attempt, driver_->nodes()});
       continue;
     }
-    reads_ += is_read(request.content) ? 1 : 0;
+    const auto kind = class_of_content(request.content);
+    reads_ += kind == driver::request_class::read ? 1 : 0;
     const auto* store = std::get_if<kv::request>(&request.content);
     const auto token = callers_.add(
       {current_sender(),
        request.client,
        request.attempt,
        {},
-       store != nullptr ? slow_.arrived(*store, last, asked_ms) : driver::watched_request{}});
+       store != nullptr ? slow_.arrived(*store, last, asked_ms) : driver::watched_request{},
+       kind,
+       now,
+       request.by.user});
     std::visit(
       [&](auto& content) {
         using type = std::decay_t<decltype(content)>;
         if constexpr (is_forwarded<type>)
-          answer({token, kv::reply{make_error(errc::unreachable)}, 0});
+          answer({token, kv::reply{make_error(errc::unreachable)}, 0}, now);
         else if constexpr (
           wire::is_for_store<
             type> || std::is_same_v<type, membership::reconfigure_request> || std::is_same_v<type, ops::transfer_request>)
@@ -88,10 +94,25 @@ caf::response_promise node_actor::handle(ops::joined_request what) {
   return promise;
 }
 
-void node_actor::answer(driver::reply reply) {
+void node_actor::record_latency(const waiting_caller& caller, caf::actor_clock::time_point now) {
+  using driver::request_class;
+  const auto latency_us = static_cast<std::uint64_t>(
+    std::chrono::duration_cast<std::chrono::microseconds>(now - caller.arrived).count());
+  if (caller.kind == request_class::read)
+    read_latency_.record(latency_us);
+  else if (caller.kind == request_class::write || caller.kind == request_class::procedure)
+    write_latency_.record(latency_us);
+}
+
+void node_actor::answer(driver::reply reply, caf::actor_clock::time_point now) {
   auto caller = callers_.take(reply.token);
+  const auto outcome = outcome_of(reply.body);
   if (caller.watched.asked_ms != 0)
-    slow_.answered(caller.watched, outcome_of(reply.body), process_.now_ms(clock()));
+    slow_.answered(caller.watched, outcome, process_.now_ms(clock()));
+  // Redirects and rejections are immediate, and would make an outage look fast.
+  if (outcome == errc::none || outcome == errc::outcome_unknown)
+    record_latency(caller, now);
+  audit_.observe(caller.kind, caller.user, reply.body);
   std::visit(
     [&](auto& body) {
       using body_type = std::decay_t<decltype(body)>;
@@ -118,8 +139,10 @@ void node_actor::handle(watch_requests& requests) {
 
 void node_actor::send_watch_replies(std::vector<kv::watcher_news> news) {
   std::map<kv::watcher_id, watch_replies> out;
-  for (auto& each : news)
+  for (auto& each : news) {
+    audit_.observe(each.what);
     out[each.to].report.all.push_back(std::move(each.what));
+  }
   for (auto& [watcher, replies] : out) {
     const auto found = watchers_.find(watcher);
     if (found == watchers_.end()) {

@@ -5,6 +5,8 @@
 
 #include <caf/all.hpp>
 
+#include <map>
+#include <string>
 #include <utility>
 
 namespace quorate::actors {
@@ -21,6 +23,8 @@ void node_actor::send_notices() {
 node_status node_actor::status() const {
   auto out = driver_->status();
   base::add(out.counters, base::metric::reads_total, reads_);
+  if (out.has_log)
+    add_replica_counters(out.counters);
   if (slow_.watches())
     base::add(out.counters, base::metric::slow_requests_total, slow_.total());
   if (setup_.network != nullptr) {
@@ -34,6 +38,22 @@ node_status node_actor::status() const {
   return out;
 }
 
+void node_actor::add_replica_counters(std::vector<counter>& counters) const {
+  using base::metric;
+  read_latency_.add_to(counters, metric::kv_read_us_bucket, metric::kv_read_us_total);
+  write_latency_.add_to(counters, metric::kv_write_us_bucket, metric::kv_write_us_total);
+  base::add(counters, metric::auth_denied_total, audit_.denied_total());
+  const auto members = contacts_.list(*driver_, setup_.options);
+  base::add(counters, metric::quorum_lost,
+            !driver_->leader() && driver::lacks_quorum(members) ? 1U : 0U);
+  std::map<std::string, bool> by_name; // A member with a lost disk shares its successor's name.
+  for (const auto& member : members)
+    if (member.reachable && member.id != driver_->identity().id)
+      by_name[member.name] = *member.reachable;
+  for (const auto& [member, reachable] : by_name)
+    base::add(counters, metric::member_reachable, reachable ? 1U : 0U, member);
+}
+
 error node_actor::waits_for() const {
   if (reopens_storage_)
     return make_error(driver_->halted().code,
@@ -41,8 +61,8 @@ error node_actor::waits_for() const {
                         + driver_->halted().message);
   if (disk_waits_for_.code != errc::none)
     return disk_waits_for_;
-  const auto links = setup_.network != nullptr ? setup_.network->links->get()
-                                               : driver::connections{};
+  auto links = setup_.network != nullptr ? setup_.network->links->get() : driver::connections{};
+  driver::mark_unresponsive(links, contacts_.list(*driver_, setup_.options));
   return waits_.why(*driver_, setup_.options, links);
 }
 
@@ -58,6 +78,8 @@ node_troubles node_actor::troubles() const {
   out.founders = driver_->founded_with();
   out.slow_procedures = driver_->slow_procedures();
   out.faulty_procedures = driver_->faulty_procedures();
+  out.members = contacts_.list(*driver_, setup_.options);
+  out.audit = audit_.records();
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include "api/exit_reporter.hpp"
 
 #include "actors/process_exit.hpp"
+#include "api/process/single_line.hpp"
 
 #include <caf/all.hpp>
 
@@ -21,7 +22,7 @@ std::function<void(notice)> notice_reporter_for(const node_options& options,
       if (user)
         call_user(callback_kind::may_block, [&] { user(news); });
       else if (!actors::process_exit::has_begun())
-        std::cerr << to_string(news) + '\n';
+        std::cerr << single_line(to_string(news)) + '\n';
     });
   };
 }

@@ -1,5 +1,6 @@
 #include "api/user_calls.hpp"
 
+#include "api/process/single_line.hpp"
 #include "platform/held_signals.hpp"
 
 #include <cxxabi.h>
@@ -72,7 +73,7 @@ namespace {
 /// Writes to standard error what a callback has done wrong.
 void report_callback_failure(const std::string& what) noexcept {
   try {
-    std::cerr << "quorate: a callback has " + what + '\n';
+    std::cerr << "quorate: a callback has " + single_line(what) + '\n';
   } catch (const std::exception&) {
     return; // There is nowhere else to report it.
   }

@@ -5,6 +5,7 @@
 #include "api/facade.hpp"
 #include "api/records.hpp"
 #include "api/rights/secrets.hpp"
+#include "runtime/rights/failed_login.hpp"
 
 #include <atomic>
 #include <utility>
@@ -72,6 +73,16 @@ public:
         kv::store_request{rights::question{about, std::move(name), api::to_message(level)}},
         api::answer_callback(std::move(done), report_in));
     });
+  }
+
+  void report_failed_login(const std::string& user) const {
+    constexpr std::size_t name_bytes_max = 255;
+    constexpr std::uint64_t timeout_ms = 1'000;
+    api::client_handle handle{
+      client::state::handle_of(by), {proof::invalid, user.substr(0, name_bytes_max), 0, false}, {}};
+    handle.submit(
+      kv::store_request{rights::failed_login_report()}, [](const client_side::answer&) {},
+      timeout_ms);
   }
 
   /// What an answer to `admit` means.
@@ -193,8 +204,10 @@ result<principal> access_control::check_password(std::string user,
     return found.error();
   if (!found->enabled)
     return make_error(errc::rights_disabled);
-  if (!api::password_matches(password, found->hash))
+  if (!api::password_matches(password, found->hash)) {
+    state_->report_failed_login(user);
     return make_error(errc::wrong_password);
+  }
   return principal{proof::password, std::move(user), found->revision, false};
 }
 

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <quorate/result.hpp>
+#include <quorate/types.hpp>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,6 +42,44 @@ struct faulty_procedure {
   bool crashed = false;
 };
 
+/// A voter or learner, as this node sees it.
+struct member_contact {
+  node_id id{};
+  std::string name{};
+  std::string address{};
+  bool voter = false;
+  /// Whether the member responds to this node. Empty: unknown. For example, a follower exchanges
+  /// messages with the leader only.
+  std::optional<bool> reachable{};
+  std::uint64_t silent_ms = 0; ///< A lower bound of the time since an unreachable member responded.
+};
+
+/// The kind of an `audit_record`.
+enum class audit_kind : std::uint8_t {
+  auth_change = 1, ///< This node has applied a change of auth, users or roles.
+  denied = 2,      ///< This node has denied a request.
+  backup = 3,      ///< This node has started to send a backup.
+};
+
+/// An entry of the audit trail. It never contains a password, a token or a value. Fields that don't
+/// apply are empty or zero.
+struct audit_record {
+  std::uint64_t number = 0; ///< Consecutive, from 1 at the node's start.
+  audit_kind kind = audit_kind::auth_change;
+  std::string operation{}; ///< For example `add_user`, `write` or `login`.
+  std::string requester{}; ///< The requesting user. Empty: anonymous, a node or an operator.
+  std::string user{};      ///< The changed user.
+  std::string role{};      ///< The changed, granted or revoked role.
+  std::string access{};    ///< Of a granted permission: `read`, `write` or `readwrite`.
+  std::string key{};       ///< The start of a permission's key range.
+  std::string range_end{};
+  std::uint64_t revision = 0; ///< The auth revision after a change; the store revision of a backup.
+  bool replayed = false;      ///< The change was committed before this node started.
+  error reason{};             ///< Of a denial.
+  /// If not zero, the record only reports this number of denials that exceeded the rate limit.
+  std::uint64_t suppressed = 0;
+};
+
 /// The result of `node::troubles`. Thread safety: plain values.
 struct node_troubles {
   /// Why the node is waiting, if it is unregistered, has no leader, or has halted and retries: what
@@ -69,6 +109,10 @@ struct node_troubles {
   std::vector<slow_procedure> slow_procedures{};
   /// Since this node started, by name.
   std::vector<faulty_procedure> faulty_procedures{};
+  /// The voters and learners that this node knows of, including itself. Needs no leader.
+  std::vector<member_contact> members{};
+  /// The audit trail of the last minute, up to 1,024 records, oldest first.
+  std::vector<audit_record> audit{};
 };
 
 } // namespace quorate

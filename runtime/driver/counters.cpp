@@ -2,23 +2,14 @@
 
 #include "runtime/base/tables/metrics.hpp"
 
-#include <algorithm>
-#include <cstddef>
-#include <iterator>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <variant>
 #include <vector>
 
 namespace quorate::driver {
 
 namespace {
-
-/// The buckets reach from a memory behind a cache to a disk that is nearly dead. Each is about two
-/// and a half times the one before.
-constexpr std::uint64_t sync_us_at_most[] = {
-  50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000, 1'000'000};
 
 // Ids, versions, boots and lengths have about so many bytes in each.
 constexpr std::uint64_t envelope_bytes = 96;
@@ -148,11 +139,7 @@ void counters::count_stored(const storage::write_batch& batch) {
 }
 
 void counters::count_sync(std::uint64_t took_us) {
-  const auto* end = std::end(sync_us_at_most);
-  const auto* bucket = std::lower_bound(std::begin(sync_us_at_most), end, took_us);
-  static_assert(std::size(sync_us_at_most) + 1 == std::tuple_size_v<decltype(syncs_)>);
-  ++syncs_[static_cast<std::size_t>(bucket - std::begin(sync_us_at_most))];
-  sync_us_ += took_us;
+  syncs_.record(took_us);
 }
 
 void counters::count_hang(bool begins) {
@@ -185,14 +172,8 @@ std::vector<ops::counter> counters::table() const {
   add(out, metric::registrations_sent_total, registrations_sent_);
   add(out, metric::storage_hangs_ended_total, hangs_ended_);
   add(out, metric::storage_hangs_total, hangs_);
-  std::uint64_t syncs = 0;
-  for (std::size_t i = 0; i < syncs_.size(); ++i) {
-    syncs += syncs_[i];
-    const auto le = i < std::size(sync_us_at_most) ? std::to_string(sync_us_at_most[i]) : "inf";
-    add(out, metric::storage_sync_us_bucket, syncs, le);
-  }
-  add(out, metric::storage_sync_us_total, sync_us_);
-  add(out, metric::storage_syncs_total, syncs);
+  syncs_.add_to(out, metric::storage_sync_us_bucket, metric::storage_sync_us_total);
+  add(out, metric::storage_syncs_total, syncs_.count());
   for (const auto& [event, value] : transitions_)
     add(out, metric::transitions_total, value, std::string{to_string(event)});
   add(out, metric::views_sent_total, views_sent_);

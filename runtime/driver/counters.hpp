@@ -6,8 +6,8 @@
 #include "messages/node.hpp"
 #include "messages/ops.hpp"
 #include "messages/storage.hpp"
+#include "runtime/base/tables/latency_histogram.hpp"
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -43,9 +43,8 @@ private:
   std::uint64_t bytes_encoded_ = 0;
   std::uint64_t bytes_mailed_ = 0;
   std::uint64_t bytes_stored_ = 0;
-  std::array<std::uint64_t, 14> syncs_{}; ///< By bucket; the last one is for all that took longer.
-  std::uint64_t sync_us_ = 0;             ///< All of them together.
-  std::uint64_t hangs_ = 0;               ///< Of the disk; as many are over, or one fewer.
+  base::latency_histogram syncs_;
+  std::uint64_t hangs_ = 0; ///< Of the disk; as many are over, or one fewer.
   std::uint64_t hangs_ended_ = 0;
   std::uint64_t heartbeats_sent_ = 0; ///< Of a node outside of consensus.
   std::uint64_t registrations_sent_ = 0;

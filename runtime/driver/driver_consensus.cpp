@@ -253,7 +253,10 @@ void driver::apply(const raft::entry& e) {
   replica_->log_bytes += bytes;
   replica_->tail.add(e.index, bytes);
   archive_work_->log_bytes += bytes;
+  const auto auth_revision = replica_->state.rights().revision();
   auto outcome = replica_->state.apply(e, options_.keys_per_turn);
+  if (const auto changed = replica_->state.rights().revision(); changed != auth_revision)
+    effects_.auth_changes.push_back({e.index, changed, e.payload});
   if (!replica_->state.is_applying())
     applied(outcome);
 }

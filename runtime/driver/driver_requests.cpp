@@ -352,6 +352,7 @@ ops::node_status driver::status() const {
   using base::metric;
   add(out.counters, metric::rights_enabled, state.rights().enabled() ? 1U : 0U);
   add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
+  add(out.counters, metric::kv_bytes, state.store().bytes());
   add(out.counters, metric::kv_puts_total, state.store().puts());
   add(out.counters, metric::kv_erasures_total, state.store().erasures());
   if (state.store().has_history()) {

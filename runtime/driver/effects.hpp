@@ -43,6 +43,13 @@ inline void expire(reply& late, std::uint64_t now_ms) {
   late.not_after_ms = 0;
 }
 
+/// An applied entry that has changed auth, users or roles.
+struct applied_auth_change {
+  log_index index{};
+  std::uint64_t revision = 0; ///< The auth revision after the change.
+  shared_bytes command;
+};
+
 /// Each kind is carried out in the order in which it was made; the kinds may be in any order. Mail
 /// doesn't wait for the writes beside it: the core holds back what promises something until that is
 /// durable.
@@ -59,10 +66,13 @@ struct effects {
   std::vector<membership::refused> refusals;
   /// For the history on its disk.
   std::vector<kv::archive_order> archive;
+  /// For the audit trail.
+  std::vector<applied_auth_change> auth_changes;
 
   bool empty() const noexcept {
     return writes.empty() && mail.empty() && replies.empty() && controller.empty()
-           && transitions.empty() && refusals.empty() && news.empty() && archive.empty();
+           && transitions.empty() && refusals.empty() && news.empty() && archive.empty()
+           && auth_changes.empty();
   }
 };
 

@@ -1,0 +1,50 @@
+// A histogram of durations, exported as a pair of metrics.
+#pragma once
+
+#include "runtime/base/tables/metrics.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <numeric>
+#include <string>
+#include <vector>
+
+namespace quorate::base {
+
+/// Thread safety: none.
+class latency_histogram {
+public:
+  void record(std::uint64_t duration_us) {
+    const auto bucket = std::lower_bound(bounds_us.begin(), bounds_us.end(), duration_us)
+                        - bounds_us.begin();
+    ++counts_[static_cast<std::size_t>(bucket)];
+    sum_us_ += duration_us;
+  }
+
+  std::uint64_t count() const {
+    return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0});
+  }
+
+  /// Appends the cumulative buckets, then the sum.
+  void add_to(std::vector<counter>& counters, metric buckets, metric sum) const {
+    std::uint64_t cumulative = 0;
+    for (std::size_t i = 0; i < counts_.size(); ++i) {
+      cumulative += counts_[i];
+      add(counters, buckets, cumulative,
+          i < bounds_us.size() ? std::to_string(bounds_us[i]) : "inf");
+    }
+    add(counters, sum, sum_us_);
+  }
+
+private:
+  /// From an access to memory up to the default election timeout.
+  static constexpr std::array<std::uint64_t, 13> bounds_us{
+    50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000, 1'000'000};
+
+  std::array<std::uint64_t, bounds_us.size() + 1> counts_{};
+  std::uint64_t sum_us_ = 0;
+};
+
+} // namespace quorate::base

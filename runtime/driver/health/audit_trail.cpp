@@ -1,0 +1,228 @@
+#include "runtime/driver/health/audit_trail.hpp"
+
+#include "quorate/error_kind.hpp"
+#include "runtime/base/one_of.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/rights/failed_login.hpp"
+
+#include <type_traits>
+#include <variant>
+
+namespace quorate::driver {
+
+namespace {
+
+std::string audit_text(const std::string& text) {
+  constexpr std::size_t bytes_max = 256;
+  return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
+}
+
+const char* audit_name(request_class request) {
+  switch (request) {
+  case request_class::read:
+    return "read";
+  case request_class::write:
+    return "write";
+  case request_class::procedure:
+    return "procedure";
+  case request_class::session:
+    return "session";
+  case request_class::lease:
+    return "lease";
+  case request_class::watch:
+    return "watch";
+  case request_class::queue:
+    return "queue";
+  case request_class::backup:
+    return "backup";
+  case request_class::auth:
+    return "auth";
+  case request_class::login:
+    return "login";
+  case request_class::membership:
+    return "membership";
+  case request_class::other:
+    break;
+  }
+  return "access";
+}
+
+const char* audit_name(rights::verb operation) {
+  switch (operation) {
+  case rights::verb::enable:
+    return "enable_auth";
+  case rights::verb::disable:
+    return "disable_auth";
+  case rights::verb::add_user:
+    return "add_user";
+  case rights::verb::remove_user:
+    return "remove_user";
+  case rights::verb::set_password:
+    return "set_password";
+  case rights::verb::grant_role:
+    return "grant_role";
+  case rights::verb::revoke_role:
+    return "revoke_role";
+  case rights::verb::add_role:
+    return "add_role";
+  case rights::verb::remove_role:
+    return "remove_role";
+  case rights::verb::grant_keys:
+    return "grant_permission";
+  case rights::verb::revoke_keys:
+    return "revoke_permission";
+  case rights::verb::keep_token:
+    break;
+  }
+  return "issue_token";
+}
+
+const char* audit_name(rights::mode access) {
+  return access == rights::mode::read    ? "read"
+         : access == rights::mode::write ? "write"
+                                         : "readwrite";
+}
+
+bool is_denial(errc code) {
+  return code != errc::none && kind_of(code) == error_kind::unauthorised;
+}
+
+} // namespace
+
+request_class class_of(const kv::request& request) {
+  if (std::holds_alternative<kv::read_request>(request))
+    return request_class::read;
+  return std::holds_alternative<kv::write_request>(request) ? request_class::write
+                                                            : request_class::session;
+}
+
+request_class class_of(const kv::store_request& request) {
+  if (const auto* query = std::get_if<rights::question>(&request)) {
+    if (rights::reports_failed_login(*query))
+      return request_class::login;
+    const bool is_admission = query->about == rights::topic::any_user
+                              || query->about == rights::topic::root;
+    return is_admission ? request_class::other : request_class::auth;
+  }
+  return std::visit(
+    [](const auto& content) {
+      using type = std::decay_t<decltype(content)>;
+      if (base::is_one_of<type, kv::range_request, kv::txn_read_request>)
+        return request_class::read;
+      if (std::is_same_v<type, kv::change_request>)
+        return request_class::write;
+      if (std::is_same_v<type, kv::procedure_request>)
+        return request_class::procedure;
+      if (base::is_one_of<type, kv::keep_alive_request, kv::lease_request>)
+        return request_class::lease;
+      if (base::is_one_of<type, kv::poll_request, kv::queue_list_request>)
+        return request_class::queue;
+      if (std::is_same_v<type, kv::image_request>)
+        return request_class::backup;
+      return std::is_same_v<type, rights::session_change> ? request_class::auth
+                                                          : request_class::other;
+    },
+    request);
+}
+
+void audit_trail::tick(std::uint64_t now_ms) {
+  now_ms_ = now_ms;
+  if (now_ms - window_start_ms_ >= window_ms) {
+    if (denied_in_window_ > denials_per_window)
+      append(audit_kind::denied).suppressed = denied_in_window_ - denials_per_window;
+    denied_in_window_ = 0;
+    window_start_ms_ = now_ms;
+  }
+  while (!records_.empty() && now_ms - records_.front().first > retention_ms)
+    records_.pop_front();
+}
+
+void audit_trail::observe(const applied_auth_change& applied) {
+  principal requester;
+  const auto command = kv::read_command(applied.command, requester);
+  const auto* request = command ? std::get_if<rights::session_change>(&command->content) : nullptr;
+  if (request == nullptr)
+    return;
+  const auto& change = request->content;
+  auto& record = append(audit_kind::auth_change);
+  record.operation = audit_name(change.what);
+  record.requester = audit_text(requester.user);
+  record.user = audit_text(change.user);
+  record.role = audit_text(change.role);
+  if (change.what == rights::verb::grant_keys)
+    record.access = audit_name(change.permission.allows);
+  record.key = audit_text(change.permission.keys.from);
+  record.range_end = audit_text(change.permission.keys.to);
+  record.revision = applied.revision;
+  record.replayed = applied.index <= replay_end_;
+}
+
+void audit_trail::observe(request_class request, const std::string& requester,
+                          const reply_body& body) {
+  const auto examine = [&](const auto& content) {
+    using type = std::decay_t<decltype(content)>;
+    if constexpr (std::is_same_v<type, error>) {
+      record_if_denied(request, requester, content);
+    } else if constexpr (std::is_same_v<type, kv::refusal>) {
+      record_if_denied(request, requester, content.why);
+    } else if constexpr (base::is_one_of<type, kv::write_result, kv::change_result>) {
+      if (is_denial(content.outcome)) // The permission was revoked while the write was in flight.
+        record_if_denied(request, requester, make_error(content.outcome));
+    } else if constexpr (std::is_same_v<type, kv::procedure_reply>) {
+      const auto code = content.outcome != errc::none ? content.outcome : content.answer.failure;
+      if (is_denial(code))
+        record_if_denied(request, requester, make_error(code));
+    } else if constexpr (std::is_same_v<type, kv::image_part>) {
+      if (content.facts) {
+        auto& record = append(audit_kind::backup);
+        record.requester = audit_text(requester);
+        record.revision = content.facts->store.value;
+      }
+    }
+  };
+  if (const auto* simple = std::get_if<kv::reply>(&body))
+    std::visit(examine, *simple);
+  else if (const auto* store = std::get_if<kv::store_reply>(&body))
+    std::visit(examine, *store);
+  else if (const auto* change = std::get_if<membership::reconfigure_reply>(&body))
+    record_if_denied(request_class::membership, requester, change->refusal);
+  else if (const auto* transfer = std::get_if<ops::transfer_reply>(&body))
+    record_if_denied(request_class::membership, requester, transfer->refusal);
+}
+
+void audit_trail::observe(const kv::watch_news& news) {
+  if (const auto* ended = std::get_if<kv::watch_ended>(&news))
+    record_if_denied(request_class::watch, {}, ended->why); // The message names the user.
+}
+
+std::vector<audit_record> audit_trail::records() const {
+  std::vector<audit_record> all;
+  all.reserve(records_.size());
+  for (const auto& [time_ms, record] : records_)
+    all.push_back(record);
+  return all;
+}
+
+void audit_trail::record_if_denied(request_class request, const std::string& requester,
+                                   const error& reason) {
+  if (!is_denial(reason.code))
+    return;
+  ++denied_total_;
+  if (++denied_in_window_ > denials_per_window)
+    return;
+  auto& record = append(audit_kind::denied);
+  record.operation = audit_name(request);
+  record.requester = audit_text(requester);
+  record.reason = request == request_class::login ? make_error(errc::wrong_password) : reason;
+}
+
+audit_record& audit_trail::append(audit_kind kind) {
+  if (records_.size() == records_max)
+    records_.pop_front();
+  auto& record = records_.emplace_back(now_ms_, audit_record{}).second;
+  record.number = ++last_number_;
+  record.kind = kind;
+  return record;
+}
+
+} // namespace quorate::driver

@@ -1,0 +1,77 @@
+// Collects a node's audit records until its process has logged them.
+#pragma once
+
+#include "quorate/node_troubles.hpp"
+#include "runtime/driver/effects.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::driver {
+
+/// Classifies requests for the audit trail and the latency histograms.
+enum class request_class : std::uint8_t {
+  other,
+  read,
+  write,
+  procedure,
+  session,
+  lease,
+  watch,
+  queue,
+  backup,
+  auth,
+  login,
+  membership,
+};
+
+request_class class_of(const kv::request& request);
+request_class class_of(const kv::store_request& request);
+
+/// Thread safety: none. Complexity: O(1) per event.
+class audit_trail {
+public:
+  static constexpr std::size_t records_max = 1'024;
+  static constexpr std::uint64_t retention_ms = 60'000;
+  /// The rate limit also keeps a flood of denials from evicting other records.
+  static constexpr std::uint64_t denials_per_window = 20;
+  static constexpr std::uint64_t window_ms = 10'000;
+
+  /// Changes up to this index were committed before the node started.
+  void set_replay_end(log_index commit) noexcept {
+    replay_end_ = commit;
+  }
+  /// Advances the time: reports suppressed denials, and discards expired records.
+  void tick(std::uint64_t now_ms);
+
+  void observe(const applied_auth_change& applied);
+  /// Records the reply if it is a denial, or the first part of a backup.
+  void observe(request_class request, const std::string& requester, const reply_body& body);
+  /// Records a watch that was denied, or has lost its permission.
+  void observe(const kv::watch_news& news);
+
+  std::vector<audit_record> records() const;
+  /// Includes the suppressed denials.
+  std::uint64_t denied_total() const noexcept {
+    return denied_total_;
+  }
+
+private:
+  void record_if_denied(request_class request, const std::string& requester, const error& reason);
+  audit_record& append(audit_kind kind);
+
+  /// With their times. Unlike a deque, an empty list allocates nothing.
+  std::list<std::pair<std::uint64_t, audit_record>> records_;
+  log_index replay_end_{};
+  std::uint64_t now_ms_ = 0;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t denied_total_ = 0;
+  std::uint64_t window_start_ms_ = 0;
+  std::uint64_t denied_in_window_ = 0;
+};
+
+} // namespace quorate::driver

@@ -1,0 +1,45 @@
+// Determines which members respond to this node, for the log, the metrics and the dashboard.
+#pragma once
+
+#include "quorate/node_troubles.hpp"
+#include "runtime/driver/driver.hpp"
+#include "runtime/driver/health/wait_reason.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace quorate::driver {
+
+/// A leader goes by the responses to its heartbeats, and a node without a leader by the responses
+/// to its vote requests. An open connection proves nothing, because a paused process keeps it open.
+///
+/// Thread safety: none. Complexity: O(1) per message while there is a leader.
+class member_contacts {
+public:
+  void sent(const driver& node, const node_mail& mail);
+  void received(const node_mail& mail);
+
+  /// Returns the voters and learners, ascending by id.
+  std::vector<member_contact> list(const driver& node, const options& settings) const;
+
+private:
+  struct vote_exchange {
+    /// In the core's ticks, which don't advance while this process is paused.
+    std::optional<std::uint64_t> unanswered_since;
+    bool responded = false;
+  };
+
+  void assess(member_contact& member, const driver& node, const options& settings) const;
+
+  std::map<node_id, vote_exchange> exchanges_; ///< Since the node lost its leader.
+};
+
+/// Returns whether too many voters are known to be unreachable for a quorum.
+bool lacks_quorum(const std::vector<member_contact>& members);
+
+/// Marks the open connections to unreachable members as failed.
+void mark_unresponsive(connections& links, const std::vector<member_contact>& members);
+
+} // namespace quorate::driver
