@@ -93,6 +93,7 @@ void judge_node(cluster_health& of, const node_row& row, const nodes_view& view,
 
 void count(cluster_health& of, const nodes_view& view, const answers& heard) {
   of.feature_level = UINT16_MAX;
+  std::vector<node_id> down;
   for (const auto& row : view.rows) {
     if (!takes_part(row))
       continue;
@@ -102,12 +103,15 @@ void count(cluster_health& of, const nodes_view& view, const answers& heard) {
       const auto health = health_of(row, heard);
       if (health == "ok" || health == "disk_low" || health == "disk_none" || health == "memory_low")
         ++of.members_live;
+      else
+        down.push_back(row.record.id);
     } else if (row.record.learner) {
       ++of.warm_spares;
     }
     of.feature_level = std::min(of.feature_level, row.record.versions.feature_level);
     judge_node(of, row, view, heard);
   }
+  of.critical_zones = critical_zones(view, down);
   for (const auto& [node, status] : heard.said)
     if (status)
       of.term = std::max(of.term, status->current_term.value);

@@ -50,6 +50,8 @@ struct cluster_health {
   std::vector<std::string> reasons; ///< Why it is degraded, a sentence each; empty: it isn't.
   /// What holds now, and most probably isn't meant: a sentence each.
   std::vector<std::string> warnings;
+  /// The zones whose failure would now lose the quorum. Unset unless every voter has a zone.
+  std::optional<std::vector<std::string>> critical_zones;
 };
 
 /// `page`: with all that take part.

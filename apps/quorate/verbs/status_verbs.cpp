@@ -1,5 +1,6 @@
 // `status` and `node ls`: how the cluster is.
 #include "quorate/endpoint.hpp"
+#include "quorate/error_kind.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/text.hpp"
@@ -10,6 +11,7 @@
 #include "apps/quorate/verbs/verbs.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <ostream>
 
 namespace quorate::app {
@@ -22,9 +24,36 @@ struct picture {
   cluster_health health;
 };
 
-result<picture> take(cluster_access& in) {
+bool has_lost_quorum(const node_status& node) {
+  return std::any_of(node.counters.begin(), node.counters.end(),
+                     [](const counter& x) { return x.name == "quorum_lost" && x.value != 0; });
+}
+
+/// Waits long enough for an election, and longer only if the quorum isn't known to be lost. A
+/// timeout that the user has chosen is always used up, because scripts wait for a cluster that way.
+result<nodes_page> query_table(call& in, cluster_access& cluster, membership_client& membership,
+                               const nodes_filter& filter) {
+  using std::chrono::steady_clock;
+  constexpr std::chrono::seconds election_wait{3};
+  const auto timeout = in.connection()->deadline;
+  if (in.given().has("timeout") || timeout != remote_options{}.deadline)
+    return all_pages(membership, filter);
+  const auto deadline = steady_clock::now() + timeout;
+  in.end_calls_in(election_wait);
+  auto page = all_pages(membership, filter);
+  bool retries = !page && kind_of(page.error().code) == error_kind::unreachable;
+  if (retries) {
+    in.end_calls_in(last_answer_max);
+    const auto survivor = cluster.status("");
+    retries = !survivor || !has_lost_quorum(*survivor);
+  }
+  cluster.end_calls_by(deadline);
+  return retries ? all_pages(membership, filter) : page;
+}
+
+result<picture> take(call& command, cluster_access& in) {
   auto membership = in.membership();
-  auto page = membership.find_nodes();
+  auto page = query_table(command, in, membership, {});
   if (!page)
     return page.error();
   auto plan = membership.plan();
@@ -55,26 +84,37 @@ std::string text_of_controller(const membership_plan& plan) {
          + (plan.paused_by.empty() ? "" : ", by " + plan.paused_by);
 }
 
+std::string text_of_zones(const std::vector<std::string>& critical) {
+  if (critical.empty())
+    return "any one zone may fail";
+  std::string zones;
+  for (const auto& zone : critical)
+    zones += (zones.empty() ? "" : " or ") + zone;
+  return "the quorum is lost if " + zones + " fails";
+}
+
 std::string text_of_picture(const picture& seen) {
   const auto& of = seen.health;
   const auto number = [](auto n) { return std::to_string(n); };
-  auto text = table_text(
-    {{"CLUSTER", seen.page.nodes.cluster_name + " (" + to_string(seen.page.nodes.cluster) + ')'},
-     {"LEADER",
-      seen.page.nodes.leader ? label_of(seen.page.nodes, seen.page.nodes.leader) : "none"},
-     {"TERM", of.term == 0 ? "-" : number(of.term)},
-     {"VOTERS", number(of.members_live) + '/' + number(of.members) + " live, "
-                  + number(seen.plan.target_members) + " wanted"},
-     {"TOLERATES", of.tolerates < 0
-                     ? "there is no quorum"
-                     : number(of.tolerates) + (of.tolerates == 1 ? " failure" : " failures")},
-     {"SPARES", number(of.warm_spares) + " warm, " + number(of.waiting) + " waiting, "
-                  + number(of.parked) + " parked"},
-     {"TRANSITION", text_of_transition(seen.plan)},
-     {"CONTROLLER", text_of_controller(seen.plan)},
-     {"VERSION",
-      number(seen.page.nodes.version.value) + ", feature level " + number(of.feature_level)},
-     {"HEALTH", of.reasons.empty() ? "good" : "degraded"}});
+  std::vector<std::vector<std::string>> rows{
+    {"CLUSTER", seen.page.nodes.cluster_name + " (" + to_string(seen.page.nodes.cluster) + ')'},
+    {"LEADER", seen.page.nodes.leader ? label_of(seen.page.nodes, seen.page.nodes.leader) : "none"},
+    {"TERM", of.term == 0 ? "-" : number(of.term)},
+    {"VOTERS", number(of.members_live) + '/' + number(of.members) + " live, "
+                 + number(seen.plan.target_members) + " wanted"},
+    {"TOLERATES", of.tolerates < 0
+                    ? "there is no quorum"
+                    : number(of.tolerates) + (of.tolerates == 1 ? " failure" : " failures")},
+    {"SPARES", number(of.warm_spares) + " warm, " + number(of.waiting) + " waiting, "
+                 + number(of.parked) + " parked"},
+    {"TRANSITION", text_of_transition(seen.plan)},
+    {"CONTROLLER", text_of_controller(seen.plan)},
+    {"VERSION",
+     number(seen.page.nodes.version.value) + ", feature level " + number(of.feature_level)}};
+  if (of.critical_zones)
+    rows.push_back({"ZONES", text_of_zones(*of.critical_zones)});
+  rows.push_back({"HEALTH", of.reasons.empty() ? "good" : "degraded"});
+  auto text = table_text(rows);
   for (const auto& reason : of.reasons)
     text += "  " + printable(reason) + '\n';
   return text;
@@ -102,17 +142,27 @@ json_object object_of_picture(const picture& seen) {
   body["paused_by"] = seen.plan.paused_by;
   body["healthy"] = of.reasons.empty();
   body["reasons"] = of.reasons;
+  if (of.critical_zones)
+    body["critical_zones"] = *of.critical_zones;
   return body;
 }
 
-/// Where nobody leads, what one node sees still helps.
-void say_what_a_node_sees(call& in, cluster_access& cluster) {
+/// Reports a failed query of the leader, with the cause that a reachable node knows.
+int fail_with_diagnosis(call& in, cluster_access& cluster, quorate::error failure) {
   in.end_calls_in(last_answer_max);
   const auto seen = cluster.status("");
   if (!seen)
-    return;
+    return in.fail(failure);
+  const auto cause = waits_for(*seen);
+  const bool is_explained = kind_of(failure.code) == error_kind::unreachable
+                            && cause.code != errc::none;
+  if (is_explained)
+    failure.message = seen->name + " reports: " + cause.message;
+  const int code = is_explained ? in.fail_with_advice(failure, std::string{advice_for(cause.code)})
+                                : in.fail(failure);
   auto& err = in.around().err;
-  err << "quorate status: " << printable(seen->name) << " at " << printable(seen->address);
+  err << "quorate " << in.given().which->path << ": " << printable(seen->name) << " at "
+      << printable(seen->address);
   if (seen->cluster_name.empty())
     err << " isn't part of a cluster yet";
   else
@@ -122,18 +172,16 @@ void say_what_a_node_sees(call& in, cluster_access& cluster) {
   if (seen->halted.code != errc::none)
     err << "; it has halted: " << printable(seen->halted.message);
   err << '\n';
+  return code;
 }
 
 int status(call& in) {
   auto reached = in.cluster();
   if (!reached)
     return in.fail(reached.error());
-  const auto seen = take(**reached);
-  if (!seen) {
-    const int code = in.fail(seen.error());
-    say_what_a_node_sees(in, **reached);
-    return code;
-  }
+  const auto seen = take(in, **reached);
+  if (!seen)
+    return fail_with_diagnosis(in, **reached, seen.error());
   for (const auto& warning : seen->health.warnings)
     in.around().err << "quorate status: warning: " << printable(warning) << '\n';
   const bool degraded = in.given().has("check") && !seen->health.reasons.empty();
@@ -184,15 +232,20 @@ int list(call& in) {
   nodes_filter shown;
   shown.parked = true;
   shown.waiting = all;
-  const auto page = all_pages(membership, shown);
+  const auto page = query_table(in, **reached, membership, shown);
   if (!page)
-    return in.fail(page.error());
+    return fail_with_diagnosis(in, **reached, page.error());
   const auto& view = page->nodes;
   const auto heard = ask_nodes(**reached, view);
   if (!heard)
-    return in.fail(heard.error());
+    return fail_with_diagnosis(in, **reached, heard.error());
   std::vector<std::vector<std::string>> rows{
     {"ID", "NAME", "STATE", "ROLE", "HEALTH", "LAG", "LEVEL", "SINCE", "REASON", "ADDRESS"}};
+  const bool has_zones = std::any_of(view.rows.begin(), view.rows.end(), [&](const node_row& row) {
+    return !labels_of(view, row.record.id).zone.empty();
+  });
+  if (has_zones)
+    rows.front().emplace_back("ZONE");
   auto objects = json_object::array();
   const auto hidden = all ? 0 : page->waiting;
   for (const auto& row : view.rows) {
@@ -216,6 +269,11 @@ int list(call& in) {
     object["leader"] = leads;
     object["health"] = health_of(row, *heard);
     object["lag"] = lag ? json_object(*lag) : json_object{};
+    const auto zone = labels_of(view, record.id).zone;
+    if (has_zones)
+      rows.back().push_back(zone.empty() ? "-" : zone);
+    if (!zone.empty())
+      object["zone"] = zone;
     objects.push_back(std::move(object));
   }
   json_object body{{"version", view.version.value},
