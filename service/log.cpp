@@ -4,6 +4,7 @@
 #include "service/log_fields.hpp"
 #include "service/log_writer.hpp"
 #include "service/rare_log_lines.hpp"
+#include "service/trouble_lines.hpp"
 
 #include <quorate/endpoint.hpp>
 #include <quorate/errc.hpp>
@@ -43,12 +44,13 @@ public:
   explicit state(log_options options)
     : options_(std::move(options)),
       lines_(options_),
-      wait_lines_(options_.waits_before) {
+      trouble_lines_(options_.waits_before) {
     // nop
   }
 
   void write(level level, const json& fields) {
-    lines_.write(level, log_text(fields, options_.format));
+    if (level >= options_.level)
+      lines_.write(level, log_text(fields, options_.format));
   }
 
   void event(const membership_event& x) {
@@ -59,6 +61,7 @@ public:
   }
 
   void changed(const transition& change) {
+    learn_names(change);
     json fields{{"event", "transition"},
                 {"version", change.version.value},
                 {"what", text_of(to_string(change.event))},
@@ -73,7 +76,10 @@ public:
     fields["why"] = change.why;
     if (change.op)
       fields["op"] = to_string(change.op);
+    if (change.nodes.size() > 1 && fields.contains("name"))
+      fields["names"] = names_text(change.nodes);
     write(level::info, fields);
+    drop_removed_names(change);
   }
 
   void refused(const refusal_record& refusal, std::uint64_t left_out) {
@@ -123,8 +129,12 @@ public:
       fields["here"] = status.leader == status.id;
       write(level::info, fields);
     }
-    if (before && before->leader && !status.leader)
-      write(level::warn, {{"event", "no_leader"}, {"before", to_string(before->leader)}});
+    if (before && before->leader && !status.leader) {
+      json fields{{"event", "no_leader"}, {"before", to_string(before->leader)}};
+      if (auto name = name_of(before->leader))
+        fields["name"] = *name;
+      write(level::warn, fields);
+    }
     if (status.room != (before ? before->room : disk_room::enough))
       write(status.room == disk_room::enough ? level::info : level::warn,
             {{"event", "disk"}, {"room", text_of(to_string(status.room))}});
@@ -154,77 +164,12 @@ public:
                           {"why", failure.message}});
   }
 
-  void write_procedures(const std::vector<slow_procedure>& slow,
-                        const std::vector<faulty_procedure>& faulty) {
-    for (const auto& procedure : slow)
-      write(level::warn, {{"event", "slow_procedure"},
-                          {"procedure", procedure.name},
-                          {"slow_runs", procedure.slow_runs},
-                          {"longest_ms", procedure.longest_ms}});
-    for (const auto& procedure : faulty)
-      write(level::err, {{"event", "faulty_procedure"},
-                         {"procedure", procedure.name},
-                         {"node", procedure.node},
-                         {"fault", procedure.crashed ? "crashed" : "stuck"},
-                         {"calls", procedure.calls}});
-  }
-
   void update(const node_troubles& troubles) {
-    std::optional<wait_lines::line> wait;
-    std::optional<slow_lines::line> slow;
-    std::vector<slow_procedure> procedures;
-    std::vector<faulty_procedure> faults;
-    bool other_cluster_changed = false;
-    bool was_founded = false;
-    bool has_few_files = false;
-    bool hanging_changed = false;
-    bool hanging_calls_changed = false;
-    {
-      std::lock_guard<std::mutex> guard{mutex_};
-      other_cluster_changed = troubles.other_cluster.message
-                              != std::exchange(other_cluster_, troubles.other_cluster.message);
-      was_founded = troubles.founders != std::exchange(founders_, troubles.founders)
-                    && troubles.founders > 1;
-      hanging_changed = troubles.hanging_shards
-                        != std::exchange(hanging_shards_, troubles.hanging_shards);
-      hanging_calls_changed = troubles.hanging_calls
-                              != std::exchange(hanging_calls_, troubles.hanging_calls);
-      has_few_files = troubles.few_files.code != errc::none
-                      && !std::exchange(few_files_logged_, true);
-      wait = wait_lines_.update(troubles.waits_for, clock::now());
-      slow = slow_lines_.update(troubles, clock::now());
-      procedures = procedure_lines_.update(troubles, clock::now());
-      faults = procedure_lines_.new_faults(troubles);
-    }
-    if (was_founded) // Only an operator can tell whether that is right.
-      write(level::warn,
-            {{"event", "table"},
-             {"version", 1},
-             {"nodes", troubles.founders},
-             {"why",
-              "These nodes have just bootstrapped a new cluster, because their disks were empty. "
-              "If a cluster existed before, stop them and check their volumes."}});
-    if (wait && wait->reason.code == errc::none)
-      write(level::info, {{"event", "goes_on"}, {"waited_s", wait->waited.count()}});
-    else if (wait)
-      write(level::warn, {{"event", "waiting"},
-                          {"code", text_of(to_string(wait->reason.code))},
-                          {"why", wait->reason.message}});
-    if (slow)
-      write(level::warn, fields_of(*slow));
-    write_procedures(procedures, faults);
-    if (other_cluster_changed && troubles.other_cluster.code != errc::none)
-      write(level::err, {{"event", "other_cluster"},
-                         {"code", text_of(to_string(troubles.other_cluster.code))},
-                         {"why", troubles.other_cluster.message}});
-    if (hanging_changed)
-      write(troubles.hanging_shards.empty() ? level::info : level::warn,
-            {{"event", "shards"}, {"hanging", log_list(troubles.hanging_shards)}});
-    if (hanging_calls_changed)
-      write(troubles.hanging_calls.empty() ? level::info : level::warn,
-            {{"event", "calls"}, {"hanging", log_list(troubles.hanging_calls)}});
-    if (has_few_files)
-      write(level::warn, {{"event", "few_files"}, {"why", troubles.few_files.message}});
+    std::lock_guard<std::mutex> guard{mutex_};
+    for (const auto& member : troubles.members)
+      names_[member.id] = member.name;
+    for (const auto& line : trouble_lines_.update(troubles, clock::now()))
+      write(line.level, line.fields);
   }
 
   std::uint64_t lost() const {
@@ -232,22 +177,26 @@ public:
   }
 
 private:
-  static json fields_of(const slow_lines::line& line) {
-    json out{{"event", "slow"}};
-    if (const auto& request = line.slowest; request.number != 0) {
-      out["what"] = request.what;
-      if (!request.key.empty())
-        out["key"] = request.key;
-      out[request.answered ? "took_ms" : "waits_ms"] = request.took_ms;
-      out["where"] = slowest_part_of(request);
-      out["queue_ms"] = request.queue_ms;
-      out["disk_ms"] = request.disk_ms;
-      out["quorum_ms"] = request.quorum_ms;
-      if (request.outcome != errc::none)
-        out["code"] = text_of(to_string(request.outcome));
-    }
-    out["others"] = line.others;
-    return out;
+  void learn_names(const transition& change) {
+    std::lock_guard<std::mutex> guard{mutex_};
+    for (const auto& move : change.moves)
+      if (!move.name.empty())
+        names_[move.node] = move.name;
+  }
+
+  void drop_removed_names(const transition& change) {
+    std::lock_guard<std::mutex> guard{mutex_};
+    for (const auto& move : change.moves)
+      if (move.to == "removed")
+        names_.erase(move.node);
+  }
+
+  std::string names_text(const std::vector<node_id>& nodes) const {
+    std::vector<std::string> names;
+    names.reserve(nodes.size());
+    for (const auto id : nodes)
+      names.push_back(name_of(id).value_or("id:" + std::to_string(id.value)));
+    return log_list(names);
   }
 
   void write_table(const nodes_view& table) {
@@ -302,14 +251,7 @@ private:
   bool disk_hangs_ = false;
   bool memory_crowded_ = false;
   std::string certificate_failure_;
-  wait_lines wait_lines_;
-  slow_lines slow_lines_;
-  std::string other_cluster_; ///< As it was logged last, and so the next two.
-  std::uint64_t founders_ = 0;
-  bool few_files_logged_ = false;
-  std::vector<std::string> hanging_shards_;
-  std::vector<std::string> hanging_calls_;
-  procedure_lines procedure_lines_;
+  trouble_lines trouble_lines_;
   clock::time_point refusal_second_;
   std::uint32_t refusals_in_second_ = 0;
   std::uint64_t skipped_refusals_ = 0;

@@ -27,6 +27,9 @@ enum class log_format : std::uint8_t {
   json_lines = 2, ///< One object a line, with the same keys.
 };
 
+/// The severity of a line, ascending.
+enum class log_level : std::uint8_t { info, warn, err };
+
 struct log_options {
   log_format format = log_format::text;
   /// Where lines go, without their end; called by one thread at a time. Empty: standard error.
@@ -40,6 +43,8 @@ struct log_options {
   /// A node that waits for something says so when it has waited for so long, 0 to 1 h: most of it
   /// is over at once.
   std::chrono::milliseconds waits_before{2'000};
+  /// The lowest severity that is logged.
+  log_level level = log_level::info;
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;
@@ -97,7 +102,7 @@ public:
 
   /// What `node::troubles` tells: a line when the node waits for something, another one when that
   /// has changed, and one when it goes on; and a line now and then about requests that took long,
-  /// however many there are.
+  /// however many there are. Also logs unreachable members and the audit trail.
   void looked(const node_troubles& x);
 
   /// A signal came that doesn't end the process.

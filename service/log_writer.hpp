@@ -9,8 +9,6 @@
 
 namespace quorate::service {
 
-enum class log_level : std::uint8_t { info, warn, err };
-
 /// The destructor writes all lines that are left.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.

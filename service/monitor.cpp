@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace quorate::service {
 
@@ -158,6 +159,10 @@ public:
     return http_ ? &*http_ : nullptr;
   }
 
+  void sample_now() {
+    status_->get(std::chrono::milliseconds{0});
+  }
+
   std::string metrics() {
     const auto status = status_->get(options_.age_max);
     sampler<nodes_view>::sample table;
@@ -205,6 +210,7 @@ private:
       log_->looked(*troubles);
     const std::lock_guard guard{mutex_};
     waits_for_ = std::move(troubles->waits_for);
+    members_ = std::move(troubles->members);
   }
 
   error waits_for() {
@@ -216,9 +222,10 @@ private:
   http_guard guard_of_pages() const {
     if (!sources_.rights)
       return {};
-    return [guard = std::make_shared<web::page_guard>(*sources_.rights)](
+    return [guard = std::make_shared<web::page_guard>(*sources_.rights),
+            has_open_metrics = options_.metrics_without_auth](
              const web::request& x) -> std::optional<http_response> {
-      if (x.path == "/livez" || x.path == "/readyz")
+      if (x.path == "/livez" || x.path == "/readyz" || (has_open_metrics && x.path == "/metrics"))
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";
       return guard->refusal(x, is_own ? clearance::any_user : clearance::root);
@@ -242,14 +249,12 @@ private:
     feed_sources out;
     out.status = [this] { return status_->get(options_.age_max); };
     if (sources_.members && sources_.store)
-      out.cluster = [this] {
-        auto overview = fetch_overview(*sources_.members, *sources_.store);
-        if (overview) {
-          overview->shards = shards_.fetch(*sources_.store);
-          overview->queues = list_queues(*sources_.store).value_or(std::vector<queue_info>{});
-        }
-        return overview;
-      };
+      out.cluster = [this] { return fetch_overview(*sources_.members, *sources_.store, shards_); };
+    out.members = [this] {
+      const std::lock_guard guard{mutex_};
+      return members_;
+    };
+    out.version = sources_.version;
     out.waits_for = [this] { return waits_for(); };
     out.certificate_expires_s = sources_.certificate_expires_s;
     out.http_of = sources_.http_of;
@@ -327,9 +332,10 @@ private:
   bool halt_reported_ = false; ///< Used by the sampler's thread only, as the next one.
   bool http_failure_logged_ = false;
   std::atomic<bool> http_waits_{false}; ///< The address wasn't there when the monitor started.
-  std::mutex mutex_;                    ///< Guards the next three.
+  std::mutex mutex_;                    ///< Guards the next four.
   bool stopped_ = false;
   error waits_for_;
+  std::vector<member_contact> members_;
   std::optional<http_server> http_; ///< Stopped first: its threads use what follows.
   std::optional<sampler<nodes_view>> nodes_;
   std::optional<sampler<health_report>> health_;
@@ -371,6 +377,10 @@ std::uint16_t monitor::port() const noexcept {
 
 std::string monitor::metrics() const {
   return state_->metrics();
+}
+
+void monitor::sample_now() {
+  state_->sample_now();
 }
 
 void monitor::stop() {

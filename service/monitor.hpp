@@ -49,6 +49,8 @@ struct monitor_options {
   bool waits_for_address = false;
   /// Called once, on a thread of the service, if the node has halted. The log has said it by then.
   std::function<void(const error& why)> on_halt;
+  /// Serves `/metrics` without credentials, even when auth is enabled.
+  bool metrics_without_auth = false;
 
   /// `invalid_argument`, naming the option and its range.
   result<void> validate() const;
@@ -74,6 +76,10 @@ public:
 
   /// What `/metrics` shows, for a page elsewhere. Waits for the node as that does.
   std::string metrics() const;
+
+  /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
+  /// it before stopping the node. Blocks for up to `monitor_options::patience`.
+  void sample_now();
 
   /// Ends HTTP. Waits for a source that is being asked. Idempotent.
   void stop();

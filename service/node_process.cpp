@@ -25,6 +25,10 @@ log_options log_options_of(const process_options& from) {
   log_options out;
   if (from.log_format == "json")
     out.format = log_format::json_lines;
+  if (from.log_level == "warning")
+    out.level = log_level::warn;
+  else if (from.log_level == "error")
+    out.level = log_level::err;
   return out;
 }
 
@@ -35,6 +39,7 @@ service_options options_of_service(const node_process& with, process_end& end) {
   else
     out.monitor.http.clear();
   out.monitor.waits_for_address = true;
+  out.monitor.metrics_without_auth = with.process.metrics_without_auth;
   if (with.process.exit_on_halt)
     out.monitor.on_halt = [&end](const error& why) { end.halted(why); };
   out.log = log_options_of(with.process);
@@ -198,6 +203,7 @@ node_process_outcome run(const node_process& what, process_end& end) {
   beside->log().stopping(cause.what);
   queues->reset();
   others->reset();
+  beside->sample_now();
   const auto ended = self.stop();
   beside->log().stopped(ended);
   if (!worked)

@@ -114,6 +114,10 @@ public:
   std::string metrics() const {
     return monitor_ ? monitor_->metrics() : std::string{};
   }
+  void sample_now() {
+    if (monitor_)
+      monitor_->sample_now();
+  }
 
 private:
   service_log log_;
@@ -135,6 +139,7 @@ result<node_service> node_service::start(node& of, service_options options) {
   auto made = std::make_unique<state>(std::move(*log), of);
   auto sources = sources_of(of);
   sources.parked = options.parked;
+  sources.version = facts.version;
   if (auto watches = made->watch(options.monitor, std::move(sources)); !watches)
     return watches.error();
   return node_service{std::move(made)};
@@ -154,6 +159,10 @@ service_log& node_service::log() noexcept {
 
 const std::string& node_service::http_address() const noexcept {
   return state_->http_address();
+}
+
+void node_service::sample_now() {
+  state_->sample_now();
 }
 
 std::string node_service::metrics() const {

@@ -49,6 +49,9 @@ public:
   const std::string& http_address() const noexcept;
   /// What `/metrics` shows, also if HTTP isn't spoken.
   std::string metrics() const;
+  /// Logs recent events, such as audit records, without waiting for the next periodic sample. Call
+  /// it before stopping the node. Blocks for up to `monitor_options::patience`.
+  void sample_now();
 
 private:
   class state;

@@ -47,6 +47,8 @@ struct service_sources {
   std::function<result<std::string>(const node_record& other)> http_of{};
   /// Says who may see the pages. None: everybody.
   std::optional<access_control> rights{};
+  /// The program's version, for the dashboard.
+  std::string version{};
 };
 
 } // namespace quorate::service

@@ -41,8 +41,10 @@ std::map<node_id, explanation> explain(membership_client& members,
 
 } // namespace
 
-result<cluster_overview> fetch_overview(membership_client& members, client& store) {
+result<cluster_overview> fetch_overview(membership_client& members, client& store,
+                                        shard_overview& shards) {
   cluster_overview out;
+  out.requested_at = std::chrono::steady_clock::now();
   nodes_filter all;
   all.parked = true;
   all.waiting = true;
@@ -63,9 +65,19 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   out.explanations = explain(members, out.page.nodes.rows);
   if (const auto took = time_a_read(store))
     out.read_us = *took;
+  const auto take = [&out](auto& target, const auto& listed, const std::string& subject) {
+    if (listed)
+      target = *listed;
+    else if (listed.error().code != errc::feature_level_too_low)
+      out.omissions.push_back(subject + " can't be listed: " + listed.error().message);
+  };
+  take(out.shards, shards.fetch(store), "Shards");
+  take(out.queues, list_queues(store), "Queues");
   // Members of 0.1.0 don't know the request. Then the page doesn't say who is silent.
   if (auto health = members.check_health(patience))
     out.health = std::move(*health);
+  else if (health.error().code != errc::feature_level_too_low)
+    return health.error();
   return out;
 }
 

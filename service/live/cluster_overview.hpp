@@ -9,8 +9,11 @@
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <string>
 #include <vector>
 
 namespace quorate::service {
@@ -24,11 +27,14 @@ struct cluster_overview {
   std::map<node_id, explanation> explanations; ///< Why each node has its state.
   std::vector<shard_summary> shards;           ///< Of work that processes share.
   std::vector<queue_info> queues;
-  std::uint64_t read_us = 0; ///< How long a linearizable read took.
+  std::optional<std::uint64_t> read_us; ///< How long a linearizable read took.
+  std::vector<std::string> omissions;   ///< A message for each part that couldn't be read.
+  std::chrono::steady_clock::time_point requested_at;
 };
 
 /// Blocks for the clients' deadline at most. Each call makes all members write an empty entry to
 /// their logs, which shows within half a second which of them are silent.
-result<cluster_overview> fetch_overview(membership_client& members, client& store);
+result<cluster_overview> fetch_overview(membership_client& members, client& store,
+                                        shard_overview& shards);
 
 } // namespace quorate::service

@@ -108,7 +108,10 @@ bool live_feed::has_new_snapshot() const {
 }
 
 void live_feed::add_sample(const node_status& status) {
-  auto sample = event("sample", sample_json(samples_.add(status, steady_clock::now())));
+  const auto now = steady_clock::now();
+  if (!samples_.is_due(now))
+    return;
+  auto sample = event("sample", sample_json(samples_.add(status, now)));
   const std::lock_guard guard{mutex_};
   sample_event_ = std::move(sample);
 }
@@ -152,16 +155,21 @@ json live_feed::current_state() {
                             - std::chrono::duration_cast<std::chrono::seconds>(
                                 std::chrono::system_clock::now().time_since_epoch())
                                 .count();
-  sampler<cluster_overview>::sample overview;
+  facts.members = sources_.members();
+  facts.version = sources_.version;
   if (cluster_) {
-    overview = cluster_->get(cluster_age_max);
-    if (!*overview)
-      overview = cluster_->newest();
+    cluster_->get(cluster_age_max);
+    if (auto newest = cluster_->newest(); newest && *newest)
+      overview_ = std::move(newest);
   }
-  if (overview && *overview) {
-    facts.cluster = &**overview;
-    facts.pages = pages_.find((*overview)->page.nodes.rows, (*status)->id, steady_clock::now());
-    samples_.set_cluster_values((*overview)->read_us, lag_of(**overview));
+  if (overview_) {
+    const auto now = steady_clock::now();
+    facts.cluster = &**overview_;
+    facts.cluster_age = std::chrono::duration_cast<std::chrono::milliseconds>(
+      now - facts.cluster->requested_at);
+    facts.pages = pages_.find(facts.cluster->page.nodes.rows, (*status)->id, now);
+    if (!is_stale(facts))
+      samples_.set_cluster_values(facts.cluster->read_us, lag_of(*facts.cluster));
   }
   return live_json(facts);
 }

@@ -8,6 +8,7 @@
 #include "service/sampler.hpp"
 #include "web/server.hpp"
 
+#include <quorate/node_troubles.hpp>
 #include <quorate/result.hpp>
 #include <quorate/status.hpp>
 
@@ -32,6 +33,8 @@ struct feed_sources {
   std::function<error()> waits_for;
   std::function<std::optional<std::int64_t>()> certificate_expires_s; ///< May be empty.
   std::function<result<std::string>(const node_record&)> http_of;     ///< May be empty.
+  std::function<std::vector<member_contact>()> members;
+  std::string version;
 };
 
 /// The sources aren't used while nobody watches a page.
@@ -57,7 +60,7 @@ public:
   /// or because a proxy holds back answers that aren't complete. Blocks for a moment if nobody has
   /// watched before. Empty if the node doesn't report its status.
   std::string snapshot();
-  /// To be called once a second, also while nobody watches: a new page shows the last ten minutes.
+  /// Call it at least once a second, also without viewers: a new page shows the last ten minutes.
   void add_sample(const node_status& status);
 
 private:
@@ -78,7 +81,8 @@ private:
   const feed_sources sources_;
   sample_history samples_;
   std::optional<sampler<cluster_overview>> cluster_;
-  page_addresses pages_; ///< Used by the thread only, as the next two.
+  page_addresses pages_;                       ///< Used by the thread only, as the next three.
+  sampler<cluster_overview>::sample overview_; ///< The last successful response, or null.
   node_id leader_;
   std::chrono::steady_clock::time_point leader_since_;
 

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <string>
+#include <utility>
 
 namespace quorate::service {
 
@@ -21,6 +23,8 @@ constexpr std::size_t sets_shown = 16;
 constexpr std::size_t processes_shown = 64;
 /// `quorate queue ls` shows all queues.
 constexpr std::size_t queues_shown = 64;
+/// The report is renewed twice a second.
+constexpr std::chrono::seconds stale_after{3};
 
 json guards_json(const std::vector<guard_report>& guards) {
   auto out = json::array();
@@ -45,33 +49,76 @@ const member_health* health_of(const cluster_overview& cluster, node_id node) {
   return found != cluster.health.nodes.end() ? &*found : nullptr;
 }
 
-json node_json(const live_facts& facts, const node_row& row) {
-  const auto& cluster = *facts.cluster;
+/// A node whose health is unknown.
+json plain_node_json(const live_facts& facts, const node_row& row) {
   const auto& record = row.record;
   const auto page = facts.pages.find(record.id);
-  const auto* health = health_of(cluster, record.id);
-  const auto explained = cluster.explanations.find(record.id);
-  json out{
-    {"id", to_string(record.id)},
-    {"name", record.name},
-    {"address", record.address},
-    {"state", text_of(to_string(record.state))},
-    {"role", text_of(to_string(row.role))},
-    {"leads", record.id == facts.node->leader},
-    {"lost", record.lost},
-    {"answers", nullptr},
-    {"silent_ms", nullptr},
-    {"lacks", nullptr},
-    {"page", page != facts.pages.end() ? json(page->second) : json(nullptr)},
-    {"why", explained != cluster.explanations.end() ? explained->second.summary : std::string{}},
-    {"next",
-     explained != cluster.explanations.end() ? steps_json(explained->second) : json::array()}};
-  if (health != nullptr) {
-    out["answers"] = health->written;
+  return {{"id", to_string(record.id)},
+          {"name", record.name},
+          {"address", record.address},
+          {"state", text_of(to_string(record.state))},
+          {"role", text_of(to_string(row.role))},
+          {"leads", record.id == facts.node->leader},
+          {"lost", record.lost},
+          {"answers", nullptr},
+          {"silent_ms", nullptr},
+          {"lacks", nullptr},
+          {"page", page != facts.pages.end() ? json(page->second) : json(nullptr)},
+          {"why", ""},
+          {"next", json::array()}};
+}
+
+json node_json(const live_facts& facts, const node_row& row) {
+  auto out = plain_node_json(facts, row);
+  if (is_stale(facts))
+    return out;
+  const auto& explanations = facts.cluster->explanations;
+  if (const auto explained = explanations.find(row.record.id); explained != explanations.end()) {
+    out["why"] = explained->second.summary;
+    out["next"] = steps_json(explained->second);
+  }
+  if (const auto* health = health_of(*facts.cluster, row.record.id)) {
+    // The health check doesn't wait for learners, so their heartbeats count.
+    constexpr std::uint64_t learner_silence_ms_max = 500;
+    out["answers"] = health->written
+                     || (!health->voter && health->silent_ms <= learner_silence_ms_max);
     out["silent_ms"] = health->silent_ms;
     out["lacks"] = health->lacks;
   }
   return out;
+}
+
+json node_json(const live_facts& facts, const member_contact& member) {
+  node_row row;
+  row.record.id = member.id;
+  row.record.name = member.name;
+  row.record.address = member.address;
+  row.record.state = member.voter ? node_state::member : node_state::auto_join;
+  row.role = member.voter ? node_role::voter : node_role::learner;
+  auto out = plain_node_json(facts, row);
+  if (member.reachable) {
+    out["answers"] = *member.reachable;
+    out["silent_ms"] = member.silent_ms;
+  }
+  return out;
+}
+
+/// Replaces the voters and learners in `state` by those of the node's local view.
+void use_local_members(json& state, const live_facts& facts) {
+  auto nodes = json::array();
+  std::size_t voters = 0;
+  for (const auto& member : facts.members) {
+    nodes.push_back(node_json(facts, member));
+    voters += member.voter ? 1 : 0;
+  }
+  for (const auto& reported : state["nodes"]) {
+    const auto has_same_id = [&](const json& listed) { return listed["id"] == reported["id"]; };
+    if (reported["role"] == "outsider" && std::none_of(nodes.begin(), nodes.end(), has_same_id))
+      nodes.push_back(reported);
+  }
+  state["nodes"] = std::move(nodes);
+  if (!state["cluster"].is_null())
+    state["cluster"]["members"] = voters;
 }
 
 bool is_idle(const node_row& x) {
@@ -104,12 +151,12 @@ std::string name_in(const cluster_overview& cluster, node_id node) {
   for (const auto& row : cluster.page.nodes.rows)
     if (row.record.id == node)
       return row.record.name;
-  return node ? to_string(node) : std::string{};
+  return node ? "id:" + std::to_string(node.value) : std::string{};
 }
 
-json history_json(const cluster_overview& cluster) {
+json history_json(const cluster_overview& cluster, std::chrono::milliseconds age) {
   auto out = json::array();
-  const auto now = cluster.page.nodes.log_time_ms;
+  const auto now = cluster.page.nodes.log_time_ms + static_cast<std::uint64_t>(age.count());
   for (auto i = cluster.history.rbegin(); i != cluster.history.rend(); ++i)
     out.push_back({{"version", i->version.value},
                    {"event", text_of(to_string(i->event))},
@@ -134,7 +181,7 @@ json cluster_json(const live_facts& facts) {
           {"leads_ms", facts.leader_age.count()},
           {"target", nodes.policy.target_members},
           {"members", voters},
-          {"tolerance", failure_tolerance(nodes, health)}};
+          {"tolerance", is_stale(facts) ? 0 : failure_tolerance(nodes, health)}};
 }
 
 json shards_json(const std::vector<shard_summary>& all) {
@@ -172,6 +219,37 @@ json queues_json(const std::vector<queue_info>& all) {
   return out;
 }
 
+/// The entity and call counters of this process, by shard set.
+json entities_json(const node_status& status) {
+  static const std::map<std::string, std::string> fields{
+    {"entities_active", "active"},
+    {"entities_activated_total", "activated"},
+    {"entities_passivated_total", "passivated"},
+    {"entities_killed_total", "killed"},
+    {"entity_messages_lost_total", "lost"},
+    {"calls_queued", "queued"},
+    {"calls_expired_total", "expired"},
+    {"calls_rejected_total", "rejected"}};
+  std::map<std::string, json> sets;
+  for (const auto& each : status.counters)
+    if (const auto field = fields.find(each.name); field != fields.end())
+      sets[each.label][field->second] = each.value;
+  auto out = json::array();
+  for (auto& [name, values] : sets) {
+    values["name"] = name;
+    if (out.size() < sets_shown)
+      out.push_back(std::move(values));
+  }
+  return out;
+}
+
+json counter_or_null(const node_status& status, const char* name) {
+  for (const auto& each : status.counters)
+    if (each.name == name)
+      return each.value;
+  return nullptr;
+}
+
 std::string trouble_of(const live_facts& facts) {
   if (facts.node->halted.code != errc::none)
     return "This node has halted: " + facts.node->halted.message;
@@ -188,10 +266,19 @@ json self_json(const live_facts& facts) {
           {"room", text_of(to_string(facts.node->room))},
           {"free_memory", taken > 0 ? json(std::max(0.0, 1 - taken)) : json(nullptr)},
           {"certificate_s", facts.certificate_s ? json(*facts.certificate_s) : json(nullptr)},
-          {"trouble", trouble_of(facts)}};
+          {"trouble", trouble_of(facts)},
+          {"cluster", facts.node->cluster_name},
+          {"has_leader", static_cast<bool>(facts.node->leader)},
+          {"version", facts.version},
+          {"keys", facts.node->has_log ? json(facts.node->keys) : json(nullptr)},
+          {"data_bytes", counter_or_null(*facts.node, "kv_bytes")}};
 }
 
 } // namespace
+
+bool is_stale(const live_facts& facts) {
+  return facts.cluster == nullptr || !facts.node->leader || facts.cluster_age > stale_after;
+}
 
 json live_json(const live_facts& facts) {
   std::size_t parked = 0;
@@ -205,17 +292,25 @@ json live_json(const live_facts& facts) {
            {"waiting", 0},
            {"history", json::array()},
            {"shards", json::array()},
-           {"queues", json::array()}};
-  if (facts.cluster == nullptr)
-    return out;
-  out["cluster"] = cluster_json(facts);
-  out["plan"] = facts.cluster->plan.summary;
-  out["nodes"] = nodes_json(facts, parked, waiting);
-  out["parked"] = parked;
-  out["waiting"] = waiting;
-  out["history"] = history_json(*facts.cluster);
-  out["shards"] = shards_json(facts.cluster->shards);
-  out["queues"] = queues_json(facts.cluster->queues);
+           {"queues", json::array()},
+           {"entities", entities_json(*facts.node)},
+           {"stale", is_stale(facts)},
+           {"age_ms", nullptr},
+           {"omissions", json::array()}};
+  if (facts.cluster != nullptr) {
+    out["age_ms"] = facts.cluster_age.count();
+    out["omissions"] = facts.cluster->omissions;
+    out["cluster"] = cluster_json(facts);
+    out["plan"] = is_stale(facts) ? "" : facts.cluster->plan.summary;
+    out["nodes"] = nodes_json(facts, parked, waiting);
+    out["parked"] = parked;
+    out["waiting"] = waiting;
+    out["history"] = history_json(*facts.cluster, facts.cluster_age);
+    out["shards"] = shards_json(facts.cluster->shards);
+    out["queues"] = queues_json(facts.cluster->queues);
+  }
+  if (is_stale(facts) && !facts.members.empty())
+    use_local_members(out, facts);
   return out;
 }
 

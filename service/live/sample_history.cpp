@@ -18,6 +18,10 @@ std::uint64_t value_of(const node_status& status, std::string_view name) {
   return 0;
 }
 
+std::int64_t second_of(std::chrono::steady_clock::time_point time) {
+  return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
+}
+
 template <class T>
 json or_null(const std::optional<T>& x) {
   return x ? json(*x) : json(nullptr);
@@ -45,25 +49,32 @@ std::optional<std::uint64_t> median_us(const node_status& status,
 } // namespace
 
 json sample_json(const live_sample& x) {
-  return {{"writes", or_null(x.writes)},
-          {"reads", or_null(x.reads)},
-          {"read_us", or_null(x.read_us)},
-          {"sync_us", or_null(x.sync_us)},
-          {"lag", or_null(x.lag)}};
+  return {{"writes", or_null(x.writes)},   {"reads", or_null(x.reads)},
+          {"read_us", or_null(x.read_us)}, {"sync_us", or_null(x.sync_us)},
+          {"lag", or_null(x.lag)},         {"write_us", or_null(x.write_us)}};
 }
 
-void sample_history::set_cluster_values(std::uint64_t read_us, std::uint64_t lag) {
+void sample_history::set_cluster_values(std::optional<std::uint64_t> read_us, std::uint64_t lag) {
   const std::lock_guard guard{mutex_};
   next_.read_us = read_us;
   next_.lag = lag;
 }
 
+bool sample_history::is_due(std::chrono::steady_clock::time_point now) const {
+  const std::lock_guard guard{mutex_};
+  return !before_ || second_of(now) != second_of(before_->at);
+}
+
 live_sample sample_history::add(const node_status& status,
                                 std::chrono::steady_clock::time_point now) {
   counts current{now, status.store.value, value_of(status, "reads_total"), {}};
-  for (const auto& counter : status.counters)
+  current.write_us = value_of(status, "kv_write_us_total");
+  for (const auto& counter : status.counters) {
     if (counter.name == "storage_sync_us_bucket")
       current.syncs.push_back(counter.value);
+    if (counter.name == "kv_write_us_bucket" && counter.label == "inf")
+      current.writes = counter.value;
+  }
   const std::lock_guard guard{mutex_};
   auto sample = std::exchange(next_, {});
   const auto seconds = before_ ? std::chrono::duration<double>(now - before_->at).count() : 0.0;
@@ -72,10 +83,14 @@ live_sample sample_history::add(const node_status& status,
     sample.writes = static_cast<double>(current.revision - before_->revision) / seconds;
     sample.reads = static_cast<double>(current.reads - before_->reads) / seconds;
     sample.sync_us = median_us(status, before_->syncs, current.syncs);
+    if (current.writes > before_->writes)
+      sample.write_us = (current.write_us - before_->write_us) / (current.writes - before_->writes);
   }
+  if (seconds >= 2)
+    samples_.resize(samples_.size() + std::min(static_cast<std::size_t>(seconds) - 1, samples_max));
   before_ = std::move(current);
   samples_.push_back(sample);
-  if (samples_.size() > samples_max)
+  while (samples_.size() > samples_max)
     samples_.pop_front();
   return sample;
 }

@@ -11,16 +11,18 @@
 #include <deque>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 namespace quorate::service {
 
 /// Values that aren't known are empty, and leave a gap in the plot.
 struct live_sample {
-  std::optional<double> writes;         ///< Of the whole cluster, per second.
-  std::optional<double> reads;          ///< That this node answered, per second.
-  std::optional<std::uint64_t> read_us; ///< How long a linearizable read took.
-  std::optional<std::uint64_t> sync_us; ///< The median of the disk's syncs.
-  std::optional<std::uint64_t> lag;     ///< How many entries the slowest member is behind.
+  std::optional<double> writes;          ///< Of the whole cluster, per second.
+  std::optional<double> reads;           ///< That this node answered, per second.
+  std::optional<std::uint64_t> read_us;  ///< How long a linearizable read took.
+  std::optional<std::uint64_t> sync_us;  ///< The median of the disk's syncs.
+  std::optional<std::uint64_t> lag;      ///< How many entries the slowest member is behind.
+  std::optional<std::uint64_t> write_us; ///< The mean latency of the writes that this node served.
 };
 
 json sample_json(const live_sample& x);
@@ -31,8 +33,10 @@ public:
   static constexpr std::size_t samples_max = 600;
 
   /// Sets what is only known while somebody watches the page, for the next sample.
-  void set_cluster_values(std::uint64_t read_us, std::uint64_t lag);
-  /// To be called once a second. Returns the new sample.
+  void set_cluster_values(std::optional<std::uint64_t> read_us, std::uint64_t lag);
+  /// Returns whether the current second has no sample yet.
+  bool is_due(std::chrono::steady_clock::time_point now) const;
+  /// Returns the new sample. Seconds without a sample become a gap.
   live_sample add(const node_status& status, std::chrono::steady_clock::time_point now);
 
   /// All samples as one array for each value, the oldest first.
@@ -44,6 +48,8 @@ private:
     std::uint64_t revision = 0;
     std::uint64_t reads = 0;
     std::vector<std::uint64_t> syncs; ///< For each bucket of the histogram.
+    std::uint64_t writes = 0;
+    std::uint64_t write_us = 0;
   };
 
   mutable std::mutex mutex_;

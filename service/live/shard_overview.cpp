@@ -25,17 +25,17 @@ shard_summary summarize(const shard_set& from) {
   return out;
 }
 
-const std::vector<shard_summary>& shard_overview::fetch(const client& from) {
+const result<std::vector<shard_summary>>& shard_overview::fetch(const client& from) {
   const auto now = std::chrono::steady_clock::now();
   if (read_at_ && now - *read_at_ < pause_between_reads)
     return newest_;
   read_at_ = now;
   const auto all = list_shards(from);
   if (!all)
-    return newest_;
-  newest_.clear();
+    return newest_ = all.error();
+  newest_ = std::vector<shard_summary>{};
   for (const auto& each : *all)
-    newest_.push_back(summarize(each));
+    newest_->push_back(summarize(each));
   return newest_;
 }
 

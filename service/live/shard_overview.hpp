@@ -29,11 +29,11 @@ shard_summary summarize(const shard_set& from);
 /// Thread safety: none.
 class shard_overview {
 public:
-  /// What was read last, if it can't be read now. Blocks for the client's deadline at most.
-  const std::vector<shard_summary>& fetch(const client& from);
+  /// Blocks for the client's deadline at most.
+  const result<std::vector<shard_summary>>& fetch(const client& from);
 
 private:
-  std::vector<shard_summary> newest_;
+  result<std::vector<shard_summary>> newest_{std::vector<shard_summary>{}};
   std::optional<std::chrono::steady_clock::time_point> read_at_;
 };
 

@@ -83,6 +83,65 @@ TEST(the_live_page, counts_failures_as_the_metrics_do) {
   EXPECT_EQ(valid(live_json(facts))["cluster"]["tolerance"], 0);
 }
 
+TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
+  const auto status = good_status();
+  auto overview = overview_of_table();
+  overview.health.nodes.back().written = false;
+  live_facts facts;
+  facts.node = &status;
+  facts.cluster = &overview;
+  const auto learner = valid(live_json(facts))["nodes"].at(3);
+  EXPECT_EQ(learner["role"], "learner");
+  EXPECT_EQ(learner["answers"], true);
+}
+
+TEST(the_live_page, takes_no_health_from_a_stale_report) {
+  const auto status = good_status();
+  const auto overview = overview_of_table();
+  live_facts facts;
+  facts.node = &status;
+  facts.cluster = &overview;
+  facts.cluster_age = std::chrono::seconds{20};
+  const auto sent = valid(live_json(facts));
+  EXPECT_EQ(sent["stale"], true);
+  EXPECT_EQ(sent["age_ms"], 20'000);
+  ASSERT_EQ(sent["nodes"].size(), 5U);
+  for (const auto& node : sent["nodes"])
+    EXPECT_TRUE(node["answers"].is_null()) << node;
+}
+
+TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
+  auto status = good_status();
+  status.leader = {};
+  live_facts facts;
+  facts.node = &status;
+  facts.members = {{node_id{2}, "db2", "db2:1", true, false, 900}};
+  const auto node = valid(live_json(facts))["nodes"].at(0);
+  EXPECT_EQ(node["name"], "db2");
+  EXPECT_EQ(node["answers"], false);
+}
+
+TEST(the_live_page, shows_the_entity_counters_that_the_node_has) {
+  auto status = good_status();
+  live_facts facts;
+  facts.node = &status;
+  EXPECT_EQ(valid(live_json(facts))["entities"].size(), 0U);
+  status.counters.push_back({"entities_active", "carts", 7});
+  EXPECT_EQ(valid(live_json(facts))["entities"].dump(), R"([{"active":7,"name":"carts"}])");
+}
+
+TEST(a_sample_history, has_one_sample_per_second_with_its_write_latency) {
+  sample_history history;
+  node_status status;
+  std::chrono::steady_clock::time_point now;
+  history.add(status, now);
+  EXPECT_FALSE(history.is_due(now + std::chrono::milliseconds{500}));
+  EXPECT_TRUE(history.is_due(now + std::chrono::seconds{1}));
+  status.counters = {{"kv_write_us_bucket", "inf", 4}, {"kv_write_us_total", "", 1'000}};
+  history.add(status, now + std::chrono::seconds{3});
+  EXPECT_EQ(history.series()["write_us"].dump(), "[null,null,null,250]");
+}
+
 TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
   const auto table = good_table();
   std::atomic<int> asked{0};

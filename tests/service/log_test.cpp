@@ -115,6 +115,20 @@ TEST(log, warns_of_a_cluster_that_was_founded_on_empty_disks_and_not_at_a_restar
                                 HasSubstr("check their volumes"))));
 }
 
+TEST(log, names_nodes_that_joined_after_the_table) {
+  auto change = promotion();
+  change.moves = {{node_id{3}, "east", "", ""}, {node_id{4}, "west", "", ""}};
+  EXPECT_THAT(texts_of([&](service_log& log) { log.changed(change); }),
+              ElementsAre(AllOf(HasSubstr("node=n3 name=east "), EndsWith("names=east,west"))));
+}
+
+TEST(log, omits_lines_below_its_level) {
+  log_options options;
+  options.level = log_level::warn;
+  EXPECT_THAT(texts_of([](service_log& log) { log.listens("10.0.0.1:7401", false); }, options),
+              ElementsAre(HasSubstr("level=warning")));
+}
+
 TEST(log, names_a_few_of_many_nodes) {
   auto batch = promotion();
   batch.nodes.clear();

@@ -32,7 +32,8 @@ std::string whole_page() {
   for (const auto& each : all_counters())
     if (each.type != counter_type::histogram)
       status.counters.push_back({std::string{each.name}, std::string{each.label}, 1});
-  status.counters.push_back({"calls_us_bucket", "inf", 1});
+  for (const auto* histogram : {"calls_us_bucket", "kv_read_us_bucket", "kv_write_us_bucket"})
+    status.counters.push_back({histogram, "inf", 1});
   service_numbers numbers;
   numbers.certificate_expires_seconds = 60;
   const auto table = good_table();
@@ -95,22 +96,29 @@ TEST(metrics, are_all_in_the_documentation_and_nothing_else_is) {
     EXPECT_EQ(shown.count(name), 1u) << name << " isn't shown";
 }
 
-TEST(metrics, have_all_that_an_alarm_looks_at) {
-  std::ifstream in{"docs/operating.md"};
+std::vector<std::string> matches_in(const char* path, const char* pattern) {
+  std::ifstream in{path};
   const std::string text{std::istreambuf_iterator<char>{in}, {}};
-  const auto begin = text.find("## Alerts");
-  const auto alarms = text.substr(begin, text.find("## The log") - begin);
+  const std::regex expression{pattern};
+  return {std::sregex_token_iterator{text.begin(), text.end(), expression},
+          std::sregex_token_iterator{}};
+}
+
+TEST(metrics, include_all_that_the_alerts_and_the_grafana_dashboard_use) {
   const auto shown = described(whole_page());
-  const std::regex name{"quorate_[a-z_]+"};
-  int looked_at = 0;
-  for (std::sregex_iterator each{alarms.begin(), alarms.end(), name}, end; each != end; ++each) {
-    auto metric = each->str();
-    if (const auto bucket = metric.rfind("_bucket"); bucket != std::string::npos)
-      metric.resize(bucket);
-    EXPECT_EQ(shown.count(metric), 1U) << metric;
-    ++looked_at;
+  const std::regex suffix{"_(bucket|count)$"};
+  for (const auto* path : {"deploy/monitoring/alerts.yml", "deploy/monitoring/grafana.json"}) {
+    const auto used = matches_in(path, "quorate_[a-z_]+");
+    EXPECT_GT(used.size(), 15U) << path;
+    for (const auto& metric : used)
+      EXPECT_EQ(shown.count(std::regex_replace(metric, suffix, "")), 1U) << metric;
   }
-  EXPECT_GT(looked_at, 15);
+}
+
+TEST(alerts, are_all_in_the_manual) {
+  const auto alerts = matches_in("deploy/monitoring/alerts.yml", "Quorate[A-Z][A-Za-z]+");
+  EXPECT_FALSE(alerts.empty());
+  EXPECT_EQ(alerts, matches_in("docs/operating.md", "Quorate[A-Z][A-Za-z]+"));
 }
 
 TEST(metrics, say_what_the_node_says) {

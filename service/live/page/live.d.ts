@@ -63,6 +63,19 @@ export interface Queue {
   problem: string;
 }
 
+/** This process's counters for one shard set. */
+export interface Entities {
+  name: string;
+  active?: number;
+  activated?: number;
+  passivated?: number;
+  killed?: number;
+  lost?: number;
+  queued?: number;
+  expired?: number;
+  rejected?: number;
+}
+
 /** One value a second. */
 export type Series = Record<string, (number | null)[]>;
 
@@ -75,6 +88,11 @@ export interface Live {
     free_memory: number | null;
     certificate_s: number | null;
     trouble: string;
+    cluster: string;
+    has_leader: boolean;
+    version: string;
+    keys: number | null;
+    data_bytes: number | null;
   };
   cluster: {
     name: string;
@@ -91,6 +109,11 @@ export interface Live {
   history: Change[];
   shards: SharedWork[];
   queues: Queue[];
+  entities: Entities[];
+  /** The leader's report is missing or outdated. */
+  stale: boolean;
+  age_ms: number | null;
+  omissions: string[];
 }
 
 /** What the node answers whoever asks it once. */

@@ -29,11 +29,13 @@ const MOVE_MS = 600;
 /** What is said below a node's name, and how it looks. @param {ShownNode} x */
 function standing(x) {
   if (x.lost) return { className: "silent", text: "its disk is lost" };
+  if (x.answers === false && (x.silent_ms ?? 0) < 500) return { className: "silent", text: "unresponsive" };
   if (x.answers === false) return { className: "silent", text: `unresponsive for ${span(x.silent_ms ?? 0)}` };
   if (x.leads) return { className: "leads", text: "leader" };
   if (x.role === "leaving") return { className: "late", text: "leaving" };
   if (x.lacks) return { className: "late", text: `${many(x.lacks, "entry", "entries")} behind` };
-  if (x.answers) return { className: "", text: "up to date" };
+  if (x.answers) return { className: "", text: x.lacks === null ? "reachable" : "up to date" };
+  if (x.role !== "outsider") return { className: "idle", text: "unknown" };
   return { className: "idle", text: x.state === "standby" ? "parked" : "waiting" };
 }
 

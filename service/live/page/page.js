@@ -2,9 +2,9 @@
 // @ts-check
 
 /** @typedef {import("./live").Live} Live */
-/** @typedef {import("./live").ShownNode} ShownNode */
 
 import { at, make, say } from "./dom.js";
+import { showFacts, verdict } from "./facts.js";
 import { follow } from "./feed.js";
 import { Nodes } from "./nodes.js";
 import { Plots } from "./plots.js";
@@ -15,63 +15,15 @@ const HISTORY_MAX = 30;
 /** @type {Live | null} */
 let newest = null;
 let chosen = "";
+let receivedAt = 0;
+/** Set while the dashboard's node is unreachable. */
+let connectionError = "";
 
 const nodes = new Nodes(at("lanes"), (id) => {
   chosen = chosen === id ? "" : id;
   if (newest) show(newest);
 });
 const plots = new Plots(at("plots"));
-
-/** Members and learners that don't answer. @param {Live} x */
-function silentOnes(x) {
-  return x.nodes.filter((n) => n.answers === false || n.lost);
-}
-
-/** The one sentence that matters most now. @param {Live} x @returns {[string, string]} */
-function verdict(x) {
-  const silent = silentOnes(x).map((n) => n.name);
-  const cluster = x.cluster;
-  if (!cluster) return ["warn", x.self.trouble || "This node belongs to no cluster yet."];
-  if (!cluster.leader) return ["bad", "There is no leader: writes wait until a quorum of members responds."];
-  if (silent.length > 0) {
-    const who = silent.length > 3 ? many(silent.length, "node") : silent.join(" and ");
-    return [
-      "warn",
-      `${who} ${silent.length === 1 ? "doesn't" : "don't"} respond. ` +
-        (cluster.tolerance > 0 ? `${many(cluster.tolerance, "more member")} may fail.` : "No further member may fail."),
-    ];
-  }
-  if (x.self.trouble) return ["warn", x.self.trouble];
-  if (cluster.members < cluster.target)
-    return ["warn", `The cluster has ${many(cluster.members, "member")} and should have ${cluster.target}.`];
-  return ["good", `All ${many(cluster.members, "member")} respond; ${many(cluster.tolerance, "member")} may fail.`];
-}
-
-/** @param {Live} x */
-function showFacts(x) {
-  const cluster = x.cluster;
-  const leader = x.nodes.find((n) => n.leads);
-  const disk = { enough: "has free space", low: "is almost full", none: "is full" }[x.self.room];
-  /** @type {[string, string, string][]} */
-  const facts = [
-    ["Leader", leader?.name ?? "none", cluster?.leader ? `for ${span(cluster.leads_ms)} at least` : ""],
-    ["Members", cluster ? `${cluster.members} of ${cluster.target}` : "–", cluster ? `${cluster.tolerance || "no"} more may fail` : ""],
-    ["Disk of this node", disk, x.self.free_memory === null ? "" : `${Math.round(x.self.free_memory * 100)} % of the memory limit is free`],
-    [
-      "Certificate",
-      x.self.certificate_s === null ? "none" : x.self.certificate_s > 0 ? span(x.self.certificate_s * 1_000) : "expired",
-      x.self.certificate_s === null ? "TLS is off" : "until it expires",
-    ],
-  ];
-  const where = at("facts");
-  if (where.children.length === 0)
-    where.append(...facts.map(([name]) => make("dl", "fact", make("dt", "", name), make("dd", "", make("span", ""), make("small", "")))));
-  facts.forEach(([, value, more], i) => {
-    const [first, second] = where.children[i]?.querySelectorAll("span, small") ?? [];
-    say(/** @type {HTMLElement} */ (first), value);
-    say(/** @type {HTMLElement} */ (second), more);
-  });
-}
 
 /** Why the chosen node is where it is. @param {Live} x */
 function showWhy(x) {
@@ -133,20 +85,56 @@ function showQueues(x) {
   );
 }
 
+/** @param {Live} state */
+function showEntities(state) {
+  at("entities").hidden = state.entities.length === 0;
+  at("entity-rows").replaceChildren(
+    ...state.entities.map((set) => {
+      const values = [set.active, set.activated, set.passivated, set.killed, set.lost, set.queued, set.expired, set.rejected];
+      return make("tr", "", make("th", "", set.name), ...values.map((value) => make("td", "", value === undefined ? "–" : count(value))));
+    }),
+  );
+}
+
+/** States the age of stale data, and the parts that are missing. @param {Live} state */
+function showAge(state) {
+  const age = span((state.age_ms ?? 0) + Date.now() - receivedAt);
+  let text = state.omissions.join(" ");
+  if (connectionError) text = `Last updated ${age} ago.`;
+  else if (state.stale && state.self.cluster)
+    text =
+      "Members are shown as this node sees them. Spares, shards, queues and membership changes " +
+      (state.age_ms === null ? "need a response from a leader." : `were last updated ${age} ago.`);
+  say(at("age"), text);
+  at("age").hidden = text === "";
+  document.body.dataset.stale = connectionError ? "all" : state.stale ? "cluster" : "";
+}
+
+/** Returns the state without its claims about leadership and health. @param {Live} state @returns {Live} */
+function withUnknownHealth(state) {
+  const unknown = state.nodes.map((node) => ({ ...node, leads: false, answers: null, lacks: null, why: "", next: [] }));
+  return { ...state, stale: true, plan: "", nodes: unknown };
+}
+
 /** @param {Live} x */
 function show(x) {
-  const [level, text] = verdict(x);
+  const [level, text] = connectionError ? ["bad", `${connectionError} The data below is stale.`] : verdict(x);
   const where = at("verdict");
   where.dataset.level = level;
   say(where, text);
-  const name = x.cluster?.name ?? "quorate";
+  const name = x.self.cluster || "quorate";
   say(at("cluster"), name);
   document.title = `${level === "good" ? "" : "⚠ "}${name}`;
+  say(at("version"), x.self.version ? `${x.self.name}, version ${x.self.version}` : x.self.name);
+  showAge(x);
   showFacts(x);
-  say(at("plan"), x.plan);
+  // The plan counts configured members, which must not read as a count of live members.
+  const isDegraded = x.nodes.some((node) => node.answers === false || node.lost);
+  say(at("plan"), isDegraded && x.plan ? `Configured, including unresponsive nodes: ${x.plan}` : x.plan);
   nodes.show(x.nodes, x, chosen);
   showWhy(x);
   showShards(x);
+  showEntities(x);
   showQueues(x);
   showHistory(x);
   say(at("self"), `Reported by ${x.self.name} at ${x.self.address} (${x.self.position}).`);
@@ -184,12 +172,23 @@ follow({
   sample: (sample) => plots.add(sample),
   now: (x) => {
     newest = x;
+    receivedAt = Date.now();
+    connectionError = "";
     at("others").hidden = true;
     show(x);
   },
   lost: (why) => {
-    at("verdict").dataset.level = "bad";
-    say(at("verdict"), newest ? `${why} The data below is stale.` : why);
-    if (newest && at("others").hidden) showOthers(newest);
+    connectionError = why;
+    if (!newest) {
+      at("verdict").dataset.level = "bad";
+      return say(at("verdict"), why);
+    }
+    newest = withUnknownHealth(newest);
+    show(newest);
+    if (at("others").hidden) showOthers(newest);
   },
 });
+
+setInterval(() => {
+  if (newest) showAge(newest);
+}, 1_000);

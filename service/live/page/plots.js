@@ -12,9 +12,10 @@ const HEIGHT = 60;
  * @type {[string, string, (x: number) => string][]} */
 const KINDS = [
   ["writes", "Writes per second", count],
+  ["write_us", "Write latency, mean", duration],
+  ["sync_us", "Disk sync, median", duration],
   ["reads", "Reads per second", count],
   ["read_us", "Read latency", duration],
-  ["sync_us", "Disk sync, median", duration],
   ["lag", "Replication lag", (x) => many(x, "entry", "entries")],
 ];
 
@@ -29,7 +30,7 @@ function shape(tag, className) {
  * @param {(number | null)[]} values @param {number} top @param {boolean} closed */
 function path(values, top, closed) {
   const step = WIDTH / Math.max(1, values.length - 1);
-  const y = (/** @type {number} */ x) => (HEIGHT - 2 - (x / top) * (HEIGHT - 6)).toFixed(1);
+  const y = (/** @type {number} */ x) => (HEIGHT - (x / top) * HEIGHT).toFixed(1);
   let out = "";
   let from = -1;
   const close = (/** @type {number} */ i) => {
@@ -40,7 +41,9 @@ function path(values, top, closed) {
   values.forEach((x, i) => {
     if (x === null) return close(i);
     out += `${from < 0 ? "M" : "L"}${(i * step).toFixed(1)} ${y(x)}`;
-    if (from < 0) from = i;
+    if (from >= 0) return;
+    from = i;
+    out += "h0"; // An isolated sample is drawn as a dot.
   });
   close(values.length);
   return out;
@@ -62,8 +65,11 @@ export class Plots {
       svg.append(area, curve);
       const now = make("b", "", "–");
       const most = make("small", "", "");
-      where.append(make("figure", "plot", make("figcaption", "", make("span", "", caption), now), svg, most));
-      return { name, say, area, curve, now, most };
+      const note = make("small", "note", "");
+      const valueAxis = make("div", "value-axis", most, make("small", "", "0"));
+      const timeAxis = make("div", "time-axis", ...["−10 min", "−5 min", "now"].map((label) => make("small", "", label)));
+      where.append(make("figure", "plot", make("figcaption", "", make("span", "", caption), now), valueAxis, svg, note, timeAxis));
+      return { name, say, area, curve, now, most, note };
     });
   }
 
@@ -85,7 +91,7 @@ export class Plots {
   }
 
   draw() {
-    for (const { name, say, area, curve, now, most } of this.drawn) {
+    for (const { name, say, area, curve, now, most, note } of this.drawn) {
       const known = this.series[name] ?? [];
       /** @type {(number | null)[]} */
       const values = [...Array(Math.max(0, this.length - known.length)).fill(null), ...known];
@@ -95,7 +101,9 @@ export class Plots {
       area.setAttribute("d", path(values, top, true));
       curve.setAttribute("d", path(values, top, false));
       now.textContent = last === null ? "–" : say(last);
-      most.textContent = known.some((x) => x !== null) ? `highest: ${say(highest)}` : "no data yet";
+      const hasData = known.some((x) => x !== null);
+      most.textContent = hasData ? say(top) : "";
+      note.textContent = hasData ? "" : name === "write_us" ? "measured on the leader" : "no data yet";
     }
   }
 }

@@ -8,6 +8,13 @@ export function count(x) {
   return x >= 10 || Number.isInteger(x) ? String(Math.round(x)) : x.toFixed(1);
 }
 
+/** @param {number} bytes */
+export function size(bytes) {
+  const units = ["B", "KiB", "MiB", "GiB"];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${count(bytes / 1024 ** power)} ${units[power]}`;
+}
+
 /** @param {number} us microseconds */
 export function duration(us) {
   if (us < 1_000) return `${Math.round(us)} µs`;

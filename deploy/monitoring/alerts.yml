@@ -1,0 +1,155 @@
+# Prometheus alert rules for quorate. Scrape each cluster as one job whose name contains "quorate".
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateNodeHalted
+        expr: quorate_halted == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: A node has halted
+          description: "Find the cause (docs/troubleshooting.md#a-node-has-halted)."
+      - alert: QuorateNodeDown
+        expr: up{job=~".*quorate.*"} == 0 or quorate_status_known == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: A process is down or stuck
+          description: "Restart it. After `replace_after` (default 5 min) a spare replaces it."
+      - alert: QuorateNoLeader
+        expr: max by (job) (quorate_has_leader) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: No leader
+          description: "Start the members that are down, to restore the quorum."
+      - alert: QuorateMemberUnreachable
+        expr: max by (job, member) (quorate_member_reachable) == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member doesn't respond
+          description: "Check the process and the network of the member in the label `member`."
+      - alert: QuorateNoFailureTolerance
+        expr: max by (job) (quorate_failure_tolerance) < 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No failure tolerance
+          description: "Start more nodes, or raise `quorate target`."
+      - alert: QuorateBelowTargetMembers
+        expr: max by (job) (quorate_voters) < max by (job) (quorate_target_members)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Fewer members than the target
+          description: "`quorate controller plan` shows what the cluster waits for."
+      - alert: QuorateMemberDiskLost
+        expr: max by (job) (quorate_lost_members) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member's disk is lost
+          description: "Start a spare to replace the member."
+      - alert: QuorateDiskAlmostFull
+        expr: quorate_disk_room{room="enough"} == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A disk is almost full
+          description: "Free space; writes resume automatically."
+      - alert: QuorateMemoryLow
+        expr: quorate_memory_bytes / (quorate_memory_limit_bytes > 0) > 0.8
+        labels:
+          severity: warning
+        annotations:
+          summary: Memory is low
+          description: "Delete keys, or add memory (docs/troubleshooting.md#memory_full). At 1, writes that add data are refused."
+      - alert: QuorateDiskSlow
+        expr: histogram_quantile(0.99, rate(quorate_storage_sync_us_bucket[5m])) > 1e5
+        labels:
+          severity: warning
+        annotations:
+          summary: A disk is slow
+          description: "Check the disk; every write waits for it."
+      - alert: QuorateDiskStuck
+        expr: quorate_storage_hangs_total > quorate_storage_hangs_ended_total
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A disk is stuck
+          description: "Check the disk; leadership has already moved."
+      - alert: QuorateCertificateExpiring
+        expr: quorate_certificate_expires_seconds < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: A certificate expires soon
+          description: "Renew it (docs/security.md#renew-a-certificate)."
+      - alert: QuorateCertificateUnusable
+        expr: quorate_certificate_renewal_fails == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: A renewed certificate is unusable
+          description: "See the log for the cause."
+      - alert: QuorateFrequentElections
+        expr: changes(quorate_term[10m]) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: Frequent elections
+          description: "Check the network, disks and CPUs."
+      - alert: QuorateNodeLagging
+        expr: quorate_commit_index - quorate_applied_index > 1000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node lags
+          description: "Check its CPU and disk."
+      - alert: QuorateAutomationPaused
+        expr: max by (job) (quorate_controller_paused) == 1
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: Automation is paused
+          description: "Run `quorate controller resume`, unless the pause is intended."
+      - alert: QuorateQueueStuck
+        expr: quorate_queue_oldest_ready_ms > 3e5 or quorate_queue_schedule_problem == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: A queue is stuck
+          description: "`quorate queue ls` shows the workers, a pause, and the problem."
+      - alert: QuorateConnectionsRejected
+        expr: rate(quorate_connections_refused_total[5m]) > 1
+        labels:
+          severity: warning
+        annotations:
+          summary: Connections are rejected
+          description: "See the label `code`, and the peer's log."
+      - alert: QuorateWritesSlow
+        expr: histogram_quantile(0.99, rate(quorate_kv_write_us_bucket[5m])) > 2.5e5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Writes are slow
+          description: "Check the slow requests in the log (docs/troubleshooting.md#requests-are-slow)."
+      - alert: QuorateRequestsDenied
+        expr: rate(quorate_auth_denied_total[5m]) > 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Many requests are denied
+          description: "See the `denied` lines in the log."
