@@ -39,7 +39,8 @@ error about_file(const std::string& file, const error& why) {
 contents contents_of(const head& from) {
   contents out;
   out.format = from.is_of_etcd ? file_format::etcd : file_format::quorate;
-  out.made_ms = from.made_ms;
+  // etcd keeps the time of an imported snapshot in its later ones, so that time is a lower bound.
+  out.made_ms = from.is_of_etcd ? 0 : from.made_ms;
   out.cluster_name = from.is_of_etcd ? "" : from.facts.cluster_name;
   out.cluster = from.facts.cluster;
   out.feature_level = from.facts.feature_level;

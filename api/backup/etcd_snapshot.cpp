@@ -164,7 +164,9 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
     how.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
   if (how.warning)
     tell_differences(*found, how.warning);
-  return etcd_snapshot{head_of(found->state, *sum, file_bytes), std::move(found->state)};
+  auto about = head_of(found->state, *sum, file_bytes);
+  about.made_ms = found->saved_ms;
+  return etcd_snapshot{std::move(about), std::move(found->state)};
 }
 
 } // namespace
@@ -187,12 +189,12 @@ result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_
   return out;
 }
 
-result<std::uint64_t> write_etcd_snapshot(std::string_view image, log_index applied, const sink& to,
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, const head& about, const sink& to,
                                           const save_options& how) {
   const auto outline = machine::outline_of(image);
   if (!outline)
     return outline.error();
-  const auto buckets = etcd::buckets_of(*outline, applied);
+  const auto buckets = etcd::buckets_of(*outline, about.facts.applied, about.made_ms);
   const auto layout = bolt::measure(buckets);
   const auto all = layout.bytes() + sha256::bytes;
   std::uint64_t done = 0;

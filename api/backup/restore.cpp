@@ -97,6 +97,7 @@ first_node first_node_of(const restore_options& as, const head& from,
   out.now_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
   out.nothing_followed = as.nothing_followed;
+  out.initial_node_count = as.initial_node_count;
   return out;
 }
 

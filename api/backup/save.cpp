@@ -180,13 +180,13 @@ result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::ima
                                const sink& to, const save_options& options) {
   head about;
   about.is_of_etcd = true;
+  about.made_ms = now_ms();
   about.facts = *part->facts;
   whole_image image;
   for (; part && !part->content.empty(); part = from->next())
     image.add(*part);
   from.reset();
-  const auto bytes = part ? write_etcd_snapshot(image.view(), about.facts.applied, to, options)
-                          : part.error();
+  const auto bytes = part ? write_etcd_snapshot(image.view(), about, to, options) : part.error();
   if (!bytes)
     return bytes.error();
   about.image_bytes = *bytes;

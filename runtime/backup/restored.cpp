@@ -20,9 +20,16 @@ namespace {
 /// More revisions than any cluster makes in the long run.
 constexpr std::uint64_t writes_per_ms_max = 1'000;
 
-/// A snapshot of etcd doesn't say when it was saved. All count from the same moment, 2026-01-01, so
-/// a later restoration begins above an earlier one.
-constexpr std::uint64_t etcd_saved_ms = 1'767'225'600'000;
+/// The jump for a snapshot that doesn't record when it was saved. It grows with the date, so that a
+/// later restore starts above an earlier one. Until 2028 it grows at the rate of release 0.3.0, and
+/// then at a tenth of that, which keeps revisions within the 14 digits of Lua's cjson until 2039.
+std::uint64_t undated_jump(std::uint64_t now_ms) noexcept {
+  constexpr std::uint64_t start_of_2026_ms = 1'767'225'600'000;
+  constexpr std::uint64_t start_of_2028_ms = 1'830'297'600'000;
+  const auto fast_ms = std::clamp(now_ms, start_of_2026_ms, start_of_2028_ms) - start_of_2026_ms;
+  const auto slow_ms = now_ms - std::min(now_ms, start_of_2028_ms);
+  return fast_ms * writes_per_ms_max + slow_ms * (writes_per_ms_max / 10);
+}
 
 /// A number that tells this backup from all others.
 std::uint64_t hash_of(const head& from) {
@@ -55,8 +62,10 @@ result<membership::nodes_config> nodes_for(const head& from, const machine::mach
   versions.feature_level = from.facts.feature_level;
   const membership::founder founder{as.name, as.address, as.storage,
                                     boot_number{as.boots, as.nonce}, membership::told(versions)};
-  const auto first = membership::make_provision({as.cluster, name}, founder,
-                                                state.nodes().policy());
+  auto policy = state.nodes().policy();
+  if (policy.target_members < as.initial_node_count)
+    policy.target_members = as.initial_node_count | (policy.allow_even ? 0U : 1U);
+  const auto first = membership::make_provision({as.cluster, name}, founder, policy);
   if (!first)
     return first.error();
   membership::nodes_config founded;
@@ -77,7 +86,9 @@ result<membership::nodes_config> nodes_for(const head& from, const machine::mach
 } // namespace
 
 std::uint64_t skipped(const head& from, std::uint64_t now_ms) noexcept {
-  const auto age_ms = now_ms - std::min(now_ms, from.is_of_etcd ? etcd_saved_ms : from.made_ms);
+  if (from.is_of_etcd && from.made_ms == 0)
+    return machine::revisions_skipped + undated_jump(now_ms);
+  const auto age_ms = now_ms - std::min(now_ms, from.made_ms);
   return machine::revisions_skipped + age_ms * writes_per_ms_max;
 }
 

@@ -30,6 +30,7 @@ struct first_node {
   /// Nobody has seen what was written after the backup: revisions go on with the next one, and
   /// history stays.
   bool nothing_followed = false;
+  std::uint32_t initial_node_count = 0; ///< A lower target is raised to this.
 };
 
 /// How far the new log's indexes are above those of the backup, and revisions, too, unless nothing

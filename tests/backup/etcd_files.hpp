@@ -41,7 +41,7 @@ inline std::string exported(const machine::machine& from, std::size_t page_bytes
   const auto image = from.image();
   const auto outline = machine::outline_of(image);
   QUORATE_CHECK(outline, "error", to_string(outline.error()));
-  return file_of(etcd::buckets_of(*outline, log_index{9}), page_bytes);
+  return file_of(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
 }
 
 /// `file` outlives it.

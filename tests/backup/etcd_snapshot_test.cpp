@@ -194,6 +194,25 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
   EXPECT_EQ(back.state.judge_of(of_old_token).any_user().error().code, errc::outdated_token);
 }
 
+TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {
+  const auto image = saved_store{}.image();
+  const auto outline = machine::outline_of(image).value();
+  head about;
+  about.is_of_etcd = true;
+  about.made_ms = imported_from(file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
+                    ->saved_ms;
+  EXPECT_EQ(skipped(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
+}
+
+TEST(an_etcd_snapshot, without_a_date_stays_within_fourteen_digits_until_2039) {
+  head about;
+  about.is_of_etcd = true;
+  constexpr std::uint64_t in_2039_ms = 2'177'452'800'000;
+  EXPECT_LT(skipped(about, in_2039_ms), 100'000'000'000'000U);
+  EXPECT_EQ(skipped(about, in_2039_ms + 1'000) - skipped(about, in_2039_ms), 100'000U);
+  EXPECT_EQ(skipped(about, 0), machine::revisions_skipped);
+}
+
 TEST(an_etcd_snapshot, begins_higher_the_later_it_is_restored) {
   head about;
   about.is_of_etcd = true;

@@ -90,6 +90,16 @@ TEST(a_restored_cluster, is_another_one_with_one_member) {
             "staging");
 }
 
+TEST(a_restored_cluster, wants_all_initial_nodes_as_voters) {
+  const saved_store from;
+  for (const auto& [count, target] : {std::pair{1U, 3U}, {4U, 5U}, {5U, 5U}}) {
+    auto first = founder();
+    first.initial_node_count = count;
+    const auto state = state_of(*restored(from.about(), from.image(), first));
+    EXPECT_EQ(state.nodes().policy().target_members, target);
+  }
+}
+
 /// Whoever has seen what came after the backup must not take the new cluster's writes for it.
 TEST(a_restored_cluster, goes_on_above_all_that_somebody_may_have_seen) {
   const saved_store from;

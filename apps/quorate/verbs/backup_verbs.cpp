@@ -128,8 +128,8 @@ int show_backup(call& in) {
 
 // -- restore --------------------------------------------------------------------------------------
 
-constexpr std::array<std::string_view, 6> node_options_taken{"name",   "data-dir",  "cluster-name",
-                                                             "listen", "advertise", "memory-limit"};
+constexpr std::array<std::string_view, 7> node_options_taken{
+  "name", "data-dir", "cluster-name", "listen", "advertise", "memory-limit", "initial-nodes"};
 
 /// As `quorate serve` finds them.
 result<option_list<node_options>> node_from(call& in) {
@@ -156,7 +156,8 @@ backup::restore_options first_node_from(const option_list<node_options>& list) {
   const auto& node = list.values();
   backup::restore_options out;
   out.name = node.name;
-  out.address = node.advertise.empty() ? node.listen : node.advertise;
+  out.address = node.advertised_address();
+  out.initial_node_count = static_cast<std::uint32_t>(node.initial_nodes.size());
   out.memory_limit_bytes = node.memory_limit_bytes;
   if (list.source("cluster-name") != option_source::preset)
     out.cluster_name = node.cluster_name;
@@ -237,6 +238,8 @@ std::vector<option> restore_options() {
     with_value("listen", "HOST:PORT", "the node's listen address"),
     with_value("advertise", "HOST:PORT",
                "the node's advertised address, if it differs from --listen"),
+    with_value("initial-nodes", "LIST",
+               "the nodes of the new cluster, as for 'quorate serve'; all of them become voters"),
     with_value("nothing-followed", "",
                "assert that nothing was written after the backup: revisions continue without a "
                "jump, and history is kept"),

@@ -38,13 +38,17 @@ void put_auth(const rights::registry& from, const bolt::put& put) {
 
 } // namespace
 
-bolt::buckets buckets_of(const machine::outline& from, log_index applied) {
+bolt::buckets buckets_of(const machine::outline& from, log_index applied, std::uint64_t saved_ms) {
   bolt::buckets out;
   for (const auto* name : {"alarm", "cluster", "members", "members_removed"})
     out[name] = [](const bolt::put&) {};
   out[names::keys] = [&from](const auto& put) { put_keys(from.store, put); };
   out[names::leases] = [&from](const auto& put) { put_leases(from.store, put); };
-  out[names::meta] = [&from, applied](const auto& put) { put_meta(from.store, applied, put); };
+  out[names::meta] = [&from, applied, saved_ms](const auto& put) {
+    put_meta(from.store, applied, put);
+    if (saved_ms != 0)
+      put(names::saved_ms, number_bytes(saved_ms));
+  };
   out[names::auth] = [&from](const auto& put) { put_auth(from.rights, put); };
   out[names::users] = [&from](const auto& put) {
     for (const auto& [name, x] : from.rights.users())

@@ -22,10 +22,16 @@ error about_revision(errc code, revision at, const std::string& problem) {
   return make_error(code, "Revision " + std::to_string(at.value) + ": " + problem);
 }
 
-/// Up to which revision it is compacted. etcd completes one that was under way, too.
-result<revision> read_compaction(bolt::reader& from) {
-  revision out;
+struct snapshot_metadata {
+  revision compacted{}; ///< Includes a compaction in progress, which etcd completes, too.
+  std::uint64_t saved_ms = 0;
+};
+
+result<snapshot_metadata> read_metadata(bolt::reader& from) {
+  snapshot_metadata out;
   auto read = from.for_each(names::meta, [&out](auto name, auto value) -> result<void> {
+    if (name == names::saved_ms)
+      out.saved_ms = read_number(value).value_or(0);
     if (name == names::storage_version && !value.empty() && value.substr(0, 2) != "3.")
       return make_error(errc::storage_format_newer,
                         "The snapshot is from an etcd version newer than 3.");
@@ -34,10 +40,10 @@ result<revision> read_compaction(bolt::reader& from) {
     const auto to = read_position(value);
     if (!to || to->at > revision_max)
       return make_error(errc::malformed, "The revision of its compaction is damaged.");
-    out = std::max(out, to->at);
+    out.compacted = std::max(out.compacted, to->at);
     return {};
   });
-  return read ? result<revision>{out} : read.error();
+  return read ? result<snapshot_metadata>{out} : read.error();
 }
 
 /// Plays the changes of keys into a store, the oldest first.
@@ -128,13 +134,13 @@ result<void> grant_lease(kv::store& in, std::string_view record) {
 result<imported> import_snapshot(bolt::reader& from, const import_options& how) {
   if (!from.has(names::keys) || !from.has(names::meta))
     return bolt::not_of_etcd();
-  const auto compacted = read_compaction(from);
-  if (!compacted)
-    return compacted.error();
+  const auto metadata = read_metadata(from);
+  if (!metadata)
+    return metadata.error();
   auto users = import_rights(from);
   if (!users)
     return users.error();
-  key_replay keys{*compacted, how};
+  key_replay keys{metadata->compacted, how};
   auto read = from.for_each(names::keys,
                             [&keys](auto name, auto record) { return keys.take(name, record); });
   if (!read)
@@ -145,7 +151,8 @@ result<imported> import_snapshot(bolt::reader& from, const import_options& how) 
   if (!read)
     return read.error();
   const auto without_lease = store.end_replay();
-  return imported{machine::machine{std::move(store), std::move(*users)}, without_lease};
+  return imported{machine::machine{std::move(store), std::move(*users)}, without_lease,
+                  metadata->saved_ms};
 }
 
 } // namespace quorate::backup::etcd

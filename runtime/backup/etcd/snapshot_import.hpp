@@ -23,6 +23,7 @@ struct imported {
   machine::machine state; ///< Without nodes.
   /// Named a lease that the file hasn't, and have none now. etcd keeps them for good, too.
   std::size_t keys_without_their_lease = 0;
+  std::uint64_t saved_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
 };
 
 /// Errors: the reader's; `malformed`; `storage_format_newer`; `memory_full`; and for what is beyond
