@@ -41,7 +41,7 @@
 #define GUARD_CAUGHT_UP(n, members, learners) HAS(caught_up & live, n)
 #define GUARD_LIVE_QUORUM_BEFORE(n, members, learners) MAJORITY(member)
 #define GUARD_STUCK(n, members, learners) (!HAS(live, n) || HAS(stalled, n))
-#define GUARD_DEAD(n, members, learners) (!HAS(live, n))
+#define GUARD_DEAD(n, members, learners) (!HAS(live, n)) /* Nodes have no zones here. */
 #define GUARD_NOT_THE_LEADER(n, members, learners) ((n) != leader)
 #define GUARD_NOT_A_WORKER(n, members, learners) true /* All nodes are durable servers here. */
 #define GUARD_DURABILITY_KEPT(n, members, learners) true

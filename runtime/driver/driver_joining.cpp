@@ -7,6 +7,7 @@
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/answers/answers.hpp"
 #include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/labels.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/registrations.hpp"
 #include "runtime/raft/configurations.hpp"
@@ -116,6 +117,10 @@ void driver::contact_leader() {
   const bool in_consensus = replica_ != nullptr && !lost_contact() && !has_news();
   if (in_consensus || founding_ || restored_ || founders_.bound())
     return;
+  // New labels go straight to the leader, without the backoff that is left from the bootstrap.
+  if (has_news() && !lost_contact() && membership::updated_labels(replica_->state.nodes(), news()))
+    if (const auto leader = replica_->core.current().leader)
+      outsider_.search().on_hint(address_of(leader), now_ms_);
   auto target = outsider_.search().next_request(now_ms_, static_cast<bool>(marker_.id));
   if (!target)
     return;

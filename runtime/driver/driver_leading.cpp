@@ -3,6 +3,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
+#include "runtime/membership/added_learners.hpp"
 #include "runtime/membership/answers/answers.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/registrations.hpp"
@@ -33,6 +34,18 @@ error hint_to(node_id leader, const std::string& address) {
 membership::replica_seen seen_of(const raft::peer_status& peer, std::uint64_t tick_ms) {
   return {peer.peer.id,   peer.match,     peer.ticks_since_contact * tick_ms,
           peer.contacted, peer.caught_up, peer.snapshot_bytes};
+}
+
+void mark_added_learners(std::vector<membership::replica_seen>& replicas,
+                         const machine::machine& state) {
+  if (state.nodes().learners().empty())
+    return;
+  const auto stored = state.store().get(membership::added_members_key).value;
+  if (!stored)
+    return;
+  const auto added = membership::added_learners(state.nodes(), stored->view());
+  for (auto& replica : replicas)
+    replica.awaits_promotion = added.count(replica.id) != 0;
 }
 
 } // namespace
@@ -134,6 +147,7 @@ void driver::observe() {
     if (!processes_.is_gone(peer.peer.storage))
       seen.replicas.push_back(seen_of(peer, options_.tick_ms));
   }
+  mark_added_learners(seen.replicas, replica_->state);
   leadership_->observed(std::move(caught_up), now_ms_);
   seen.outsiders = leadership_->take_contacts();
   seen.heartbeat_ms = heartbeat_ms();

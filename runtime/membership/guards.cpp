@@ -5,6 +5,7 @@
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/plan.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/zones.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -192,6 +193,13 @@ bool keeps_durability(const move& subject, const guard_context& context) {
   });
 }
 
+bool relieves_crowded_zone(const move& subject, const guard_context& context) {
+  return std::any_of(context.moves->begin(), context.moves->end(), [&](const move& other) {
+    return other.to == position::member_voter
+           && crowded_voter(*context.config, *context.seen, other.id) == subject.id;
+  });
+}
+
 bool observed_guard(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
@@ -216,7 +224,8 @@ bool observed_guard(guard g, const move& subject, const guard_context& context) 
            || displaced_learner(config, seen) == subject.id;
   case guard::dead:
     return (row != nullptr && row->lost)
-           || (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.replace_after_ms);
+           || (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.replace_after_ms)
+           || relieves_crowded_zone(subject, context);
   case guard::replacement_on:
     return policy.replace_after_ms != 0;
   case guard::leader_settled:

@@ -4,6 +4,7 @@
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/node_kinds.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/zones.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -17,7 +18,7 @@ std::vector<node_id> substitute(const nodes_config& config, const observations& 
                                 node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
     return {};
-  const auto ready = candidates(config, seen);
+  const auto ready = promotion_order(config, candidates(config, seen), for_member);
   const auto best = !ready.empty() && may_replace(config, for_member, ready.front()) ? ready.front()
                                                                                      : node_id{};
   // Where there are more members than wanted, nobody needs to take the place.

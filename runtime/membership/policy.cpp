@@ -6,8 +6,10 @@
 #include "runtime/membership/feature_levels.hpp"
 #include "runtime/membership/guards.hpp"
 #include "runtime/membership/node_kinds.hpp"
+#include "runtime/membership/zones.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <vector>
 
 namespace quorate::membership {
@@ -23,7 +25,8 @@ proposal by_policy(lifecycle_event event, std::vector<node_id> subjects, std::st
   return want;
 }
 
-/// Releases dead members first, then those with the highest ids, and never the leader.
+/// Releases dead members first, then those of the fullest zone with the highest ids, and never the
+/// leader.
 std::optional<proposal> release(const nodes_config& config, const observations& seen) {
   const auto members = config.members().size();
   const auto target = config.policy().target_members;
@@ -32,7 +35,7 @@ std::optional<proposal> release(const nodes_config& config, const observations& 
   std::vector<node_id> order(config.members().rbegin(), config.members().rend());
   if (!mutated(mutant::leader_released))
     order.erase(std::remove(order.begin(), order.end(), seen.leader()), order.end());
-  std::stable_partition(order.begin(), order.end(), [&](node_id id) { return seen.silent(id); });
+  order = release_order(config, seen, std::move(order));
   // If there are two too many, both go at once: that skips the even count between.
   const auto count = std::min<std::size_t>({members - target, 2, order.size()});
   if (count == 0)
@@ -70,10 +73,17 @@ std::optional<proposal> replace(const nodes_config& config, const observations& 
     auto want = by_policy(lifecycle_event::replace, {id},
                           lost ? "its disk is lost"
                                : "silent for " + std::to_string(seen.silent_ms(id)) + " ms");
-    want.incoming = {ready.front()};
+    want.incoming = {promotion_order(config, ready, id).front()};
     want.fate = replaced_fate::auto_join;
     return want;
   }
+  for (const auto learner : ready)
+    if (const auto voter = crowded_voter(config, seen, learner)) {
+      auto want = by_policy(lifecycle_event::replace, {voter}, "its zone has too many voters");
+      want.incoming = {learner};
+      want.fate = replaced_fate::auto_join;
+      return want;
+    }
   return std::nullopt;
 }
 
@@ -112,7 +122,7 @@ std::optional<proposal> give_up(const nodes_config& config, const observations& 
                        silent ? "unreachable" : "behind without progress");
   }
   if (const auto displaced = displaced_learner(config, seen))
-    return by_policy(lifecycle_event::give_up, {displaced}, "a durable node needs its place");
+    return by_policy(lifecycle_event::give_up, {displaced}, displacement_reason(config, seen));
   return std::nullopt;
 }
 
@@ -124,14 +134,26 @@ bool waits_for_its_turn(const node_record& row, const observation& node) {
   return position_of(row) == position::auto_join_outsider && !row.lost && node.known >= row.since;
 }
 
-/// Of the stable outsiders: a durable one, then the one that was given up least often, then the one
-/// with the lowest id. Null if there is none.
+/// Whether the outsider could take a vote from a crowded zone. A node that keeps failing to catch
+/// up loses this priority, so that it can't block the place of a spare.
+bool is_needed_for_zone(const nodes_config& config, const observations& seen,
+                        const node_record& row) {
+  constexpr std::uint32_t give_ups_max = 3;
+  return row.give_ups < give_ups_max && crowded_voter(config, seen, row.id);
+}
+
+/// Returns the best stable outsider, or null. The criteria, in order: durable, needed for its zone,
+/// given up least often, fewest replicas in its zone, lowest id.
 const node_record* next_learner(const nodes_config& config, const observations& seen) {
   const auto level = config.feature_level();
   const auto rank = [&](const node_record& row) {
-    return std::pair{!is_durable(config, row.id), row.give_ups};
+    return std::tuple{!is_durable(config, row.id), !is_needed_for_zone(config, seen, row),
+                      row.give_ups,
+                      count_in_zone_of(config, config.members(), row.id)
+                        + count_in_zone_of(config, config.learners(), row.id)};
   };
   const node_record* best = nullptr;
+  decltype(rank(*best)) best_rank;
   for (const auto& [id, row] : config.rows()) {
     const auto* node = seen.find(id);
     if (node == nullptr || !waits_for_its_turn(row, *node) || !seen.heard_lately(id)
@@ -139,8 +161,10 @@ const node_record* next_learner(const nodes_config& config, const observations& 
         || (row.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted))
         || (row.versions.feature_level < level && !mutated(mutant::feature_level_unchecked)))
       continue;
-    if (best == nullptr || rank(row) < rank(*best))
+    if (const auto row_rank = rank(row); best == nullptr || row_rank < best_rank) {
       best = &row;
+      best_rank = row_rank;
+    }
   }
   return best;
 }
@@ -149,6 +173,35 @@ bool has_room_for_learner(const nodes_config& config) {
   const auto& policy = config.policy();
   return config.members().size() + config.learners().size()
          < policy.target_members + policy.warm_spares;
+}
+
+node_id displaced_for_durability(const nodes_config& config, const observations& seen) {
+  const auto& learners = config.learners();
+  const auto in_memory = std::find_if(learners.rbegin(), learners.rend(), [&](node_id id) {
+    return !is_durable(config, id) && !seen.awaits_promotion(id);
+  });
+  if (in_memory == learners.rend() || has_room_for_learner(config) || !has_durable_member(config))
+    return {};
+  const auto* next = next_learner(config, seen);
+  return next != nullptr && is_durable(config, next->id) ? *in_memory : node_id{};
+}
+
+node_id displaced_for_zone(const nodes_config& config, const observations& seen) {
+  if (config.labels_of(seen.leader()).zone.empty() || has_room_for_learner(config)
+      || config.policy().warm_spares == 0)
+    return {};
+  node_id spare{};
+  for (const auto id : config.learners()) {
+    if (seen.awaits_promotion(id))
+      continue;
+    if (crowded_voter(config, seen, id))
+      return {}; // This learner will improve the spread.
+    spare = id;
+  }
+  const auto* next = spare ? next_learner(config, seen) : nullptr;
+  const bool displaces = next != nullptr && is_needed_for_zone(config, seen, *next)
+                         && may_replace(config, spare, next->id);
+  return displaces ? spare : node_id{};
 }
 
 std::optional<proposal> admit(const nodes_config& config, const observations& seen) {
@@ -190,24 +243,22 @@ std::optional<proposal> forget(const nodes_config& config, const observations& s
 std::vector<node_id> candidates(const nodes_config& config, const observations& seen) {
   std::vector<node_id> ready;
   for (auto id : config.learners())
-    if (seen.caught_up(id))
+    if (seen.caught_up(id) && !seen.awaits_promotion(id))
       ready.push_back(id);
   std::stable_sort(ready.begin(), ready.end(), [&seen](node_id a, node_id b) {
     return seen.caught_up_ms(a) > seen.caught_up_ms(b);
   });
-  std::stable_partition(ready.begin(), ready.end(),
-                        [&](node_id id) { return is_durable(config, id); });
-  return ready;
+  return promotion_order(config, std::move(ready));
 }
 
 node_id displaced_learner(const nodes_config& config, const observations& seen) {
-  const auto& learners = config.learners();
-  const auto in_memory = std::find_if(learners.rbegin(), learners.rend(),
-                                      [&](node_id id) { return !is_durable(config, id); });
-  if (in_memory == learners.rend() || has_room_for_learner(config) || !has_durable_member(config))
-    return {};
-  const auto* next = next_learner(config, seen);
-  return next != nullptr && is_durable(config, next->id) ? *in_memory : node_id{};
+  const auto in_memory = displaced_for_durability(config, seen);
+  return in_memory ? in_memory : displaced_for_zone(config, seen);
+}
+
+std::string displacement_reason(const nodes_config& config, const observations& seen) {
+  return displaced_for_durability(config, seen) ? "a durable node needs its place"
+                                                : "a node of another zone needs its place";
 }
 
 std::uint64_t forget_worker_after_ms(const membership_policy& policy) {

@@ -7,6 +7,7 @@
 #include "runtime/membership/plan.hpp"
 
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace quorate::membership {
@@ -16,16 +17,18 @@ namespace quorate::membership {
 /// O(members + learners), and O(rows) if there is room to admit or the leader has led for so long.
 std::optional<proposal> next_transition(const nodes_config& config, const observations& seen);
 
-/// Finds the learners that could vote at once, the one that has waited longest first.
+/// Returns the caught-up learners that automation may promote, in `promotion_order`. Among equals,
+/// the one that has waited longest is first.
 std::vector<node_id> candidates(const nodes_config& config, const observations& seen);
 
 /// Whether a lone candidate waits for a second one, because alone it would make the members even.
 bool waits_for_a_second(const nodes_config& config, const observations& seen,
                         const std::vector<node_id>& ready);
 
-/// The in-memory learner whose place a waiting durable node needs, since only the durable node can
-/// replace a durable voter. None if there is no such pair.
+/// Returns the learner whose place a waiting node needs, because only that node can replace a
+/// durable voter or improve the spread over zones. None if there is no such pair.
 node_id displaced_learner(const nodes_config& config, const observations& seen);
+std::string displacement_reason(const nodes_config& config, const observations& seen);
 
 /// How long a worker is unresponsive before its row is removed.
 std::uint64_t forget_worker_after_ms(const membership_policy& policy);

@@ -79,6 +79,14 @@ written_cluster& written_cluster::paused(std::uint64_t for_ms) {
   return *this;
 }
 
+written_cluster& written_cluster::zones(const std::string& letters) {
+  table_.format = format_with_labels;
+  for (std::uint32_t i = 0; i < letters.size(); ++i)
+    if (letters[i] != '-')
+      table_.labels.push_back({node_id{i + 1}, letters.substr(i, 1)});
+  return feature_level(5);
+}
+
 written_cluster& written_cluster::evicted_one() {
   table_.evictions.push_back(table_.log_time_ms);
   return *this;

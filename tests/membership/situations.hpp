@@ -41,6 +41,8 @@ public:
   written_cluster& next_id(std::uint32_t id);
   written_cluster& target(std::uint32_t members, std::uint32_t spares = 1);
   written_cluster& feature_level(std::uint16_t of_all);
+  /// One letter for each node from 1 on; `-`: no zone.
+  written_cluster& zones(const std::string& letters);
   /// The policy replaced a member just now.
   written_cluster& evicted_one();
   /// From log time 0 on.

@@ -56,6 +56,13 @@ TEST(a_forced_cluster, has_one_voter_a_new_fingerprint_and_the_same_name) {
   EXPECT_FALSE(disk.image->config.joint());
 }
 
+TEST(a_forced_cluster, keeps_the_labels_of_the_remaining_nodes_only) {
+  const auto state = state_of(
+    written(left_disk{written_cluster{}.members({1, 2, 3}).zones("abc")}));
+  EXPECT_EQ(state.nodes().labels().size(), 1U);
+  EXPECT_EQ(state.nodes().labels_of(node_id{1}).zone, "a");
+}
+
 TEST(a_forced_cluster, stands_one_entry_one_term_and_one_version_behind_the_old_one) {
   const auto before = of_three_and_a_learner();
   const auto disk = written(before);

@@ -3,6 +3,7 @@
 #include "runtime/base/codec.hpp"
 #include "runtime/raft/configurations.hpp"
 #include "tests/sim/violation.hpp"
+#include "tests/sim/zone_model.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -286,6 +287,9 @@ void change_checks::check_patience(const process& p, const memory& m,
   for (const auto& who : gone) {
     if (is_lost(p, who.id))
       continue; // By proof.
+    if (const auto joining = without(change.config.voters, before.voters);
+        joining.size() == 1 && improves_spread(p.node->state()->nodes(), who.id, joining[0].id))
+      continue;
     const auto found = m.gaps.find(who.id);
     const auto heard_at = found != m.gaps.end() ? found->second.heard_at : m.leads_since;
     auto silent = now - std::min(now, heard_at);

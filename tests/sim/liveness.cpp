@@ -2,6 +2,7 @@
 
 #include "runtime/membership/feature_levels.hpp"
 #include "tests/sim/violation.hpp"
+#include "tests/sim/zone_model.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -89,6 +90,25 @@ std::string unsettled_members(const world& in, const membership::nodes_config& n
   return {};
 }
 
+/// Whether a live spare could improve the spread over zones, and the policy allows the exchange.
+bool has_crowded_zone(const world& in, const membership::nodes_config& nodes) {
+  const auto& voters = nodes.members();
+  const auto& policy = nodes.policy();
+  const auto is_up = [&](node_id id) {
+    return !nodes.find(id)->lost && is_live(in, *nodes.find(id));
+  };
+  if (policy.replace_after_ms == 0 || nodes.evictions().size() >= policy.eviction_budget
+      || voters.size() != policy.target_members
+      || !std::all_of(voters.begin(), voters.end(), is_up))
+    return false;
+  for (const auto spare : nodes.learners())
+    for (const auto voter : voters)
+      if (nodes.find(spare)->versions.kind == node_kind::durable && is_up(spare)
+          && improves_spread(nodes, voter, spare))
+        return true;
+  return false;
+}
+
 std::string unsettled_process(const world& in, const process& p, const process& leader) {
   const auto& nodes = leader.node->state()->nodes();
   const auto id = p.node->identity().id;
@@ -123,6 +143,10 @@ std::string outdated_row(const process& p, const membership::nodes_config& nodes
   if (row == nullptr || row->lost || p.node->halted().code != errc::none
       || nodes.feature_level() < 2)
     return {};
+  const auto& labels = nodes.labels_of(row->id);
+  if (nodes.feature_level() >= 5
+      && (labels.zone != p.options.zone || labels.client_url != p.options.client_url.value_or("")))
+    return "the labels of " + p.options.name + " aren't recorded";
   const auto versions = membership::recorded(membership::told(p.options.versions),
                                              nodes.feature_level());
   return row->address == p.options.address && row->versions == versions
@@ -168,6 +192,8 @@ std::string unsettled(const world& in) {
     if (auto missing = outdated_row(in.at(i), nodes); !missing.empty())
       return missing;
   }
+  if (has_crowded_zone(in, nodes))
+    return "the voters aren't spread over the zones";
   return low_level(in, nodes);
 }
 

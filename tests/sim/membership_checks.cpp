@@ -68,6 +68,8 @@ void membership_checks::check_shape(const membership::nodes_config& before,
     require(!row.learner || row.state == node_state::auto_join, "a learner is auto_join", "id",
             id.value);
   }
+  require(change.labels.empty() || before.feature_level() >= 5,
+          "labels are recorded from feature level 5 on", "version", after.version().value);
   require(!voters.empty(), "there is always a member", "version", after.version().value);
   require(after.feature_level() >= before.feature_level(), "the feature level never falls",
           "version", after.version().value);

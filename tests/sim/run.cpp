@@ -50,6 +50,7 @@ enum run_streams : std::uint64_t {
   first_auth_user = 10'000,
   first_limit_client = 11'000,
   sharing = 25,
+  node_zones = 61,
   node_kinds = 26,
 };
 
@@ -207,6 +208,10 @@ private:
       if (auto kind = world_.stream(node_kinds).fork(i); swarm_.mixed_kinds && kind.chance(50))
         o.versions.kind = i > 0 && !o.parked && kind.chance(30) ? node_kind::worker
                                                                 : node_kind::in_memory;
+      if (auto zone = world_.stream(node_zones).fork(i); swarm_.zones != 0 && zone.chance(95)) {
+        o.zone = "z" + std::to_string(zone.below(swarm_.zones));
+        o.client_url = "http://" + o.name;
+      }
       if (o.parked)
         world_.log().membership().registers_parked(o.name);
       world_.add(std::move(o));

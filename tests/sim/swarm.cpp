@@ -151,6 +151,8 @@ void draw_additions(std::uint64_t seed, swarm& out) {
   if (out.workers != 0 && draw.fork(2'405).chance(50)) // The index is built in many steps.
     out.options.queues.keys_per_step = draw.fork(2'406).between(1, 8);
   out.mixed_kinds = draw.fork(2'403).chance(8);
+  if (auto zones = draw.fork(2'601); zones.chance(8))
+    out.zones = zones.between(2, 4);
   if (out.upgrades && draw.fork(2'404).chance(20))
     out.old_level = 4; // Of release 0.3.0.
 }

@@ -42,6 +42,7 @@ struct swarm {
   std::size_t limit_clients = 0;
   /// Some nodes are workers, or say that they are in memory; their disks survive all the same.
   bool mixed_kinds = false;
+  std::size_t zones = 0;     ///< The number of zones that nodes are drawn from; 0: they have none.
   bool large_values = false; ///< some of which have 400 KiB.
   std::size_t workers = 0;   ///< Processes that share shards; one in twelve seeds has them.
   bool procedures = false;   ///< Users call them in one of eight seeds;

@@ -3,6 +3,7 @@
 #include "runtime/membership/answers/reports.hpp"
 #include "runtime/membership/intents.hpp"
 #include "runtime/membership/policy.hpp"
+#include "runtime/membership/zones.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -59,6 +60,8 @@ std::vector<proposal> prospects_of_a_learner(const nodes_config& config, const o
   std::vector<proposal> all;
   if (auto place = replaceable_member(config, seen); !place.empty())
     all.push_back(policy_proposal(lifecycle_event::replace, std::move(place), {id}));
+  else if (const auto voter = crowded_voter(config, seen, id))
+    all.push_back(policy_proposal(lifecycle_event::replace, {voter}, {id}));
   // If no place is free, what matters is whether one becomes free.
   const bool grows = config.members().size() < config.policy().target_members;
   all.insert(grows ? all.begin() : all.end(), policy_proposal(lifecycle_event::promote, {id}));
@@ -74,6 +77,9 @@ std::vector<proposal> prospects_of_a_member(const nodes_config& config, const ob
     all.push_back(policy_proposal(lifecycle_event::release, {id}));
   if (is_unhealthy(config, seen, id))
     all.push_back(policy_proposal(lifecycle_event::replace, {id}, substitute(config, seen)));
+  for (const auto learner : candidates(config, seen))
+    if (all.empty() && crowded_voter(config, seen, learner) == id)
+      all.push_back(policy_proposal(lifecycle_event::replace, {id}, {learner}));
   return all;
 }
 

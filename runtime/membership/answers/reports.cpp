@@ -128,7 +128,8 @@ std::string dead_text(const move& subject, const guard_context& context) {
   if (row != nullptr && row->lost)
     return "its disk is lost";
   if (!seen.silent(subject.id))
-    return contact_text(seen, subject.id);
+    return holds(guard::dead, subject, context) ? "it is live, but its zone has too many voters"
+                                                : contact_text(seen, subject.id);
   return "silent for " + duration_text(seen.silent_ms(subject.id)) + " of "
          + duration_text(context.config->policy().replace_after_ms);
 }
@@ -173,7 +174,7 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
     return quorum_text(config.members(), context, "before");
   case guard::stuck:
     if (displaced_learner(*context.config, seen) == subject.id)
-      return "it is in memory, and a durable node needs its place";
+      return displacement_reason(config, seen);
     return stuck_text(seen, subject.id, policy.transition_timeout_ms);
   case guard::dead:
     return dead_text(subject, context);
@@ -340,6 +341,10 @@ transition_report report_proposal(const nodes_config& config, const observations
     add_waits_of_admit(out, config, seen, want.subjects.front());
   if (want.event == lifecycle_event::promote)
     add_wait_for_a_pair(out, config, seen, want);
+  for (const auto& subject : *moves)
+    if (subject.to == position::member_voter && seen.awaits_promotion(subject.id))
+      add(out, {"member_promote", false, errc::none, subject.id,
+                "it was added as a learner, and waits for `etcdctl member promote`"});
   if (out.possible && first && !same(want, *first))
     add(out, {"turn",
               false,

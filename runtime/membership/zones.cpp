@@ -1,0 +1,75 @@
+#include "runtime/membership/zones.hpp"
+
+#include "runtime/membership/node_kinds.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+
+namespace quorate::membership {
+
+std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& others,
+                             node_id node) {
+  const auto& zone = config.labels_of(node).zone;
+  return static_cast<std::size_t>(std::count_if(
+    others.begin(), others.end(), [&](node_id id) { return config.labels_of(id).zone == zone; }));
+}
+
+std::vector<node_id> promotion_order(const nodes_config& config, std::vector<node_id> learners,
+                                     node_id leaving) {
+  auto voters = config.members();
+  voters.erase(leaving);
+  const auto rank = [&](node_id id) {
+    return std::pair{!is_durable(config, id), count_in_zone_of(config, voters, id)};
+  };
+  for (auto next = learners.begin(); next != learners.end(); ++next) {
+    const auto best = std::min_element(next, learners.end(),
+                                       [&](node_id a, node_id b) { return rank(a) < rank(b); });
+    std::rotate(next, best, best + 1);
+    voters.insert(*next);
+  }
+  return learners;
+}
+
+std::vector<node_id> release_order(const nodes_config& config, const observations& seen,
+                                   std::vector<node_id> voters) {
+  auto remaining = config.members();
+  const auto rank = [&](node_id id) {
+    return std::pair{seen.silent(id), count_in_zone_of(config, remaining, id)};
+  };
+  for (auto next = voters.begin(); next != voters.end(); ++next) {
+    const auto best = std::max_element(next, voters.end(),
+                                       [&](node_id a, node_id b) { return rank(a) < rank(b); });
+    std::rotate(next, best, best + 1);
+    remaining.erase(*next);
+  }
+  return voters;
+}
+
+node_id crowded_voter(const nodes_config& config, const observations& seen, node_id candidate) {
+  const auto& policy = config.policy();
+  const auto& voters = config.members();
+  const auto& new_zone = config.labels_of(candidate).zone;
+  if (new_zone.empty() || policy.replace_after_ms == 0 || policy.eviction_budget == 0
+      || voters.size() != policy.target_members
+      || live_among(voters, config, seen) != voters.size())
+    return {};
+  std::map<std::string_view, std::size_t> counts{{new_zone, 1}}; // Includes the candidate.
+  for (const auto id : voters)
+    ++counts[config.labels_of(id).zone];
+  if (counts.count("") != 0)
+    return {};
+  for (auto id = voters.rbegin(); id != voters.rend(); ++id) {
+    const auto& zone = config.labels_of(*id).zone;
+    const bool is_fullest = std::all_of(counts.begin(), counts.end(), [&](const auto& other) {
+      return other.first == zone || other.second < counts.at(zone);
+    });
+    if (is_fullest && zone != new_zone && *id != seen.leader()
+        && may_replace(config, *id, candidate))
+      return *id;
+  }
+  return {};
+}
+
+} // namespace quorate::membership

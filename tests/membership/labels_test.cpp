@@ -1,0 +1,81 @@
+// How zones and client URLs are replicated.
+#include "runtime/membership/labels.hpp"
+
+#include "runtime/base/codec.hpp"
+#include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/registrations.hpp"
+#include "tests/membership/observing_leader.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::membership {
+namespace {
+
+using namespace situations;
+
+struct labels_of_a_node : testing::Test {
+  static constexpr node_id node{4};
+
+  node_news news(const std::string& zone, const std::optional<std::string>& url) const {
+    const auto& row = *config.find(node);
+    return {node, row.boot, row.address, row.versions, zone, url};
+  }
+
+  /// Goes through the encodings of an entry and of a snapshot.
+  void commit(const proposal& request) {
+    const auto change = make_plan(config, request, see(config)).value().change;
+    ASSERT_TRUE(config.apply(base::decode<delta>(base::encode(change)).value()));
+    config.check_all();
+    config = nodes_config::load(base::decode<nodes_table>(base::encode(config.table())).value())
+               .value();
+    EXPECT_EQ(config.current_digest(), change.result);
+  }
+
+  void record(const std::string& zone, const std::optional<std::string>& url) {
+    auto request = wanted(lifecycle_event::update, initiator::node, {});
+    request.news = {news(zone, url)};
+    commit(request);
+    EXPECT_FALSE(differs(config, *config.find(node), news(zone, url)));
+  }
+
+  nodes_config config = three_members_and_a_spare().feature_level(5).config();
+};
+
+TEST_F(labels_of_a_node, keep_the_url_until_the_node_reports_another) {
+  record("a", "http://n4:2379");
+  record("b", std::nullopt);
+  EXPECT_EQ(config.labels_of(node), (node_labels{node, "b", "http://n4:2379"}));
+  record("", "");
+  EXPECT_TRUE(config.labels().empty());
+  EXPECT_EQ(config.table().format, 1);
+}
+
+TEST_F(labels_of_a_node, are_removed_with_it) {
+  record("a", "http://n4:2379");
+  commit(wanted(lifecycle_event::remove, initiator::operator_, {4}));
+  EXPECT_TRUE(config.labels().empty());
+}
+
+TEST_F(labels_of_a_node, are_not_recorded_while_an_older_release_is_a_member) {
+  config = three_members_and_a_spare().feature_level(4).config();
+  EXPECT_FALSE(differs(config, *config.find(node), news("a", "http://n4:2379")));
+}
+
+TEST_F(labels_of_a_node, are_bounded) {
+  EXPECT_FALSE(updated_labels(config, news(std::string(256, 'z'), std::string(513, 'u'))));
+  record(std::string(255, 'z'), std::string(512, 'u'));
+  EXPECT_EQ(config.labels_of(node).client_url.size(), 512U);
+}
+
+TEST_F(labels_of_a_node, are_refused_twice_or_without_its_row) {
+  auto table = config.table();
+  table.labels = {{node, "a"}, {node, "b"}};
+  EXPECT_EQ(nodes_config::load(table).error().code, errc::malformed);
+  table.labels = {{node_id{9}, "a"}};
+  EXPECT_EQ(nodes_config::load(table).error().code, errc::malformed);
+}
+
+} // namespace
+} // namespace quorate::membership
