@@ -12,11 +12,12 @@
 namespace quorate::etcd {
 
 /// One key of the cluster's own has them all. There is no such key while there are none.
+/// The leader reads it, too (runtime/membership/added_learners.hpp).
 inline constexpr auto announcements_key = "_quorate/1/etcd/members";
 
 enum class added_as {
   member,       ///< For a place that was free.
-  extra_member, ///< The target was raised for it, and it hasn't started yet.
+  extra_member, ///< The target was raised for it, and the next removal lowers it again.
   learner,      ///< Until `member promote`.
 };
 

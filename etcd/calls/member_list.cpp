@@ -4,6 +4,7 @@
 #include "etcd/calls/node_figures.hpp"
 #include "etcd/calls/replace_value.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <future>
 #include <string_view>
@@ -75,13 +76,34 @@ std::vector<pb::Member> member_list::fetch_anew() {
   return refresh(read_level::linearizable);
 }
 
+result<std::vector<pb::Member>> member_list::fetch_linearizable() {
+  const std::lock_guard fetches{fetching_};
+  const auto self = cluster_.status();
+  auto found = self ? read(self->id, read_level::linearizable) : self.error();
+  if (!found)
+    return found.error();
+  if (found->all.nodes().version < std::max(self->version, roster_.nodes().version))
+    return make_error(errc::no_leader); // A deposed leader has replied.
+  keep(*std::move(found));
+  return update_cache(self->id);
+}
+
 std::vector<pb::Member> member_list::refresh(read_level level) {
   const auto self = cluster_.status();
   if (self)
     fetch_roster(*self, level);
-  const auto own = self ? self->id : node_id{};
-  fetch_urls(own);
-  known_urls urls{own, cluster_.url, {}, cluster_.has_tls ? "https://" : "http://"};
+  return update_cache(self ? self->id : node_id{});
+}
+
+void member_list::keep(stored_roster found) {
+  // Else a member that has started and is removed would be awaited again. The next fetch retries.
+  static_cast<void>(write(found, found.all));
+  roster_ = std::move(found.all);
+}
+
+std::vector<pb::Member> member_list::update_cache(node_id self) {
+  fetch_urls(self);
+  known_urls urls{self, cluster_.url, {}, cluster_.has_tls ? "https://" : "http://"};
   for (const auto& [id, known] : urls_)
     if (!known.url.empty())
       urls.others.emplace(id, known.url);
@@ -93,11 +115,8 @@ std::vector<pb::Member> member_list::refresh(read_level level) {
 
 void member_list::fetch_roster(const node_status& self, read_level level) {
   if (knows_of_leader(self)) // Without a leader, no node would answer.
-    if (auto found = read(self.id, level)) {
-      // Else one that has started and is removed would be awaited again. The next look repeats it.
-      static_cast<void>(write(*found, found->all));
-      roster_ = std::move(found->all);
-    }
+    if (auto found = read(self.id, level))
+      keep(*std::move(found));
   if (roster_.nodes().rows.empty() && self.id) {
     nodes_view alone;
     alone.rows.push_back(row_of(self));
@@ -150,6 +169,10 @@ void member_list::fetch_urls(node_id self) {
   std::vector<std::pair<node_id, std::future<result<std::string>>>> asked;
   for (const auto& row : roster_.nodes().rows) {
     const auto id = row.record.id;
+    if (!labels_of(roster_.nodes(), id).client_url.empty()) {
+      urls_.erase(id);
+      continue;
+    }
     const auto cached = urls_.find(id);
     if (id == self || (cached != urls_.end() && now - cached->second.asked_at < url_valid_for))
       continue;

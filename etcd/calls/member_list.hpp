@@ -22,8 +22,8 @@ struct stored_roster {
   std::optional<versioned_value> announcements; ///< What their key had.
 };
 
-/// The leader knows the nodes, and each node knows the URL of its own endpoint. The last answers
-/// are kept: without a leader, they are still the best there is.
+/// The leader knows the nodes and their client URLs. A node without a recorded URL, as below
+/// feature level 5, is asked directly. The last list is kept for the time without a leader.
 ///
 /// Thread safety: all methods may be called from any thread.
 class member_list {
@@ -38,6 +38,8 @@ public:
   std::vector<pb::Member> fetch();
   /// The same after a change of membership, which it has.
   std::vector<pb::Member> fetch_anew();
+  /// Includes every acknowledged change, and fails instead of returning an older list.
+  result<std::vector<pb::Member>> fetch_linearizable();
 
   /// Waits for the leader. Errors: also `invalid_argument`, if the endpoint can't ask for nodes.
   result<stored_roster> read() const;
@@ -56,6 +58,8 @@ private:
   result<stored_roster> read(node_id self, read_level level) const;
   std::vector<pb::Member> refresh(read_level level);
   void fetch_roster(const node_status& self, read_level level);
+  void keep(stored_roster found);
+  std::vector<pb::Member> update_cache(node_id self);
   void fetch_urls(node_id self);
 
   const cluster& cluster_;

@@ -8,10 +8,11 @@ std::vector<pb::Member> members_of(const roster& all, const known_urls& urls) {
   std::vector<pb::Member> out;
   for (const auto& row : all.nodes().rows) {
     const auto id = row.record.id;
-    const auto other = urls.others.find(id);
-    const bool serves = id == urls.own || other != urls.others.end();
+    auto url = id == urls.own ? urls.own_url : labels_of(all.nodes(), id).client_url;
+    if (const auto other = urls.others.find(id); url.empty() && other != urls.others.end())
+      url = other->second;
     const auto* announced = all.announcement_of(member_number(id));
-    if (row.role == node_role::outsider && !serves && announced == nullptr)
+    if (row.role == node_role::outsider && url.empty() && announced == nullptr)
       continue;
     auto& next = out.emplace_back();
     next.set_id(member_number(id));
@@ -20,7 +21,8 @@ std::vector<pb::Member> members_of(const roster& all, const known_urls& urls) {
       next.mutable_peerurls()->Add(announced->urls.begin(), announced->urls.end());
     else
       next.add_peerurls(urls.peer_scheme + row.record.address);
-    next.add_clienturls(other != urls.others.end() ? other->second : urls.own_url);
+    if (!url.empty())
+      next.add_clienturls(url);
     next.set_islearner(row.role == node_role::outsider || row.role == node_role::learner);
   }
   for (const auto& each : all.announced()) {

@@ -18,13 +18,13 @@ namespace pb = ::etcdserverpb;
 struct known_urls {
   node_id own{};
   std::string own_url;
-  std::map<node_id, std::string> others;
-  std::string peer_scheme = "http://"; ///< Programs take no other ones than etcd's.
+  std::map<node_id, std::string> others; ///< For nodes without a replicated URL.
+  std::string peer_scheme = "http://";   ///< Programs take no other ones than etcd's.
 };
 
 /// The nodes that take part in consensus, the spares that serve clients of etcd, and all that are
-/// announced. Clients connect to the URLs of all members, so a node without an endpoint gets the
-/// URL of the endpoint that answers. One that hasn't started has neither a name nor such a URL.
+/// announced. A node without an endpoint has no client URL, and one that hasn't started has no
+/// name either.
 std::vector<pb::Member> members_of(const roster& all, const known_urls& urls);
 
 } // namespace quorate::etcd

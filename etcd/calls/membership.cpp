@@ -2,6 +2,7 @@
 #include "etcd/calls/roster.hpp"
 #include "etcd/calls/state.hpp"
 
+#include <algorithm>
 #include <random>
 #include <string>
 #include <utility>
@@ -120,11 +121,75 @@ outcome promote_member(call_context& context, std::uint64_t member) {
   return outcome_of_change(membership.reconfigure(std::move(wanted)));
 }
 
+/// A dead voter may always be removed, since that costs no fault tolerance.
+outcome check_removal(membership_client& membership, const roster& all, node_id node) {
+  auto if_live = all.check_removal_of_live(node);
+  if (if_live)
+    return {};
+  const auto health = membership.check_health();
+  if (!health)
+    return outcome_of(health.error());
+  const bool is_live = std::any_of(health->nodes.begin(), health->nodes.end(),
+                                   [&](const auto& x) { return x.node == node && x.written; });
+  return is_live ? if_live : outcome{};
+}
+
+/// Ignores `min_members`, because etcd's replacement procedure may start with the removal. The
+/// leader still requires a live quorum.
+outcome remove_member(call_context& context, std::uint64_t member) {
+  const auto before = context.members.read();
+  if (!before)
+    return outcome_of(before.error());
+  const auto* row = before->all.node_named(member);
+  const auto node = row != nullptr ? row->record.id : node_of(member);
+  if (!node)
+    return change_roster(context.members, [&](roster& all) { return all.withdraw(member); });
+  auto membership = *context.backend().membership;
+  if (auto allowed = check_removal(membership, before->all, node); !allowed)
+    return allowed;
+  if (const auto target = before->all.target_without(node); target != before->all.target()) {
+    // Lowering the target first would release another voter, and removing the node first might halt
+    // this endpoint. So the node is parked in between.
+    if (const auto parked = membership.park(node, true); !parked)
+      return outcome_of_change(parked);
+    auto lowered = change_roster(context.members, [&](roster& all) {
+      all.lower_target(node, target);
+      return outcome{};
+    });
+    if (!lowered)
+      return lowered;
+  }
+  return outcome_of_change(membership.remove(node, true));
+}
+
+/// A first read waits for a quorum without occupying the thread for blocking tasks.
+template <class State>
+void list_linearizably(const std::shared_ptr<State>& state, client store,
+                       pb::MemberListResponse& response, const done_callback& on_done) {
+  const auto fetch = [state, &response, on_done] {
+    const auto all = state->context->members.fetch_linearizable();
+    if (!all)
+      return on_done(outcome_of(all.error()));
+    state->context->headers.fill(*response.mutable_header(), revision{});
+    list(response, *all);
+    on_done({});
+  };
+  store.get(announcements_key, read_level::linearizable, [state, fetch, on_done](const auto& read) {
+    if (!read)
+      return on_done(outcome_of(read.error()));
+    state->context->blocking_tasks.run(fetch);
+  });
+}
+
 } // namespace
 
-void calls::answer(const pb::MemberListRequest&, pb::MemberListResponse& response,
+void calls::answer(const pb::MemberListRequest& request, pb::MemberListResponse& response,
                    done_callback on_done) {
   auto& context = *state_->context;
+  if (request.linearizable() && context.backend().membership) {
+    const auto& store = context.next_client();
+    return list_linearizably(state_, limits_ ? store.within(*limits_) : store, response, on_done);
+  }
   const auto fill = [&response](auto& shared, const auto& all) {
     shared.headers.fill(*response.mutable_header(), revision{}); // As etcd does.
     list(response, all);
@@ -155,15 +220,7 @@ void calls::answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& r
 void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
                    done_callback on_done) {
   change_members(state_, response, std::move(on_done), [&request](call_context& context) {
-    const auto id = node_with_number(context.members, request.id());
-    if (!id)
-      return outcome_of(id.error());
-    if (!*id)
-      return change_roster(context.members,
-                           [&](roster& all) { return all.withdraw(request.id()); });
-    auto membership = *context.backend().membership;
-    // Below `min_members`, too: etcd's way to replace a member begins so. A majority has to live.
-    return outcome_of_change(membership.remove(*id, true));
+    return remove_member(context, request.id());
   });
 }
 

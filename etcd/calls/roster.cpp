@@ -28,6 +28,10 @@ auto is_named(std::uint64_t member) {
   };
 }
 
+bool has_raised_target(const announcement& x) {
+  return x.kind == added_as::extra_member;
+}
+
 outcome refused(std::string_view text) {
   return refusal(status_code::failed_precondition, text);
 }
@@ -45,8 +49,6 @@ bool roster::settle(announcement& x) const {
   if (row == nullptr)
     return !x.node;
   x.node = row->record.id;
-  if (x.kind == added_as::extra_member)
-    x.kind = added_as::member;
   if (row->record.address != x.moves_from) {
     x.moves_from.clear();
     x.urls.clear();
@@ -108,14 +110,16 @@ std::size_t roster::count(node_role role) const {
                        [&](const node_row& x) { return x.role == role; });
 }
 
+bool roster::awaits_vote(const announcement& x) const {
+  const auto* row = node_named(x.number);
+  return x.number != 0 && x.kind != added_as::learner
+         && (row == nullptr || row->record.state == node_state::auto_join);
+}
+
 std::size_t roster::members_to_be() const {
   auto out = count(node_role::voter);
-  for (const auto& each : announced_) {
-    const auto* row = node_named(each.number);
-    if (each.number != 0 && each.kind != added_as::learner
-        && (row == nullptr || row->record.state == node_state::auto_join))
-      ++out;
-  }
+  for (const auto& each : announced_)
+    out += awaits_vote(each) ? 1U : 0U;
   return out;
 }
 
@@ -187,8 +191,9 @@ outcome roster::promote(std::uint64_t member) {
   if (row->record.state == node_state::standby)
     return refused("etcdserver: the node is parked: let it join with `quorate node activate "
                    + row->record.name + '`');
+  bool raises_target = false;
   if (row->role == node_role::voter) {
-    if (!as_learner) // Else it has taken a free place by itself, and its operator isn't done yet.
+    if (!as_learner) // Else an older leader or `quorate node replace` has promoted it.
       return refused(texts::no_learner);
   } else if (row->role != node_role::learner) {
     return refused(
@@ -197,11 +202,50 @@ outcome roster::promote(std::uint64_t member) {
         : "etcdserver: the cluster has no capacity for the node: raise the target with "
           "`quorate target`");
   } else if (as_learner || !is_awaited) {
-    make_room();
+    raises_target = make_room();
   }
   if (as_learner)
-    added->kind = added_as::member;
+    added->kind = raises_target ? added_as::extra_member : added_as::member;
   return {};
+}
+
+outcome roster::check_removal_of_live(node_id node) const {
+  const auto* leaving = node_named(member_number(node));
+  // At the target, a spare has taken the place of the added member.
+  if (leaving == nullptr || leaving->role != node_role::voter
+      || count(node_role::voter) >= target())
+    return {};
+  const auto* pending = first_of(announced_, [this](const auto& x) { return awaits_vote(x); });
+  if (pending == nullptr)
+    return {};
+  const auto* row = node_named(pending->number);
+  return refused("etcdserver: re-configuration failed due to not enough started members: the added "
+                 "member "
+                 + (row != nullptr ? row->record.name : pending->urls.front())
+                 + " isn't a voter yet. Retry when it is, or remove that member first");
+}
+
+std::uint32_t roster::target_without(node_id node) const {
+  const auto* row = node_named(member_number(node));
+  if (row == nullptr || first_of(announced_, has_raised_target) == nullptr
+      || target() <= std::max(1U, nodes_.policy.min_members))
+    return target();
+  const auto* added = announcement_of(member_number(node));
+  const bool votes = row->role == node_role::voter;
+  const bool has_place = votes || (added != nullptr && awaits_vote(*added));
+  if (!has_place && row->record.state != node_state::standby) // Parked by an interrupted removal.
+    return target();
+  const bool leaves_vacancy = members_to_be() - (has_place ? 1U : 0U) < target();
+  return leaves_vacancy || (votes && target() % 2 == 0) ? target() - 1 : target();
+}
+
+void roster::lower_target(node_id leaving, std::uint32_t new_target) {
+  nodes_.policy.target_members = std::min(target(), new_target);
+  auto* added = find(member_number(leaving));
+  if (added == nullptr || !has_raised_target(*added))
+    added = first_of(announced_, has_raised_target);
+  if (added != nullptr)
+    added->kind = added_as::member;
 }
 
 outcome roster::withdraw(std::uint64_t member) {

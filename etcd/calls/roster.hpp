@@ -49,6 +49,13 @@ public:
   /// Takes back an `add` whose node hasn't started.
   outcome withdraw(std::uint64_t member);
 
+  /// Refuses to remove a live voter while an added member is still waiting for its vote.
+  outcome check_removal_of_live(node_id node) const;
+  /// Returns the target after the node's removal, which undoes one raise by `add` or `promote`.
+  std::uint32_t target_without(node_id node) const;
+  /// Applies the result of `target_without`.
+  void lower_target(node_id leaving, std::uint32_t new_target);
+
 private:
   /// False: nothing is left to keep of it.
   bool settle(announcement& x) const;
@@ -58,6 +65,7 @@ private:
   bool is_taken(const std::vector<std::string>& urls, std::uint64_t member) const;
 
   std::size_t count(node_role role) const;
+  bool awaits_vote(const announcement& x) const;
   /// Voters, and those that were added to become one.
   std::size_t members_to_be() const;
   bool has_place_for_learner() const;

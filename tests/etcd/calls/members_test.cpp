@@ -38,12 +38,15 @@ struct etcd_cluster : cluster_fixture {
   }
 };
 
-TEST_F(etcd_cluster, lists_each_member_with_a_url) {
+TEST_F(etcd_cluster, lists_each_member_with_its_own_url) {
   const auto all = call<pb::MemberListResponse>(pb::MemberListRequest{});
   ASSERT_EQ(all->members_size(), 3);
   for (const auto& each : all->members()) {
     EXPECT_NE(each.id(), 0u);
     EXPECT_FALSE(each.islearner());
+    ASSERT_EQ(each.clienturls_size(), each.name() == "n3" ? 0 : 1);
+    if (each.name() == "n3")
+      continue;
     EXPECT_EQ(each.clienturls(0), each.name() == "n2" ? "http://n2:2379" : "http://127.0.0.1:2379");
   }
   const auto own = all->header().member_id();
@@ -132,6 +135,30 @@ TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
   EXPECT_EQ(call_at<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
   EXPECT_EQ(target(), 3U);
   EXPECT_EQ(get(announcements_key)->count(), 0);
+}
+
+TEST_F(etcd_cluster, has_every_acknowledged_change_in_a_linearizable_list) {
+  calls other{cluster_of(nodes, "n2")};
+  pb::MemberListRequest request;
+  request.set_linearizable(true);
+  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 3);
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://n9:2380");
+  ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
+  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 4);
+}
+
+TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote) {
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://n9:2380");
+  ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
+  pb::MemberRemoveRequest remove;
+  remove.set_id(id_of("n3"));
+  EXPECT_THAT(call<pb::MemberRemoveResponse>(remove).status.message,
+              HasSubstr("n9:2380 isn't a voter yet"));
+  ASSERT_TRUE(nodes.kill("n3"));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(remove)->members_size(), 3);
+  EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 3U);
 }
 
 TEST_F(etcd_cluster, loses_no_member_that_is_added_beside_another) {

@@ -27,7 +27,7 @@ std::vector<std::string> listed(calls& by) {
   EXPECT_TRUE(status) << status.message;
   std::vector<std::string> out;
   for (const auto& each : all.members())
-    out.push_back(each.name() + ' ' + each.clienturls(0));
+    out.push_back(each.name() + ' ' + (each.clienturls().empty() ? "-" : each.clienturls(0)));
   return out;
 }
 
@@ -36,8 +36,8 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
   calls first{cluster_of(all[0], "http://one:2379")};
   calls second{cluster_of(all[1], "http://two:2379")};
   EXPECT_TRUE(network::eventually([&] { return listed(first).size() == 3; }));
-  EXPECT_THAT(listed(first), UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379",
-                                                  "n3 http://one:2379"))
+  EXPECT_THAT(listed(first),
+              UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379", "n3 -"))
     << "the third has no endpoint";
   EXPECT_THAT(listed(second), Contains("n1 http://one:2379"));
 }

@@ -51,7 +51,7 @@ struct a_roster : testing::Test {
   std::vector<std::string> listed() const {
     std::vector<std::string> out;
     for (const auto& each : members_of(all, {}))
-      out.push_back((each.clienturls().empty() ? "unstarted" : each.name()) + ' ' + each.peerurls(0)
+      out.push_back((each.name().empty() ? "unstarted" : each.name()) + ' ' + each.peerurls(0)
                     + (each.islearner() ? " learner" : ""));
     out.erase(out.begin(), out.begin() + 2);
     return out;
@@ -90,6 +90,41 @@ TEST_F(a_roster, keeps_its_target_while_a_member_is_replaced) {
   EXPECT_EQ(all.target(), 3U);
   ASSERT_TRUE(all.withdraw(added));
   EXPECT_EQ(all.target(), 3U);
+}
+
+TEST_F(a_roster, keeps_its_live_voters_until_an_added_member_votes) {
+  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
+  for (const auto role : {node_role::outsider, node_role::learner, node_role::voter}) {
+    EXPECT_FALSE(all.check_removal_of_live(node_id{1}));
+    becomes(4, role);
+    EXPECT_TRUE(all.check_removal_of_live(node_id{4}));
+    EXPECT_EQ(all.target_without(node_id{4}), 3U);
+  }
+  EXPECT_TRUE(all.check_removal_of_live(node_id{1}));
+}
+
+TEST_F(a_roster, undoes_one_raise_of_the_target_with_each_removal) {
+  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
+  becomes(4, node_role::voter);
+  ASSERT_TRUE(all.add(next_added, {"http://n5:2380"}, true));
+  becomes(5, node_role::learner);
+  EXPECT_EQ(all.target_without(node_id{5}), 4U) << "a learner has no place";
+  ASSERT_TRUE(all.promote(next_added));
+  becomes(5, node_role::voter);
+  for (const std::uint32_t id : {1, 2}) {
+    all.lower_target(node_id{id}, all.target_without(node_id{id}));
+    happens([](auto& rows) { rows.erase(rows.begin()); });
+    EXPECT_EQ(all.target(), 5 - id);
+  }
+  EXPECT_EQ(all.target_without(node_id{3}), 3U);
+}
+
+TEST_F(a_roster, completes_a_replacement_in_which_a_spare_took_the_new_place) {
+  ASSERT_TRUE(all.add(added, {"http://n5:2380"}, false));
+  becomes(4, node_role::voter);
+  becomes(5, node_role::learner);
+  EXPECT_TRUE(all.check_removal_of_live(node_id{1}));
+  EXPECT_EQ(all.target_without(node_id{1}), 3U);
 }
 
 TEST_F(a_roster, takes_no_place_back_that_a_spare_has_filled) {

@@ -165,17 +165,20 @@ node_row row_of(std::uint32_t id, node_role role) {
   return out;
 }
 
-TEST(etcd_members, all_have_a_url_that_leads_to_an_endpoint) {
+TEST(etcd_members, are_listed_with_their_own_url_or_none) {
   nodes_view x;
   x.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter), row_of(3, node_role::learner),
             row_of(4, node_role::outsider), row_of(5, node_role::outsider)};
+  x.labels = {{node_id{2}, "", "http://b"}};
   const auto all = members_of(
-    roster{x, {}}, {node_id{1}, "http://a", {{node_id{2}, "http://b"}, {node_id{5}, "http://e"}}});
+    roster{x, {}},
+    {node_id{1}, "http://a", {{node_id{2}, "http://outdated"}, {node_id{5}, "http://e"}}});
   std::vector<std::string> shown;
   for (const auto& each : all)
-    shown.push_back(each.name() + ' ' + each.clienturls(0) + (each.islearner() ? " learner" : ""));
-  EXPECT_THAT(
-    shown, ElementsAre("n1 http://a", "n2 http://b", "n3 http://a learner", "n5 http://e learner"));
+    shown.push_back(each.name() + ' ' + (each.clienturls().empty() ? "-" : each.clienturls(0))
+                    + (each.islearner() ? " learner" : ""));
+  EXPECT_THAT(shown,
+              ElementsAre("n1 http://a", "n2 http://b", "n3 - learner", "n5 http://e learner"));
 }
 
 // A member is looked at anew soon after it had no log yet: no answer has term 0 for a second.
