@@ -1,6 +1,7 @@
 #include "network/outbound_connection_actor.hpp"
 
 #include "platform/sockets.hpp"
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/one_of.hpp"
 
 #include <caf/all.hpp>
@@ -322,7 +323,7 @@ void outbound_connection_actor::back_off(const error& why) {
   const bool crowded = why.code == errc::overloaded
                        && network_->self->get().role != wire::peer_role::node;
   not_before_ms_ = now_ms() + backoff_ms_ / 2 + rng_.below(backoff_ms_ / 2 + 1);
-  backoff_ms_ = std::min(2 * backoff_ms_, crowded ? crowded_ms_max : backoff_ms_max);
+  backoff_ms_ = base::backoff{0, crowded ? crowded_ms_max : backoff_ms_max}.next(backoff_ms_);
 }
 
 void outbound_connection_actor::on_alarm() {

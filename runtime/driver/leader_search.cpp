@@ -1,5 +1,7 @@
 #include "runtime/driver/leader_search.hpp"
 
+#include "runtime/base/backoff.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -31,7 +33,7 @@ std::optional<std::string> leader_search::next_request(std::uint64_t now_ms, boo
     due_ms_ = now_ms + jittered(options_.heartbeat_ms);
   } else {
     due_ms_ = now_ms + jittered(backoff_ms_);
-    backoff_ms_ = std::min(backoff_ms_ * 2, options_.join_backoff_ms_max);
+    backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next(backoff_ms_);
   }
   if (unanswered_ >= unanswered_max)
     on_silence();

@@ -1,5 +1,6 @@
 #include "runtime/membership/founders.hpp"
 
+#include "runtime/base/backoff.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
@@ -56,7 +57,7 @@ void founders::tick(std::uint64_t now_ms) {
     return;
   proceed();
   query_all();
-  pause_ms_ = std::clamp(2 * pause_ms_, ask_ms_min, ask_ms_max);
+  pause_ms_ = base::backoff{ask_ms_min, ask_ms_max}.next(pause_ms_);
   ask_ms_ = now_ms_ + pause_ms_;
 }
 
