@@ -1,8 +1,8 @@
 // Checks the options of `local_cluster`, and converts those of all public classes.
 #include "quorate/options.hpp"
 
-#include "api/jobs/zones.hpp"
 #include "api/procedures.hpp"
+#include "api/queues/zones.hpp"
 #include "api/settings.hpp"
 #include "platform/process_memory.hpp"
 #include "runtime/machine/memory.hpp"

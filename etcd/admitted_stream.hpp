@@ -1,8 +1,8 @@
 // A stream whose client isn't known yet: its requests wait until its token has been looked up.
 #pragma once
 
-#include "etcd/calls/calls.hpp"
-#include "etcd/calls/texts.hpp"
+#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/texts.hpp"
 
 #include <cstddef>
 #include <memory>

@@ -2,7 +2,7 @@
 // be.
 #pragma once
 
-#include "etcd/calls/calls.hpp"
+#include "etcd/rpc/calls.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "etcd/metrics.hpp"
 
-#include "etcd/calls/calls.hpp"
-#include "etcd/calls/node_figures.hpp"
+#include "etcd/rpc/calls.hpp"
+#include "etcd/rpc/node_figures.hpp"
 
 #include <sys/resource.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 // Every call of the protocol, by its name in gRPC and its path in the gateway, if it has one.
 #pragma once
 
-#include "etcd/calls/calls.hpp"
+#include "etcd/rpc/calls.hpp"
 
 #include <type_traits>
 

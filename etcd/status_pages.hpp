@@ -10,9 +10,9 @@
 // | /metrics | for Prometheus |
 #pragma once
 
-#include "etcd/calls/calls.hpp"
 #include "etcd/grpc/call_counts.hpp"
 #include "etcd/pending_calls.hpp"
+#include "etcd/rpc/calls.hpp"
 #include "platform/task_thread.hpp"
 #include "web/page_guard.hpp"
 #include "web/server.hpp"

@@ -1,8 +1,8 @@
 // Sends a stream's responses to its client, one after the other: the same for gRPC and the gateway.
 #pragma once
 
-#include "etcd/calls/outcome.hpp"
-#include "etcd/calls/stream.hpp"
+#include "etcd/rpc/outcome.hpp"
+#include "etcd/rpc/stream.hpp"
 
 #include <functional>
 #include <mutex>

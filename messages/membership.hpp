@@ -25,7 +25,7 @@ using digest = strong<struct digest_tag, std::uint64_t>;
 /// - Feature level 4: the policy removes outsiders that are gone for good, and they join again if
 ///   they come back (`node_forgotten`). Messages on a connection have late fields
 ///   (runtime/wire/late_fields.hpp). The log has calls of procedures (messages/procedure.hpp),
-///   users and their rights (messages/rights.hpp).
+///   users and their rights (messages/auth.hpp).
 /// - Feature level 5: the additions of release 0.4.0 (docs/operating.md lists them).
 inline constexpr node_versions this_build{1, 1, 5, 5};
 

@@ -4,12 +4,12 @@
 // an older build know none of it.
 #pragma once
 
+#include "messages/auth.hpp"
 #include "messages/image.hpp"
 #include "messages/inspect.hpp"
 #include "messages/kv.hpp"
 #include "messages/procedure.hpp"
 #include "messages/queue.hpp"
-#include "messages/rights.hpp"
 #include "messages/txn.hpp"
 
 #include <cstdint>
@@ -87,7 +87,7 @@ struct dispatch {
 struct command {
   std::uint16_t format = 1;
   std::variant<open_session, session_write, session_change, housekeeping, session_procedure,
-               rights::session_change, archiving, dispatch>
+               auth::session_change, archiving, dispatch>
     content;
 };
 
@@ -125,8 +125,8 @@ struct store_status_request {
 
 using store_request = std::variant<range_request, txn_read_request, change_request,
                                    keep_alive_request, lease_request, store_status_request,
-                                   image_request, procedure_request, rights::session_change,
-                                   rights::question, poll_request, queue_list_request>;
+                                   image_request, procedure_request, auth::session_change,
+                                   auth::question, poll_request, queue_list_request>;
 
 /// What a build has to know to read the request.
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
@@ -176,8 +176,8 @@ struct store_state {
 };
 
 using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_result, lease_reply,
-                                 store_state, image_part, procedure_reply, rights::report,
-                                 poll_reply, queue_list_reply>;
+                                 store_state, image_part, procedure_reply, auth::report, poll_reply,
+                                 queue_list_reply>;
 
 // -- fields ---------------------------------------------------------------------------------------
 

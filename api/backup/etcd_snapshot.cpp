@@ -112,7 +112,7 @@ head head_of(const machine::machine& state, std::string_view sum, std::uint64_t 
   out.facts.cluster_name = node_options{}.cluster_name;
   out.facts.cluster = fingerprint{part(0), part(1)};
   out.facts.state_hash = part(2);
-  out.facts.feature_level = state.rights().revision() != 0 ? rights::feature_level
+  out.facts.feature_level = state.rights().revision() != 0 ? auth::feature_level
                                                            : machine::store_feature_level;
   return out;
 }

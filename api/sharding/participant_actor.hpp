@@ -7,7 +7,7 @@
 #include "actors/lease_signals.hpp"
 #include "actors/signals.hpp"
 #include "api/client_handle.hpp"
-#include "api/jobs/queue_host.hpp"
+#include "api/queues/queue_host.hpp"
 #include "api/sharding/entities/signals.hpp"
 #include "network/resolver.hpp" // Its numbers of messages come before this one.
 #include "runtime/sharding/calls/outbound_calls.hpp"
@@ -92,7 +92,7 @@ struct work_answered {
 
 struct poll_answered {
   std::uint64_t worker = 0;
-  jobs::queue_worker::request_id id{};
+  queues::queue_worker::request_id id{};
   client_side::answer answer;
 };
 

@@ -1,6 +1,6 @@
 // The program that `quorate serve --etcd` becomes: the same, with etcd's protocol beside the node.
-#include "etcd/calls/calls.hpp"
 #include "etcd/front.hpp"
+#include "etcd/rpc/calls.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
 #include "apps/quorate/private_files.hpp"
 #include "apps/quorate/serve.hpp"

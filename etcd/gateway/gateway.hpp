@@ -1,10 +1,10 @@
 // Finds the call of each POST to `/v3/kv/range` and the like, and translates its JSON.
 #pragma once
 
-#include "etcd/calls/calls.hpp"
 #include "etcd/open_streams.hpp"
 #include "etcd/pending_calls.hpp"
 #include "etcd/protocol.hpp"
+#include "etcd/rpc/calls.hpp"
 #include "platform/task_thread.hpp"
 #include "web/server.hpp"
 

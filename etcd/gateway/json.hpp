@@ -4,7 +4,7 @@
 // Thread safety: pure functions.
 #pragma once
 
-#include "etcd/calls/outcome.hpp"
+#include "etcd/rpc/outcome.hpp"
 
 #include <google/protobuf/message.h>
 

@@ -3,7 +3,7 @@
 // Thread safety: methods are added before the server runs; all else may be done from any thread.
 #pragma once
 
-#include "etcd/calls/outcome.hpp"
+#include "etcd/rpc/outcome.hpp"
 
 #include <array>
 #include <atomic>

@@ -1,7 +1,7 @@
 // A call by gRPC, whatever its method: its messages are bytes.
 #pragma once
 
-#include "etcd/calls/outcome.hpp"
+#include "etcd/rpc/outcome.hpp"
 #include "web/identity.hpp"
 
 #include <atomic>

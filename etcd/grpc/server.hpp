@@ -2,13 +2,13 @@
 // itself.
 #pragma once
 
-#include "etcd/calls/calls.hpp"
 #include "etcd/grpc/call_counts.hpp"
 #include "etcd/grpc/exchange.hpp"
 #include "etcd/grpc/messages.hpp"
 #include "etcd/open_streams.hpp"
 #include "etcd/pending_calls.hpp"
 #include "etcd/protocol.hpp"
+#include "etcd/rpc/calls.hpp"
 #include "platform/task_thread.hpp"
 
 #include <functional>

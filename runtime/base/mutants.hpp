@@ -8,7 +8,7 @@
 //
 // Source files of the runtime and tests include this, and no other header does: actors are compiled
 // once for both builds, and would disagree with the checked runtime on what `mutated` is. So do the
-// pure files of etcd/calls/watches, of which the simulator compiles its own copy.
+// pure files of etcd/rpc/watches, of which the simulator compiles its own copy.
 #pragma once
 
 #include <cstdint>

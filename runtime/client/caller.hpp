@@ -47,7 +47,7 @@ using call_id = strong<struct client_call_tag, std::uint64_t>;
 /// A call as the user made it.
 using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation,
                           kv::store_request, membership::reconfigure_request, ops::question,
-                          ops::nodes_request, ops::transfer_request, rights::change>;
+                          ops::nodes_request, ops::transfer_request, auth::change>;
 
 /// Its final answer.
 using answer = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,

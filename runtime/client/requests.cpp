@@ -19,7 +19,7 @@ result<void> check_call(const call& request) {
     return kv::check_change(*change);
   if (const auto* run = std::get_if<kv::invocation>(&request))
     return kv::check_invocation(*run);
-  if (const auto* of_rights = std::get_if<rights::change>(&request))
+  if (const auto* of_rights = std::get_if<auth::change>(&request))
     return kv::check_rights_change(*of_rights);
   if (const auto* asked = std::get_if<kv::store_request>(&request))
     return kv::check_request(*asked);
@@ -29,7 +29,7 @@ result<void> check_call(const call& request) {
 bool is_write(const call& what) {
   return std::holds_alternative<kv::put>(what) || std::holds_alternative<kv::erase>(what)
          || std::holds_alternative<kv::change>(what) || std::holds_alternative<kv::invocation>(what)
-         || std::holds_alternative<rights::change>(what);
+         || std::holds_alternative<auth::change>(what);
 }
 
 bool is_local(const call& what) {
@@ -56,9 +56,9 @@ request_content write_request_of(const call& what, const write_numbers& as) {
       kv::make_change_request(kv::session_change{as.session, as.sequence, as.ack_below, *change})};
   if (const auto* run = std::get_if<kv::invocation>(&what))
     return kv::store_request{kv::procedure_request{as.session, as.sequence, as.ack_below, *run}};
-  if (const auto* of_rights = std::get_if<rights::change>(&what))
+  if (const auto* of_rights = std::get_if<auth::change>(&what))
     return kv::store_request{
-      rights::session_change{as.session, as.sequence, as.ack_below, *of_rights}};
+      auth::session_change{as.session, as.sequence, as.ack_below, *of_rights}};
   const auto* put = std::get_if<kv::put>(&what);
   auto content = put != nullptr ? kv::write{*put} : kv::write{std::get<kv::erase>(what)};
   return kv::request{kv::make_write_request(

@@ -50,10 +50,10 @@
 #include "runtime/driver/restored/restoration.hpp"
 #include "runtime/driver/senders.hpp"
 #include "runtime/driver/stopping_node.hpp"
-#include "runtime/jobs/dispatcher.hpp"
 #include "runtime/kv/watches.hpp"
 #include "runtime/membership/founders.hpp"
 #include "runtime/procedures/catalog.hpp"
+#include "runtime/queues/dispatcher.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -397,7 +397,7 @@ private:
   error unknown_procedure(const std::string& name) const;
 
   // -- job queues (driver_queues.cpp) -------------------------------------------------------------
-  jobs::leader_state dispatcher_view() const;
+  queues::leader_state dispatcher_view() const;
   void request_of_queues(request_token token, kv::store_request content, const principal& by);
   void start_dispatcher();
   void dispatch_jobs();
@@ -407,7 +407,7 @@ private:
   void count_queues(std::vector<counter>& counters) const;
 
   // -- rights (driver_rights.cpp) -----------------------------------------------------------------
-  void change_rights(request_token token, rights::session_change what, const principal& by);
+  void change_rights(request_token token, auth::session_change what, const principal& by);
   error refusal_to_enable() const;
   error refusal_without_tls() const;
   bool may_use_session(const principal& by, kv::session_id session) const;
@@ -489,7 +489,8 @@ private:
 
   // -- job queues ---------------------------------------------------------------------------------
   std::uint64_t wall_ms_ = 0;
-  std::unique_ptr<jobs::dispatcher> dispatcher_; ///< While the node leads, from feature level 5 on.
+  std::unique_ptr<queues::dispatcher> dispatcher_; ///< While the node leads, from feature level 5
+                                                   ///< on.
   /// The dispatcher's unapplied grants. A lease's time starts when its grant is applied.
   std::vector<std::pair<log_index, kv::lease_grant>> granted_done_leases_;
 

@@ -11,20 +11,20 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> authorize_queue(const rights::judge& caller, rights::mode mode,
-                             const jobs::queue_keys& keys) {
+result<void> authorize_queue(const auth::judge& caller, auth::mode mode,
+                             const queues::queue_keys& keys) {
   for (const auto& folder : keys.folders())
     if (auto allowed = caller.keys(mode, folder); !allowed)
       return allowed;
   return {};
 }
 
-result<void> authorize_poll(const rights::judge& caller, const kv::poll_request& request) {
-  const jobs::queue_keys keys{request.queue};
-  for (const auto mode : {rights::mode::read, rights::mode::write})
+result<void> authorize_poll(const auth::judge& caller, const kv::poll_request& request) {
+  const queues::queue_keys keys{request.queue};
+  for (const auto mode : {auth::mode::read, auth::mode::write})
     if (auto allowed = authorize_queue(caller, mode, keys); !allowed)
       return allowed;
-  return caller.keys_on(rights::mode::write, request.lease);
+  return caller.keys_on(auth::mode::write, request.lease);
 }
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
@@ -41,9 +41,9 @@ void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary&
 
 } // namespace
 
-jobs::leader_state driver::dispatcher_view() const {
+queues::leader_state driver::dispatcher_view() const {
   const auto& state = replica_->state;
-  jobs::leader_state out{state.store(), state.applied().index, now_ms_, wall_ms_};
+  queues::leader_state out{state.store(), state.applied().index, now_ms_, wall_ms_};
   if (const auto limit = options_.memory_limit_bytes; limit != 0) {
     const auto used = machine::memory_bytes(state);
     // Results may take half of the reserve. Processes and shards need the other half.
@@ -71,7 +71,7 @@ void driver::request_of_queues(request_token token, kv::store_request content,
     return answer(token, kv::reply{allowed.error()});
   auto page = dispatcher_->list(
     std::get<kv::queue_list_request>(content).from, dispatcher_view(),
-    [&](const auto& keys) { return !!authorize_queue(caller, rights::mode::read, keys); });
+    [&](const auto& keys) { return !!authorize_queue(caller, auth::mode::read, keys); });
   if (page)
     answer(token, kv::store_reply{std::move(*page)});
   else
@@ -81,7 +81,7 @@ void driver::request_of_queues(request_token token, kv::store_request content,
 void driver::start_dispatcher() {
   if (dispatcher_ == nullptr && replica_ != nullptr && leads()
       && replica_->state.nodes().feature_level() >= kv::dispatch_feature_level)
-    dispatcher_ = std::make_unique<jobs::dispatcher>(
+    dispatcher_ = std::make_unique<queues::dispatcher>(
       options_.queues, rng_.fork(leadership_->elected_in().value), dispatcher_view());
 }
 

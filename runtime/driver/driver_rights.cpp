@@ -10,13 +10,13 @@
 
 namespace quorate::driver {
 
-void driver::change_rights(request_token token, rights::session_change what, const principal& by) {
+void driver::change_rights(request_token token, auth::session_change what, const principal& by) {
   if (!leads())
     return answer(token, kv::reply{not_leader()});
-  if (replica_->state.nodes().feature_level() < rights::feature_level)
-    return answer(token, kv::reply{below_level(rights::feature_level, "users and roles")});
+  if (replica_->state.nodes().feature_level() < auth::feature_level)
+    return answer(token, kv::reply{below_level(auth::feature_level, "users and roles")});
   const kv::write_name name{what.session, what.sequence};
-  const bool enables = what.content.what == rights::verb::enable
+  const bool enables = what.content.what == auth::verb::enable
                        && !replica_->state.rights().enabled();
   if (auto why = enables ? refusal_to_enable() : error{}; why.code != errc::none)
     return answer(token, kv::reply{std::move(why)});
@@ -30,7 +30,7 @@ error driver::refusal_to_enable() const {
   if (const auto code = replica_->state.rights().refusal_to_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
-    if (membership::known_level(row.versions) < rights::feature_level)
+    if (membership::known_level(row.versions) < auth::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build without auth support: upgrade or remove it.");
   return options_.has_plain_port ? refusal_without_tls() : error{};
@@ -56,7 +56,7 @@ error driver::refusal_without_tls() const {
   for (const auto& [id, row] : nodes.rows()) {
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
-    if (membership::known_level(row.versions) < rights::without_tls_feature_level)
+    if (membership::known_level(row.versions) < auth::without_tls_feature_level)
       return make_error(errc::tls_needed, row.name
                                             + " enforces auth only with TLS: upgrade it, or start "
                                               "it without a lower --feature-level.");
@@ -74,7 +74,7 @@ bool driver::rejects_exposed_sender(const node_mail& mail) {
   if (mail.exposed) {
     send(mail.from, tls_required{marker_.cluster});
   } else if (joiner != nullptr
-             && membership::known_level(joiner->versions) < rights::without_tls_feature_level) {
+             && membership::known_level(joiner->versions) < auth::without_tls_feature_level) {
     membership::register_reply reply;
     reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
                                                  "level 5 on every node.");
@@ -133,7 +133,7 @@ bool driver::can_authorize_locally(const principal& by) const {
 }
 
 bool driver::may_use_session(const principal& by, kv::session_id session) const {
-  const auto* owner = rights::session_owner(replica_->state.rights(), by);
+  const auto* owner = auth::session_owner(replica_->state.rights(), by);
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 
@@ -150,13 +150,13 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_name
                            && replica_->last_rights_change <= state.applied().index
                          ? allowance::for_good
                          : allowance::for_now;
-  const bool is_of_store = !std::holds_alternative<rights::session_change>(what.content);
+  const bool is_of_store = !std::holds_alternative<auth::session_change>(what.content);
   if (!state.rights().enabled() && is_of_store && !by.needs_rights)
     return allowed;
   const auto may = state.judge_of(by).command(what);
   if (may)
     return allowed;
-  if (name && state.sessions().belongs_to(name->session, rights::owner_for(by))
+  if (name && state.sessions().belongs_to(name->session, auth::owner_for(by))
       && !state.sessions().would_execute(name->session, name->sequence))
     return allowance::for_now;
   counters_.count(may.error().code);
@@ -164,7 +164,7 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_name
 }
 
 result<void> driver::judge_watch(const kv::watch_begin& what) const {
-  return replica_->state.judge_of(what.by).keys(rights::mode::read, what.keys);
+  return replica_->state.judge_of(what.by).keys(auth::mode::read, what.keys);
 }
 
 /// Behind each entry, so that a watch gets no event from after its right was lost.

@@ -41,7 +41,7 @@ void driver::request(request_token token, kv::store_request content, const princ
     return answer(token, kv::reply{not_leader()});
   if (auto* procedure = std::get_if<kv::procedure_request>(&content))
     return call(token, std::move(*procedure), by);
-  if (auto* of_rights = std::get_if<rights::session_change>(&content))
+  if (auto* of_rights = std::get_if<auth::session_change>(&content))
     return change_rights(token, std::move(*of_rights), by);
   if (std::holds_alternative<kv::poll_request>(content)
       || std::holds_alternative<kv::queue_list_request>(content))
@@ -122,7 +122,7 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
   if (!is_trusted(by))
     if (const auto may = replica_->state.judge_of(by).request(content); !may)
       return refusal_of(may.error());
-  if (const auto* asked = std::get_if<rights::question>(&content)) {
+  if (const auto* asked = std::get_if<auth::question>(&content)) {
     auto found = replica_->state.rights().answer(*asked, log_time_ms());
     return found ? kv::store_reply{std::move(found).value()} : refusal_of(found.error());
   }

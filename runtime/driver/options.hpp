@@ -3,9 +3,9 @@
 
 #include "messages/founding.hpp"
 #include "messages/membership.hpp"
-#include "runtime/jobs/dispatcher.hpp"
 #include "runtime/kv/archive/archive.hpp"
 #include "runtime/procedures/catalog.hpp"
+#include "runtime/queues/dispatcher.hpp"
 #include "runtime/raft/settings.hpp"
 
 #include <cstdint>
@@ -79,7 +79,7 @@ struct options {
   /// Keys that are erased, and events that watches read, with one turn of the node: some
   /// milliseconds.
   std::size_t keys_per_turn = 10'000;
-  jobs::dispatcher_options queues;
+  queues::dispatcher_options queues;
   std::string zone; ///< The node's failure domain; empty: unknown.
   /// Where etcd clients reach the node; empty: nowhere. None: not known yet.
   std::optional<std::string> client_url;

@@ -83,7 +83,7 @@ constexpr std::uint8_t index_in() {
 constexpr auto session_write_index = index_in<session_write, decltype(command::content)>();
 constexpr auto session_change_index = index_in<session_change, decltype(command::content)>();
 constexpr auto session_procedure_index = index_in<session_procedure, decltype(command::content)>();
-constexpr auto rights_change_index = index_in<rights::session_change, decltype(command::content)>();
+constexpr auto rights_change_index = index_in<auth::session_change, decltype(command::content)>();
 constexpr auto txn_index = index_in<txn, change>();
 constexpr auto put_step_index = index_in<put_step, txn_step>();
 
@@ -140,7 +140,7 @@ shared_bytes make_procedure_entry(session_procedure what) {
   return encoded(format, std::move(what));
 }
 
-shared_bytes make_rights_entry(rights::session_change what) {
+shared_bytes make_rights_entry(auth::session_change what) {
   return base::encode(command{third_format, std::move(what)});
 }
 

@@ -33,7 +33,7 @@ shared_bytes make_housekeeping(housekeeping what);
 
 /// Likewise for what needs feature level 4.
 shared_bytes make_procedure_entry(session_procedure what);
-shared_bytes make_rights_entry(rights::session_change what);
+shared_bytes make_rights_entry(auth::session_change what);
 shared_bytes make_archiving(archiving what);
 
 /// Needs feature level 5.

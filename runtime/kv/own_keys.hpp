@@ -25,7 +25,7 @@ inline constexpr std::string_view process_keys = "_quorate/1/process/";
 inline constexpr std::string_view announced_suffix = "/announced";
 
 /// Never written. A role with a permission for exactly this key is *confined*: its write permission
-/// for `process_keys` covers only its user's entries (runtime/rights/process_owners.hpp).
+/// for `process_keys` covers only its user's entries (runtime/auth/process_owners.hpp).
 inline constexpr std::string_view own_processes_only_key = "_quorate/1/own-processes-only";
 
 constexpr bool is_process_key(std::string_view key) noexcept {

@@ -137,7 +137,7 @@ void sessions::complete(session_id id, std::uint64_t sequence, const change_resu
   answer_bytes_ += state.answer_bytes;
 }
 
-change_result sessions::execute(const rights::session_change& what, std::uint64_t log_time_ms,
+change_result sessions::execute(const auth::session_change& what, std::uint64_t log_time_ms,
                                 const std::function<change_result()>& change, const admission& as) {
   return execute_change({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms, [&] {
     return as.refusal == errc::none ? change() : refused_change(as.refusal);

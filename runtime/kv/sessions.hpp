@@ -73,7 +73,7 @@ public:
                                          const admission& as = {});
 
   /// Likewise, for what `change` does beside the store.
-  change_result execute(const rights::session_change& what, std::uint64_t log_time_ms,
+  change_result execute(const auth::session_change& what, std::uint64_t log_time_ms,
                         const std::function<change_result()>& change, const admission& as);
   /// Runs of procedures that came before that entry was applied don't count.
   void outdate_procedures(log_index by) noexcept {

@@ -173,7 +173,7 @@ result<void> check(const procedure_request& x) {
   return numbers ? check_invocation(x.content) : numbers;
 }
 
-result<void> check(const rights::session_change& x) {
+result<void> check(const auth::session_change& x) {
   auto numbers = check_numbers(x.sequence, x.ack_below);
   return numbers ? check_rights_change(x.content) : numbers;
 }
@@ -203,7 +203,7 @@ result<void> check(const queue_list_request&) {
   return {};
 }
 
-result<void> check(const rights::question& x) {
+result<void> check(const auth::question& x) {
   if (x.name.size() > limits::key_bytes_max)
     return too_large(errc::key_too_large, "name", x.name.size(), limits::key_bytes_max);
   return check_level(x.level);
@@ -253,8 +253,8 @@ result<void> check_invocation(const invocation& what) {
   return {};
 }
 
-result<void> check_rights_change(const rights::change& what) {
-  using rights::verb;
+result<void> check_rights_change(const auth::change& what) {
+  using auth::verb;
   const auto bad = [](const std::string& why) { return make_error(errc::invalid_argument, why); };
   const auto is = what.what;
   const bool has_user = (is >= verb::add_user && is <= verb::revoke_role) || is == verb::keep_token;
@@ -279,7 +279,7 @@ consistency level_of(const store_request& what) noexcept {
     return range->level;
   if (const auto* read = std::get_if<txn_read_request>(&what))
     return read->level;
-  if (const auto* asked = std::get_if<rights::question>(&what))
+  if (const auto* asked = std::get_if<auth::question>(&what))
     return asked->level;
   const auto* status = std::get_if<store_status_request>(&what);
   return status != nullptr ? status->level : consistency::linearizable;

@@ -49,6 +49,6 @@ result<void> check_request_size(std::size_t bytes);
 /// `invalid_argument` for a name that no procedure can have, `value_too_large`. O(1).
 result<void> check_invocation(const invocation& what);
 /// `invalid_argument`, `key_too_large`. O(1).
-result<void> check_rights_change(const rights::change& what);
+result<void> check_rights_change(const auth::change& what);
 
 } // namespace quorate::kv

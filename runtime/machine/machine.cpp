@@ -26,8 +26,8 @@ constexpr std::uint16_t format_with_owners = 3;
 
 /// The parts of an image that only some formats contain.
 struct auth_parts {
-  rights::registry& users;
-  rights::process_owners& owners;
+  auth::registry& users;
+  auth::process_owners& owners;
 };
 
 template <class Store>
@@ -61,7 +61,7 @@ result<outline> outline_of(std::string_view image) {
   std::uint64_t log_time_ms = 0;
   kv::sessions sessions;
   membership::nodes_table table;
-  rights::process_owners owners;
+  auth::process_owners owners;
   if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, {out.rights, owners});
       !whole)
     return whole.error();
@@ -182,12 +182,12 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
                                                  : std::max(log_time_ms_, next.log_time_ms);
   if (std::holds_alternative<kv::open_session>(command->content)) {
     const kv::session_id id{next.index.value};
-    sessions_.open(id, log_time_ms_, rights::owner_for(who));
+    sessions_.open(id, log_time_ms_, auth::owner_for(who));
     return kv::session_opened{id};
   }
   kv::admission as;
   if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only))
-    as = {rights::session_owner(rights_, who), judge_of(who).command(*command).error().code};
+    as = {auth::session_owner(rights_, who), judge_of(who).command(*command).error().code};
   if (auto* write = std::get_if<kv::session_write>(&command->content))
     return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
@@ -202,7 +202,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
     auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_, as);
     return done ? outcome{std::move(*done)} : procedure_outdated{};
   }
-  if (const auto* asked = std::get_if<rights::session_change>(&command->content))
+  if (const auto* asked = std::get_if<auth::session_change>(&command->content))
     return sessions_.execute(
       *asked, log_time_ms_, [&] { return change_rights(asked->content, next.index); }, as);
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
@@ -228,14 +228,14 @@ std::vector<std::string> machine::claimable_processes(const principal& who,
                                                       const kv::change& change) const {
   const auto* transaction = std::get_if<kv::txn>(&change);
   if (transaction == nullptr || who.user.empty() || rights_.revision() == 0
-      || nodes_.feature_level() < rights::process_owners_feature_level)
+      || nodes_.feature_level() < auth::process_owners_feature_level)
     return {};
-  return rights::process_owners::vacant_in(store_, *transaction);
+  return auth::process_owners::vacant_in(store_, *transaction);
 }
 
-rights::judge machine::judge_of(const principal& who) const {
+auth::judge machine::judge_of(const principal& who) const {
   if (is_trusted(who) || !rights_.enabled()
-      || nodes_.feature_level() < rights::process_owners_feature_level)
+      || nodes_.feature_level() < auth::process_owners_feature_level)
     return {rights_, store_.leases(), who};
   const auto is_node_name = [this](const std::string& name) {
     return nodes_.find_name(name) != nullptr;
@@ -264,7 +264,7 @@ outcome machine::resume(std::size_t erased_at_once) {
 }
 
 /// What a procedure has read was judged when it ran, so runs that are under way don't count.
-kv::change_result machine::change_rights(const rights::change& what, log_index at) {
+kv::change_result machine::change_rights(const auth::change& what, log_index at) {
   const auto before = rights_.revision();
   kv::change_result out;
   out.outcome = rights_.apply(what, log_time_ms_);

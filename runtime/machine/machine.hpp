@@ -11,13 +11,13 @@
 #include "messages/membership.hpp"
 #include "messages/raft.hpp"
 #include "messages/store.hpp"
+#include "runtime/auth/judge.hpp"
+#include "runtime/auth/registry.hpp"
 #include "runtime/base/encoder.hpp"
 #include "runtime/kv/image_index.hpp"
 #include "runtime/kv/sessions.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/membership/nodes_config.hpp"
-#include "runtime/rights/judge.hpp"
-#include "runtime/rights/registry.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -62,7 +62,7 @@ inline constexpr std::uint64_t revisions_skipped = 1'000'000'000;
 /// What users have put into an image, which outlives it.
 struct outline {
   kv::image_index store;
-  rights::registry rights;
+  auth::registry rights;
 };
 
 result<outline> outline_of(std::string_view image);
@@ -72,7 +72,7 @@ public:
   /// The state before the first entry.
   machine() = default;
   /// The same with what comes from elsewhere. `begin_cluster` follows.
-  machine(kv::store keys, rights::registry users)
+  machine(kv::store keys, auth::registry users)
     : store_(std::move(keys)),
       rights_(std::move(users)) {
     // nop
@@ -156,11 +156,11 @@ public:
   const kv::sessions& sessions() const noexcept {
     return sessions_;
   }
-  const rights::registry& rights() const noexcept {
+  const auth::registry& rights() const noexcept {
     return rights_;
   }
   /// By the present state. `who` outlives it.
-  rights::judge judge_of(const principal& who) const;
+  auth::judge judge_of(const principal& who) const;
   const membership::nodes_config& nodes() const noexcept {
     return nodes_;
   }
@@ -199,15 +199,15 @@ private:
                        std::uint64_t time_before_ms, std::size_t erased_at_once);
   std::vector<std::string> claimable_processes(const principal& who,
                                                const kv::change& change) const;
-  kv::change_result change_rights(const rights::change& what, log_index at);
+  kv::change_result change_rights(const auth::change& what, log_index at);
   outcome apply_membership(const raft::entry& next);
 
   raft::log_position applied_;
   std::uint64_t log_time_ms_ = 0;
   kv::store store_;
   kv::sessions sessions_;
-  rights::registry rights_;
-  rights::process_owners process_owners_;
+  auth::registry rights_;
+  auth::process_owners process_owners_;
   membership::nodes_config nodes_;
   std::optional<image_in_steps> image_;
   std::optional<entry_in_steps> applying_;

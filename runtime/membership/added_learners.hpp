@@ -12,7 +12,7 @@
 
 namespace quorate::membership {
 
-/// etcd/calls/announcements.hpp writes this key.
+/// etcd/rpc/announcements.hpp writes this key.
 inline constexpr std::string_view added_members_key = "_quorate/1/etcd/members";
 
 /// Returns the learners of `config` that the key's value lists as learners, by id or by peer URL.

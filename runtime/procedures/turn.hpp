@@ -13,10 +13,10 @@
 #include "quorate/result.hpp"
 #include "messages/node.hpp"
 #include "messages/txn.hpp"
+#include "runtime/auth/judge.hpp"
 #include "runtime/kv/store.hpp"
 #include "runtime/procedures/footprint.hpp"
 #include "runtime/procedures/unapplied_writes.hpp"
-#include "runtime/rights/judge.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -31,7 +31,7 @@ namespace quorate::procedures {
 class turn {
 public:
   /// All four outlive it, and don't change meanwhile.
-  turn(const kv::store& applied, const unapplied_writes& ahead, const rights::judge& caller,
+  turn(const kv::store& applied, const unapplied_writes& ahead, const auth::judge& caller,
        const std::string& input);
 
   // -- for the procedure --------------------------------------------------------------------------
@@ -88,7 +88,7 @@ private:
 
   const kv::store& applied_;
   const unapplied_writes& ahead_;
-  const rights::judge& caller_;
+  const auth::judge& caller_;
   const std::string& input_;
   std::map<std::string, own_write> own_;
   footprint reads_;

@@ -19,7 +19,7 @@ bool is_anonymous(const request_sender& sender) noexcept {
   if (sender.role != peer_role::node)
     return !sender.over_tls;
   return sender.feature_level
-         < (sender.over_tls ? rights::feature_level : rights::without_tls_feature_level);
+         < (sender.over_tls ? auth::feature_level : auth::without_tls_feature_level);
 }
 
 void settle_principals(message& x, const request_sender& sender) {

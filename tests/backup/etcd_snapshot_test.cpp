@@ -170,7 +170,7 @@ TEST(an_etcd_snapshot, is_not_any_bolt_database) {
 }
 
 TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
-  using rights::mode;
+  using auth::mode;
   etcd_data etcd;
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
                                {names::auth_revision, etcd::number_bytes(500)}};

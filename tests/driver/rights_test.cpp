@@ -1,5 +1,5 @@
 // Writes of a user that meet changes of its rights on their way through the log. Who may do what is
-// in tests/rights.
+// in tests/auth.
 #include "runtime/kv/commands.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "tests/driver/cluster.hpp"
@@ -14,7 +14,7 @@
 namespace quorate::driver {
 namespace {
 
-using rights::verb;
+using auth::verb;
 
 class a_judging_leader : public testing::Test {
 protected:
@@ -31,14 +31,14 @@ protected:
     change({verb::grant_role, "root", "root"});
     change({verb::add_user, "ann"});
     change({verb::add_role, {}, "writers"});
-    change({verb::grant_keys, {}, "writers", {}, {rights::mode::write, kv::only("k")}});
+    change({verb::grant_keys, {}, "writers", {}, {auth::mode::write, kv::only("k")}});
     wait_for(change({verb::grant_role, "ann", "writers"}));
   }
 
   /// Both ask without waiting.
-  const slot& change(rights::change what) {
-    return send(
-      kv::store_request{rights::session_change{session_, ++sequence_, 1, std::move(what)}}, {});
+  const slot& change(auth::change what) {
+    return send(kv::store_request{auth::session_change{session_, ++sequence_, 1, std::move(what)}},
+                {});
   }
   const slot& put_as_ann(const char* key) {
     const kv::session_write what{session_, ++sequence_, 1, kv::put{key, "v", {}}};

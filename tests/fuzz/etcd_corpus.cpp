@@ -19,7 +19,7 @@ std::vector<std::string> etcd_corpus() {
     {names::meta, {}},
     {names::auth, {{names::auth_enabled, "\1"}, {names::auth_revision, number_bytes(7)}}},
     {names::users, {{"root", bytes_of(user{"root", "hash", {"r", "root"}})}}},
-    {names::roles, {{"r", bytes_of(role{"r", {{rights::mode::write, {"a", "b"}}}})}}}};
+    {names::roles, {{"r", bytes_of(role{"r", {{auth::mode::write, {"a", "b"}}}})}}}};
   return {backup::file_of(keys, page_bytes), backup::file_of(users, page_bytes)};
 }
 

@@ -16,7 +16,7 @@ namespace quorate::repository {
 
 namespace {
 
-constexpr std::string_view pure_etcd = "etcd/calls/watches/pure/";
+constexpr std::string_view pure_etcd = "etcd/rpc/watches/pure/";
 
 bool ends_with(std::string_view text, std::string_view suffix) {
   return text.size() >= suffix.size() && text.substr(text.size() - suffix.size()) == suffix;
@@ -86,28 +86,28 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"raft", {"base"}},
   {"membership", {"base"}},
   {"kv", {"base"}},
-  {"rights", {"base", "kv"}},
-  {"procedures", {"base", "kv", "rights"}},
+  {"auth", {"base", "kv"}},
+  {"procedures", {"base", "kv", "auth"}},
   {"storage", {"base"}},
   {"tls", {"base"}},
   {"wire", {"base", "tls"}},
-  {"machine", {"base", "kv", "rights", "membership", "storage"}},
+  {"machine", {"base", "kv", "auth", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
-  {"backup", {"base", "kv", "rights", "membership", "storage", "machine"}},
+  {"backup", {"base", "kv", "auth", "membership", "storage", "machine"}},
   {"client", {"base", "kv"}},
   {"sharding", {"base", "kv", "client"}},
-  {"jobs", {"base", "kv", "client", "sharding"}},
+  {"queues", {"base", "kv", "client", "sharding"}},
   {"driver",
-   {"base", "raft", "membership", "kv", "rights", "procedures", "storage", "wire", "machine",
-    "jobs"}},
+   {"base", "raft", "membership", "kv", "auth", "procedures", "storage", "wire", "machine",
+    "queues"}},
 };
 
 const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variable", "future"};
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft", "membership", "client",     "sharding",
-                            "jobs", "rights",     "procedures", "driver"};
+const names ordered_modules{"raft",   "membership", "client",     "sharding",
+                            "queues", "auth",       "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;
@@ -130,7 +130,7 @@ bool may_include_library(const std::string& path, std::string_view header) {
   auto module = first_folder(path);
   if (module == "runtime")
     return (header == "xxhash.h" && path == "runtime/base/hash.hpp")
-           || (header == "cctz/time_zone.h" && path == "runtime/jobs/time_zone.hpp")
+           || (header == "cctz/time_zone.h" && path == "runtime/queues/time_zone.hpp")
            // Advice about memory, which decides nothing.
            || (header == "sys/mman.h" && path == "runtime/base/large_pages.cpp")
            || (starts_with(header, "openssl/") && starts_with(path, "runtime/tls/"));

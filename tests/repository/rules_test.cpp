@@ -52,11 +52,11 @@ TEST(wrong_includes, of_messages_are_found) {
 }
 
 TEST(wrong_includes, of_what_the_simulator_has_of_etcd_are_found) {
-  expect_found({{"etcd/calls/watches/pure/watch_events.cpp", "\"etcd/proto/rpc.pb.h\""},
-                {"etcd/calls/watches/pure/watch_events.cpp", "\"runtime/kv/store.hpp\""},
-                {"etcd/calls/watches/pure/watch_events.cpp", "<google/protobuf/arena.h>"},
-                {"etcd/calls/watches/pure/watch_events.cpp", "<mutex>"},
-                {"etcd/calls/watches/watch_stream.cpp", "\"runtime/base/mutants.hpp\""}});
+  expect_found({{"etcd/rpc/watches/pure/watch_events.cpp", "\"etcd/proto/rpc.pb.h\""},
+                {"etcd/rpc/watches/pure/watch_events.cpp", "\"runtime/kv/store.hpp\""},
+                {"etcd/rpc/watches/pure/watch_events.cpp", "<google/protobuf/arena.h>"},
+                {"etcd/rpc/watches/pure/watch_events.cpp", "<mutex>"},
+                {"etcd/rpc/watches/watch_stream.cpp", "\"runtime/base/mutants.hpp\""}});
 }
 
 TEST(wrong_includes, of_the_runtime_are_found) {

@@ -26,8 +26,8 @@ bool is_denial(errc code) noexcept {
   return code == errc::not_authorised || code == errc::no_user;
 }
 
-void auth_model::apply(log_index index, revision store, const rights::change& change) {
-  using rights::verb;
+void auth_model::apply(log_index index, revision store, const auth::change& change) {
+  using auth::verb;
   auto next = states_.rbegin()->second;
   next.store = store;
   const std::pair permission{change.role, change.permission.keys.from};
@@ -48,7 +48,7 @@ void auth_model::apply(log_index index, revision store, const rights::change& ch
   states_.emplace(index, std::move(next));
 }
 
-bool auth_model::state::allows(const principal& who, rights::mode wanted,
+bool auth_model::state::allows(const principal& who, auth::mode wanted,
                                const std::string& key) const {
   if (!enabled)
     return true;
@@ -56,10 +56,10 @@ bool auth_model::state::allows(const principal& who, rights::mode wanted,
     return false;
   const auto granted = permissions.find({who.user, key});
   return granted != permissions.end()
-         && (granted->second == wanted || granted->second == rights::mode::read_write);
+         && (granted->second == wanted || granted->second == auth::mode::read_write);
 }
 
-bool auth_model::allows(log_index index, const principal& who, rights::mode wanted,
+bool auth_model::allows(log_index index, const principal& who, auth::mode wanted,
                         const std::string& key) const {
   return std::prev(states_.upper_bound(index))->second.allows(who, wanted, key);
 }
@@ -67,7 +67,7 @@ bool auth_model::allows(log_index index, const principal& who, rights::mode want
 bool auth_model::has_allowed_since(revision written, const principal& who,
                                    const std::string& key) const {
   for (auto each = states_.rbegin(); each != states_.rend(); ++each) {
-    if (each->second.allows(who, rights::mode::read, key))
+    if (each->second.allows(who, auth::mode::read, key))
       return true;
     if (each->second.store < written)
       break;

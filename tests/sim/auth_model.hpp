@@ -8,7 +8,7 @@
 #pragma once
 
 #include "quorate/principal.hpp"
-#include "messages/rights.hpp"
+#include "messages/auth.hpp"
 
 #include <cstdint>
 #include <map>
@@ -30,10 +30,10 @@ bool is_denial(errc code) noexcept;
 class auth_model {
 public:
   /// For each change that took effect, in the order of the log. `store`: the store's revision then.
-  void apply(log_index index, revision store, const rights::change& change);
+  void apply(log_index index, revision store, const auth::change& change);
 
   /// After the entry at `index` was applied.
-  bool allows(log_index index, const principal& who, rights::mode wanted,
+  bool allows(log_index index, const principal& who, auth::mode wanted,
               const std::string& key) const;
   /// Whether `who` was allowed to read the key when that revision was written, or at any time
   /// since.
@@ -45,9 +45,9 @@ private:
     bool enabled = false;
     std::set<std::string> users;
     std::set<std::string> users_with_role;
-    std::map<std::pair<std::string, std::string>, rights::mode> permissions; ///< By role and key.
+    std::map<std::pair<std::string, std::string>, auth::mode> permissions; ///< By role and key.
 
-    bool allows(const principal& who, rights::mode wanted, const std::string& key) const;
+    bool allows(const principal& who, auth::mode wanted, const std::string& key) const;
   };
 
   std::map<log_index, state> states_{{log_index{}, state{}}};

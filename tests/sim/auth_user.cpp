@@ -36,8 +36,8 @@ std::string auth_user::draw_key() {
 
 // -- changes and writes: the ledger checks their outcome ------------------------------------------
 
-rights::change auth_user::draw_change() {
-  using rights::verb;
+auth::change auth_user::draw_change() {
+  using auth::verb;
   const auto& registry = world_.log().state().rights();
   const std::string name = draw_.chance(50) ? "ann" : "bob";
   if (registry.find_user("root") == nullptr)
@@ -54,8 +54,7 @@ rights::change auth_user::draw_change() {
     return {draw_.chance(70) ? verb::grant_role : verb::revoke_role, name, name};
   if (draw_.chance(10))
     return {draw_.chance(50) ? verb::remove_user : verb::set_password, name};
-  const rights::grant permission{static_cast<rights::mode>(draw_.between(1, 3)),
-                                 kv::only(draw_key())};
+  const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)), kv::only(draw_key())};
   return {draw_.chance(70) ? verb::grant_keys : verb::revoke_keys, {}, name, {}, permission};
 }
 
@@ -75,7 +74,7 @@ void auth_user::administer() {
   }
   ++sequence_;
   world_.ask(*leader,
-             kv::store_request{rights::session_change{session_, sequence_, 1, draw_change()}},
+             kv::store_request{auth::session_change{session_, sequence_, 1, draw_change()}},
              nullptr);
   write(*leader); // While the change is in flight.
   if (draw_.chance(30))
@@ -139,7 +138,7 @@ void auth_user::check_read(std::size_t node, log_index asked, const principal& w
   const auto first = outcome == errc::none ? from : std::min(asked, from);
   bool is_right = false;
   for (auto index = first; index <= to && !is_right; ++index.value)
-    is_right = world_.log().auth().allows(index, who, rights::mode::read, key)
+    is_right = world_.log().auth().allows(index, who, auth::mode::read, key)
                == (outcome == errc::none);
   require(is_right, "a local read is authorized by all that its node has enforced before",
           process.options.name, "user", who.user, key, to_string(outcome), "from index",

@@ -25,7 +25,7 @@ public:
 
 private:
   void administer();
-  rights::change draw_change();
+  auth::change draw_change();
   principal draw_user();
   std::string draw_key();
   void write(std::size_t leader);

@@ -62,7 +62,7 @@ struct store_request_text {
   std::string operator()(const kv::image_request& x) const {
     return "image " + std::to_string(x.id.value) + " from " + std::to_string(x.offset);
   }
-  std::string operator()(const rights::session_change& x) const {
+  std::string operator()(const auth::session_change& x) const {
     return "change " + std::to_string(static_cast<int>(x.content.what)) + " of rights";
   }
   std::string operator()(const kv::poll_request& x) const {
@@ -72,7 +72,7 @@ struct store_request_text {
   std::string operator()(const kv::queue_list_request&) const {
     return "queues?";
   }
-  std::string operator()(const rights::question& x) const {
+  std::string operator()(const auth::question& x) const {
     return "question " + std::to_string(static_cast<int>(x.about)) + " of rights";
   }
   std::string operator()(const kv::procedure_request& x) const {
@@ -112,7 +112,7 @@ struct store_reply_text {
   std::string operator()(const kv::queue_list_reply& x) const {
     return "queues " + std::to_string(x.queues.size());
   }
-  std::string operator()(const rights::report& x) const {
+  std::string operator()(const auth::report& x) const {
     return "rights of revision " + std::to_string(x.revision);
   }
   std::string operator()(const kv::procedure_reply& x) const {

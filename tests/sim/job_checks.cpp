@@ -25,7 +25,7 @@ std::string job_checks::value_of(const std::string& name) {
 
 void job_checks::started(const std::string& process, const kv::assigned_job& job) {
   const auto& [name, token] = job.claim;
-  const auto claim = log_.store().find(jobs::queue_keys{queue_name}.claim(name), token);
+  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim(name), token);
   require(claim && claim->created == token && claim->value.view() == process,
           "a job starts only after it is claimed", name, "process", process, "token", token.value);
   require(job.value.view() == value_of(name), "a job starts with its value", name);
@@ -50,13 +50,13 @@ void job_checks::follow() {
 
 void job_checks::require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                                       std::uint64_t now_ms) {
-  const jobs::queue_keys keys{queue_name};
+  const queues::queue_keys keys{queue_name};
   const auto& all = log_.store().now();
   for (auto [next, end] = kv::part_of(all, keys.jobs_and_schedules()); next != end; ++next) {
-    const auto key = jobs::parse_key(next->first).value();
+    const auto key = queues::parse_key(next->first).value();
     const std::pair version{key.name, next->second.modified};
-    if (key.kind != jobs::key_kind::waiting || all.count(keys.claim(key.name)) != 0
-        || jobs::read_job(next->second.value.view()).value().due_ms > first_wall_ms + now_ms) {
+    if (key.kind != queues::key_kind::waiting || all.count(keys.claim(key.name)) != 0
+        || queues::read_job(next->second.value.view()).value().due_ms > first_wall_ms + now_ms) {
       ready_since_ms_.erase(version);
       continue;
     }
@@ -70,11 +70,11 @@ std::size_t job_checks::left() const {
   // Only a leader's dispatcher removes failed jobs.
   const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
   std::size_t out = 0;
-  for (const auto& folder : jobs::queue_keys{queue_name}.folders())
+  for (const auto& folder : queues::queue_keys{queue_name}.folders())
     for (auto [next, end] = kv::part_of(log_.store().now(), folder); next != end; ++next) {
-      const auto kind = jobs::parse_key(next->first).value().kind;
-      const bool is_failed = kind == jobs::key_kind::failed || kind == jobs::key_kind::details;
-      out += kind == jobs::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
+      const auto kind = queues::parse_key(next->first).value().kind;
+      const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
+      out += kind == queues::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
     }
   return out;
 }

@@ -103,7 +103,7 @@ void ledger::applied(const raft::entry& x, const machine::outcome& what, revisio
     const auto& asked = std::get<kv::session_write>(command->content);
     check_session(x, asked.session, result->outcome);
     wrote(x, asked, *result, before);
-  } else if (const auto* auth = std::get_if<rights::session_change>(&command->content)) {
+  } else if (const auto* auth = std::get_if<auth::session_change>(&command->content)) {
     const auto outcome = std::get<kv::change_result>(what).outcome;
     check_session(x, auth->session, outcome);
     if (outcome == errc::none && auth_changes_.insert({auth->session, auth->sequence}).second)
@@ -161,7 +161,7 @@ void ledger::wrote(const raft::entry& x, const kv::session_write& asked,
   writes_[key] = {x.index, result};
   if (const auto* put = std::get_if<kv::put>(&asked.content))
     if (const auto writer = writer_of(put->value.view())) {
-      require(auth_.allows(x.index, *writer, rights::mode::write, put->key)
+      require(auth_.allows(x.index, *writer, auth::mode::write, put->key)
                 ? !is_denial(result.outcome)
                 : is_denial(result.outcome) && !changed,
               "a write is authorized by all entries before it", "user", writer->user, put->key,

@@ -1,6 +1,6 @@
 #include "tests/sim/queue_judge.hpp"
 
-#include "runtime/jobs/records.hpp"
+#include "runtime/queues/records.hpp"
 
 namespace quorate::sim {
 
@@ -9,11 +9,11 @@ void queue_judge::note(const std::string& key, revision at, const std::optional<
   if (at != at_)
     judge();
   at_ = at;
-  const auto parsed = jobs::parse_key(key);
+  const auto parsed = queues::parse_key(key);
   if (!parsed)
     return;
   const auto& name = parsed->name;
-  using jobs::key_kind;
+  using queues::key_kind;
   if (parsed->kind == key_kind::claim && now == nullptr)
     now_.claims_ended[name] = before.value().created;
   else if (parsed->kind == key_kind::done && now != nullptr)
@@ -22,7 +22,7 @@ void queue_judge::note(const std::string& key, revision at, const std::optional<
     now_.dead_lettered.insert(name);
   else if (parsed->kind == key_kind::schedule && before && now != nullptr)
     now_.occurrences.push_back(
-      jobs::occurrence_name(name, jobs::read_schedule(before->value.view()).value().due_ms));
+      queues::occurrence_name(name, queues::read_schedule(before->value.view()).value().due_ms));
   else if (parsed->kind == key_kind::waiting && now == nullptr)
     now_.removed.insert(name);
   else if (parsed->kind == key_kind::waiting && !before)

@@ -4,7 +4,7 @@
 // A job's result must start with its fencing token. Schedules must catch up on all occurrences.
 #pragma once
 
-#include "runtime/jobs/keys.hpp"
+#include "runtime/queues/keys.hpp"
 
 #include <cstdint>
 #include <map>

@@ -3,7 +3,7 @@
 // Thread safety: none.
 #pragma once
 
-#include "etcd/calls/watches/pure/watch_multiplexer.hpp"
+#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "tests/sim/expected_events.hpp"
 #include "tests/sim/world.hpp"
 

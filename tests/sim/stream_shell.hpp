@@ -1,11 +1,11 @@
 // Connects the multiplexer of a stream of etcd's watches to the simulated cluster, as
-// etcd/calls/watches/watch_stream.cpp and the public `watch` do to a real one. Each action takes a
+// etcd/rpc/watches/watch_stream.cpp and the public `watch` do to a real one. Each action takes a
 // time of its own, as on threads.
 //
 // Thread safety: none.
 #pragma once
 
-#include "etcd/calls/watches/pure/watch_multiplexer.hpp"
+#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "tests/sim/caller.hpp"
 #include "tests/sim/watch_connections.hpp"
 

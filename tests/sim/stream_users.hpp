@@ -4,7 +4,7 @@
 // Thread safety: none.
 #pragma once
 
-#include "etcd/calls/watches/pure/watch_multiplexer.hpp"
+#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/sim/clients.hpp"
 #include "tests/sim/stream_checks.hpp"

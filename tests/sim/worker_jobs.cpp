@@ -15,8 +15,8 @@ namespace {
 constexpr std::string_view refused_result = "unacceptable";
 constexpr std::uint64_t blocking_job_ms = 10'000;
 
-jobs::worker_options queue_options(const job_habits& habits, const worker_jobs::host& of) {
-  jobs::worker_options out;
+queues::worker_options queue_options(const job_habits& habits, const worker_jobs::host& of) {
+  queues::worker_options out;
   out.queue = queue_name;
   out.process = of.name;
   out.concurrency = habits.concurrency;
@@ -72,10 +72,10 @@ void worker_jobs::add_job(const std::string& kind) {
   if (habits_.has_longest_names && draw_.chance(10))
     name.resize(limits::name_bytes_max, '/'); // A slash is escaped as three bytes.
   const auto value = job_checks::value_of(name);
-  jobs::job_record record{static_cast<std::int32_t>(draw_.below(3)), 0, 0, value};
+  queues::job_record record{static_cast<std::int32_t>(draw_.below(3)), 0, 0, value};
   if (draw_.chance(10))
     record.due_ms = first_wall_ms_ + now_ms() + draw_.below(2'000);
-  write(jobs::add_job(keys_, name, record, kind == "blocking" ? 2 * blocking_job_ms : 0));
+  write(queues::add_job(keys_, name, record, kind == "blocking" ? 2 * blocking_job_ms : 0));
 }
 
 void worker_jobs::add_blocking_job() {
@@ -88,12 +88,12 @@ void worker_jobs::keep_schedule() {
   const auto key = keys_.schedule(schedule_name);
   const bool exists = world_.log().store().now().count(key) != 0;
   const auto value = job_checks::value_of(schedule_name);
-  const jobs::schedule_record record{
+  const queues::schedule_record record{
     first_wall_ms_ + now_ms() + 500, "every 1s", true, false, 0, value};
   if (!exists && !is_calm_)
-    write({{jobs::unchanged(key, {})}, {jobs::put(key, to_text(record))}, {}});
+    write({{queues::unchanged(key, {})}, {queues::put(key, to_text(record))}, {}});
   if (exists && is_calm_)
-    write({{}, {jobs::erase(key)}, {}});
+    write({{}, {queues::erase(key)}, {}});
 }
 
 void worker_jobs::write(kv::txn_block block) {
@@ -115,7 +115,7 @@ bool worker_jobs::work_once(lease_id lease) {
   return !effects.requests.empty();
 }
 
-void worker_jobs::send(jobs::queue_worker::request_id id, sharding::request request) {
+void worker_jobs::send(queues::queue_worker::request_id id, sharding::request request) {
   const auto* poll = poll_in(request);
   if (poll != nullptr && std::any_of(poll->results.begin(), poll->results.end(), [](const auto& x) {
         return x.text.view().find(refused_result) != std::string_view::npos;
@@ -128,7 +128,7 @@ void worker_jobs::send(jobs::queue_worker::request_id id, sharding::request requ
     });
   }
   host_.submit(std::move(request), [this, id](sharding::answer answer) {
-    require(answer || !jobs::refuses_content(answer.error().code),
+    require(answer || !queues::refuses_content(answer.error().code),
             "a worker's requests stay within the limits", host_.name);
     if (draw_.chance(habits_.unknown_percent))
       answer = make_error(errc::outcome_unknown);
@@ -149,7 +149,7 @@ result<std::string> worker_jobs::draw_outcome(revision token) {
   return out;
 }
 
-void worker_jobs::run(const jobs::queue_worker::started_job& started) {
+void worker_jobs::run(const queues::queue_worker::started_job& started) {
   const auto& claim = started.job.claim;
   world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " starts ", claim.name,
                       " token ", claim.token.value);

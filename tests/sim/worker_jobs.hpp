@@ -1,11 +1,11 @@
 // The part of a simulated process that adds jobs to a queue and runs them with a
-// `jobs::queue_worker`. Its wall clock is slightly wrong.
+// `queues::queue_worker`. Its wall clock is slightly wrong.
 //
 // Thread safety: none.
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/jobs/queue_worker.hpp"
+#include "runtime/queues/queue_worker.hpp"
 #include "tests/sim/job_checks.hpp"
 #include "tests/sim/world.hpp"
 
@@ -55,7 +55,7 @@ public:
   /// Adds a job that occupies its worker for a long time, and soon after it a short job.
   void add_blocking_job();
 
-  jobs::queue_worker& queue() noexcept {
+  queues::queue_worker& queue() noexcept {
     return queue_;
   }
   /// Returns whether a request was sent.
@@ -68,8 +68,8 @@ private:
   void add_job(const std::string& kind);
   void keep_schedule();
   void write(kv::txn_block block);
-  void send(jobs::queue_worker::request_id id, sharding::request request);
-  void run(const jobs::queue_worker::started_job& started);
+  void send(queues::queue_worker::request_id id, sharding::request request);
+  void run(const queues::queue_worker::started_job& started);
   result<std::string> draw_outcome(revision token);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
@@ -80,8 +80,8 @@ private:
   job_habits habits_;
   job_checks& checks_;
   host host_;
-  const jobs::queue_keys keys_{queue_name};
-  jobs::queue_worker queue_;
+  const queues::queue_keys keys_{queue_name};
+  queues::queue_worker queue_;
   std::uint64_t first_wall_ms_;
   bool is_calm_ = false;
   std::size_t large_jobs_left_ = 1;

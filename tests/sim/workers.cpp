@@ -83,7 +83,7 @@ job_habits draw_job_habits(base::random draw, bool large_values) {
 worker_options draw_habits(base::random& draw, bool large_values) {
   worker_options out;
   out.process.ttl_ms = draw.between(1'000, 3'000);
-  out.shards.name = jobs::shards_of(queue_name);
+  out.shards.name = queues::shards_of(queue_name);
   out.shards.count = static_cast<std::uint32_t>(draw.between(1, 12));
   out.shards.patience_ms = draw.between(200, 2'000);
   out.call_ms_max = draw.between(1, 150);

@@ -15,7 +15,7 @@ constexpr std::size_t position_size = 2 * number_size + 1;
 constexpr std::string_view zero_byte{"\0", 1};
 
 /// Read is 0, write 1, and both 2.
-std::string permission_bytes(const rights::grant& x) {
+std::string permission_bytes(const auth::grant& x) {
   std::string out;
   protobuf::append_number(out, 1, static_cast<std::uint64_t>(x.allows) - 1);
   protobuf::append_bytes(out, 2, x.keys.from.empty() ? zero_byte : x.keys.from);
@@ -24,7 +24,7 @@ std::string permission_bytes(const rights::grant& x) {
   return out;
 }
 
-std::optional<rights::grant> read_permission(std::string_view bytes) {
+std::optional<auth::grant> read_permission(std::string_view bytes) {
   std::uint64_t kind = 0;
   std::string key;
   std::string end;
@@ -36,9 +36,8 @@ std::optional<rights::grant> read_permission(std::string_view bytes) {
   });
   if (!is_read || kind > 2)
     return std::nullopt;
-  return rights::grant{static_cast<rights::mode>(kind + 1),
-                       end.empty() ? kv::only(key)
-                                   : kv::key_range{key, end == zero_byte ? "" : end}};
+  return auth::grant{static_cast<auth::mode>(kind + 1),
+                     end.empty() ? kv::only(key) : kv::key_range{key, end == zero_byte ? "" : end}};
 }
 
 template <class Record>

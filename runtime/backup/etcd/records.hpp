@@ -5,7 +5,7 @@
 #pragma once
 
 #include "quorate/types.hpp"
-#include "messages/rights.hpp"
+#include "messages/auth.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -69,7 +69,7 @@ struct user {
 
 struct role {
   std::string name{};
-  std::vector<rights::grant> permissions{}; ///< Some may have no key in their range.
+  std::vector<auth::grant> permissions{}; ///< Some may have no key in their range.
 };
 
 std::string bytes_of(const position& x);

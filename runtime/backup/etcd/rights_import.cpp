@@ -13,7 +13,7 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-using rights::verb;
+using auth::verb;
 
 /// More changes of rights than there have been anywhere.
 constexpr std::uint64_t changes_max = std::uint64_t{1} << 62;
@@ -42,7 +42,7 @@ result<auth_state> read_auth(bolt::reader& from) {
   return read ? result<auth_state>{out} : read.error();
 }
 
-result<void> change_rights(rights::registry& in, const rights::change& what) {
+result<void> change_rights(auth::registry& in, const auth::change& what) {
   const auto fits = kv::check_rights_change(what);
   const auto outcome = fits ? in.apply(what, 0) : errc::too_many_rights;
   if (outcome == errc::none)
@@ -57,7 +57,7 @@ result<void> change_rights(rights::registry& in, const rights::change& what) {
 }
 
 /// etcd takes ranges without a key, and the same range more than once.
-result<void> add_role(rights::registry& to, std::string_view record) {
+result<void> add_role(auth::registry& to, std::string_view record) {
   const auto x = read_role(record);
   if (!x)
     return damaged_rights();
@@ -67,32 +67,32 @@ result<void> add_role(rights::registry& to, std::string_view record) {
       allowed[{keys.from, keys.to}] |= static_cast<unsigned>(allows);
   auto done = change_rights(to, {verb::add_role, {}, x->name});
   for (auto next = allowed.begin(); done && next != allowed.end(); ++next) {
-    const rights::grant permission{static_cast<rights::mode>(next->second),
-                                   {next->first.first, next->first.second}};
+    const auth::grant permission{static_cast<auth::mode>(next->second),
+                                 {next->first.first, next->first.second}};
     done = change_rights(to, {verb::grant_keys, {}, x->name, {}, permission});
   }
   return done;
 }
 
 /// A role that isn't there allows nothing.
-result<void> add_user(rights::registry& to, std::string_view record) {
+result<void> add_user(auth::registry& to, std::string_view record) {
   const auto x = read_user(record);
   if (!x)
     return damaged_rights();
   auto done = change_rights(to, {verb::add_user, x->name, {}, x->hash});
   for (const auto& name : x->roles)
-    if (done && (name == rights::root || to.find_role(name) != nullptr))
+    if (done && (name == auth::root || to.find_role(name) != nullptr))
       done = change_rights(to, {verb::grant_role, x->name, name});
   return done;
 }
 
 } // namespace
 
-result<rights::registry> import_rights(bolt::reader& from) {
+result<auth::registry> import_rights(bolt::reader& from) {
   const auto auth = read_auth(from);
   if (!auth)
     return auth.error();
-  rights::registry out;
+  auth::registry out;
   auto read = from.for_each(names::roles, [&](auto, auto record) { return add_role(out, record); });
   if (read)
     read = from.for_each(names::users, [&](auto, auto record) { return add_user(out, record); });

@@ -5,13 +5,13 @@
 #pragma once
 
 #include "quorate/result.hpp"
+#include "runtime/auth/registry.hpp"
 #include "runtime/backup/etcd/bolt_reader.hpp"
-#include "runtime/rights/registry.hpp"
 
 namespace quorate::backup::etcd {
 
 /// Switched on if they were. Their revision is above etcd's, so no token of that one counts.
 /// Errors: the reader's; `malformed`; `too_many_rights`.
-result<rights::registry> import_rights(bolt::reader& from);
+result<auth::registry> import_rights(bolt::reader& from);
 
 } // namespace quorate::backup::etcd

@@ -31,7 +31,7 @@ void put_leases(const kv::image_index& from, const bolt::put& put) {
 }
 
 /// A revision above the present one: tokens that were signed here end.
-void put_auth(const rights::registry& from, const bolt::put& put) {
+void put_auth(const auth::registry& from, const bolt::put& put) {
   put(names::auth_enabled, std::string(1, from.enabled() ? '\1' : '\0'));
   put(names::auth_revision, number_bytes(from.revision() + 1));
 }

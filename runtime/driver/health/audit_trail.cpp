@@ -1,9 +1,9 @@
 #include "runtime/driver/health/audit_trail.hpp"
 
 #include "quorate/error_kind.hpp"
+#include "runtime/auth/failed_login.hpp"
 #include "runtime/base/one_of.hpp"
 #include "runtime/kv/commands.hpp"
-#include "runtime/rights/failed_login.hpp"
 
 #include <type_traits>
 #include <variant>
@@ -47,40 +47,38 @@ const char* audit_name(request_class request) {
   return "access";
 }
 
-const char* audit_name(rights::verb operation) {
+const char* audit_name(auth::verb operation) {
   switch (operation) {
-  case rights::verb::enable:
+  case auth::verb::enable:
     return "enable_auth";
-  case rights::verb::disable:
+  case auth::verb::disable:
     return "disable_auth";
-  case rights::verb::add_user:
+  case auth::verb::add_user:
     return "add_user";
-  case rights::verb::remove_user:
+  case auth::verb::remove_user:
     return "remove_user";
-  case rights::verb::set_password:
+  case auth::verb::set_password:
     return "set_password";
-  case rights::verb::grant_role:
+  case auth::verb::grant_role:
     return "grant_role";
-  case rights::verb::revoke_role:
+  case auth::verb::revoke_role:
     return "revoke_role";
-  case rights::verb::add_role:
+  case auth::verb::add_role:
     return "add_role";
-  case rights::verb::remove_role:
+  case auth::verb::remove_role:
     return "remove_role";
-  case rights::verb::grant_keys:
+  case auth::verb::grant_keys:
     return "grant_permission";
-  case rights::verb::revoke_keys:
+  case auth::verb::revoke_keys:
     return "revoke_permission";
-  case rights::verb::keep_token:
+  case auth::verb::keep_token:
     break;
   }
   return "issue_token";
 }
 
-const char* audit_name(rights::mode access) {
-  return access == rights::mode::read    ? "read"
-         : access == rights::mode::write ? "write"
-                                         : "readwrite";
+const char* audit_name(auth::mode access) {
+  return access == auth::mode::read ? "read" : access == auth::mode::write ? "write" : "readwrite";
 }
 
 bool is_denial(errc code) {
@@ -97,11 +95,11 @@ request_class class_of(const kv::request& request) {
 }
 
 request_class class_of(const kv::store_request& request) {
-  if (const auto* query = std::get_if<rights::question>(&request)) {
-    if (rights::reports_failed_login(*query))
+  if (const auto* query = std::get_if<auth::question>(&request)) {
+    if (auth::reports_failed_login(*query))
       return request_class::login;
-    const bool is_admission = query->about == rights::topic::any_user
-                              || query->about == rights::topic::root;
+    const bool is_admission = query->about == auth::topic::any_user
+                              || query->about == auth::topic::root;
     return is_admission ? request_class::other : request_class::auth;
   }
   return std::visit(
@@ -119,8 +117,8 @@ request_class class_of(const kv::store_request& request) {
         return request_class::queue;
       if (std::is_same_v<type, kv::image_request>)
         return request_class::backup;
-      return std::is_same_v<type, rights::session_change> ? request_class::auth
-                                                          : request_class::other;
+      return std::is_same_v<type, auth::session_change> ? request_class::auth
+                                                        : request_class::other;
     },
     request);
 }
@@ -140,7 +138,7 @@ void audit_trail::tick(std::uint64_t now_ms) {
 void audit_trail::observe(const applied_auth_change& applied) {
   principal requester;
   const auto command = kv::read_command(applied.command, requester);
-  const auto* request = command ? std::get_if<rights::session_change>(&command->content) : nullptr;
+  const auto* request = command ? std::get_if<auth::session_change>(&command->content) : nullptr;
   if (request == nullptr)
     return;
   const auto& change = request->content;
@@ -149,7 +147,7 @@ void audit_trail::observe(const applied_auth_change& applied) {
   record.requester = audit_text(requester.user);
   record.user = audit_text(change.user);
   record.role = audit_text(change.role);
-  if (change.what == rights::verb::grant_keys)
+  if (change.what == auth::verb::grant_keys)
     record.access = audit_name(change.permission.allows);
   record.key = audit_text(change.permission.keys.from);
   record.range_end = audit_text(change.permission.keys.to);

@@ -1,0 +1,47 @@
+// The keys that shards and queues keep in the store, as permissions.
+#include "quorate/access_control.hpp"
+#include "runtime/kv/own_keys.hpp"
+#include "runtime/queues/keys.hpp"
+#include "runtime/sharding/keys.hpp"
+
+#include <algorithm>
+
+namespace quorate {
+
+namespace {
+
+bool has_keys_of(const permission& a, const permission& b) {
+  return a.keys.from == b.keys.from && a.keys.to == b.keys.to;
+}
+
+} // namespace
+
+std::vector<permission> permissions_for_shards(std::string_view name) {
+  return {{access_mode::read_write, prefix(sharding::processes_prefix())},
+          {access_mode::read, only(std::string{kv::own_processes_only_key})},
+          {access_mode::read_write, prefix(sharding::shard_keys{name}.prefix())}};
+}
+
+std::vector<permission> permissions_for_queue(std::string_view name) {
+  auto out = permissions_for_shards(queues::shards_of(name));
+  for (const auto& each : queues::queue_keys{name}.folders())
+    out.push_back({access_mode::read_write, {each.from, each.to}});
+  return out;
+}
+
+bool is_shared_permission(const permission& granted) {
+  const auto shared = permissions_for_shards({});
+  return has_keys_of(granted, shared[0]) || has_keys_of(granted, shared[1]);
+}
+
+bool may_change_other_processes(const std::vector<permission>& role) {
+  const auto shared = permissions_for_shards({});
+  const auto writes_entries = [&](const permission& x) {
+    return has_keys_of(x, shared[0]) && x.allows != access_mode::read;
+  };
+  const auto confines = [&](const permission& x) { return has_keys_of(x, shared[1]); };
+  return std::any_of(role.begin(), role.end(), writes_entries)
+         && std::none_of(role.begin(), role.end(), confines);
+}
+
+} // namespace quorate

@@ -1,0 +1,118 @@
+// Lists jobs and queues.
+#include "quorate/queue.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "runtime/queues/records.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate {
+
+namespace {
+
+constexpr std::size_t jobs_per_page_max = 1'000;
+/// A transaction has at most 128 steps.
+constexpr std::size_t details_per_read = 128;
+
+job_info info_of(job_state state, std::string name, const std::string& text) {
+  job_info out;
+  out.name = std::move(name);
+  out.state = state;
+  if (state == job_state::running) {
+    out.process = text;
+  } else if (state == job_state::done) {
+    out.value = text;
+  } else {
+    const auto stored = state == job_state::failed
+                          ? queues::read_failed(text)
+                          : queues::failed_record{
+                            {}, queues::read_job(text).value_or(queues::job_record{})};
+    out.why = out.cause = stored.summary;
+    out.priority = stored.job.priority;
+    out.attempts = stored.job.attempts;
+    out.due_ms = stored.job.due_ms;
+    out.value = stored.job.value;
+  }
+  return out;
+}
+
+/// `created` has the revision that created each job's key.
+result<void> add_details(client& by, const queues::queue_keys& keys, std::vector<job_info>& listed,
+                         const std::vector<revision>& created) {
+  for (std::size_t first = 0; first < listed.size(); first += details_per_read) {
+    const auto count = std::min(details_per_read, listed.size() - first);
+    txn read;
+    for (std::size_t i = 0; i < count; ++i)
+      read.then.emplace_back(range_request{only(keys.details(listed[first + i].name))});
+    const auto found = by.run(read);
+    if (!found)
+      return found.error();
+    for (std::size_t i = 0; i < count; ++i) {
+      const auto& entries = std::get<range_result>(found->steps.at(i)).entries;
+      if (entries.empty() || entries.front().modified < created[first + i])
+        continue;
+      const auto details = queues::read_details(entries.front().value);
+      auto& info = listed[first + i];
+      info.cause = details.cause;
+      info.failed_ms = details.failed_ms;
+      info.crashes = details.crashes;
+      if (info.why.empty())
+        info.why = info.cause.substr(0, info.cause.find('\n'));
+    }
+  }
+  return {};
+}
+
+} // namespace
+
+result<job_page> queue::list(job_state state, const std::string& cursor) {
+  return list(state, cursor, jobs_per_page_max);
+}
+
+result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit) {
+  const queues::queue_keys keys{name_};
+  const auto all = state == job_state::waiting   ? keys.jobs_and_schedules()
+                   : state == job_state::running ? keys.claims()
+                   : state == job_state::done    ? keys.all_done()
+                                                 : keys.all_failed();
+  range_options options;
+  options.limit = std::clamp<std::size_t>(limit, 1, jobs_per_page_max);
+  const auto found = client_.range({std::max(all.from, cursor), all.to}, options);
+  if (!found)
+    return found.error();
+  job_page out;
+  std::vector<revision> created;
+  for (const auto& entry : found->entries) {
+    auto key = queues::parse_key(entry.key);
+    const bool is_schedule = key && key->kind == queues::key_kind::schedule;
+    if (found->more) // After a schedule, the shard's other schedules are skipped.
+      out.next = is_schedule ? prefix(entry.key.substr(0, entry.key.rfind('/') + 1)).to
+                             : entry.key + '\0';
+    if (!key || is_schedule)
+      continue;
+    out.jobs.push_back(info_of(state, std::move(key->name), entry.value));
+    created.push_back(entry.created);
+  }
+  if (state == job_state::waiting || state == job_state::failed)
+    if (auto added = add_details(client_, keys, out.jobs, created); !added)
+      return added.error();
+  return out;
+}
+
+result<std::vector<queue_info>> list_queues(const client& cluster) {
+  std::vector<queue_info> out;
+  kv::queue_list_request request;
+  do {
+    auto page = api::request_and_wait<kv::queue_list_reply>(cluster, kv::store_request{request});
+    if (!page)
+      return page.error();
+    for (auto& each : page->queues)
+      out.push_back({std::move(each.name), each.ready, each.delayed, each.running, each.failed,
+                     each.schedules, each.workers, std::chrono::milliseconds{each.oldest_ready_ms},
+                     each.is_paused, std::move(each.problem)});
+    request.from = std::move(page->next);
+  } while (!request.from.empty());
+  return out;
+}
+
+} // namespace quorate

@@ -1,0 +1,94 @@
+#include "api/queues/queue_host.hpp"
+
+#include "actors/lease_signals.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::api {
+
+void queue_host::join(join_queue request) {
+  const auto queue = request.options.queue;
+  if (std::any_of(workers_.begin(), workers_.end(), [&](const auto& entry) {
+        return entry.second.queue == queue && !entry.second.is_draining;
+      })) {
+    request.user->on_joined(make_error(errc::invalid_argument,
+                                       "This process already works on the queue '" + queue + "'."));
+    return request.user->on_drained();
+  }
+  const auto number = ++last_number_;
+  constexpr int sequence_bits = 40; // Decades of polls, below the sequences of the next worker.
+  request.options.first_sequence = number << sequence_bits;
+  workers_[number] = {
+    queue, std::move(request.user),
+    std::make_unique<queues::queue_worker>(std::move(request.options), rng_.fork(number))};
+}
+
+void queue_host::drain(const queue_user* user) {
+  for (auto& [number, hosted] : workers_)
+    if (user == nullptr || hosted.user.get() == user) {
+      hosted.is_draining = true;
+      hosted.worker->drain();
+    }
+}
+
+void queue_host::finished(const handlers_returned& returned) {
+  for (auto& [number, hosted] : workers_)
+    if (hosted.user == returned.user)
+      for (auto& [id, outcome] : returned.take())
+        hosted.worker->finished(id, std::move(outcome));
+}
+
+void queue_host::answered(std::uint64_t worker, queues::queue_worker::request_id id,
+                          sharding::answer answer) {
+  if (const auto found = workers_.find(worker); found != workers_.end())
+    found->second.worker->answered(id, std::move(answer), actors::unstopped_ms());
+}
+
+bool queue_host::has_predecessor(std::uint64_t number, const std::string& queue) const {
+  return std::any_of(workers_.begin(), workers_.find(number),
+                     [&](const auto& entry) { return entry.second.queue == queue; });
+}
+
+void queue_host::act(lease_id lease, const error& lease_refusal, const sender& send) {
+  for (auto next = workers_.begin(); next != workers_.end();) {
+    auto& [number, hosted] = *next;
+    auto& worker = *hosted.worker;
+    worker.set_lease(worker.has_joined() || !has_predecessor(number, hosted.queue) ? lease
+                                                                                   : lease_id{});
+    auto effects = worker.take_effects(actors::unstopped_ms(), actors::unix_time_ms());
+    for (auto& [id, request] : std::exchange(effects.requests, {}))
+      send(number, id, std::move(request));
+    const auto& refusal = lease ? worker.failure() : lease_refusal;
+    const bool is_refused = refusal.code != errc::none && !sharding::is_transient(refusal.code);
+    if ((worker.has_joined() || is_refused) && !std::exchange(hosted.has_reported_join, true))
+      hosted.user->on_joined(worker.has_joined() ? result<void>{} : refusal);
+    if (!worker.has_joined()) // `queue::work` returns the error.
+      effects.problems.clear();
+    hosted.user->apply(std::move(effects));
+    if (!worker.is_drained()) {
+      ++next;
+      continue;
+    }
+    const auto user = std::move(hosted.user);
+    next = workers_.erase(next);
+    user->on_drained();
+  }
+}
+
+std::uint64_t queue_host::due_ms() const {
+  auto out = sharding::never;
+  for (const auto& [number, hosted] : workers_)
+    out = std::min(out, hosted.worker->due_ms());
+  return out;
+}
+
+void queue_host::close() {
+  for (auto& [number, hosted] : std::exchange(workers_, {})) {
+    hosted.worker->set_lease({});
+    hosted.user->apply(hosted.worker->take_effects(actors::unstopped_ms(), actors::unix_time_ms()));
+    hosted.user->on_drained();
+  }
+}
+
+} // namespace quorate::api

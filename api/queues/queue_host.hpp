@@ -1,0 +1,88 @@
+// Runs the `queues::queue_worker`s of a process inside its `participant_actor`.
+//
+// Thread safety: none; owned by the actor.
+#pragma once
+
+#include "runtime/queues/queue_worker.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorate::api {
+
+/// The user's side of a worker. The actor calls these methods, so they must not block.
+class queue_user {
+public:
+  virtual ~queue_user() = default;
+
+  /// Called once, unless the worker is drained before: the cluster has accepted or refused it.
+  virtual void on_joined(const result<void>& outcome) = 0;
+  /// Starts and stops handlers, and reports problems. `effects.requests` is empty.
+  virtual void apply(queues::queue_worker::effects effects) = 0;
+  /// The last call.
+  virtual void on_drained() = 0;
+};
+
+// -- messages to the actor ------------------------------------------------------------------------
+
+struct join_queue {
+  queues::worker_options options;
+  std::shared_ptr<queue_user> user;
+};
+
+struct drain_queue {
+  std::shared_ptr<queue_user> user;
+};
+
+/// The user has handlers that returned.
+struct handlers_returned {
+  std::shared_ptr<queue_user> user;
+  /// Collects the results when the actor gets to this message, so that they form one batch.
+  std::function<std::vector<std::pair<queues::attempt_id, result<std::string>>>()> take;
+};
+
+class queue_host {
+public:
+  /// Sends a request. The actor later passes the answer to `answered`, with the same numbers.
+  using sender = std::function<void(std::uint64_t worker, queues::queue_worker::request_id,
+                                    sharding::request)>;
+
+  explicit queue_host(base::random rng) : rng_(rng) {}
+
+  void join(join_queue request);
+  /// Drains the user's worker, or all workers if `user` is null.
+  void drain(const queue_user* user);
+  void finished(const handlers_returned& returned);
+  void answered(std::uint64_t worker, queues::queue_worker::request_id id, sharding::answer answer);
+
+  /// Carries out what the workers want. `lease_refusal` says why the process gets no lease.
+  void act(lease_id lease, const error& lease_refusal, const sender& send);
+  std::uint64_t due_ms() const;
+  bool empty() const noexcept {
+    return workers_.empty();
+  }
+  /// The actor ends.
+  void close();
+
+private:
+  struct hosted_worker {
+    std::string queue;
+    std::shared_ptr<queue_user> user;
+    std::unique_ptr<queues::queue_worker> worker;
+    bool is_draining = false;
+    bool has_reported_join = false;
+  };
+
+  /// A new worker waits until its predecessor on the queue is drained, because the leader knows
+  /// one worker per queue and lease.
+  bool has_predecessor(std::uint64_t number, const std::string& queue) const;
+
+  base::random rng_;
+  std::map<std::uint64_t, hosted_worker> workers_;
+  std::uint64_t last_number_ = 0;
+};
+
+} // namespace quorate::api

@@ -1,0 +1,67 @@
+#include "api/queues/queue_requests.hpp"
+
+#include "runtime/base/limits.hpp"
+
+#include <algorithm>
+
+namespace quorate::api {
+
+result<void> check_queue_name(const std::string& queue) {
+  if (queue.empty() || queue.size() > limits::name_bytes_max)
+    return make_error(errc::invalid_argument, "A queue name must have 1 to 255 bytes.");
+  return {};
+}
+
+result<void> check_job_name(const std::string& queue, const std::string& name) {
+  if (name.empty() || name.size() > limits::job_name_bytes_max)
+    return make_error(errc::invalid_argument, "A job name must have 1 to 255 bytes.");
+  return check_queue_name(queue);
+}
+
+result<void> check_new_job(const std::string& queue, const std::string& name,
+                           const std::string& value) {
+  if (auto valid = check_job_name(queue, name.size() <= limits::name_bytes_max ? name : ""); !valid)
+    return valid;
+  if (value.size() > limits::job_bytes_max)
+    return make_error(errc::value_too_large, "A job's value is limited to 1 MiB.");
+  return {};
+}
+
+std::uint64_t job_duration_ms(std::chrono::milliseconds duration) {
+  return duration.count() <= 0
+           ? 0
+           : std::min(static_cast<std::uint64_t>(duration.count()), limits::job_duration_ms_max);
+}
+
+kv::retry_policy policy_of(const work_options& options) {
+  return {options.attempts_max, options.crashes_max, job_duration_ms(options.first_pause),
+          job_duration_ms(options.longest_pause), job_duration_ms(options.failed_retention)};
+}
+
+job to_public(kv::assigned_job assigned, const queues::queue_keys& keys) {
+  job out;
+  out.value = assigned.value.view();
+  out.attempt = assigned.failed_attempts + 1;
+  out.token = fencing_token{assigned.claim.token.value};
+  out.still_claimed = is_there_since(keys.claim(assigned.claim.name), assigned.claim.token);
+  out.name = std::move(assigned.claim.name);
+  out.timeout = std::chrono::milliseconds{
+    std::min(assigned.timeout_ms, limits::job_duration_ms_max)};
+  return out;
+}
+
+std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline) {
+  return static_cast<std::uint32_t>(
+    std::min<std::uint64_t>(limits::poll_wait_ms_max, job_duration_ms(deadline) / 2));
+}
+
+result<kv::txn_result> write_and_wait(const client& by, kv::txn transaction) {
+  auto written = request_and_wait<kv::change_result>(by, kv::change{std::move(transaction)});
+  if (!written)
+    return written.error();
+  if (written->outcome != errc::none)
+    return make_error(written->outcome);
+  return std::move(written->done);
+}
+
+} // namespace quorate::api

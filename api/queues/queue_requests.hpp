@@ -1,0 +1,44 @@
+// Helpers for the methods of `queue`: validation, conversions and blocking requests.
+//
+// Thread safety: functions without shared state.
+#pragma once
+
+#include "quorate/queue.hpp"
+#include "api/answers.hpp"
+#include "runtime/queues/keys.hpp"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+namespace quorate::api {
+
+result<void> check_queue_name(const std::string& queue);
+/// For a new job or schedule.
+result<void> check_new_job(const std::string& queue, const std::string& name,
+                           const std::string& value);
+/// For an existing job, whose name may be that of a schedule's occurrence.
+result<void> check_job_name(const std::string& queue, const std::string& name);
+
+/// Negative durations count as zero, and very long durations as a century.
+std::uint64_t job_duration_ms(std::chrono::milliseconds duration);
+kv::retry_policy policy_of(const work_options& options);
+/// Without `is_wanted`.
+job to_public(kv::assigned_job assigned, const queues::queue_keys& keys);
+/// How long the leader may hold a poll of a client with that deadline.
+std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline);
+
+/// Sends one request and waits for its reply.
+template <class Reply>
+result<Reply> request_and_wait(const client& by, client_side::call request) {
+  return call_and_wait<Reply>([&](auto done) {
+    client::state::handle_of(by).submit(std::move(request), [done](client_side::answer answer) {
+      done(reply_in<Reply>(std::move(answer)));
+    });
+  });
+}
+
+/// Runs a transaction, and returns the results of its blocks.
+result<kv::txn_result> write_and_wait(const client& by, kv::txn transaction);
+
+} // namespace quorate::api

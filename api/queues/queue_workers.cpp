@@ -1,0 +1,230 @@
+// Runs the user's handlers for a `queues::queue_worker`, each job on a thread of its own.
+#include "quorate/queue.hpp"
+#include "api/callbacks/call_queue.hpp"
+#include "api/queues/queue_requests.hpp"
+#include "api/queues/zones.hpp"
+#include "api/sharding/participant_actor.hpp"
+#include "api/sharding/work_host.hpp"
+#include "runtime/base/limits.hpp"
+
+#include <atomic>
+#include <condition_variable>
+#include <exception>
+#include <map>
+#include <mutex>
+#include <utility>
+
+namespace quorate {
+
+/// Thread safety: all methods may be called from any thread, those of `queue_user` from the actor.
+class queue_workers::state final : public api::queue_user,
+                                   public std::enable_shared_from_this<queue_workers::state> {
+public:
+  using handler = std::function<result<std::string>(const job&)>;
+
+  state(std::shared_ptr<client::state> owner, const std::string& queue, std::size_t concurrency,
+        handler handle, std::function<void(const error&)> on_problem)
+    : client_(std::move(owner)),
+      queue_(queue),
+      keys_(queue),
+      handle_(std::move(handle)),
+      on_problem_(std::move(on_problem)),
+      callbacks_(client_->handle().queue_for_user()),
+      threads_(std::make_shared<api::thread_pool>(api::thread_pool::threads::leave, concurrency)) {}
+
+  /// Returns when the cluster has accepted or refused the worker.
+  result<void> join(queues::worker_options options) {
+    if (!client_->work().send(api::join_queue{std::move(options), shared_from_this()}))
+      on_drained();
+    std::unique_lock lock{mutex_};
+    if (!changed_.wait_for(lock, client_->work().how().deadline,
+                           [this] { return joined_ || is_drained_; }))
+      return make_error(errc::deadline_exceeded);
+    return joined_.value_or(make_error(errc::shutting_down));
+  }
+
+  void request_drain() {
+    if (!client_->work().send_if_started(api::drain_queue{shared_from_this()}))
+      on_drained();
+  }
+
+  void drain() {
+    request_drain();
+    if (!api::may_wait() || api::within_callback())
+      return;
+    std::unique_lock lock{mutex_};
+    changed_.wait(lock, [this] { return is_drained_; });
+  }
+
+  /// Drains, and waits for the user's functions.
+  void end() {
+    if (actors::process_exit::lacks_threads())
+      return;
+    drain();
+    callbacks_->close();
+  }
+
+  /// For a worker that never joined: the cluster may be unreachable, so nothing is waited for.
+  void abandon() {
+    request_drain();
+    callbacks_->close();
+  }
+
+  void on_joined(const result<void>& outcome) override {
+    const std::lock_guard guard{mutex_};
+    joined_ = outcome;
+    changed_.notify_all();
+  }
+
+  void apply(queues::queue_worker::effects effects) override {
+    if (!effects.started.empty())
+      count([&](auto& counts) { counts.running += effects.started.size(); });
+    for (auto& started : effects.started)
+      start(std::move(started));
+    for (const auto id : effects.lost) {
+      const std::lock_guard guard{mutex_};
+      if (const auto found = lost_flags_.find(id); found != lost_flags_.end())
+        *found->second = true;
+    }
+    for (auto& problem : effects.problems) {
+      count([](auto& counts) { ++counts.problems_total; });
+      if (on_problem_)
+        callbacks_->add_call([self = shared_from_this(), problem = std::move(problem)] {
+          self->on_problem_(problem);
+        });
+    }
+  }
+
+  void on_drained() override {
+    const std::lock_guard guard{mutex_};
+    is_drained_ = true;
+    changed_.notify_all();
+  }
+
+private:
+  template <class Change>
+  void count(Change change) {
+    client_->work().count_jobs(queue_, change);
+  }
+
+  void start(queues::queue_worker::started_job started) {
+    auto is_lost = std::make_shared<std::atomic<bool>>(false);
+    {
+      const std::lock_guard guard{mutex_};
+      lost_flags_.emplace(started.id, is_lost);
+    }
+    std::function<void()> run = [self = shared_from_this(), started = std::move(started),
+                                 is_lost = std::move(is_lost)]() mutable {
+      auto content = api::to_public(std::move(started.job), self->keys_);
+      content.is_wanted = [is_lost] { return !*is_lost; };
+      self->finish(started.id, self->call_handler(content));
+    };
+    if (actors::process_exit::has_begun())
+      run(); // Calls no handler any more, and fails the attempt.
+    else
+      threads_->run(run);
+  }
+
+  result<std::string> call_handler(const job& content) {
+    result<std::string> out = make_error(errc::shutting_down,
+                                         "The worker stopped before the handler returned.");
+    callbacks_->call(api::callback_kind::may_block, [&] {
+      out = make_error(errc::outcome_unknown, "The handler threw an exception.");
+      try {
+        out = handle_(content);
+      } catch (const std::exception& thrown) {
+        out = make_error(errc::outcome_unknown,
+                         std::string{"The handler threw an exception: "} + thrown.what());
+      }
+    });
+    return out;
+  }
+
+  void finish(queues::attempt_id id, result<std::string> outcome) {
+    count([&](auto& counts) {
+      --counts.running;
+      ++(outcome ? counts.done_total : counts.failed_total);
+    });
+    {
+      const std::lock_guard guard{mutex_};
+      lost_flags_.erase(id);
+      returned_.emplace_back(id, std::move(outcome));
+      if (returned_.size() > 1) // The actor already has a message.
+        return;
+    }
+    client_->work().send_if_started(api::handlers_returned{shared_from_this(), [this] {
+                                                             const std::lock_guard guard{mutex_};
+                                                             return std::exchange(returned_, {});
+                                                           }});
+  }
+
+  const std::shared_ptr<client::state> client_;
+  const std::string queue_;
+  const queues::queue_keys keys_;
+  const handler handle_;
+  const std::function<void(const error&)> on_problem_;
+  const std::shared_ptr<api::call_queue> callbacks_;
+  const std::shared_ptr<api::thread_pool> threads_;
+
+  std::mutex mutex_; ///< Guards the following members.
+  std::condition_variable changed_;
+  std::optional<result<void>> joined_;
+  bool is_drained_ = false;
+  std::map<queues::attempt_id, std::shared_ptr<std::atomic<bool>>> lost_flags_;
+  std::vector<std::pair<queues::attempt_id, result<std::string>>> returned_;
+};
+
+result<queue_workers> queue::work(std::size_t concurrency,
+                                  std::function<result<std::string>(const job&)> handler,
+                                  const work_options& options) {
+  if (auto valid = api::check_queue_name(name_); !valid)
+    return valid.error();
+  if (concurrency == 0 || concurrency > limits::jobs_at_a_time_max || !handler
+      || options.attempts_max == 0 || options.crashes_max == 0)
+    return make_error(errc::invalid_argument,
+                      "queue::work needs a handler, a concurrency of 1 to 10,000, and limits of at "
+                      "least one attempt and one crash.");
+  if (auto may = api::may_wait(); !may)
+    return may.error();
+  const auto& owner = client::state::of(client_);
+  queues::worker_options worker;
+  worker.queue = name_;
+  worker.process = owner->work().how().name;
+  worker.concurrency = concurrency;
+  worker.policy = api::policy_of(options);
+  worker.timeout_ms = api::job_duration_ms(options.timeout);
+  worker.wait_ms = api::poll_wait_ms(owner->work().how().deadline);
+  worker.zones = api::find_zone;
+  auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
+                                                        std::move(handler), options.on_problem);
+  const auto joined = started->join(std::move(worker));
+  if (joined)
+    return queue_workers{std::move(started)};
+  started->abandon();
+  return joined.error();
+}
+
+queue_workers::queue_workers(std::shared_ptr<state> implementation)
+  : state_(std::move(implementation)) {
+  // nop
+}
+
+queue_workers::queue_workers(queue_workers&&) noexcept = default;
+
+queue_workers& queue_workers::operator=(queue_workers&& other) noexcept {
+  if (this != &other)
+    if (const auto before = std::exchange(state_, std::move(other.state_)))
+      before->end();
+  return *this;
+}
+
+queue_workers::~queue_workers() {
+  if (state_)
+    state_->end();
+}
+
+void queue_workers::drain() {
+  state_->drain();
+}
+
+} // namespace quorate

@@ -1,0 +1,38 @@
+#include "api/queues/zones.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <system_error>
+
+namespace quorate::api {
+
+namespace {
+
+constexpr const char* zone_directory = "/usr/share/zoneinfo/";
+
+/// Nothing but what names of zones have: it becomes a path.
+bool is_name_of_zone(const std::string& name) {
+  const auto fits = [](unsigned char x) {
+    return std::isalnum(x) != 0 || x == '/' || x == '_' || x == '-' || x == '+';
+  };
+  return !name.empty() && name.size() < 64 && name.front() != '/'
+         && std::all_of(name.begin(), name.end(), fits);
+}
+
+} // namespace
+
+std::shared_ptr<const queues::time_zone> find_zone(const std::string& name) {
+  if (!is_name_of_zone(name))
+    return nullptr;
+  // cctz caches every name forever, also after a failure, so it gets only canonical paths that
+  // exist.
+  std::error_code failure;
+  const auto path = std::filesystem::canonical(zone_directory + name, failure);
+  cctz::time_zone zone;
+  if (failure || !cctz::load_time_zone(path.string(), &zone))
+    return nullptr;
+  return std::make_shared<const queues::time_zone>(zone);
+}
+
+} // namespace quorate::api

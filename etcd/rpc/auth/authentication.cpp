@@ -1,0 +1,87 @@
+// The service Auth: switching rights on and off, and logging in.
+#include "etcd/rpc/auth/answers.hpp"
+#include "etcd/rpc/auth/signed_tokens.hpp"
+
+#include <quorate/error_kind.hpp>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Passwords that wait to be checked: 15 seconds of work, after which their clients have given up.
+constexpr std::size_t logins_waiting_max = 256;
+
+/// etcd's Go client logs in before it opens a stream, and gives up the stream unless a failure is
+/// `unavailable`. It loses the code of any text that etcd itself uses.
+outcome retry_login(const std::string& reason) {
+  return {status_code::unavailable, "etcdserver: login failed, try again: " + reason};
+}
+
+bool is_abandoned(const std::optional<call_limits>& client) {
+  return client
+         && ((client->abandoned != nullptr && *client->abandoned)
+             || client->until <= std::chrono::steady_clock::now());
+}
+
+outcome log_in(call_context& context, const pb::AuthenticateRequest& request,
+               pb::AuthenticateResponse& response) {
+  const auto holder = context.rights.check_password(request.name(), request.password());
+  auto token = holder ? context.tokens->issue(*holder) : holder.error();
+  if (!token) {
+    const auto kind = kind_of(token.error().code);
+    return kind == error_kind::unreachable || kind == error_kind::undecided
+             ? retry_login(std::string{to_string(token.error().code)})
+             : outcome_of(token.error());
+  }
+  context.headers.fill(*response.mutable_header());
+  response.set_token(std::move(*token));
+  return {};
+}
+
+} // namespace
+
+void calls::answer(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
+                   done_callback on_done) {
+  auto& context = *state_->context;
+  if (++context.logins_waiting > logins_waiting_max) {
+    --context.logins_waiting;
+    return on_done(retry_login("too many logins are waiting"));
+  }
+  context.logins.run(
+    [self = state_, client = limits_, &request, &response, on_done = std::move(on_done)] {
+      auto result = is_abandoned(client) ? retry_login("the client has stopped waiting")
+                                         : log_in(*self->context, request, response);
+      --self->context->logins_waiting;
+      on_done(std::move(result));
+    });
+}
+
+void calls::answer(const pb::AuthStatusRequest&, pb::AuthStatusResponse& response,
+                   done_callback on_done) {
+  answer_by_rights(response, std::move(on_done), [&response](const access_control& rights) {
+    const auto found = rights.status();
+    if (!found)
+      return outcome_of(found.error());
+    response.set_enabled(found->enabled);
+    response.set_authrevision(etcd_revision(found->revision));
+    return outcome{};
+  });
+}
+
+void calls::answer(const pb::AuthEnableRequest&, pb::AuthEnableResponse& response,
+                   done_callback on_done) {
+  answer_by_rights(response, std::move(on_done), [](const access_control& rights) {
+    const auto done = rights.enable();
+    return !done && done.error().code == errc::unknown_user
+             ? refusal(status_code::failed_precondition, texts::no_root_user)
+             : outcome_of(done, texts::no_root_role);
+  });
+}
+
+void calls::answer(const pb::AuthDisableRequest&, pb::AuthDisableResponse& response,
+                   done_callback on_done) {
+  answer_by_rights(response, std::move(on_done),
+                   [](const access_control& rights) { return outcome_of(rights.disable()); });
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,58 @@
+// The tokens that an endpoint makes, and those that it has seen: a request with a known one goes to
+// the store at once. Whether the password behind it still counts is for the store to judge.
+#pragma once
+
+#include "etcd/rpc/cluster.hpp"
+
+#include <quorate/access_control.hpp>
+
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+namespace quorate::etcd {
+
+/// A simple token that is used is given 1.1 times its time whenever a tenth of that has passed. So
+/// it lives for its time after its last use, at any endpoint, and costs few entries.
+///
+/// Thread safety: all methods may be called from any thread.
+class tokens : public std::enable_shared_from_this<tokens> {
+public:
+  tokens(access_control rights, const cluster& of);
+
+  /// Waits for the cluster.
+  result<std::string> issue(const principal& holder);
+
+  /// None: the cluster has to be asked, by `look_up`.
+  std::optional<principal> holder_of(const std::string& token);
+  void look_up(const std::string& token, client::callback<principal> done);
+
+  /// The user of a token that is good for keep-alives even if it is not for other requests: a JWT
+  /// that has expired, or a simple token that a new password has revoked while this endpoint knew
+  /// it. Counts as a use of a simple token. None: as `holder_of`.
+  std::optional<std::string> use_for_keep_alive(const std::string& token);
+
+private:
+  using clock = std::chrono::steady_clock;
+  struct known_token {
+    principal holder;
+    clock::time_point ends;
+    bool is_being_prolonged = false;
+    bool is_revoked = false; ///< The store refuses `holder`, so only keep-alives extend it.
+  };
+
+  void remember(const std::string& token, const token_state& x, clock::time_point asked);
+  void prolong(const std::string& token, const principal& holder);
+
+  const access_control rights_;
+  const std::chrono::milliseconds ttl_;
+  const std::chrono::milliseconds granted_;
+  const std::shared_ptr<const signed_tokens> signer_;
+  std::mutex mutex_; ///< Guards `known_`.
+  std::unordered_map<std::string, known_token> known_;
+};
+
+} // namespace quorate::etcd

@@ -1,0 +1,39 @@
+#include "etcd/rpc/cluster.hpp"
+
+#include <quorate/node.hpp>
+
+#include <cstddef>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Each has 128 writes at a time, which travel in one message: more clients would send more
+/// messages, and fewer would send less at once than a disk can sync together.
+constexpr std::size_t clients_of_a_node = 8;
+
+constexpr std::chrono::milliseconds status_timeout{1'000};
+
+} // namespace
+
+cluster cluster_of(node& from, std::string url) {
+  cluster out;
+  for (std::size_t i = 0; i < clients_of_a_node; ++i)
+    out.clients.push_back(from.client());
+  out.membership = from.membership();
+  out.status = [&from] { return from.status(); };
+  out.current_term = from.term_source();
+  out.url = std::move(url);
+  out.url_of = [&from](const node_record& other) -> result<std::string> {
+    const auto found = from.status_of(other.address, status_timeout);
+    if (!found)
+      return found.error();
+    return served_at(*found, "etcd");
+  };
+  out.has_tls = from.certificate_expires_s().has_value();
+  from.serves("etcd", out.url);
+  return out;
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,92 @@
+// Maintenance.Hash and HashKV, by which operators compare members: of the keys that this node's own
+// replica has at one revision. So members agree whoever leads, and whatever leases come and go.
+#include "etcd/rpc/state.hpp"
+
+#include <cstdint>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// FNV-1a with 32 bits, the same in each release.
+class key_hash {
+public:
+  void add(const key_value& x) noexcept {
+    for (const std::uint64_t each : {x.created.value, x.modified.value, x.version, x.lease.value,
+                                     std::uint64_t{x.key.size()}, std::uint64_t{x.value.size()}})
+      for (unsigned shift = 0; shift < 64; shift += 8)
+        add_byte(static_cast<unsigned char>(each >> shift));
+    for (const std::string_view text : {x.key, x.value})
+      for (const auto each : text)
+        add_byte(static_cast<unsigned char>(each));
+  }
+
+  std::uint32_t value() const noexcept {
+    return value_;
+  }
+
+private:
+  void add_byte(unsigned char x) noexcept {
+    value_ = (value_ ^ x) * 16'777'619U;
+  }
+
+  std::uint32_t value_ = 2'166'136'261U;
+};
+
+/// Waits, and takes the memory of one page.
+result<std::uint32_t> hash_of_keys(client& store, revision at) {
+  constexpr std::uint64_t page_keys = 256;
+  range_options how;
+  how.at = at;
+  how.limit = page_keys;
+  how.level = read_level::local;
+  key_hash out;
+  for (key_range rest;;) {
+    const auto page = store.range(rest, how);
+    if (!page)
+      return page.error();
+    for (const auto& each : page->entries)
+      out.add(each);
+    if (!page->more)
+      return out.value();
+    rest.from = page->entries.back().key + '\0';
+  }
+}
+
+} // namespace
+
+/// `at` none: now.
+template <class Response>
+void calls::answer_by_hash(revision at, Response& response, done_callback on_done) {
+  state_->context->blocking_tasks.run([self = state_, at, &response, on_done = std::move(on_done)] {
+    auto& store = self->context->next_client();
+    const auto status = store.status(read_level::local);
+    const auto hashed = at || !status ? at : status->current;
+    const auto hash = status ? hash_of_keys(store, hashed) : status.error();
+    if (!hash)
+      return on_done(outcome_of(hash.error()));
+    self->context->headers.fill(*response.mutable_header(), status->current);
+    response.set_hash(*hash);
+    if constexpr (std::is_same_v<Response, pb::HashKVResponse>) {
+      response.set_hash_revision(static_cast<std::int64_t>(hashed.value));
+      const auto compacted = static_cast<std::int64_t>(status->readable.value);
+      response.set_compact_revision(compacted != 0 ? compacted : -1);
+    }
+    on_done({});
+  });
+}
+
+void calls::answer(const pb::HashRequest&, pb::HashResponse& response, done_callback on_done) {
+  answer_by_hash({}, response, std::move(on_done));
+}
+
+void calls::answer(const pb::HashKVRequest& request, pb::HashKVResponse& response,
+                   done_callback on_done) {
+  const auto at = request.revision() > 0 ? static_cast<std::uint64_t>(request.revision()) : 0;
+  answer_by_hash(revision{at}, response, std::move(on_done));
+}
+
+} // namespace quorate::etcd

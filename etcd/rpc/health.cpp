@@ -1,0 +1,66 @@
+// The service grpc.health.v1.Health, which load balancers and the probes of Kubernetes ask.
+#include "etcd/rpc/response_queue.hpp"
+#include "etcd/rpc/state.hpp"
+
+#include <atomic>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Says once how it is, and ends with the endpoint.
+class health_watch final : public health_stream, public closable {
+public:
+  explicit health_watch(ready_callback on_ready) : responses_(std::move(on_ready)) {
+    // nop
+  }
+
+  void on_request(const health::HealthCheckRequest& request) override {
+    if (is_answered_.exchange(true))
+      return;
+    health::HealthCheckResponse now;
+    now.set_status(request.service().empty() ? health::HealthCheckResponse::SERVING
+                                             : health::HealthCheckResponse::SERVICE_UNKNOWN);
+    responses_.add(std::move(now));
+    responses_.notify();
+  }
+  void on_half_close() override {
+    // The client goes on listening.
+  }
+  std::optional<health::HealthCheckResponse> take() override {
+    return responses_.take();
+  }
+  std::optional<outcome> final_outcome() const override {
+    return responses_.final_outcome();
+  }
+  void on_client_gone() override {
+    responses_.close();
+  }
+  void close(const outcome& reason) override {
+    responses_.finish(reason);
+    responses_.notify();
+  }
+
+private:
+  response_queue<health::HealthCheckResponse> responses_;
+  std::atomic<bool> is_answered_{false};
+};
+
+} // namespace
+
+void calls::answer(const health::HealthCheckRequest& request, health::HealthCheckResponse& response,
+                   const done_callback& on_done) {
+  if (!request.service().empty())
+    return on_done({status_code::not_found, "unknown service"});
+  response.set_status(health::HealthCheckResponse::SERVING);
+  on_done({});
+}
+
+std::shared_ptr<health_stream> calls::watch_health(ready_callback on_ready, bool needs_leader) {
+  auto out = std::make_shared<health_watch>(std::move(on_ready));
+  state_->context->add_stream(out, needs_leader);
+  return out;
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,162 @@
+// LeaseKeepAlive of the service Lease: a stream of lease ids, answered in their order.
+#include "etcd/rpc/auth/stream_users.hpp"
+#include "etcd/rpc/response_queue.hpp"
+#include "etcd/rpc/state.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Requests of one stream without a response that the client has taken: more than a client has
+/// leases.
+constexpr std::size_t waiting_max = 100'000;
+
+/// Requests that come while others are with the store go together in the next call. Without a
+/// leader, the call is repeated until there is one.
+class lease_renewals : public keep_alive_stream,
+                       public closable,
+                       public std::enable_shared_from_this<lease_renewals> {
+public:
+  lease_renewals(std::shared_ptr<call_context> context, client store, std::string token,
+                 ready_callback on_ready)
+    : context_(std::move(context)),
+      token_(std::move(token)),
+      client_(std::move(store)),
+      responses_(std::move(on_ready)) {
+    // nop
+  }
+
+  void on_request(const pb::LeaseKeepAliveRequest& request) override {
+    {
+      const std::lock_guard guard{mutex_};
+      if (waiting_.size() + responses_.bytes() >= waiting_max)
+        responses_.finish(
+          {status_code::resource_exhausted, "etcdserver: too many requests without an answer"});
+      else
+        waiting_.push_back(lease_id{static_cast<std::uint64_t>(request.id())});
+    }
+    renew();
+    responses_.notify();
+  }
+
+  void on_half_close() override {
+    {
+      const std::lock_guard guard{mutex_};
+      half_closed_ = true;
+      finish_if_done();
+    }
+    responses_.notify();
+  }
+
+  std::optional<pb::LeaseKeepAliveResponse> take() override {
+    return responses_.take();
+  }
+  std::optional<outcome> final_outcome() const override {
+    return responses_.final_outcome();
+  }
+
+  void on_client_gone() override {
+    {
+      const std::lock_guard guard{mutex_};
+      client_gone_ = true;
+      waiting_.clear();
+    }
+    responses_.close();
+  }
+
+  void close(const outcome& reason) override {
+    responses_.finish(reason);
+    responses_.notify();
+  }
+
+private:
+  void renew() {
+    std::vector<lease_id> leases;
+    {
+      const std::lock_guard guard{mutex_};
+      if (client_gone_ || renewing_ || waiting_.empty())
+        return;
+      renewing_ = true;
+      leases = std::exchange(waiting_, {});
+    }
+    if (!token_.empty())
+      context_->tokens->use_for_keep_alive(token_);
+    renew(leases);
+  }
+
+  void renew(const std::vector<lease_id>& leases) {
+    client_.keep_alive(leases, [self = shared_from_this(), leases](const auto& found) {
+      self->on_renewed(leases, found);
+    });
+  }
+
+  void on_renewed(const std::vector<lease_id>& leases,
+                  const result<std::vector<lease_state>>& found) {
+    if (!found) {
+      if (has_renewed_ && needs_login(found.error()))
+        responses_.finish(outcome_of_open_stream(found.error()));
+      else if (auto failure = outcome_of(found.error());
+               failure.code != status_code::unavailable
+               || found.error().code == errc::shutting_down)
+        responses_.finish(std::move(failure));
+      else if (!is_client_gone())
+        return context_->timers.run_in(
+          call_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
+    } else {
+      has_renewed_ = true;
+      for (const auto& each : *found) {
+        pb::LeaseKeepAliveResponse next;
+        context_->headers.fill(*next.mutable_header());
+        next.set_id(static_cast<std::int64_t>(each.id.value));
+        next.set_ttl(std::chrono::duration_cast<std::chrono::seconds>(each.ttl).count());
+        responses_.add(std::move(next), 1);
+      }
+    }
+    {
+      const std::lock_guard guard{mutex_};
+      renewing_ = false;
+      finish_if_done();
+    }
+    responses_.notify();
+    renew();
+  }
+
+  bool is_client_gone() const {
+    const std::lock_guard guard{mutex_};
+    return client_gone_;
+  }
+
+  void finish_if_done() {
+    if (half_closed_ && !renewing_ && waiting_.empty())
+      responses_.finish({});
+  }
+
+  const std::shared_ptr<call_context> context_;
+  const std::string token_;  ///< Empty: none.
+  bool has_renewed_ = false; ///< Used by `on_renewed`, of which one runs at a time.
+  client client_;            ///< One, so that answers come in the order of the requests.
+  response_queue<pb::LeaseKeepAliveResponse> responses_;
+  mutable std::mutex mutex_; ///< Of what follows.
+  std::vector<lease_id> waiting_;
+  bool renewing_ = false; ///< A call of the store isn't answered yet.
+  bool half_closed_ = false;
+  bool client_gone_ = false;
+};
+
+} // namespace
+
+std::shared_ptr<keep_alive_stream> calls::keep_alive(ready_callback on_ready, bool needs_leader) {
+  auto out = std::make_shared<lease_renewals>(state_->context, store(), token_,
+                                              std::move(on_ready));
+  state_->context->add_stream(out, needs_leader);
+  return out;
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,108 @@
+// Lock and Campaign: a call with one request and one response, which may take long. Its client may
+// go meanwhile, and then its key has to be erased; so the call is a stream to whoever sends its
+// response.
+#pragma once
+
+#include "etcd/rpc/call_context.hpp"
+#include "etcd/rpc/locks/queued_lock.hpp"
+#include "etcd/rpc/response_queue.hpp"
+#include "etcd/rpc/stream.hpp"
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+namespace quorate::etcd {
+
+/// Thread safety: as `stream`.
+template <class Request, class Response>
+class lock_call : public stream<Request, Response>,
+                  public closable,
+                  public std::enable_shared_from_this<lock_call<Request, Response>> {
+public:
+  using request_translator = lock_request (*)(const Request&);
+  using response_maker = Response (*)(call_context&, const Request&, const lock_grant&);
+
+  lock_call(std::shared_ptr<call_context> context, client store, ready_callback on_ready,
+            request_translator to_lock, response_maker to_response)
+    : context_(std::move(context)),
+      store_(std::move(store)),
+      to_lock_(to_lock),
+      to_response_(to_response),
+      responses_(std::move(on_ready)) {
+    // nop
+  }
+
+  void on_request(const Request& request) override {
+    std::shared_ptr<queued_lock> begun;
+    {
+      const std::lock_guard guard{mutex_};
+      if (std::exchange(begun_, true))
+        return;
+      begun = lock_ = std::make_shared<queued_lock>(
+        store_, to_lock_(request),
+        [self = this->weak_from_this(), request](const outcome& result, const lock_grant& grant) {
+          if (const auto alive = self.lock())
+            alive->respond(request, result, grant);
+        });
+    }
+    if (context_->alarms->are_off())
+      return begun->begin();
+    context_->alarms->ask_for_room(context_->next_client(),
+                                   [self = this->weak_from_this(), begun](const outcome& room) {
+                                     if (room)
+                                       begun->begin();
+                                     else if (const auto alive = self.lock())
+                                       alive->close(room);
+                                   });
+  }
+  void on_half_close() override {
+    // The response follows all the same.
+  }
+
+  std::optional<Response> take() override {
+    auto out = responses_.take();
+    if (out)
+      if (const auto granted = take_lock())
+        granted->leave_to_client();
+    return out;
+  }
+  std::optional<outcome> final_outcome() const override {
+    return responses_.final_outcome();
+  }
+
+  void on_client_gone() override {
+    if (const auto unwanted = take_lock())
+      unwanted->release();
+    responses_.close();
+  }
+
+  void close(const outcome& reason) override {
+    responses_.finish(reason);
+    responses_.notify();
+  }
+
+private:
+  void respond(const Request& request, const outcome& result, const lock_grant& grant) {
+    if (result)
+      responses_.add(to_response_(*context_, request, grant));
+    close(result);
+  }
+
+  std::shared_ptr<queued_lock> take_lock() {
+    const std::lock_guard guard{mutex_};
+    return std::exchange(lock_, nullptr);
+  }
+
+  const std::shared_ptr<call_context> context_;
+  const client store_;
+  const request_translator to_lock_;
+  const response_maker to_response_;
+  response_queue<Response> responses_;
+  std::mutex mutex_;                  ///< Of what follows.
+  bool begun_ = false;                ///< Only the first request counts.
+  std::shared_ptr<queued_lock> lock_; ///< Until the client has the response, or has gone.
+};
+
+} // namespace quorate::etcd

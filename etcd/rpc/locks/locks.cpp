@@ -1,0 +1,42 @@
+// The service Lock. Most clients make their locks of transactions and watches, and never call it.
+#include "etcd/rpc/locks/lock_call.hpp"
+#include "etcd/rpc/state.hpp"
+
+namespace quorate::etcd {
+
+namespace {
+
+lock_request to_lock(const locks::LockRequest& request) {
+  return {request.name(), {}, lease_id{static_cast<std::uint64_t>(request.lease())}};
+}
+
+locks::LockResponse lock_response(call_context& context, const locks::LockRequest&,
+                                  const lock_grant& grant) {
+  locks::LockResponse out;
+  context.headers.fill_and_note(*out.mutable_header(), grant.at);
+  out.set_key(grant.key);
+  return out;
+}
+
+} // namespace
+
+std::shared_ptr<lock_stream> calls::lock(ready_callback on_ready, bool needs_leader) {
+  using call = lock_call<locks::LockRequest, locks::LockResponse>;
+  const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready), to_lock,
+                                          lock_response);
+  state_->context->add_stream(out, needs_leader);
+  return out;
+}
+
+void calls::answer(const locks::UnlockRequest& request, locks::UnlockResponse& response,
+                   done_callback on_done) {
+  if (request.key().empty())
+    return on_done(refusal(status_code::invalid_argument, texts::no_key));
+  store().erase(
+    erase_request{only(request.key())},
+    respond<erase_result>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
+      context.headers.fill_and_note(*response.mutable_header(), x.at);
+    }));
+}
+
+} // namespace quorate::etcd

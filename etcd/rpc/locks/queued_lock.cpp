@@ -1,0 +1,109 @@
+#include "etcd/rpc/locks/queued_lock.hpp"
+
+#include "etcd/rpc/auth/stream_users.hpp"
+#include "etcd/rpc/texts.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+constexpr std::chrono::seconds own_lease_ttl{60};
+
+/// Etcd gives this error no code.
+outcome session_expired() {
+  return {status_code::unknown, "mutex: session is expired"};
+}
+
+} // namespace
+
+queued_lock::queued_lock(client store, lock_request request, granted_callback on_granted)
+  : client_(std::move(store)),
+    request_(std::move(request)),
+    on_granted_(std::move(on_granted)) {
+  // nop
+}
+
+void queued_lock::begin() {
+  if (request_.lease)
+    return enqueue(request_.lease);
+  client_.grant(own_lease_ttl, {}, [self = shared_from_this()](const result<lease_state>& granted) {
+    if (granted)
+      self->enqueue(granted->id);
+    else
+      self->on_granted_(outcome_of_open_stream(granted.error()), {});
+  });
+}
+
+void queued_lock::enqueue(lease_id lease) {
+  lock_options options;
+  options.value = request_.value;
+  options.lease = lease;
+  const std::lock_guard guard{mutex_};
+  if (released_)
+    return;
+  grant_.lease = lease;
+  lock_.emplace(client_.lock(request_.name, std::move(options),
+                             [self = weak_from_this()](const result<fencing_token>& held) {
+                               if (const auto alive = self.lock())
+                                 alive->on_held(held);
+                             }));
+}
+
+/// Reads the key, because the header of the response has the store's revision.
+void queued_lock::on_held(const result<fencing_token>& held) {
+  if (!held) {
+    const auto& failure = held.error();
+    return on_granted_(
+      failure.code == errc::key_absent ? session_expired() : outcome_of_open_stream(failure), {});
+  }
+  std::string key;
+  {
+    const std::lock_guard guard{mutex_};
+    if (released_)
+      return;
+    key = grant_.key = lock_->still_held().keys.from;
+    grant_.created = revision{held->value};
+  }
+  range_options options;
+  options.keys_only = true;
+  client_.range(
+    only(std::move(key)), options,
+    [self = shared_from_this()](const result<range_result>& found) { self->on_key_found(found); });
+}
+
+void queued_lock::on_key_found(const result<range_result>& found) {
+  lock_grant grant;
+  {
+    const std::lock_guard guard{mutex_};
+    if (released_)
+      return;
+    if (found)
+      grant_.at = found->at;
+    grant = grant_;
+  }
+  if (!found)
+    return on_granted_(outcome_of_open_stream(found.error()), {});
+  const bool is_held = !found->entries.empty() && found->entries.front().created == grant.created;
+  on_granted_(is_held ? outcome{} : session_expired(), grant);
+}
+
+std::optional<quorate::lock> queued_lock::take_lock() {
+  const std::lock_guard guard{mutex_};
+  released_ = true;
+  return std::exchange(lock_, std::nullopt);
+}
+
+void queued_lock::leave_to_client() {
+  if (auto held = take_lock())
+    held->detach();
+}
+
+/// The lock's destructor erases the key.
+void queued_lock::release() {
+  static_cast<void>(take_lock());
+}
+
+} // namespace quorate::etcd

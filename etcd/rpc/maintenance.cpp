@@ -1,0 +1,108 @@
+// The service Maintenance, but for hashes, snapshots and the change of the leader.
+#include "etcd/rpc/node_figures.hpp"
+#include "etcd/rpc/state.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+void add_alarm(pb::AlarmResponse& response, std::uint64_t member) {
+  auto& alarm = *response.add_alarms();
+  alarm.set_memberid(member);
+  alarm.set_alarm(pb::NOSPACE);
+}
+
+void fill_status(pb::StatusResponse& response, const node_status& status, alarms::members raised) {
+  response.set_version(std::string{version});
+  const auto bytes = database_bytes(status);
+  response.set_dbsize(static_cast<std::int64_t>(bytes));
+  response.set_dbsizeinuse(static_cast<std::int64_t>(bytes));
+  response.set_leader(member_number(status.leader));
+  response.set_raftindex(status.commit.value);
+  response.set_raftappliedindex(status.applied.value);
+  response.set_raftterm(status.current_term.value);
+  response.set_islearner(is_learner(status));
+  if (!status.leader)
+    response.add_errors(std::string{texts::no_leader});
+  if (is_full(status))
+    raised.insert(member_number(status.id));
+  for (const auto member : raised)
+    response.add_errors("memberID:" + std::to_string(member) + " alarm:NOSPACE");
+  if (status.halted.code != errc::none)
+    response.add_errors(to_string(status.halted));
+}
+
+} // namespace
+
+/// `fill(context, status)` writes the response, and returns the outcome.
+template <class Fill>
+void calls::answer_by_status(done_callback on_done, Fill fill) {
+  state_->context->blocking_tasks.run(
+    [self = state_, on_done = std::move(on_done), fill = std::move(fill)] {
+      const auto found = self->context->backend().status();
+      if (!found)
+        return on_done(outcome_of(found.error()));
+      self->context->headers.update(*found);
+      on_done(fill(*self->context, *found));
+    });
+}
+
+void calls::answer(const pb::StatusRequest&, pb::StatusResponse& response, done_callback on_done) {
+  answer_by_status(std::move(on_done), [&response](auto& context, const node_status& status) {
+    context.headers.fill(*response.mutable_header());
+    fill_status(response, status, context.alarms->last_read());
+    return outcome{};
+  });
+}
+
+/// Without a leader, it lists what is known here.
+void calls::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
+  auto& context = *state_->context;
+  const auto level = context.has_leader ? read_level::linearizable : read_level::local;
+  context.alarms->read(
+    context.next_client().within(limits_.value_or(call_limits{})), level,
+    [shared = state_, &response, on_done = std::move(on_done)](result<alarms::members> raised) {
+      if (!raised)
+        return on_done(outcome_of(raised.error()));
+      if (shared->context->is_full)
+        raised->insert(shared->context->headers.member());
+      for (const auto member : *raised)
+        add_alarm(response, member);
+      on_done({});
+    });
+}
+
+void calls::answer(const pb::AlarmRequest& request, pb::AlarmResponse& response,
+                   done_callback on_done) {
+  const bool raises = request.action() == pb::AlarmRequest::ACTIVATE;
+  const bool changes = raises || request.action() == pb::AlarmRequest::DEACTIVATE;
+  if (raises && request.alarm() == pb::CORRUPT)
+    return on_done({status_code::invalid_argument, "etcdserver: the only alarm is NOSPACE"});
+  if (request.alarm() != pb::NOSPACE && (changes || request.alarm() != pb::NONE))
+    return on_done({});
+  if (!changes)
+    return list_alarms(response, std::move(on_done));
+  state_->context->blocking_tasks.run([self = state_, by = store(), member = request.memberid(),
+                                       raises, &response, on_done = std::move(on_done)] {
+    auto& context = *self->context;
+    const auto changed = context.alarms->set(by, member, raises);
+    if (!changed)
+      return on_done(outcome_of(changed.error()));
+    if (raises || *changed)
+      add_alarm(response, member);
+    // By then the other members have looked at their data.
+    context.timers.run_in(3 * call_context::refresh_interval, [self, on_done] { on_done({}); });
+  });
+}
+
+/// There is nothing to do: erased data gives back its space by itself.
+void calls::answer(const pb::DefragmentRequest&, pb::DefragmentResponse&,
+                   const done_callback& on_done) {
+  on_done({});
+}
+
+} // namespace quorate::etcd

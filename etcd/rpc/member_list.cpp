@@ -1,0 +1,187 @@
+#include "etcd/rpc/member_list.hpp"
+
+#include "etcd/rpc/headers.hpp"
+#include "etcd/rpc/node_figures.hpp"
+#include "etcd/rpc/replace_value.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <future>
+#include <string_view>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds valid_for{1'000};
+/// Nodes hardly ever change their URLs.
+constexpr milliseconds url_valid_for{30'000};
+/// Up to so many spares are asked for their URLs, too.
+constexpr std::size_t spares_max = 16;
+
+/// What a node knows of itself, as a row of the table of nodes.
+node_row row_of(const node_status& status) {
+  node_row out;
+  out.record.id = status.id;
+  out.record.name = status.name;
+  out.record.address = status.address;
+  out.role = status.has_log ? node_role::voter : node_role::outsider;
+  return out;
+}
+
+result<nodes_view> nodes_to_list(membership_client membership, node_id self) {
+  nodes_filter wanted;
+  if (self)
+    wanted.ids = {self};
+  auto found = membership.find_nodes(wanted);
+  if (found && found->parked + found->waiting <= spares_max) {
+    wanted.parked = wanted.waiting = true;
+    found = membership.find_nodes(wanted);
+  }
+  if (!found)
+    return found.error();
+  auto& rows = found->nodes.rows;
+  rows.erase(std::remove_if(rows.begin(), rows.end(),
+                            [self](const node_row& row) {
+                              return row.record.versions.kind == node_kind::worker
+                                     && row.record.id != self;
+                            }),
+             rows.end());
+  return std::move(found->nodes);
+}
+
+std::string_view value_in(const std::optional<versioned_value>& x) {
+  return x ? std::string_view{x->value} : std::string_view{};
+}
+
+} // namespace
+
+std::optional<std::vector<pb::Member>> member_list::cached() const {
+  const std::lock_guard guard{mutex_};
+  return clock::now() < valid_until_ ? std::optional{members_} : std::nullopt;
+}
+
+std::vector<pb::Member> member_list::fetch() {
+  const std::lock_guard fetches{fetching_};
+  if (auto newest = cached()) // Another thread has fetched them meanwhile.
+    return *std::move(newest);
+  return refresh(read_level::local);
+}
+
+std::vector<pb::Member> member_list::fetch_anew() {
+  const std::lock_guard fetches{fetching_};
+  return refresh(read_level::linearizable);
+}
+
+result<std::vector<pb::Member>> member_list::fetch_linearizable() {
+  const std::lock_guard fetches{fetching_};
+  const auto self = cluster_.status();
+  auto found = self ? read(self->id, read_level::linearizable) : self.error();
+  if (!found)
+    return found.error();
+  if (found->all.nodes().version < std::max(self->version, roster_.nodes().version))
+    return make_error(errc::no_leader); // A deposed leader has replied.
+  keep(*std::move(found));
+  return update_cache(self->id);
+}
+
+std::vector<pb::Member> member_list::refresh(read_level level) {
+  const auto self = cluster_.status();
+  if (self)
+    fetch_roster(*self, level);
+  return update_cache(self ? self->id : node_id{});
+}
+
+void member_list::keep(stored_roster found) {
+  // Else a member that has started and is removed would be awaited again. The next fetch retries.
+  static_cast<void>(write(found, found.all));
+  roster_ = std::move(found.all);
+}
+
+std::vector<pb::Member> member_list::update_cache(node_id self) {
+  fetch_urls(self);
+  known_urls urls{self, cluster_.url, {}, cluster_.has_tls ? "https://" : "http://"};
+  for (const auto& [id, known] : urls_)
+    if (!known.url.empty())
+      urls.others.emplace(id, known.url);
+  const std::lock_guard guard{mutex_};
+  members_ = members_of(roster_, urls);
+  valid_until_ = clock::now() + valid_for;
+  return members_;
+}
+
+void member_list::fetch_roster(const node_status& self, read_level level) {
+  if (knows_of_leader(self)) // Without a leader, no node would answer.
+    if (auto found = read(self.id, level))
+      keep(*std::move(found));
+  if (roster_.nodes().rows.empty() && self.id) {
+    nodes_view alone;
+    alone.rows.push_back(row_of(self));
+    roster_ = roster{std::move(alone), {}};
+  }
+}
+
+result<stored_roster> member_list::read() const {
+  const auto self = cluster_.status();
+  return read(self ? self->id : node_id{}, read_level::linearizable);
+}
+
+result<stored_roster> member_list::read(node_id self, read_level level) const {
+  if (!cluster_.membership)
+    return make_error(errc::invalid_argument,
+                      "This endpoint has no information about other nodes.");
+  auto store = cluster_.clients.front();
+  auto stored = store.get(announcements_key, level);
+  if (!stored)
+    return stored.error();
+  auto nodes = nodes_to_list(*cluster_.membership, self);
+  if (!nodes)
+    return nodes.error();
+  auto announced = announcements_in(value_in(*stored), cluster_number(nodes->cluster));
+  return stored_roster{roster{std::move(*nodes), std::move(announced)}, std::move(*stored)};
+}
+
+result<void> member_list::write(const stored_roster& before, const roster& after) const {
+  if (after.target() != before.all.target()) {
+    auto membership = *cluster_.membership;
+    const bool allows_even = after.target() % 2 == 0;
+    if (const auto set = membership.set_target(after.target(), allows_even); !set)
+      return set.error();
+  }
+  auto text = to_text(after.announced(), cluster_number(after.nodes().cluster));
+  if (text == value_in(before.announcements))
+    return {};
+  return replace_value(cluster_.clients.front(), announcements_key, before.announcements,
+                       std::move(text));
+}
+
+/// Asks all nodes at once, because those that are down take long to time out.
+void member_list::fetch_urls(node_id self) {
+  const auto now = clock::now();
+  std::map<node_id, client_url> remaining;
+  for (const auto& row : roster_.nodes().rows)
+    if (const auto cached = urls_.find(row.record.id); cached != urls_.end())
+      remaining.insert(*cached);
+  urls_ = std::move(remaining);
+  std::vector<std::pair<node_id, std::future<result<std::string>>>> asked;
+  for (const auto& row : roster_.nodes().rows) {
+    const auto id = row.record.id;
+    if (!labels_of(roster_.nodes(), id).client_url.empty()) {
+      urls_.erase(id);
+      continue;
+    }
+    const auto cached = urls_.find(id);
+    if (id == self || (cached != urls_.end() && now - cached->second.asked_at < url_valid_for))
+      continue;
+    urls_[id].asked_at = now; // Also if it doesn't answer: its last URL still counts then.
+    asked.emplace_back(id, std::async(std::launch::async, cluster_.url_of, row.record));
+  }
+  for (auto& [id, answer] : asked)
+    if (auto url = answer.get())
+      urls_[id].url = std::move(*url);
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,266 @@
+// The service Cluster: what etcd's operators ask becomes intents of quorate's, and announcements.
+#include "etcd/rpc/roster.hpp"
+#include "etcd/rpc/state.hpp"
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Each failure means that another operator has changed members within the same moment.
+constexpr int roster_attempts_max = 10;
+
+template <class Response>
+void list(Response& response, const std::vector<pb::Member>& all) {
+  for (const auto& each : all)
+    *response.add_members() = each;
+}
+
+/// If a guard of the lifecycle refuses the change, its own message says which one, and what would
+/// help.
+outcome outcome_of_change(const error& failure) {
+  if (failure.code == errc::unknown_node)
+    return refusal(status_code::not_found, texts::member_unknown);
+  if (failure.code == errc::not_caught_up)
+    return refusal(status_code::failed_precondition, texts::learner_not_ready);
+  return failure.code < errc::unknown_node
+           ? outcome_of(failure)
+           : outcome{status_code::failed_precondition, "etcdserver: " + to_string(failure)};
+}
+
+template <class T>
+outcome outcome_of_change(const result<T>& change) {
+  return change ? outcome{} : outcome_of_change(change.error());
+}
+
+/// Runs `change(context)` where it may wait. Once that has succeeded, the response gets all
+/// members.
+template <class State, class Response, class Change>
+void change_members(const std::shared_ptr<State>& state, Response& response, done_callback on_done,
+                    Change change) {
+  state->context->blocking_tasks.run([state, &response, change, on_done = std::move(on_done)] {
+    auto& context = *state->context;
+    if (!context.backend().membership)
+      return on_done(refusal(status_code::not_found, texts::member_unknown));
+    if (auto changed = change(context); !changed)
+      return on_done(std::move(changed));
+    list(response, context.members.fetch_anew());
+    context.headers.fill(*response.mutable_header());
+    on_done({});
+  });
+}
+
+/// `decide(roster&)` may be called several times.
+template <class Decide>
+outcome change_roster(const member_list& members, Decide decide) {
+  for (int attempt = 0; attempt < roster_attempts_max; ++attempt) {
+    const auto before = members.read();
+    if (!before)
+      return outcome_of(before.error());
+    auto after = before->all;
+    if (auto decided = decide(after); !decided)
+      return decided;
+    const auto written = members.write(*before, after);
+    if (written || written.error().code != errc::precondition_failed)
+      return outcome_of_change(written);
+  }
+  return refusal(status_code::resource_exhausted, texts::too_many_requests);
+}
+
+/// None: it hasn't started, or there is no such member.
+result<node_id> node_with_number(const member_list& members, std::uint64_t member) {
+  if (const auto id = node_of(member))
+    return id;
+  const auto found = members.read();
+  if (!found)
+    return found.error();
+  const auto* row = found->all.node_named(member);
+  return row != nullptr ? row->record.id : node_id{};
+}
+
+template <class Request>
+std::vector<std::string> peer_urls_of(const Request& request) {
+  return {request.peerurls().begin(), request.peerurls().end()};
+}
+
+outcome add_member(call_context& context, const pb::MemberAddRequest& request, pb::Member& added) {
+  *added.mutable_peerurls() = request.peerurls();
+  return change_roster(context.members, [&](roster& all) {
+    const auto* known = all.node_at(peer_urls_of(request));
+    if (known != nullptr && known->record.state == node_state::standby) {
+      added.set_id(member_number(known->record.id));
+      auto membership = *context.backend().membership;
+      return outcome_of_change(membership.activate(known->record.id));
+    }
+    added.set_id(announced_number(std::random_device{}()));
+    return all.add(added.id(), peer_urls_of(request), request.islearner());
+  });
+}
+
+/// The target is raised only for a learner that the leader would take now. Automation may fill the
+/// place first, and with another learner: naming all members puts that right.
+outcome promote_member(call_context& context, std::uint64_t member) {
+  auto membership = *context.backend().membership;
+  std::vector<node_id> wanted;
+  auto has_room = change_roster(context.members, [&](roster& all) {
+    wanted.clear();
+    auto decided = all.promote(member);
+    if (!decided || all.node_named(member)->role == node_role::voter)
+      return decided;
+    wanted = all.voters();
+    wanted.push_back(all.node_named(member)->record.id);
+    return outcome_of_change(membership.dry_run().reconfigure(wanted));
+  });
+  if (!has_room || wanted.empty())
+    return has_room;
+  return outcome_of_change(membership.reconfigure(std::move(wanted)));
+}
+
+/// A dead voter may always be removed, since that costs no fault tolerance.
+outcome check_removal(membership_client& membership, const roster& all, node_id node) {
+  auto if_live = all.check_removal_of_live(node);
+  if (if_live)
+    return {};
+  const auto health = membership.check_health();
+  if (!health)
+    return outcome_of(health.error());
+  const bool is_live = std::any_of(health->nodes.begin(), health->nodes.end(),
+                                   [&](const auto& x) { return x.node == node && x.written; });
+  return is_live ? if_live : outcome{};
+}
+
+/// Ignores `min_members`, because etcd's replacement procedure may start with the removal. The
+/// leader still requires a live quorum.
+outcome remove_member(call_context& context, std::uint64_t member) {
+  const auto before = context.members.read();
+  if (!before)
+    return outcome_of(before.error());
+  const auto* row = before->all.node_named(member);
+  const auto node = row != nullptr ? row->record.id : node_of(member);
+  if (!node)
+    return change_roster(context.members, [&](roster& all) { return all.withdraw(member); });
+  auto membership = *context.backend().membership;
+  if (auto allowed = check_removal(membership, before->all, node); !allowed)
+    return allowed;
+  if (const auto target = before->all.target_without(node); target != before->all.target()) {
+    // Lowering the target first would release another voter, and removing the node first might halt
+    // this endpoint. So the node is parked in between.
+    if (const auto parked = membership.park(node, true); !parked)
+      return outcome_of_change(parked);
+    auto lowered = change_roster(context.members, [&](roster& all) {
+      all.lower_target(node, target);
+      return outcome{};
+    });
+    if (!lowered)
+      return lowered;
+  }
+  return outcome_of_change(membership.remove(node, true));
+}
+
+/// A first read waits for a quorum without occupying the thread for blocking tasks.
+template <class State>
+void list_linearizably(const std::shared_ptr<State>& state, client store,
+                       pb::MemberListResponse& response, const done_callback& on_done) {
+  const auto fetch = [state, &response, on_done] {
+    const auto all = state->context->members.fetch_linearizable();
+    if (!all)
+      return on_done(outcome_of(all.error()));
+    state->context->headers.fill(*response.mutable_header(), revision{});
+    list(response, *all);
+    on_done({});
+  };
+  store.get(announcements_key, read_level::linearizable, [state, fetch, on_done](const auto& read) {
+    if (!read)
+      return on_done(outcome_of(read.error()));
+    state->context->blocking_tasks.run(fetch);
+  });
+}
+
+} // namespace
+
+void calls::answer(const pb::MemberListRequest& request, pb::MemberListResponse& response,
+                   done_callback on_done) {
+  auto& context = *state_->context;
+  if (request.linearizable() && context.backend().membership) {
+    const auto& store = context.next_client();
+    return list_linearizably(state_, limits_ ? store.within(*limits_) : store, response, on_done);
+  }
+  const auto fill = [&response](auto& shared, const auto& all) {
+    shared.headers.fill(*response.mutable_header(), revision{}); // As etcd does.
+    list(response, all);
+  };
+  if (const auto known = context.members.cached()) {
+    fill(context, *known);
+    return on_done({});
+  }
+  context.blocking_tasks.run([self = state_, fill, on_done = std::move(on_done)] {
+    fill(*self->context, self->context->members.fetch());
+    on_done({});
+  });
+}
+
+void calls::answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
+                   done_callback on_done) {
+  auto name_it = [&response, on_done = std::move(on_done)](outcome added) {
+    for (const auto& each : response.members())
+      if (each.id() == response.member().id())
+        *response.mutable_member() = each;
+    on_done(std::move(added));
+  };
+  change_members(state_, response, std::move(name_it), [&](call_context& context) {
+    return add_member(context, request, *response.mutable_member());
+  });
+}
+
+void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
+                   done_callback on_done) {
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    return remove_member(context, request.id());
+  });
+}
+
+void calls::answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
+                   done_callback on_done) {
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    return change_roster(context.members, [&](roster& all) {
+      return all.update(request.id(), peer_urls_of(request));
+    });
+  });
+}
+
+void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
+                   done_callback on_done) {
+  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+    return promote_member(context, request.id());
+  });
+}
+
+void calls::answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
+                   done_callback on_done) {
+  state_->context->blocking_tasks.run(
+    [self = state_, &request, &response, on_done = std::move(on_done)] {
+      auto& context = *self->context;
+      if (const auto own = context.backend().status(); own && own->leader != own->id)
+        return on_done(refusal(status_code::failed_precondition, "etcdserver: not leader"));
+      const auto id = node_with_number(context.members, request.targetid());
+      if (!id || !*id || !context.backend().membership)
+        return on_done(
+          refusal(status_code::failed_precondition, "etcdserver: bad leader transferee"));
+      auto membership = *context.backend().membership;
+      const auto transferred = membership.transfer_leadership(*id);
+      if (!transferred)
+        return on_done(
+          transferred.error().code == errc::unknown_node
+            ? refusal(status_code::failed_precondition, "etcdserver: bad leader transferee")
+            : outcome_of_change(transferred.error()));
+      context.headers.fill(*response.mutable_header());
+      on_done({});
+    });
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,147 @@
+#include "etcd/rpc/ranges.hpp"
+
+#include "etcd/rpc/texts.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+bool is_filtered(const pb::RangeRequest& x) {
+  return x.min_mod_revision() != 0 || x.max_mod_revision() != 0 || x.min_create_revision() != 0
+         || x.max_create_revision() != 0;
+}
+
+/// The store sorts ranges with a limit, and then returns only what the response needs. Without a
+/// limit, all keys come anyway, in several answers, so they are sorted here. Etcd has a quirk that
+/// has to be kept: without an order, it sorts only the first keys, one more than the limit.
+bool is_sorted_here(const pb::RangeRequest& x) {
+  if (x.sort_target() == pb::RangeRequest::KEY || x.count_only())
+    return false;
+  return x.limit() <= 0 || (x.sort_order() == pb::RangeRequest::NONE && !is_filtered(x));
+}
+
+sort_by order_of(pb::RangeRequest::SortTarget x) {
+  switch (x) {
+  case pb::RangeRequest::VERSION:
+    return sort_by::version;
+  case pb::RangeRequest::CREATE:
+    return sort_by::created;
+  case pb::RangeRequest::MOD:
+    return sort_by::modified;
+  case pb::RangeRequest::VALUE:
+    return sort_by::value;
+  default:
+    return sort_by::key;
+  }
+}
+
+bool is_before(sort_by order, const key_value& a, const key_value& b) {
+  switch (order) {
+  case sort_by::version:
+    return a.version < b.version;
+  case sort_by::created:
+    return a.created < b.created;
+  case sort_by::modified:
+    return a.modified < b.modified;
+  case sort_by::value:
+    return a.value < b.value;
+  case sort_by::key:
+    break;
+  }
+  return a.key < b.key;
+}
+
+/// Revisions begin at 1, so a negative bound is the same as none, which is zero.
+revision to_bound(std::int64_t bound) {
+  return revision{static_cast<std::uint64_t>(std::max<std::int64_t>(bound, 0))};
+}
+
+void sort_and_limit(const pb::RangeRequest& request, range_result& found) {
+  const auto order = order_of(request.sort_target());
+  const bool descends = request.sort_order() == pb::RangeRequest::DESCEND;
+  std::stable_sort(found.entries.begin(), found.entries.end(),
+                   [&](const key_value& a, const key_value& b) {
+                     return descends ? is_before(order, b, a) : is_before(order, a, b);
+                   });
+  const auto limit = static_cast<std::uint64_t>(std::max<std::int64_t>(request.limit(), 0));
+  found.more = limit != 0 && found.entries.size() > limit;
+  if (found.more)
+    found.entries.resize(limit);
+}
+
+} // namespace
+
+key_range keys_of(const std::string& key, const std::string& end) {
+  if (end.empty())
+    return only(key);
+  if (end.size() == 1 && end.front() == '\0')
+    return {key, {}};
+  return {key, end};
+}
+
+outcome check(const pb::RangeRequest& request) {
+  if (request.key().empty())
+    return refusal(status_code::invalid_argument, texts::no_key);
+  if (!pb::RangeRequest::SortOrder_IsValid(request.sort_order())
+      || !pb::RangeRequest::SortTarget_IsValid(request.sort_target()))
+    return refusal(status_code::invalid_argument, texts::bad_order);
+  return {};
+}
+
+range_request to_store(const pb::RangeRequest& request) {
+  range_request out;
+  out.keys = keys_of(request.key(), request.range_end());
+  auto& options = out.how;
+  options.at = to_bound(request.revision());
+  options.limit = static_cast<std::uint64_t>(std::max<std::int64_t>(request.limit(), 0));
+  options.count_only = request.count_only();
+  options.keys_only = request.keys_only();
+  options.level = request.serializable() ? read_level::local : read_level::linearizable;
+  if (is_sorted_here(request)) {
+    options.limit += options.limit != 0 ? 1 : 0;
+    options.keys_only = request.keys_only() && request.sort_target() != pb::RangeRequest::VALUE;
+  } else {
+    options.order = order_of(request.sort_target());
+    options.descending = request.sort_order() == pb::RangeRequest::DESCEND;
+  }
+  options.created_min = to_bound(request.min_create_revision());
+  options.created_max = to_bound(request.max_create_revision());
+  options.modified_min = to_bound(request.min_mod_revision());
+  options.modified_max = to_bound(request.max_mod_revision());
+  // No key has a revision below zero, so nothing may be found.
+  if (request.max_create_revision() < 0 || request.max_mod_revision() < 0)
+    options.created_min = revision{std::numeric_limits<std::uint64_t>::max()};
+  // Counting costs a walk over all keys, so it isn't asked for where all keys come anyway.
+  options.counted = !request.range_end().empty() && (options.limit != 0 || is_filtered(request));
+  return out;
+}
+
+void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found) {
+  if (is_sorted_here(request))
+    sort_and_limit(request, found);
+  response.set_more(found.more);
+  response.set_count(static_cast<std::int64_t>(found.count));
+  auto& all = *response.mutable_kvs();
+  all.Reserve(static_cast<int>(found.entries.size()));
+  for (auto& each : found.entries) {
+    if (request.keys_only())
+      each.value.clear();
+    fill(*all.Add(), std::move(each));
+  }
+}
+
+void fill(mvccpb::KeyValue& to, key_value from) {
+  to.set_key(std::move(from.key));
+  to.set_value(std::move(from.value));
+  to.set_create_revision(static_cast<std::int64_t>(from.created.value));
+  to.set_mod_revision(static_cast<std::int64_t>(from.modified.value));
+  to.set_version(static_cast<std::int64_t>(from.version));
+  to.set_lease(static_cast<std::int64_t>(from.lease.value));
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,31 @@
+// Translates ranges between etcd's messages and the types of the store's client.
+//
+// Thread safety: functions without shared state.
+#pragma once
+
+#include "etcd/proto/rpc.pb.h"
+#include "etcd/rpc/outcome.hpp"
+
+#include <quorate/range.hpp>
+#include <quorate/txn.hpp>
+
+#include <string>
+
+namespace quorate::etcd {
+
+namespace pb = ::etcdserverpb;
+
+/// etcd says "one key" by leaving out the end, and "no end" by a zero byte.
+key_range keys_of(const std::string& key, const std::string& end);
+
+/// Refuses what etcd refuses before it reads the store.
+outcome check(const pb::RangeRequest& request);
+
+range_request to_store(const pb::RangeRequest& request);
+
+/// Fills all but the header. Sorts, limits and strips the entries where the store hasn't done so.
+void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found);
+
+void fill(mvccpb::KeyValue& to, key_value from);
+
+} // namespace quorate::etcd

@@ -1,0 +1,107 @@
+// The responses of a stream, until its sender takes them.
+#pragma once
+
+#include "etcd/rpc/outcome.hpp"
+#include "etcd/rpc/stream.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate::etcd {
+
+/// Thread safety: all methods may be called from any thread. Its lock is held for none of them
+/// longer than it takes to move a response.
+template <class Response>
+class response_queue {
+public:
+  explicit response_queue(ready_callback on_ready) : on_ready_(std::move(on_ready)) {
+    // nop
+  }
+
+  void add(Response response, std::size_t bytes = 0) {
+    const std::lock_guard guard{mutex_};
+    if (closed_ || result_)
+      return;
+    waiting_.emplace_back(std::move(response), bytes);
+    bytes_ += bytes;
+  }
+
+  /// Nothing is added behind it. Only the first result counts.
+  void finish(outcome result) {
+    const std::lock_guard guard{mutex_};
+    if (!result_)
+      result_ = std::move(result);
+  }
+
+  /// Calls `on_ready` if the sender waits for what was added. Not to be called while holding a lock
+  /// that `on_ready` may wait for.
+  void notify() {
+    {
+      const std::lock_guard guard{mutex_};
+      if (closed_ || !sender_waits_ || (waiting_.empty() && !result_))
+        return;
+      sender_waits_ = false;
+      notifying_.push_back(std::this_thread::get_id());
+    }
+    on_ready_();
+    const std::lock_guard guard{mutex_};
+    notifying_.erase(std::find(notifying_.begin(), notifying_.end(), std::this_thread::get_id()));
+    notified_.notify_all();
+  }
+
+  std::optional<Response> take() {
+    const std::lock_guard guard{mutex_};
+    if (waiting_.empty()) {
+      sender_waits_ = !result_;
+      return std::nullopt;
+    }
+    std::optional out{std::move(waiting_.front().first)};
+    bytes_ -= waiting_.front().second;
+    waiting_.pop_front();
+    return out;
+  }
+
+  std::optional<outcome> final_outcome() const {
+    const std::lock_guard guard{mutex_};
+    return waiting_.empty() ? result_ : std::nullopt;
+  }
+
+  /// Of all responses that wait.
+  std::size_t bytes() const {
+    const std::lock_guard guard{mutex_};
+    return bytes_;
+  }
+
+  /// Drops what waits, and returns when no other thread is within `on_ready`.
+  void close() {
+    std::unique_lock lock{mutex_};
+    closed_ = true;
+    waiting_.clear();
+    bytes_ = 0;
+    const auto this_thread = std::this_thread::get_id();
+    notified_.wait(lock, [&] {
+      return std::all_of(notifying_.begin(), notifying_.end(),
+                         [&](auto thread) { return thread == this_thread; });
+    });
+  }
+
+private:
+  const ready_callback on_ready_;
+  mutable std::mutex mutex_; ///< Of what follows.
+  std::deque<std::pair<Response, std::size_t>> waiting_;
+  std::size_t bytes_ = 0;
+  std::optional<outcome> result_;
+  bool sender_waits_ = true;
+  bool closed_ = false;
+  std::vector<std::thread::id> notifying_; ///< Threads that are within `on_ready`.
+  std::condition_variable notified_;
+};
+
+} // namespace quorate::etcd

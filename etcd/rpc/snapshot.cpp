@@ -1,0 +1,125 @@
+// Maintenance.Snapshot: the store as the database that etcd restores, piece by piece.
+#include "etcd/rpc/response_queue.hpp"
+#include "etcd/rpc/state.hpp"
+
+#include <quorate/backup.hpp>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <utility>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Clients take no message above 4 MiB.
+constexpr std::size_t blob_bytes_max = std::size_t{256} << 10;
+constexpr std::size_t blobs_ahead_bytes = 4 * blob_bytes_max;
+/// A client that doesn't read keeps an image in memory, and the next snapshot waiting.
+constexpr std::chrono::seconds unread_max{60};
+
+class snapshot_call final : public snapshot_stream,
+                            public closable,
+                            public std::enable_shared_from_this<snapshot_call> {
+public:
+  snapshot_call(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
+    : context_(std::move(context)),
+      store_(std::move(store)),
+      responses_(std::move(on_ready)) {
+    // nop
+  }
+
+  void on_request(const pb::SnapshotRequest&) override {
+    if (!has_begun_.exchange(true))
+      context_->snapshots.run([self = shared_from_this()] { self->save(); });
+  }
+
+  void on_half_close() override {
+    on_request({});
+  }
+
+  std::optional<pb::SnapshotResponse> take() override {
+    auto out = responses_.take();
+    const std::lock_guard guard{mutex_};
+    changed_.notify_one();
+    return out;
+  }
+
+  std::optional<outcome> final_outcome() const override {
+    return responses_.final_outcome();
+  }
+
+  void on_client_gone() override {
+    responses_.close();
+    give_up();
+  }
+
+  void close(const outcome& reason) override {
+    responses_.finish(reason);
+    give_up();
+    responses_.notify();
+  }
+
+private:
+  void give_up() {
+    const std::lock_guard guard{mutex_};
+    is_over_ = true;
+    changed_.notify_one();
+  }
+
+  /// False: nobody wants more.
+  bool wait_for_room() {
+    std::unique_lock lock{mutex_};
+    const auto may_go_on = [this] { return is_over_ || responses_.bytes() < blobs_ahead_bytes; };
+    return changed_.wait_for(lock, unread_max, may_go_on) && !is_over_;
+  }
+
+  void save() {
+    if (!wait_for_room())
+      return;
+    backup::save_options how;
+    how.format = backup::file_format::etcd;
+    how.progress = [this](std::uint64_t done, std::uint64_t all) { remaining_ = all - done; };
+    const auto saved = backup::save(
+      store_, [this](std::string_view bytes) { return send(bytes); }, how);
+    close(saved ? outcome{} : outcome_of(saved.error()));
+  }
+
+  result<void> send(std::string_view bytes) {
+    while (!bytes.empty()) {
+      if (!wait_for_room())
+        return make_error(errc::deadline_exceeded, "The client stopped reading the snapshot.");
+      const auto blob = bytes.substr(0, blob_bytes_max);
+      bytes.remove_prefix(blob.size());
+      pb::SnapshotResponse next;
+      next.set_blob(blob.data(), blob.size());
+      next.set_remaining_bytes(remaining_ -= blob.size());
+      responses_.add(std::move(next), blob.size());
+      responses_.notify();
+    }
+    return {};
+  }
+
+  const std::shared_ptr<call_context> context_;
+  const client store_;
+  response_queue<pb::SnapshotResponse> responses_;
+  std::atomic<bool> has_begun_{false};
+  std::uint64_t remaining_ = 0; ///< Of the thread that saves.
+  std::mutex mutex_;            ///< Of what follows.
+  std::condition_variable changed_;
+  bool is_over_ = false;
+};
+
+} // namespace
+
+std::shared_ptr<snapshot_stream> calls::snapshot(ready_callback on_ready, bool needs_leader) {
+  auto out = std::make_shared<snapshot_call>(state_->context, store(), std::move(on_ready));
+  state_->context->add_stream(out, needs_leader);
+  return out;
+}
+
+} // namespace quorate::etcd

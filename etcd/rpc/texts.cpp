@@ -1,0 +1,106 @@
+#include "etcd/rpc/texts.hpp"
+
+#include "quorate/error_kind.hpp"
+
+namespace quorate::etcd {
+
+namespace {
+
+/// For errors that etcd has no text for.
+outcome with_own_text(status_code code, const error& failure) {
+  return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
+}
+
+struct known_refusal {
+  errc code;
+  status_code status;
+  std::string_view text;
+};
+
+constexpr known_refusal refusals_of_rights[] = {
+  {errc::no_user, status_code::invalid_argument, texts::no_user},
+  {errc::invalid_token, status_code::unauthenticated, texts::invalid_token},
+  {errc::outdated_token, status_code::invalid_argument, texts::outdated_token},
+  {errc::wrong_password, status_code::invalid_argument, texts::wrong_password},
+  {errc::rights_disabled, status_code::failed_precondition, texts::no_authentication},
+  {errc::user_exists, status_code::failed_precondition, texts::user_exists},
+  {errc::unknown_user, status_code::failed_precondition, texts::user_unknown},
+  {errc::role_exists, status_code::failed_precondition, texts::role_exists},
+  {errc::unknown_role, status_code::failed_precondition, texts::role_unknown},
+  {errc::root_needed, status_code::invalid_argument, texts::bad_management},
+};
+
+/// For codes that no error of etcd's stands for alone.
+outcome outcome_by_kind(const error& failure) {
+  for (const auto& each : refusals_of_rights)
+    if (each.code == failure.code)
+      return refusal(each.status, each.text);
+  switch (kind_of(failure.code)) {
+  case error_kind::success:
+    return {};
+  case error_kind::misuse:
+    return with_own_text(status_code::invalid_argument, failure);
+  case error_kind::undecided:
+    return refusal(status_code::deadline_exceeded, texts::undecided);
+  case error_kind::unreachable:
+    return refusal(status_code::unavailable, texts::timed_out);
+  case error_kind::unauthorised:
+    return refusal(status_code::permission_denied, texts::forbidden);
+  case error_kind::refusal:
+  case error_kind::stranger:
+  case error_kind::unanswered:
+    break;
+  }
+  return with_own_text(status_code::unknown, failure);
+}
+
+} // namespace
+
+outcome outcome_of(const error& failure) {
+  switch (failure.code) {
+  case errc::compacted:
+    return refusal(status_code::out_of_range, texts::compacted);
+  case errc::future_revision:
+    return refusal(status_code::out_of_range, texts::future);
+  case errc::lease_unknown:
+    return refusal(status_code::not_found, texts::lease_unknown);
+  case errc::lease_exists:
+    return refusal(status_code::failed_precondition, texts::lease_exists);
+  case errc::key_empty:
+    return refusal(status_code::invalid_argument, texts::no_key);
+  case errc::key_absent:
+    return refusal(status_code::invalid_argument, texts::key_not_found);
+  case errc::duplicate_key:
+    return refusal(status_code::invalid_argument, texts::duplicate_key);
+  case errc::key_too_large:
+  case errc::value_too_large:
+    return refusal(status_code::invalid_argument, texts::too_large);
+  case errc::memory_full:
+  case errc::storage_full:
+    return refusal(status_code::resource_exhausted, texts::no_space);
+  case errc::shutting_down:
+    return refusal(status_code::unavailable, texts::stopped);
+  case errc::answer_too_long:
+  case errc::too_many_keys:
+  case errc::too_many_leases:
+  case errc::too_many_rights:
+    return with_own_text(status_code::resource_exhausted, failure);
+  case errc::feature_level_too_low:
+  case errc::tls_needed:
+    return with_own_text(status_code::failed_precondition, failure);
+  default:
+    return outcome_by_kind(failure);
+  }
+}
+
+std::string cancel_reason_of(const error& failure) {
+  auto [code, text] = outcome_of(failure);
+  if (kind_of(failure.code) != error_kind::unauthorised)
+    return text;
+  const std::string name = code == status_code::permission_denied ? "PermissionDenied"
+                           : code == status_code::unauthenticated ? "Unauthenticated"
+                                                                  : "InvalidArgument";
+  return "rpc error: code = " + name + " desc = " + text;
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,336 @@
+#include "etcd/rpc/txns.hpp"
+
+#include "etcd/rpc/texts.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <limits>
+#include <memory>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace quorate::etcd {
+
+namespace {
+
+/// Etcd limits the entry that it writes to its log: the encoded request and some bytes around it.
+constexpr std::size_t logged_bytes_max = std::size_t{1536} << 10;
+constexpr std::size_t log_overhead_bytes = 24;
+
+constexpr int operations_max = 128;
+/// Of a transaction with all that are nested in it: what the store takes.
+constexpr int nested_operations_max = 8 * operations_max;
+
+/// Most requests are so far below the limit that their exact length doesn't matter.
+template <class Request>
+outcome check_size(const Request& x) {
+  if (x.ByteSizeLong() + log_overhead_bytes > logged_bytes_max)
+    return refusal(status_code::invalid_argument, texts::too_large);
+  return {};
+}
+
+/// A transaction that has yet to be checked, and how many operations the outer ones leave to it.
+struct pending_txn {
+  const pb::TxnRequest* request;
+  int operations_left;
+};
+
+outcome check_operation(const pb::RequestOp& operation, int operations_left,
+                        std::deque<pending_txn>& inner) {
+  switch (operation.request_case()) {
+  case pb::RequestOp::kRequestRange:
+    return check(operation.request_range());
+  case pb::RequestOp::kRequestPut:
+    return check(operation.request_put());
+  case pb::RequestOp::kRequestDeleteRange:
+    return check(operation.request_delete_range());
+  case pb::RequestOp::kRequestTxn:
+    inner.push_back({&operation.request_txn(), operations_left});
+    return {};
+  case pb::RequestOp::REQUEST_NOT_SET:
+    break;
+  }
+  return refusal(status_code::invalid_argument, texts::key_not_found);
+}
+
+outcome check_lists(const pending_txn& transaction, std::deque<pending_txn>& inner) {
+  const auto count = std::max({transaction.request->compare_size(),
+                               transaction.request->success_size(),
+                               transaction.request->failure_size()});
+  if (count > transaction.operations_left)
+    return refusal(status_code::invalid_argument, texts::too_many_operations);
+  for (const auto& each : transaction.request->compare())
+    if (each.key().empty())
+      return refusal(status_code::invalid_argument, texts::no_key);
+  for (const auto* branch : {&transaction.request->success(), &transaction.request->failure()})
+    for (const auto& each : *branch)
+      if (auto fits = check_operation(each, transaction.operations_left - count, inner); !fits)
+        return fits;
+  return {};
+}
+
+bool writes(const pb::TxnRequest& x) {
+  const auto is_write = [](const pb::RequestOp& each) { return !each.has_request_range(); };
+  return std::any_of(x.success().begin(), x.success().end(), is_write)
+         || std::any_of(x.failure().begin(), x.failure().end(), is_write);
+}
+
+// -- comparisons ----------------------------------------------------------------------------------
+
+std::int64_t number_of(const pb::Compare& x) {
+  switch (x.target()) {
+  case pb::Compare::CREATE:
+    return x.create_revision();
+  case pb::Compare::MOD:
+    return x.mod_revision();
+  case pb::Compare::LEASE:
+    return x.lease();
+  default:
+    return x.version();
+  }
+}
+
+compared_field field_of(const pb::Compare& x) {
+  switch (x.target()) {
+  case pb::Compare::CREATE:
+    return compared_field::created;
+  case pb::Compare::MOD:
+    return compared_field::modified;
+  case pb::Compare::VALUE:
+    return compared_field::value;
+  case pb::Compare::LEASE:
+    return compared_field::lease;
+  default:
+    return compared_field::version;
+  }
+}
+
+relation relation_of(const pb::Compare& x) {
+  switch (x.result()) {
+  case pb::Compare::GREATER:
+    return relation::greater;
+  case pb::Compare::LESS:
+    return relation::less;
+  case pb::Compare::NOT_EQUAL:
+    return relation::unequal;
+  default:
+    return relation::equal;
+  }
+}
+
+comparison to_store(const pb::Compare& request) {
+  comparison out;
+  out.keys = keys_of(request.key(), request.range_end());
+  out.field = field_of(request);
+  out.how = relation_of(request);
+  out.value = request.value();
+  const auto number = number_of(request);
+  out.number = static_cast<std::uint64_t>(number);
+  // The store's numbers have no sign, so comparisons with a negative one are replaced: "greater" is
+  // true for all of them, as "unequal" to the number without sign is, and "less" is true for none.
+  if (number < 0 && out.field != compared_field::value && out.how == relation::greater)
+    out.how = relation::unequal;
+  else if (number < 0 && out.field != compared_field::value && out.how == relation::less)
+    out.how = relation::equal;
+  return out;
+}
+
+// -- responses ------------------------------------------------------------------------------------
+
+/// The headers of the responses within a transaction have the store's revision, which rises with
+/// the transaction's first change.
+class inner_headers {
+public:
+  void add(pb::ResponseHeader& x, bool changes) {
+    changed_ |= changes;
+    (changed_ ? after_ : before_).push_back(&x);
+  }
+
+  void finish(revision at) {
+    for (auto* x : after_)
+      x->set_revision(static_cast<std::int64_t>(at.value));
+    for (auto* x : before_)
+      x->set_revision(static_cast<std::int64_t>(at.value - (changed_ ? 1 : 0)));
+  }
+
+private:
+  std::vector<pb::ResponseHeader*> before_;
+  std::vector<pb::ResponseHeader*> after_;
+  bool changed_ = false;
+};
+
+/// The next step of a transaction whose response is being written.
+struct response_cursor {
+  const pb::TxnRequest* request;
+  pb::TxnResponse* to;
+  std::shared_ptr<const txn_result> from;
+  std::size_t next = 0;
+
+  const pb::RequestOp& request_at(std::size_t which) const {
+    return (from->succeeded ? request->success() : request->failure()).at(static_cast<int>(which));
+  }
+};
+
+} // namespace
+
+// -- checks ---------------------------------------------------------------------------------------
+
+outcome check(const pb::PutRequest& request) {
+  if (request.key().empty())
+    return refusal(status_code::invalid_argument, texts::no_key);
+  if (request.ignore_value() && !request.value().empty())
+    return refusal(status_code::invalid_argument, texts::value_given);
+  if (request.ignore_lease() && request.lease() != 0)
+    return refusal(status_code::invalid_argument, texts::lease_given);
+  return check_size(request);
+}
+
+outcome check(const pb::DeleteRangeRequest& request) {
+  if (request.key().empty())
+    return refusal(status_code::invalid_argument, texts::no_key);
+  return check_size(request);
+}
+
+outcome check(const pb::TxnRequest& request) {
+  std::deque<pending_txn> waiting{{&request, operations_max}};
+  int operations = 0;
+  for (; !waiting.empty(); waiting.pop_front()) {
+    const auto next = waiting.front();
+    operations += next.request->compare_size() + next.request->success_size()
+                  + next.request->failure_size();
+    if (operations > nested_operations_max)
+      return refusal(status_code::invalid_argument, texts::too_many_operations);
+    if (auto fits = check_lists(next, waiting); !fits)
+      return fits;
+  }
+  return writes(request) ? check_size(request) : outcome{};
+}
+
+// -- requests -------------------------------------------------------------------------------------
+
+bool only_sets_value(const pb::PutRequest& request) {
+  return request.lease() == 0 && !request.prev_kv() && !request.ignore_value()
+         && !request.ignore_lease();
+}
+
+bool has_put(const pb::TxnRequest& request) {
+  std::vector<const pb::TxnRequest*> inner;
+  for (const auto* next = &request;;) {
+    for (const auto* branch : {&next->success(), &next->failure()})
+      for (const auto& each : *branch) {
+        if (each.has_request_put())
+          return true;
+        if (each.has_request_txn())
+          inner.push_back(&each.request_txn());
+      }
+    if (inner.empty())
+      return false;
+    next = inner.back();
+    inner.pop_back();
+  }
+}
+
+put_request to_store(const pb::PutRequest& request) {
+  return {request.key(),
+          request.value(),
+          lease_id{static_cast<std::uint64_t>(request.lease())},
+          request.ignore_value(),
+          request.ignore_lease(),
+          request.prev_kv()};
+}
+
+erase_request to_store(const pb::DeleteRangeRequest& request) {
+  return {keys_of(request.key(), request.range_end()), request.prev_kv()};
+}
+
+txn to_store(const pb::TxnRequest& request) {
+  txn out;
+  const auto are_local_reads = [](const auto& all) {
+    return std::all_of(all.begin(), all.end(),
+                       [](const pb::RequestOp& x) { return x.request_range().serializable(); });
+  };
+  if (request.success_size() + request.failure_size() > 0 && are_local_reads(request.success())
+      && are_local_reads(request.failure()))
+    out.level = read_level::local;
+  std::deque<std::pair<const pb::TxnRequest*, txn*>> waiting{{&request, &out}};
+  const auto step_of = [&waiting](const pb::RequestOp& from) -> txn_step {
+    switch (from.request_case()) {
+    case pb::RequestOp::kRequestPut:
+      return to_store(from.request_put());
+    case pb::RequestOp::kRequestDeleteRange:
+      return to_store(from.request_delete_range());
+    case pb::RequestOp::kRequestTxn: {
+      auto inner = std::make_shared<txn>();
+      waiting.emplace_back(&from.request_txn(), inner.get());
+      return std::shared_ptr<const txn>{std::move(inner)};
+    }
+    default:
+      return to_store(from.request_range());
+    }
+  };
+  for (; !waiting.empty(); waiting.pop_front()) {
+    const auto [from, to] = waiting.front();
+    for (const auto& each : from->compare())
+      to->when.push_back(to_store(each));
+    for (const auto& each : from->success())
+      to->then.push_back(step_of(each));
+    for (const auto& each : from->failure())
+      to->otherwise.push_back(step_of(each));
+  }
+  return out;
+}
+
+// -- responses ------------------------------------------------------------------------------------
+
+void fill(pb::PutResponse& to, put_result from) {
+  if (from.previous)
+    fill(*to.mutable_prev_kv(), std::move(*from.previous));
+}
+
+void fill(pb::DeleteRangeResponse& to, erase_result from) {
+  to.set_deleted(static_cast<std::int64_t>(from.count));
+  for (auto& each : from.previous)
+    fill(*to.add_prev_kvs(), std::move(each));
+}
+
+void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from) {
+  const auto at = from.at;
+  inner_headers headers;
+  std::vector<response_cursor> entered;
+  const auto enter = [&](const pb::TxnRequest& inner, pb::TxnResponse& response,
+                         std::shared_ptr<const txn_result> found) {
+    response.set_succeeded(found->succeeded);
+    entered.push_back({&inner, &response, std::move(found)});
+  };
+  enter(request, to, std::make_shared<const txn_result>(std::move(from)));
+  while (!entered.empty()) {
+    auto& now = entered.back();
+    if (now.next == now.from->steps.size()) {
+      entered.pop_back();
+      continue;
+    }
+    const auto& operation = now.request_at(now.next);
+    const auto& step = now.from->steps[now.next++];
+    auto& response = *now.to->add_responses();
+    if (const auto* put = std::get_if<put_result>(&step)) {
+      headers.add(*response.mutable_response_put()->mutable_header(), true);
+      fill(*response.mutable_response_put(), *put);
+    } else if (const auto* erased = std::get_if<erase_result>(&step)) {
+      headers.add(*response.mutable_response_delete_range()->mutable_header(), erased->count > 0);
+      fill(*response.mutable_response_delete_range(), *erased);
+    } else if (const auto* found = std::get_if<range_result>(&step)) {
+      headers.add(*response.mutable_response_range()->mutable_header(), false);
+      fill(*response.mutable_response_range(), operation.request_range(), *found);
+    } else {
+      response.mutable_response_txn()->mutable_header(); // Etcd sends it empty, too.
+      enter(operation.request_txn(), *response.mutable_response_txn(),
+            std::get<std::shared_ptr<const txn_result>>(step));
+    }
+  }
+  headers.finish(at);
+}
+
+} // namespace quorate::etcd

@@ -1,0 +1,39 @@
+// Translates writes and transactions between etcd's messages and the types of the store's client.
+//
+// Thread safety: functions without shared state.
+#pragma once
+
+#include "etcd/proto/rpc.pb.h"
+#include "etcd/rpc/outcome.hpp"
+#include "etcd/rpc/ranges.hpp"
+
+#include <quorate/txn.hpp>
+
+namespace quorate::etcd {
+
+// -- refuses what etcd refuses before it reads the store ------------------------------------------
+
+outcome check(const pb::PutRequest& request);
+outcome check(const pb::DeleteRangeRequest& request);
+/// Except for keys that are changed twice, which the store finds.
+outcome check(const pb::TxnRequest& request);
+
+// -- requests -------------------------------------------------------------------------------------
+
+/// Whether it only sets a value, so that the cheaper `client::put` does the same.
+bool only_sets_value(const pb::PutRequest& request);
+
+/// In either branch, however deep.
+bool has_put(const pb::TxnRequest& request);
+
+put_request to_store(const pb::PutRequest& request);
+erase_request to_store(const pb::DeleteRangeRequest& request);
+txn to_store(const pb::TxnRequest& request);
+
+// -- responses, except for their headers ----------------------------------------------------------
+
+void fill(pb::PutResponse& to, put_result from);
+void fill(pb::DeleteRangeResponse& to, erase_result from);
+void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from);
+
+} // namespace quorate::etcd

@@ -1,0 +1,61 @@
+// Which user has created which presence entry. All services share one list of processes, under
+// names that they choose, so key ranges can't keep them apart.
+//
+// Replicated like the store. An owner is recorded with the revision that created the key, and stops
+// counting when the key is deleted. Entries of nodes and operators have no owner.
+//
+// Thread safety: none. Complexity: O(log entries); every 64th new entry, O(entries * log keys).
+#pragma once
+
+#include "messages/txn.hpp"
+#include "runtime/base/decoder.hpp"
+#include "runtime/base/encoder.hpp"
+#include "runtime/kv/store.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::auth {
+
+/// From this level on, owners are recorded and roles are confined.
+inline constexpr std::uint16_t process_owners_feature_level = 5;
+
+class process_owners {
+public:
+  /// Whether no process holds the entry: the key is absent, or attached to no lease.
+  static bool is_vacant(const kv::store& store, const std::string& key);
+  /// The vacant entries that a transaction may put. Call it before the transaction is applied.
+  static std::vector<std::string> vacant_in(const kv::store& store, const kv::txn& transaction);
+
+  /// Makes `user` the owner of `key`, if the transaction since `vacant_in` has claimed the key.
+  void record(const kv::store& store, const std::string& key, const std::string& user);
+  bool is_owner(const kv::store& store, const std::string& key, const std::string& user) const;
+
+  bool empty() const noexcept {
+    return owners_.empty();
+  }
+  /// O(1).
+  std::uint64_t state_hash() const noexcept {
+    return sum_;
+  }
+  void save(base::encoder& out) const;
+  /// False: `in` says why.
+  bool load(base::decoder& in);
+
+private:
+  struct owner {
+    std::string user;
+    revision created{};
+  };
+
+  static std::uint64_t hash_of(const std::string& key, const owner& entry);
+  void set(const std::string& key, owner entry);
+  void remove_deleted(const kv::store& store);
+
+  std::map<std::string, owner> owners_;
+  std::uint64_t sum_ = 0; ///< Of the entries' hashes, modulo 2^64.
+};
+
+} // namespace quorate::auth

@@ -1,0 +1,279 @@
+#include "runtime/queues/cron_syntax.hpp"
+
+#include "quorate/option_list.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace quorate::queues {
+
+namespace {
+
+constexpr std::size_t rule_bytes_max = 4'096;
+
+struct cron_field {
+  std::string_view name;
+  int lowest = 0;
+  int highest = 0;
+  int period = 0;         ///< After this many values, a range wraps around.
+  std::string_view names; ///< Three letters for each value from `lowest` on.
+};
+
+enum field_number : std::size_t { minute_field, hour_field, day_field, month_field, weekday_field };
+constexpr std::array<cron_field, 5> cron_field_table{
+  {{"minute", 0, 59, 60, ""},
+   {"hour", 0, 23, 24, ""},
+   {"day", 1, 31, 31, ""},
+   {"month", 1, 12, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
+   {"weekday", 0, 7, 7, "sunmontuewedthufrisat"}}};
+
+constexpr std::array<std::pair<std::string_view, std::string_view>, 7> cron_macros{
+  {{"@yearly", "0 0 1 1 *"},
+   {"@annually", "0 0 1 1 *"},
+   {"@monthly", "0 0 1 * *"},
+   {"@weekly", "0 0 * * 0"},
+   {"@daily", "0 0 * * *"},
+   {"@midnight", "0 0 * * *"},
+   {"@hourly", "0 * * * *"}}};
+
+error invalid_rule(std::string message) {
+  return make_error(errc::invalid_argument, std::move(message));
+}
+
+std::vector<std::string> split_at(std::string_view text, std::string_view separators,
+                                  bool keeps_empty) {
+  std::vector<std::string> out;
+  while (!text.empty()) {
+    const auto end = std::min(text.find_first_of(separators), text.size());
+    if (end > 0 || keeps_empty)
+      out.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return out;
+}
+
+std::vector<std::string> words_of(std::string_view text) {
+  return split_at(text, " \t\r\n", false);
+}
+
+std::string joined(const std::vector<std::string>& parts, char separator) {
+  std::string out;
+  for (std::size_t i = 0; i < parts.size(); ++i)
+    out += i == 0 ? parts[i] : separator + parts[i];
+  return out;
+}
+
+std::string lower_case(std::string text) {
+  for (auto& each : text)
+    if (each >= 'A' && each <= 'Z')
+      each = static_cast<char>(each - 'A' + 'a');
+  return text;
+}
+
+std::optional<int> number_in(std::string_view text) {
+  int out = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), out);
+  return read.ec == std::errc{} && read.ptr == text.data() + text.size() ? std::optional{out}
+                                                                         : std::nullopt;
+}
+
+/// `text` is in lower case.
+std::optional<int> value_in(const cron_field& field, std::string_view text) {
+  for (std::size_t i = 0; i < field.names.size(); i += 3)
+    if (field.names.substr(i, 3) == text)
+      return field.lowest + static_cast<int>(i / 3);
+  const auto number = number_in(text);
+  return number && *number >= field.lowest && *number <= field.highest ? number : std::nullopt;
+}
+
+struct value_range {
+  std::vector<int> values;
+  bool wraps = false; ///< Like `22-2` or `sat-sun`.
+};
+
+/// `5`, `1-5` or `*`, each with an optional step. Among days, a range may end with `l`.
+std::optional<value_range> range_in(const cron_field& field, std::string_view part) {
+  const auto slash = part.find('/');
+  const bool has_step = slash != std::string_view::npos;
+  const auto step = has_step ? number_in(part.substr(slash + 1)) : 1;
+  const auto range = part.substr(0, slash);
+  const auto dash = range.find('-');
+  const auto first = range == "*" ? field.lowest : value_in(field, range.substr(0, dash));
+  auto last = range == "*" || has_step ? field.highest : first;
+  if (dash != std::string_view::npos)
+    last = field.name == "day" && range.substr(dash + 1) == "l"
+             ? field.highest
+             : value_in(field, range.substr(dash + 1));
+  if (!first || !last || !step || *step < 1)
+    return std::nullopt;
+  value_range out;
+  out.wraps = *last < *first;
+  const int end = *last + (out.wraps ? field.period : 0);
+  for (int value = *first; value <= end; value += std::min(*step, 2 * field.period))
+    out.values.push_back(field.lowest + (value - field.lowest) % field.period);
+  return out;
+}
+
+/// `5#2`, `mon-fri#1`, and `5l` or `l5` for the month's last Friday.
+bool add_special_weekdays(cron_fields& fields, std::string_view part) {
+  constexpr int weeks_max = 5;
+  const auto hash = part.find('#');
+  const bool is_last = hash == std::string_view::npos;
+  const auto week = is_last ? 1 : number_in(part.substr(hash + 1));
+  if (is_last)
+    part = part.front() == 'l' ? part.substr(1) : part.substr(0, part.size() - 1);
+  const auto weekdays = range_in(cron_field_table[weekday_field], part.substr(0, hash));
+  if (!weekdays || !week || *week < 1 || *week > weeks_max)
+    return false;
+  for (const auto weekday : weekdays->values)
+    (is_last ? fields.last_weekdays : fields.nth_weekdays)
+      .set(static_cast<std::size_t>(7 * (*week - 1)) + static_cast<std::size_t>(weekday));
+  return true;
+}
+
+bool add_part(cron_fields& fields, std::size_t number, const std::string& part) {
+  if (number == day_field && part == "l")
+    return fields.has_last_day = true;
+  if (number == weekday_field && part.find_first_of("#l") != std::string::npos)
+    return add_special_weekdays(fields, part);
+  const auto range = range_in(cron_field_table[number], part);
+  if (!range)
+    return false;
+  const std::array bits{&fields.minutes, &fields.hours, &fields.days, &fields.months,
+                        &fields.weekdays};
+  for (const auto value : range->values)
+    bits[number]->set(static_cast<std::size_t>(value));
+  return true;
+}
+
+error invalid_field(std::size_t number, const std::string& text) {
+  const auto& field = cron_field_table[number];
+  if (number == day_field && text.find_first_of("wW") != std::string::npos)
+    return invalid_rule("'" + text + "': W, the nearest weekday, isn't supported.");
+  return invalid_rule("'" + text + "' isn't a valid cron " + std::string{field.name} + ": expected "
+                      + std::to_string(field.lowest) + " to " + std::to_string(field.highest)
+                      + (number == day_field       ? ", L"
+                         : number == weekday_field ? ", DAY#N, DAYL"
+                                                   : "")
+                      + ", *, ranges, steps and lists.");
+}
+
+/// Replaces `?`, ranges that wrap around and ranges up to `L`, which 0.3.0 can't parse.
+std::string portable_field(const cron_field& field, const std::string& text) {
+  if (text == "?")
+    return "*";
+  auto parts = split_at(text, ",", true);
+  for (auto& part : parts) {
+    const auto lower = lower_case(part);
+    const auto range = range_in(field, lower);
+    if (!range || (!range->wraps && lower.find("-l") == std::string::npos))
+      continue;
+    std::vector<std::string> values;
+    for (const auto value : range->values)
+      values.push_back(std::to_string(value));
+    part = joined(values, ',');
+  }
+  return joined(parts, ',');
+}
+
+/// `every 1m30s` becomes `every 90s`, because 0.3.0 reads one number and one unit.
+result<std::string> canonical_interval(const std::string& typed) {
+  const auto interval = parse_duration(typed);
+  if (!interval)
+    return interval.error();
+  const auto unit = typed.find_first_not_of("0123456789");
+  const bool is_plain = typed.find_first_of("0123456789", unit) == std::string::npos;
+  return "every " + (is_plain ? typed : duration_text(*interval));
+}
+
+/// Removes a leading `CRON_TZ=ZONE` or `TZ=ZONE`, and `cron` before or after it. Returns the zone.
+std::string take_prefixes(std::vector<std::string>& words) {
+  std::string zone;
+  while (!words.empty()) {
+    const auto& word = words.front();
+    const auto equals = word.find('=');
+    const auto variable = word.substr(0, equals);
+    if (equals != std::string::npos && zone.empty() && (variable == "CRON_TZ" || variable == "TZ"))
+      zone = word.substr(equals + 1);
+    else if (lower_case(word) != "cron")
+      break;
+    words.erase(words.begin());
+  }
+  return zone;
+}
+
+result<void> expand_macro(std::vector<std::string>& words) {
+  const auto name = lower_case(words.front());
+  for (const auto& [macro, fields] : cron_macros)
+    if (macro == name) {
+      words.erase(words.begin());
+      const auto expanded = words_of(fields);
+      words.insert(words.begin(), expanded.begin(), expanded.end());
+      return {};
+    }
+  return invalid_rule("'" + words.front()
+                      + "' isn't supported; use @hourly, @daily, @weekly, @monthly, @yearly or "
+                        "@every.");
+}
+
+/// Whether the sixth word is a field, as in Quartz and Spring, instead of a time zone.
+bool has_seconds_field(const std::vector<std::string>& words) {
+  cron_fields ignored;
+  const auto first_part = lower_case(words[5].substr(0, words[5].find(',')));
+  return first_part.find_first_of("0123456789*?") == 0
+         || (!first_part.empty() && add_part(ignored, weekday_field, first_part));
+}
+
+} // namespace
+
+result<std::string> canonical_rule(std::string_view text) {
+  if (text.size() > rule_bytes_max)
+    return invalid_rule("A schedule's rule is limited to 4,096 bytes.");
+  if (text.substr(0, 3) == "\xef\xbb\xbf") // A byte order mark.
+    text.remove_prefix(3);
+  auto words = words_of(text);
+  const auto zone = take_prefixes(words);
+  const auto first = words.empty() ? std::string{} : lower_case(words.front());
+  if (first == "every" || first == "@every")
+    return canonical_interval(joined({words.begin() + 1, words.end()}, ' '));
+  if (!first.empty() && first.front() == '@')
+    if (auto expanded = expand_macro(words); !expanded)
+      return expanded.error();
+  if (words.size() > 5 && has_seconds_field(words))
+    return invalid_rule("Cron rules with six or seven fields, for seconds or years, aren't "
+                        "supported: use five fields, or a rule such as 'every 30s'.");
+  if (words.size() == 6 && !zone.empty())
+    return invalid_rule("The rule names a time zone twice.");
+  if (words.size() < 5 || words.size() > 6)
+    return invalid_rule(
+      "A schedule must be 'every TIME', or five cron fields, MINUTE HOUR DAY MONTH "
+      "WEEKDAY, and an optional time zone; not '"
+      + std::string{text} + "'.");
+  for (std::size_t i = 0; i < cron_field_table.size(); ++i)
+    words[i] = portable_field(cron_field_table[i], words[i]);
+  if (!zone.empty())
+    words.push_back(zone);
+  return "cron " + joined(words, ' ');
+}
+
+result<cron_fields> parse_cron(std::string_view text) {
+  const auto words = words_of(text);
+  if (words.size() < cron_field_table.size())
+    return invalid_rule("A cron rule needs five fields.");
+  cron_fields out;
+  for (std::size_t i = 0; i < cron_field_table.size(); ++i)
+    for (const auto& part : split_at(lower_case(words[i]), ",", true))
+      if (!add_part(out, i, part))
+        return invalid_field(i, words[i]);
+  out.any_hour = words[hour_field].front() == '*';
+  out.any_day = words[day_field].front() == '*';
+  out.any_weekday = words[weekday_field].front() == '*';
+  out.zone = words.size() > cron_field_table.size() ? words.back() : "UTC";
+  return out;
+}
+
+} // namespace quorate::queues

@@ -1,0 +1,76 @@
+// One log entry of the dispatcher while it is being assembled, and what the dispatcher knows of its
+// node meanwhile.
+//
+// Thread safety: none.
+#pragma once
+
+#include "messages/store.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/store.hpp"
+#include "runtime/queues/transitions.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <utility>
+#include <vector>
+
+namespace quorate::queues {
+
+struct leader_state {
+  const kv::store& store;
+  log_index applied{};
+  std::uint64_t now_ms = 0;  ///< Monotonic.
+  std::uint64_t wall_ms = 0; ///< Unix time.
+  bool is_store_full = false;
+  /// The memory that results may still add. It includes a reserve above the store's limit.
+  std::uint64_t output_room_bytes = std::numeric_limits<std::uint64_t>::max();
+};
+
+class dispatch_entry {
+public:
+  /// `done_lease` is the lease for the names of completed jobs.
+  dispatch_entry(const leader_state& leader, lease_id done_lease)
+    : done_lease_(done_lease),
+      output_room_bytes_(leader.output_room_bytes) {}
+
+  void add(txn_builder batch) {
+    if (batch.empty())
+      return;
+    bytes_ += batch.bytes();
+    transactions_.push_back(std::move(batch).take());
+  }
+  /// Whether another block may be added, beside `pending_bytes` in unfinished batches.
+  bool has_room(std::size_t pending_bytes = 0) const noexcept {
+    return bytes_ + pending_bytes < limits::job_batch_bytes;
+  }
+  /// Returns the lease for one more completed job.
+  lease_id use_done_lease() noexcept {
+    ++completed_;
+    return done_lease_;
+  }
+  /// Returns false if the store has no room for that many more bytes of results.
+  bool take_output_room(std::uint64_t bytes) noexcept {
+    const auto memory_bytes = 2 * bytes; // A value is in the store and in its snapshot.
+    if (memory_bytes > output_room_bytes_)
+      return false;
+    output_room_bytes_ -= memory_bytes;
+    return true;
+  }
+
+  std::size_t completed() const noexcept {
+    return completed_;
+  }
+  std::vector<kv::txn> take_transactions() noexcept {
+    return std::move(transactions_);
+  }
+
+private:
+  std::vector<kv::txn> transactions_;
+  std::size_t bytes_ = 0;
+  lease_id done_lease_;
+  std::size_t completed_ = 0;
+  std::uint64_t output_room_bytes_;
+};
+
+} // namespace quorate::queues

@@ -1,0 +1,53 @@
+#include "runtime/queues/key_feed.hpp"
+
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
+
+#include <utility>
+
+namespace quorate::queues {
+
+static_assert(kv::claim_keys < kv::job_keys, "the scan starts with the claims");
+
+key_feed::key_feed(const kv::store& store)
+  : next_event_(store.events_end()),
+    scan_from_(kv::claim_keys) {
+  // nop
+}
+
+bool key_feed::feed_events(const kv::store& store, std::size_t count_max, const receiver& receive) {
+  const auto& events = store.events();
+  if (next_event_ < events.first())
+    return false;
+  for (; count_max > 0 && next_event_ < store.events_end(); --count_max, ++next_event_) {
+    const auto& event = events.at(next_event_);
+    const auto key = parse_key(event.key->first);
+    if (key && key->kind != key_kind::done)
+      receive(*key, event.key->second.now, &event.before);
+  }
+  return true;
+}
+
+void key_feed::scan(const kv::store& store, std::size_t count_max, const receiver& receive) {
+  const auto end = kv::prefixed(kv::job_keys).to;
+  while (scan_from_ && count_max > 0) {
+    const auto from = *std::exchange(scan_from_, std::nullopt);
+    store.visit_from(from, [&](const kv::keyed& entry) {
+      if (entry.first >= end)
+        return false;
+      if (count_max == 0) {
+        scan_from_ = entry.first;
+        return false;
+      }
+      --count_max;
+      const auto key = parse_key(entry.first);
+      if (key && key->kind == key_kind::done) // The index needs no completed jobs.
+        scan_from_ = queue_keys{key->queue}.all_done().to;
+      else if (key)
+        receive(*key, entry.second.now, nullptr);
+      return !scan_from_;
+    });
+  }
+}
+
+} // namespace quorate::queues

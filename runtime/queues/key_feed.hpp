@@ -1,0 +1,47 @@
+// Feeds the keys of all queues to the leader's indexes: first a scan of the store, then the store's
+// events. Both proceed in bounded steps, so a new leader serves other requests during the scan.
+//
+// The receiver always gets a key's present content. So a key that is fed twice, by the scan and by
+// an event, does no harm.
+//
+// Thread safety: none. Complexity: O(keys) per step.
+#pragma once
+
+#include "runtime/kv/store.hpp"
+#include "runtime/queues/keys.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace quorate::queues {
+
+class key_feed {
+public:
+  /// `before` is null during the scan.
+  using receiver = std::function<void(const parsed_key& key, const kv::content& now,
+                                      const kv::content* before)>;
+
+  explicit key_feed(const kv::store& store);
+
+  /// Feeds up to `count_max` events. Returns false if the store has dropped an event that wasn't
+  /// fed: the receiver must then start again with a new feed.
+  bool feed_events(const kv::store& store, std::size_t count_max, const receiver& receive);
+  /// Feeds up to `count_max` keys of the scan.
+  void scan(const kv::store& store, std::size_t count_max, const receiver& receive);
+
+  bool has_scanned() const noexcept {
+    return !scan_from_;
+  }
+  /// Whether the receiver knows the present state of the store.
+  bool is_current(const kv::store& store) const {
+    return has_scanned() && !store.is_erasing() && next_event_ == store.events_end();
+  }
+
+private:
+  kv::event_number next_event_;
+  std::optional<std::string> scan_from_;
+};
+
+} // namespace quorate::queues

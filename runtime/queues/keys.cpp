@@ -1,0 +1,148 @@
+#include "runtime/queues/keys.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_names.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
+#include "runtime/sharding/shard_of.hpp"
+
+#include <utility>
+
+namespace quorate::queues {
+
+namespace {
+
+static_assert(shards_of_queue <= 100, "shard_folder writes two digits");
+
+std::string shard_folder(std::uint32_t shard) {
+  return {'0', '0', static_cast<char>('0' + shard / 10), static_cast<char>('0' + shard % 10), '/'};
+}
+
+std::string shard_folder_of(std::string_view name) {
+  return shard_folder(sharding::shard_of(name, shards_of_queue));
+}
+
+std::string key_in(const std::string& prefix, std::string_view shard, std::string_view folder,
+                   std::string_view name) {
+  std::string out;
+  out.reserve(prefix.size() + shard.size() + folder.size() + name.size() + 1);
+  out.append(prefix).append(shard).append(folder);
+  if (name.find_first_of("%/") == std::string_view::npos)
+    out += name;
+  else
+    out += kv::escaped(name);
+  return out;
+}
+
+bool remove_prefix(std::string_view& text, std::string_view prefix) {
+  if (text.substr(0, prefix.size()) != prefix)
+    return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+/// `folders` is the part of a key between the queue and the name.
+std::optional<key_kind> kind_of_folders(std::string_view folders, std::string_view name,
+                                        bool is_under_claims) {
+  if (remove_prefix(folders, shard_folder_of(name))) {
+    if (is_under_claims)
+      return folders.empty() ? std::optional{key_kind::claim} : std::nullopt;
+    if (folders == "waiting/")
+      return key_kind::waiting;
+    return folders == "timer/" ? std::optional{key_kind::schedule} : std::nullopt;
+  }
+  if (is_under_claims)
+    return folders.empty() && name == "paused" ? std::optional{key_kind::paused} : std::nullopt;
+  if (folders == "done/")
+    return key_kind::done;
+  if (folders == "failed/")
+    return key_kind::failed;
+  return folders == "details/" ? std::optional{key_kind::details} : std::nullopt;
+}
+
+} // namespace
+
+queue_keys::queue_keys(std::string_view queue)
+  : jobs_(std::string{kv::job_keys} + kv::escaped(queue) + '/'),
+    claims_(std::string{kv::claim_keys} + kv::escaped(queue) + '/') {
+  // nop
+}
+
+std::string queue_keys::waiting(std::string_view name) const {
+  return key_in(jobs_, shard_folder_of(name), "waiting/", name);
+}
+
+std::string queue_keys::schedule(std::string_view name) const {
+  return key_in(jobs_, shard_folder_of(name), "timer/", name);
+}
+
+std::string queue_keys::claim(std::string_view name) const {
+  return key_in(claims_, shard_folder_of(name), {}, name);
+}
+
+std::string queue_keys::done(std::string_view name) const {
+  return key_in(jobs_, {}, "done/", name);
+}
+
+std::string queue_keys::failed(std::string_view name) const {
+  return key_in(jobs_, {}, "failed/", name);
+}
+
+std::string queue_keys::details(std::string_view name) const {
+  return key_in(jobs_, {}, "details/", name);
+}
+
+std::string queue_keys::paused() const {
+  return claims_ + "paused";
+}
+
+/// Shard numbers sort before the other folders.
+kv::key_range queue_keys::jobs_and_schedules() const {
+  return {jobs_ + '0', jobs_ + ':'};
+}
+
+kv::key_range queue_keys::schedules_in(std::uint32_t shard) const {
+  return kv::prefixed(jobs_ + shard_folder(shard) + "timer/");
+}
+
+kv::key_range queue_keys::claims() const {
+  return {claims_ + '0', claims_ + ':'};
+}
+
+kv::key_range queue_keys::all_done() const {
+  return kv::prefixed(jobs_ + "done/");
+}
+
+kv::key_range queue_keys::all_failed() const {
+  return kv::prefixed(jobs_ + "failed/");
+}
+
+std::array<kv::key_range, 2> queue_keys::folders() const {
+  return {kv::prefixed(jobs_), kv::prefixed(claims_)};
+}
+
+std::optional<parsed_key> parse_key(std::string_view key) {
+  const bool is_under_claims = remove_prefix(key, kv::claim_keys);
+  if (!is_under_claims && !remove_prefix(key, kv::job_keys))
+    return std::nullopt;
+  const auto first_slash = key.find('/');
+  if (first_slash == std::string_view::npos)
+    return std::nullopt;
+  const auto last_slash = key.rfind('/');
+  auto queue = kv::unescaped(key.substr(0, first_slash));
+  auto name = kv::unescaped(key.substr(last_slash + 1));
+  if (!queue || !name || queue->size() > limits::name_bytes_max
+      || name->size() > limits::job_name_bytes_max)
+    return std::nullopt;
+  const auto kind = kind_of_folders(key.substr(first_slash + 1, last_slash - first_slash), *name,
+                                    is_under_claims);
+  if (!kind)
+    return std::nullopt;
+  return parsed_key{*kind, std::move(*queue), kind == key_kind::paused ? "" : std::move(*name)};
+}
+
+std::string shards_of(std::string_view queue) {
+  return "queue/" + std::string{queue};
+}
+
+} // namespace quorate::queues

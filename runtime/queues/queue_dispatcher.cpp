@@ -1,0 +1,357 @@
+#include "runtime/queues/queue_dispatcher.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/base/mutants.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+namespace quorate::queues {
+
+namespace {
+
+/// A worker counts as present for this long after its last poll.
+constexpr std::uint64_t worker_silence_ms_max = 3'000;
+
+/// The number of claims that the worker hasn't acknowledged.
+std::size_t count_newer(const queue_index::claim_set& claims, revision received) {
+  std::size_t out = 0;
+  for (auto next = claims.rbegin(); next != claims.rend() && next->first > received; ++next)
+    ++out;
+  return out;
+}
+
+} // namespace
+
+queue_dispatcher::queue_dispatcher(const std::string& name, zone_source zones,
+                                   std::vector<poll_answer>& answers)
+  : state_(name, std::move(zones)),
+    answers_(answers) {
+  // nop
+}
+
+// -- polls ----------------------------------------------------------------------------------------
+
+void queue_dispatcher::add_poll(membership::request_token token, kv::poll_request request,
+                                std::uint64_t now_ms) {
+  const auto lease = request.lease;
+  open_poll added;
+  added.token = token;
+  added.deadline_ms = now_ms + std::min(request.wait_ms, limits::poll_wait_ms_max);
+  added.request = std::move(request);
+  auto& sender = workers_[lease];
+  if (added.request.sequence < sender.sequence)
+    return answer_without_news(added);
+  if (const auto old = polls_.find(lease); old != polls_.end()) {
+    // The client may be waiting for either attempt of a repeated poll.
+    if (added.request.sequence == sender.sequence)
+      answers_.push_back(
+        {old->second.token, make_error(errc::no_leader, "The poll was repeated.")});
+    else
+      answer_without_news(old->second);
+    polls_.erase(old);
+  }
+  sender.sequence = added.request.sequence;
+  sender.active_until_ms = added.request.is_draining ? 0 : now_ms + worker_silence_ms_max;
+  active_until_ms_ = std::max(active_until_ms_, sender.active_until_ms);
+  polls_.emplace(lease, std::move(added));
+}
+
+void queue_dispatcher::answer_without_news(const open_poll& poll) {
+  kv::poll_reply reply;
+  reply.results.assign(poll.request.results.size(), kv::result_status::postponed);
+  answers_.push_back({poll.token, std::move(reply)});
+}
+
+void queue_dispatcher::refuse_polls(const error& reason) {
+  for (const auto& [lease, poll] : std::exchange(polls_, {}))
+    answers_.push_back({poll.token, reason});
+}
+
+void queue_dispatcher::expire_polls(std::uint64_t now_ms) {
+  for (auto next = polls_.begin(); next != polls_.end();) {
+    // An empty reply would tell a draining worker that it has no claims, so the poll is refused.
+    if (now_ms < next->second.deadline_ms + limits::poll_wait_ms_max) {
+      ++next;
+      continue;
+    }
+    answers_.push_back({next->second.token,
+                        make_error(errc::no_leader, "The leader is still indexing the queues.")});
+    next = polls_.erase(next);
+  }
+}
+
+void queue_dispatcher::forget_dead_workers(const kv::store& store) {
+  for (auto next = workers_.begin(); next != workers_.end();) {
+    const bool is_needed = store.leases().find(next->first) != nullptr
+                           || polls_.count(next->first) != 0 || next->second.unapplied_claims != 0;
+    next = is_needed ? std::next(next) : workers_.erase(next);
+  }
+}
+
+// -- planning an entry ----------------------------------------------------------------------------
+
+void queue_dispatcher::plan(const leader_state& leader, base::random& rng, dispatch_entry& entry) {
+  for (; !in_flight_.empty() && in_flight_.front().index <= leader.applied; in_flight_.pop_front())
+    end_reservation(in_flight_.front(), leader.wall_ms);
+  for (auto next = polls_.begin(); next != polls_.end();) {
+    auto& poll = next->second;
+    if (leader.store.leases().find(next->first) == nullptr) {
+      answers_.push_back({poll.token, make_error(errc::lease_unknown)});
+      next = polls_.erase(next);
+      continue;
+    }
+    if (!poll.is_planned && entry.has_room())
+      plan_results(leader, rng, poll, entry);
+    ++next;
+  }
+  state_.maintain(leader, rng, has_worker(leader.now_ms), entry, planned_.jobs);
+  if (!state_.is_paused() && state_.index().best_ready() != nullptr)
+    plan_claims(leader, rng, entry);
+}
+
+void queue_dispatcher::plan_results(const leader_state& leader, base::random& rng, open_poll& poll,
+                                    dispatch_entry& entry) {
+  const auto& request = poll.request;
+  const auto& keys = state_.keys();
+  poll.is_planned = true;
+  poll.statuses.assign(request.results.size(), kv::result_status::postponed);
+  txn_builder batch;
+  std::set<std::string_view> changed; // A transaction may change a key only once.
+  for (std::size_t i = 0; i < request.results.size() && entry.has_room(batch.bytes()); ++i) {
+    const auto& attempt = request.results[i];
+    auto& status = poll.statuses[i];
+    const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
+                             || mutated(mutant::job_recorded_without_claim);
+    if (!holds_claim || !changed.insert(attempt.claim.name).second) {
+      status = kv::result_status::stale;
+      continue;
+    }
+    const auto job = state_.find_job(leader.store, attempt.claim.name);
+    status = job ? kv::result_status::recorded : kv::result_status::stale;
+    if (!job || attempt.outcome == kv::attempt_outcome::released) {
+      batch.add(release_job(keys, attempt.claim));
+    } else if (attempt.outcome != kv::attempt_outcome::done) {
+      batch.add(
+        fail_job(state_.context(leader, rng), *job, attempt, request.worker, request.policy));
+    } else {
+      const auto growth = attempt.text.size()
+                          - std::min(attempt.text.size(), job->record.value.size());
+      const bool keeps_output = entry.take_output_room(growth);
+      if (!keeps_output)
+        status = kv::result_status::output_dropped;
+      batch.add(complete_job(keys, attempt.claim, keeps_output ? attempt.text : shared_bytes{},
+                             entry.use_done_lease(), state_.has_details(attempt.claim.name)));
+    }
+  }
+  poll.is_in_plan = !batch.empty();
+  entry.add(std::move(batch));
+}
+
+/// A worker with free slots, and the claims that the planned entry has for it.
+struct queue_dispatcher::candidate {
+  const kv::poll_request* request = nullptr;
+  std::size_t free_slots = 0;
+  std::size_t claimed = 0;
+  std::size_t value_bytes = 0; ///< All claims of one entry are delivered in one reply.
+  txn_builder batch;
+};
+
+std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
+  const auto& request = poll.request;
+  if (!poll.is_planned || request.is_draining || request.free_slots == 0)
+    return 0;
+  const auto taken = workers_.at(request.lease).unapplied_claims
+                     + count_newer(state_.index().claims_of(request.lease), request.received);
+  return request.free_slots - std::min<std::size_t>(request.free_slots, taken);
+}
+
+std::deque<queue_dispatcher::candidate> queue_dispatcher::candidates() const {
+  std::deque<candidate> out;
+  auto next = polls_.upper_bound(last_assigned_);
+  for (std::size_t i = 0; i < polls_.size(); ++i, ++next) {
+    if (next == polls_.end())
+      next = polls_.begin();
+    if (const auto slots = free_slots_of(next->second); slots != 0)
+      out.push_back({&next->second.request, slots, 0, 0, unless_paused(state_.keys())});
+    else if (mutated(mutant::busy_worker_blocks_queue) && next->second.request.held != 0)
+      return {};
+  }
+  return out;
+}
+
+void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng,
+                                   dispatch_entry& entry) {
+  auto all = candidates();
+  std::deque<candidate*> order;
+  for (auto& each : all)
+    order.push_back(&each);
+  auto& index = state_.index();
+  txn_builder poison_jobs;
+  std::size_t claim_bytes = 0;
+  for (std::size_t i = 0;
+       i < limits::jobs_per_batch_max && !order.empty() && index.best_ready() != nullptr
+       && entry.has_room(claim_bytes + poison_jobs.bytes());
+       ++i) {
+    const auto& name = planned_.jobs.emplace_back(*index.best_ready());
+    index.set_reserved(name, true, leader.wall_ms);
+    const auto job = state_.find_job(leader.store, name);
+    QUORATE_CHECK(job.has_value(), "job", name);
+    // A retry goes to another worker if another worker has a free slot.
+    if (order.size() > 1 && order.front()->request->worker == job->details.worker)
+      std::swap(order[0], order[1]);
+    auto& chosen = *order.front();
+    const auto& request = *chosen.request;
+    if (job->details.crashes >= request.policy.crashes_max) {
+      poison_jobs.add(dead_letter_poison(state_.context(leader, rng), *job, request.policy));
+      continue;
+    }
+    claim_bytes -= chosen.batch.bytes();
+    chosen.batch.add(claim_job(state_.keys(), name, job->modified, request.worker, request.lease));
+    claim_bytes += chosen.batch.bytes();
+    chosen.value_bytes += job->record.value.size();
+    last_assigned_ = request.lease;
+    order.pop_front();
+    if (++chosen.claimed < chosen.free_slots && chosen.value_bytes < limits::job_batch_bytes)
+      order.push_back(&chosen);
+  }
+  entry.add(std::move(poison_jobs));
+  for (auto& each : all) {
+    if (each.claimed == 0)
+      continue;
+    workers_.at(each.request->lease).unapplied_claims += each.claimed;
+    planned_.claims.emplace_back(each.request->lease, each.claimed);
+    entry.add(std::move(each.batch));
+  }
+}
+
+void queue_dispatcher::proposed(const result<log_index>& index, std::uint64_t wall_ms) {
+  auto planned = std::exchange(planned_, {});
+  planned.index = index.value_or(log_index{});
+  if (planned.index)
+    for (const auto& [lease, count] : planned.claims)
+      workers_.at(lease).last_entry = planned.index;
+  for (auto next = polls_.begin(); next != polls_.end();) {
+    auto& poll = next->second;
+    auto& sender = workers_.at(next->first);
+    if (std::exchange(poll.is_in_plan, false)) {
+      if (!index) {
+        answers_.push_back({poll.token, index.error()});
+        next = polls_.erase(next);
+        continue;
+      }
+      sender.last_entry = planned.index;
+    }
+    if (poll.is_planned && !poll.barrier)
+      poll.barrier = sender.last_entry;
+    ++next;
+  }
+  if (planned.index)
+    in_flight_.push_back(std::move(planned));
+  else
+    end_reservation(planned, wall_ms);
+}
+
+void queue_dispatcher::end_reservation(const reservation& ended, std::uint64_t wall_ms) {
+  for (const auto& name : ended.jobs)
+    state_.index().set_reserved(name, false, wall_ms);
+  for (const auto& [lease, count] : ended.claims)
+    workers_.at(lease).unapplied_claims -= count;
+}
+
+// -- answers --------------------------------------------------------------------------------------
+
+void queue_dispatcher::answer(const leader_state& leader) {
+  for (auto next = polls_.begin(); next != polls_.end();) {
+    const auto& poll = next->second;
+    auto reply = poll.barrier && *poll.barrier <= leader.applied ? reply_to(poll, leader)
+                                                                 : std::nullopt;
+    if (!reply) {
+      ++next;
+      continue;
+    }
+    answers_.push_back({poll.token, std::move(*reply)});
+    next = polls_.erase(next);
+  }
+}
+
+/// Returns nothing if the poll waits for news.
+std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
+                                                         const leader_state& leader) const {
+  const auto& request = poll.request;
+  const auto& claims = state_.index().claims_of(request.lease);
+  const auto unacknowledged = count_newer(claims, request.received);
+  kv::poll_reply reply;
+  reply.results = poll.statuses;
+  std::size_t held = request.held;
+  for (std::size_t i = 0; i < reply.results.size(); ++i)
+    if (state_.index().has_claim(request.results[i].claim, request.lease)) {
+      reply.results[i] = kv::result_status::postponed;
+      ++held;
+    }
+  reply.lists_claims = claims.size() - unacknowledged != held;
+  // A poll whose wait is over still waits for its claims: an HTTP worker doesn't poll again.
+  const bool has_waited = leader.now_ms >= poll.deadline_ms
+                          && workers_.at(request.lease).unapplied_claims == 0;
+  if (unacknowledged == 0 && reply.results.empty() && !reply.lists_claims && !has_waited)
+    return std::nullopt;
+  if (reply.lists_claims)
+    for (const auto& [token, name] : claims)
+      if (token <= request.received)
+        reply.claims.push_back({std::string{name}, token});
+  add_new_claims(request, leader.store, reply);
+  reply.problem = state_.problem();
+  return reply;
+}
+
+/// Claims with the same token stay together, because the worker acknowledges by token.
+void queue_dispatcher::add_new_claims(const kv::poll_request& request, const kv::store& store,
+                                      kv::poll_reply& reply) const {
+  const auto& claims = state_.index().claims_of(request.lease);
+  std::size_t bytes = 0;
+  for (auto next = claims.lower_bound({revision{request.received.value + 1}, {}});
+       next != claims.end() && (bytes < limits::job_batch_bytes || next->first == reply.received);
+       ++next) {
+    reply.received = next->first;
+    std::string name{next->second};
+    const auto job = state_.find_job(store, name);
+    if (!job) // The next reply lists the claim, and the worker releases it.
+      continue;
+    bytes += name.size() + job->record.value.size();
+    reply.jobs.push_back({{std::move(name), next->first},
+                          shared_bytes::copy_of(job->record.value),
+                          job->record.attempts,
+                          job->details.timeout_ms});
+  }
+}
+
+// -- observers ------------------------------------------------------------------------------------
+
+bool queue_dispatcher::has_backlog(const leader_state& leader) const {
+  const bool has_ready_job = !state_.is_paused() && state_.index().best_ready() != nullptr;
+  return state_.has_maintenance(leader.wall_ms, has_worker(leader.now_ms))
+         || std::any_of(polls_.begin(), polls_.end(), [&](const auto& entry) {
+              return !entry.second.is_planned
+                     || (has_ready_job && in_flight_.empty() && free_slots_of(entry.second) != 0
+                         && !mutated(mutant::busy_worker_blocks_queue));
+            });
+}
+
+bool queue_dispatcher::is_due(const leader_state& leader) const {
+  return has_backlog(leader) || std::any_of(polls_.begin(), polls_.end(), [&](const auto& entry) {
+           return leader.now_ms >= entry.second.deadline_ms;
+         });
+}
+
+kv::queue_summary queue_dispatcher::summary(const leader_state& leader) const {
+  kv::queue_summary out;
+  state_.summarize(out, leader.wall_ms);
+  for (const auto& [lease, known] : workers_)
+    if (leader.now_ms < known.active_until_ms && leader.store.leases().find(lease) != nullptr)
+      ++out.workers;
+  return out;
+}
+
+} // namespace quorate::queues

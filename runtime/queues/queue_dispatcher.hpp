@@ -1,0 +1,117 @@
+// The leader's side of one queue: records the workers' results, assigns ready jobs to their free
+// slots, and answers their polls.
+//
+// An answer is computed from the applied store, never from what was proposed. So a poll that is
+// repeated at the next leader gets the claims that the previous leader has committed.
+//
+// Thread safety: none. Complexity: O(open polls) per step, and O(log jobs) per job.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "messages/controller.hpp"
+#include "runtime/queues/queue_state.hpp"
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::queues {
+
+struct poll_answer {
+  membership::request_token token{};
+  result<kv::poll_reply> reply;
+};
+
+class queue_dispatcher {
+public:
+  /// Answers are appended to `answers`, which must outlive the dispatcher.
+  queue_dispatcher(const std::string& name, zone_source zones, std::vector<poll_answer>& answers);
+
+  queue_state& state() noexcept {
+    return state_;
+  }
+  const queue_state& state() const noexcept {
+    return state_;
+  }
+
+  void add_poll(membership::request_token token, kv::poll_request request, std::uint64_t now_ms);
+  /// Answers all open polls with the error.
+  void refuse_polls(const error& reason);
+  /// Answers the polls whose wait is over, without news. For the time of the index's rebuild.
+  void expire_polls(std::uint64_t now_ms);
+
+  // -- one step: `plan`, then `proposed`, then `answer`. The index must be current. ---------------
+
+  void plan(const leader_state& leader, base::random& rng, dispatch_entry& entry);
+  /// The index of the planned entry; zero if the entry was empty; or why it was refused.
+  void proposed(const result<log_index>& index, std::uint64_t wall_ms);
+  void answer(const leader_state& leader);
+
+  /// Whether the last step has left work that needs no further event.
+  bool has_backlog(const leader_state& leader) const;
+  /// Whether a poll's wait is over, or maintenance is due.
+  bool is_due(const leader_state& leader) const;
+
+  /// Forgets the workers whose lease has ended.
+  void forget_dead_workers(const kv::store& store);
+  std::size_t known_workers() const noexcept {
+    return workers_.size();
+  }
+  bool empty() const noexcept {
+    return state_.empty() && workers_.empty() && in_flight_.empty();
+  }
+  kv::queue_summary summary(const leader_state& leader) const;
+
+private:
+  /// Kept as long as the lease lives, so that a delayed poll can't supersede a newer poll.
+  struct worker {
+    std::uint64_t sequence = 0;
+    std::uint64_t active_until_ms = 0;
+    std::size_t unapplied_claims = 0;
+    log_index last_entry{}; ///< The newest entry with claims or results of the worker.
+  };
+  struct open_poll {
+    membership::request_token token{};
+    kv::poll_request request;
+    std::uint64_t deadline_ms = 0;
+    bool is_planned = false; ///< Its results have been handled.
+    bool is_in_plan = false; ///< The entry that is being planned contains its results.
+    /// The poll isn't answered before this entry is applied. Empty until the first step.
+    std::optional<log_index> barrier;
+    std::vector<kv::result_status> statuses;
+  };
+  /// The reservations of an unapplied entry.
+  struct reservation {
+    log_index index{};
+    std::vector<std::string> jobs;
+    std::vector<std::pair<lease_id, std::size_t>> claims;
+  };
+  struct candidate;
+
+  bool has_worker(std::uint64_t now_ms) const noexcept {
+    return now_ms < active_until_ms_;
+  }
+  std::size_t free_slots_of(const open_poll& poll) const;
+  void end_reservation(const reservation& ended, std::uint64_t wall_ms);
+  void plan_results(const leader_state& leader, base::random& rng, open_poll& poll,
+                    dispatch_entry& entry);
+  std::deque<candidate> candidates() const;
+  void plan_claims(const leader_state& leader, base::random& rng, dispatch_entry& entry);
+  std::optional<kv::poll_reply> reply_to(const open_poll& poll, const leader_state& leader) const;
+  void add_new_claims(const kv::poll_request& request, const kv::store& store,
+                      kv::poll_reply& reply) const;
+  void answer_without_news(const open_poll& poll);
+
+  queue_state state_;
+  std::vector<poll_answer>& answers_;
+  std::map<lease_id, worker> workers_;
+  std::map<lease_id, open_poll> polls_;
+  std::uint64_t active_until_ms_ = 0; ///< The latest of the workers' times.
+  lease_id last_assigned_{};          ///< Workers get jobs in round-robin order.
+  reservation planned_;
+  std::deque<reservation> in_flight_;
+};
+
+} // namespace quorate::queues

@@ -1,0 +1,166 @@
+#include "runtime/queues/queue_index.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/queues/records.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace quorate::queues {
+
+bool queue_index::by_priority::operator()(const entry* a, const entry* b) const noexcept {
+  return std::tie(b->second.priority, a->second.created, a->first)
+         < std::tie(a->second.priority, b->second.created, b->first);
+}
+
+bool queue_index::by_due_time::operator()(const entry* a, const entry* b) const noexcept {
+  return std::tie(a->second.due_ms, a->first) < std::tie(b->second.due_ms, b->first);
+}
+
+// -- changes of the store -------------------------------------------------------------------------
+
+void queue_index::set_job(const std::string& name, const kv::content& now, std::uint64_t wall_ms) {
+  const auto record = now ? read_job(now.value.view()) : std::nullopt;
+  auto found = jobs_.lower_bound(name);
+  const bool is_known = found != jobs_.end() && found->first == name;
+  if (is_known)
+    unlist(*found);
+  if (!record) {
+    if (is_known) {
+      name_bytes_ -= name.size();
+      jobs_.erase(found);
+    }
+    return;
+  }
+  if (!is_known) {
+    name_bytes_ += name.size();
+    found = jobs_.emplace_hint(found, name, job{});
+  }
+  auto& changed = found->second;
+  changed.created = now.created;
+  changed.priority = record->priority;
+  changed.has_delay = record->due_ms != 0;
+  changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
+  list(*found, wall_ms);
+}
+
+void queue_index::set_claim(const std::string& name, const kv::content& now,
+                            std::uint64_t wall_ms) {
+  if (const auto old = claims_.find(name); old != claims_.end()) {
+    const auto of_lease = claims_by_lease_.find(old->second.lease);
+    of_lease->second.erase({old->second.token, old->first});
+    if (of_lease->second.empty())
+      claims_by_lease_.erase(of_lease);
+    claims_.erase(old);
+  }
+  if (now) {
+    const auto added = claims_.emplace(name, claim{now.lease, now.created}).first;
+    claims_by_lease_[now.lease].emplace(now.created, added->first);
+  }
+  if (const auto found = jobs_.find(name); found != jobs_.end()) {
+    unlist(*found);
+    list(*found, wall_ms);
+  }
+}
+
+void queue_index::set_failed(const std::string& name, const kv::content& now) {
+  if (!now)
+    name_bytes_ -= failed_.erase(name) * name.size();
+  else if (failed_.insert(name).second)
+    name_bytes_ += name.size();
+}
+
+void queue_index::list(entry& listed, std::uint64_t wall_ms) {
+  auto& [name, job] = listed;
+  QUORATE_CHECK(job.state == job_state::unlisted, "job", name);
+  if (job.is_reserved || claims_.count(name) != 0)
+    return;
+  if (job.has_delay && job.due_ms > wall_ms) {
+    job.state = job_state::delayed;
+    delayed_.insert(&listed);
+    return;
+  }
+  job.state = job_state::ready;
+  ready_.insert(ready_.end(), &listed); // New jobs usually belong at the end.
+  ++ready_per_second_[job.due_ms / 1'000];
+}
+
+void queue_index::unlist(entry& listed) {
+  const auto state = std::exchange(listed.second.state, job_state::unlisted);
+  if (state == job_state::delayed)
+    delayed_.erase(&listed);
+  if (state != job_state::ready)
+    return;
+  ready_.erase(&listed);
+  const auto second = ready_per_second_.find(listed.second.due_ms / 1'000);
+  if (--second->second == 0)
+    ready_per_second_.erase(second);
+}
+
+// -- dispatching ----------------------------------------------------------------------------------
+
+bool queue_index::has_due_delayed(std::uint64_t wall_ms) const noexcept {
+  return !delayed_.empty() && (*delayed_.begin())->second.due_ms <= wall_ms;
+}
+
+void queue_index::wake_delayed(std::uint64_t wall_ms, std::size_t count_max) {
+  for (; count_max > 0 && has_due_delayed(wall_ms); --count_max) {
+    auto& woken = **delayed_.begin();
+    unlist(woken);
+    list(woken, wall_ms);
+  }
+}
+
+const std::string* queue_index::best_ready() const noexcept {
+  return ready_.empty() ? nullptr : &(*ready_.begin())->first;
+}
+
+void queue_index::set_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms) {
+  const auto found = jobs_.find(name);
+  if (found == jobs_.end())
+    return;
+  unlist(*found);
+  found->second.is_reserved = is_reserved;
+  list(*found, wall_ms);
+}
+
+// -- observers ------------------------------------------------------------------------------------
+
+const queue_index::claim_set& queue_index::claims_of(lease_id lease) const {
+  static const claim_set none;
+  const auto found = claims_by_lease_.find(lease);
+  return found != claims_by_lease_.end() ? found->second : none;
+}
+
+bool queue_index::has_claim(const kv::job_claim& claim, lease_id lease) const {
+  const auto found = claims_.find(claim.name);
+  return found != claims_.end() && found->second.token == claim.token
+         && found->second.lease == lease;
+}
+
+bool queue_index::has_occurrence_of(const std::string& schedule) const {
+  // Digits sort between these bounds.
+  const auto first = jobs_.lower_bound(schedule + "@0");
+  return first != jobs_.end() && first->first < schedule + "@:";
+}
+
+void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const {
+  summary.ready = ready_.size();
+  summary.delayed = delayed_.size();
+  summary.running = jobs_.size() - ready_.size() - delayed_.size();
+  summary.failed = failed_.size();
+  if (!ready_per_second_.empty()) {
+    const auto wall_s = wall_ms / 1'000;
+    summary.oldest_ready_ms = (wall_s - std::min(wall_s, ready_per_second_.begin()->first)) * 1'000;
+  }
+}
+
+std::uint64_t queue_index::memory_bytes() const noexcept {
+  constexpr std::uint64_t job_bytes = 144; // A node in the map, and a node in one of the sets.
+  constexpr std::uint64_t claim_bytes = 160;
+  constexpr std::uint64_t failed_bytes = 80;
+  return jobs_.size() * job_bytes + claims_.size() * claim_bytes + failed_.size() * failed_bytes
+         + name_bytes_;
+}
+
+} // namespace quorate::queues

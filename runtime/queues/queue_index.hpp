@@ -1,0 +1,103 @@
+// The leader's index of one queue: which jobs are ready, delayed or claimed. It is derived from the
+// store alone, and holds names but no values.
+//
+// Thread safety: none. Complexity: O(log jobs) per changed key.
+#pragma once
+
+#include "messages/queue.hpp"
+#include "runtime/kv/history.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace quorate::queues {
+
+class queue_index {
+public:
+  /// A lease's claims in the order of their tokens. The names point into the index.
+  using claim_set = std::set<std::pair<revision, std::string_view>>;
+
+  queue_index() = default;
+  // The sets point into the maps.
+  queue_index(const queue_index&) = delete;
+  queue_index& operator=(const queue_index&) = delete;
+  queue_index(queue_index&&) = default;
+  queue_index& operator=(queue_index&&) = default;
+  ~queue_index() = default;
+
+  // -- changes of the store; `now` is empty for an erased key -------------------------------------
+
+  void set_job(const std::string& name, const kv::content& now, std::uint64_t wall_ms);
+  void set_claim(const std::string& name, const kv::content& now, std::uint64_t wall_ms);
+  void set_failed(const std::string& name, const kv::content& now);
+
+  // -- dispatching --------------------------------------------------------------------------------
+
+  /// Makes up to `count_max` delayed jobs ready whose time has come.
+  void wake_delayed(std::uint64_t wall_ms, std::size_t count_max);
+  bool has_due_delayed(std::uint64_t wall_ms) const noexcept;
+
+  /// The ready job with the highest priority, and among those the oldest. Null: no job is ready.
+  const std::string* best_ready() const noexcept;
+
+  /// A reserved job isn't ready, because an unapplied entry changes it. Unknown names are ignored.
+  void set_reserved(const std::string& name, bool is_reserved, std::uint64_t wall_ms);
+
+  // -- observers ----------------------------------------------------------------------------------
+
+  const claim_set& claims_of(lease_id lease) const;
+  bool has_claim(const kv::job_claim& claim, lease_id lease) const;
+  /// Whether a job of the schedule is waiting or running.
+  bool has_occurrence_of(const std::string& schedule) const;
+  bool empty() const noexcept {
+    return jobs_.empty() && claims_.empty() && failed_.empty();
+  }
+  /// Fills in the counts of jobs and the age of the oldest ready job.
+  void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
+  /// An estimate of the index's memory.
+  std::uint64_t memory_bytes() const noexcept;
+
+private:
+  enum class job_state : std::uint8_t { unlisted, ready, delayed };
+  struct job {
+    revision created{};
+    /// The earliest start, or else when this leader first saw the job.
+    std::uint64_t due_ms = 0;
+    std::int32_t priority = 0;
+    job_state state = job_state::unlisted;
+    bool has_delay = false; ///< `due_ms` is the earliest start.
+    bool is_reserved = false;
+  };
+  using job_map = std::map<std::string, job, std::less<>>;
+  using entry = job_map::value_type;
+  struct by_priority {
+    bool operator()(const entry* a, const entry* b) const noexcept;
+  };
+  struct by_due_time {
+    bool operator()(const entry* a, const entry* b) const noexcept;
+  };
+  struct claim {
+    lease_id lease{};
+    revision token{};
+  };
+
+  void list(entry& listed, std::uint64_t wall_ms);
+  void unlist(entry& listed);
+
+  job_map jobs_;
+  std::set<entry*, by_priority> ready_;
+  std::set<entry*, by_due_time> delayed_;
+  std::map<std::uint64_t, std::size_t> ready_per_second_; ///< By `due_ms`, for the oldest age.
+  std::map<std::string, claim, std::less<>> claims_;
+  std::map<lease_id, claim_set> claims_by_lease_;
+  std::set<std::string> failed_;
+  std::uint64_t name_bytes_ = 0; ///< The size of the names in `jobs_` and `failed_`.
+};
+
+} // namespace quorate::queues

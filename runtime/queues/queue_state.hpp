@@ -1,0 +1,76 @@
+// All that the leader derives from the keys of one queue, and the writes that follow from those
+// keys alone: occurrences of schedules, crash counts, and the retention of failed jobs.
+//
+// Thread safety: none. Complexity: O(log jobs) per changed key or written block.
+#pragma once
+
+#include "runtime/queues/agenda.hpp"
+#include "runtime/queues/dispatch_entry.hpp"
+#include "runtime/queues/queue_index.hpp"
+#include "runtime/queues/schedule_firing.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::queues {
+
+class queue_state {
+public:
+  queue_state(const std::string& name, zone_source zones);
+
+  /// A key of the queue has changed; see `key_feed::receiver`.
+  void update(const parsed_key& key, const kv::content& now, const kv::content* before,
+              const leader_state& leader);
+  /// The wall clock was set back, so the schedules' due times need another plausibility check.
+  void recheck_schedules() {
+    schedules_.make_all_due();
+  }
+
+  /// Schedules fire only while the queue has a worker.
+  bool has_maintenance(std::uint64_t wall_ms, bool has_worker) const noexcept;
+  /// Adds a bounded part of the due maintenance to `entry`, and appends the jobs that stay reserved
+  /// until the entry is applied to `reserved`.
+  void maintain(const leader_state& leader, base::random& rng, bool has_worker,
+                dispatch_entry& entry, std::vector<std::string>& reserved);
+
+  /// Reads a waiting job. The result is valid until the store changes, and while `name` lives.
+  std::optional<stored_job> find_job(const kv::store& store, const std::string& name) const;
+  bool has_details(const std::string& name) const {
+    return details_.contains(name);
+  }
+  write_context context(const leader_state& leader, base::random& rng) const;
+
+  const queue_keys& keys() const noexcept {
+    return keys_;
+  }
+  queue_index& index() noexcept {
+    return index_;
+  }
+  const queue_index& index() const noexcept {
+    return index_;
+  }
+  bool is_paused() const noexcept {
+    return is_paused_;
+  }
+  std::string problem() const {
+    return firing_.problem();
+  }
+  bool empty() const noexcept;
+  void summarize(kv::queue_summary& summary, std::uint64_t wall_ms) const;
+
+private:
+  void fire_schedule(const leader_state& leader, txn_builder& batch);
+  void check_details(const leader_state& leader, txn_builder& batch);
+
+  queue_keys keys_;
+  queue_index index_;
+  agenda schedules_;
+  schedule_firing firing_;
+  agenda details_; ///< When to check whether a job's details are orphaned or expired.
+  std::map<std::string, std::string> crashed_; ///< Jobs with an uncounted crash, and their worker.
+  bool is_paused_ = false;
+};
+
+} // namespace quorate::queues

@@ -1,0 +1,69 @@
+// The values of a queue's keys (keys.hpp). All but `job_details` are released formats. Times are
+// Unix milliseconds. The views in a record point into the text that it was read from.
+//
+// Thread safety: values, and functions without shared state. Complexity: O(1) to read a job, else
+// O(length).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::queues {
+
+/// `PRIORITY ATTEMPTS DUE VALUE`
+struct job_record {
+  std::int32_t priority = 0;
+  std::uint32_t attempts = 0; ///< The number of failed attempts.
+  std::uint64_t due_ms = 0;   ///< The earliest start.
+  std::string_view value;
+};
+
+std::string to_text(const job_record& job);
+std::optional<job_record> read_job(std::string_view text);
+
+/// The first line of the cause, a newline, and the job.
+struct failed_record {
+  std::string_view summary;
+  job_record job;
+};
+
+std::string to_text(const failed_record& failed);
+failed_record read_failed(std::string_view text);
+
+/// `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES WORKER CAUSE`, without a space after WORKER.
+///
+/// Clients of 0.3.0 don't erase the details with their job. So details count only if they are no
+/// older than the job's key, and the leader erases the others.
+struct job_details {
+  std::uint64_t timeout_ms = 0;
+  std::uint32_t crashes = 0;
+  std::uint64_t failed_ms = 0;  ///< The time of the last failure or crash.
+  std::uint64_t expires_ms = 0; ///< When a dead-lettered job is removed; zero: never.
+  std::string_view worker;      ///< The worker of the last failure or crash.
+  std::string_view cause;
+};
+
+std::string to_text(const job_details& details);
+/// Malformed text counts as empty details.
+job_details read_details(std::string_view text);
+
+/// `DUE [all ][skip ]RULE`, a newline, and `PRIORITY VALUE`. Workers of 0.3.0 can't parse `skip`,
+/// and leave such a schedule to the leader.
+struct schedule_record {
+  std::uint64_t due_ms = 0; ///< The next occurrence.
+  std::string_view rule;
+  bool runs_all_missed = false;
+  bool skips_overlap = false;
+  std::int32_t priority = 0;
+  std::string_view value;
+};
+
+std::string to_text(const schedule_record& schedule);
+std::optional<schedule_record> read_schedule(std::string_view text);
+
+/// The name of an occurrence's job: `NAME@DUE`.
+std::string occurrence_name(std::string_view schedule, std::uint64_t due_ms);
+
+} // namespace quorate::queues

@@ -1,0 +1,58 @@
+// Decides when the schedules of one queue add their jobs.
+//
+// An occurrence adds its job and advances the stored due time in one conditional block, so the
+// occurrence happens once, whichever leader or worker proposes the block.
+//
+// A due time that lies further ahead than the rule allows was written by a wrong clock, or is read
+// by one. Nobody can tell which clock is wrong. So the stored time stays, and the schedule fires by
+// a substitute time in memory until the stored time is plausible again.
+//
+// Thread safety: none. Complexity: that of `schedule_rule`.
+#pragma once
+
+#include "runtime/queues/schedule_rule.hpp"
+#include "runtime/queues/transitions.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::queues {
+
+/// A schedule as it was read, and the state of its queue.
+struct schedule_state {
+  const std::string& name;
+  std::string_view text; ///< The value of the schedule's key.
+  revision modified{};
+  /// Whether a job of an earlier occurrence is waiting or running. Empty: the caller can't tell.
+  std::optional<bool> has_unfinished_job;
+  bool is_store_full = false;
+};
+
+class schedule_firing {
+public:
+  explicit schedule_firing(zone_source zones) : zones_(std::move(zones)) {}
+
+  /// Adds a due occurrence to `batch`. Returns the wall time at which to call again, unless the
+  /// schedule's key changes before.
+  std::uint64_t check(const queue_keys& keys, const schedule_state& schedule, std::uint64_t wall_ms,
+                      txn_builder& batch);
+  /// The schedule was removed.
+  void forget(const std::string& name);
+
+  /// Why a schedule doesn't fire as declared, for operators. Empty: all schedules do.
+  std::string problem() const;
+
+private:
+  std::uint64_t report(const std::string& name, const std::string& problem, std::uint64_t retry_ms);
+  std::uint64_t effective_due_ms(const std::string& name, const schedule_rule& rule,
+                                 std::uint64_t stored_ms, std::uint64_t wall_ms);
+
+  zone_source zones_;
+  std::map<std::string, std::string> problems_;
+  std::map<std::string, std::uint64_t> substitute_due_ms_;
+};
+
+} // namespace quorate::queues

@@ -1,0 +1,133 @@
+#include "runtime/queues/schedule_rule.hpp"
+
+#include "quorate/option_list.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::queues {
+
+namespace {
+
+/// A leap day that is a given day of the week comes within 40 years.
+constexpr int days_looked_at = 366 * 41;
+/// An interval below that is a loop, and no schedule.
+constexpr std::chrono::milliseconds interval_min{1'000};
+
+} // namespace
+
+result<schedule_rule> schedule_rule::parse(std::string_view text, const zone_source& zones) {
+  auto canonical = canonical_rule(text);
+  if (!canonical)
+    return canonical.error();
+  schedule_rule out;
+  out.text_ = std::move(*canonical);
+  const auto space = out.text_.find(' ');
+  const auto rest = std::string_view{out.text_}.substr(space + 1);
+  if (out.text_.compare(0, space, "every") == 0) {
+    const auto interval = parse_duration(rest);
+    if (!interval || *interval < interval_min)
+      return make_error(errc::invalid_argument,
+                        "A schedule's interval must be at least one second.");
+    out.interval_ms_ = static_cast<std::uint64_t>(interval->count());
+    return out;
+  }
+  auto fields = parse_cron(rest);
+  if (!fields)
+    return fields.error();
+  out.cron_ = std::move(*fields);
+  const auto& zone = out.cron_.zone;
+  out.zone_ = zone == "UTC" ? std::make_shared<const time_zone>() : zones ? zones(zone) : nullptr;
+  if (out.zone_ == nullptr)
+    return make_error(errc::invalid_argument,
+                      "The time zone '" + zone
+                        + "' is unknown: use a name such as Europe/Berlin, and install tzdata on "
+                          "this machine and on all members.");
+  if (!out.next_after(0))
+    return make_error(errc::invalid_argument, "No date ever matches this schedule.");
+  return out;
+}
+
+bool schedule_rule::has_day(const cctz::civil_second& date) const {
+  if (!cron_.months[static_cast<std::size_t>(date.month())])
+    return false;
+  const cctz::civil_day today{date};
+  const auto day = static_cast<std::size_t>(date.day());
+  const auto weekday = static_cast<std::size_t>(weekday_of(date));
+  const bool is_day = cron_.days[day] || (cron_.has_last_day && (today + 1).day() == 1);
+  const bool is_weekday = cron_.weekdays[weekday] || cron_.nth_weekdays[(day - 1) / 7 * 7 + weekday]
+                          || (cron_.last_weekdays[weekday] && (today + 7).month() != date.month());
+  return cron_.any_day || cron_.any_weekday ? is_day && is_weekday : is_day || is_weekday;
+}
+
+/// Looks at each day by its clocks.
+std::optional<std::int64_t> schedule_rule::next_fixed(std::int64_t after_s) const {
+  const auto local = after_s + zone_->offset_at(after_s);
+  const cctz::civil_day day{civil_of(local)};
+  auto start = seconds_of(day) - day_s; // The clocks may have been set back since.
+  for (int i = 0; i < days_looked_at; ++i, start += day_s) {
+    if (!has_day(civil_of(start)))
+      continue;
+    std::optional<std::int64_t> earliest;
+    for (std::size_t hour = 0; hour < 24; ++hour)
+      for (std::size_t minute = 0; cron_.hours[hour] && minute < 60; ++minute) {
+        if (!cron_.minutes[minute])
+          continue;
+        const auto at = zone_->utc_of(start
+                                      + static_cast<std::int64_t>(hour * 3'600 + minute * 60));
+        if (at > after_s && (!earliest || at < *earliest))
+          earliest = at;
+      }
+    if (earliest)
+      return earliest;
+  }
+  return std::nullopt;
+}
+
+/// Looks at each minute as it passes, on days that may have one.
+std::optional<std::int64_t> schedule_rule::next_in_any_hour(std::int64_t after_s) const {
+  const auto until = after_s + std::int64_t{days_looked_at} * day_s;
+  for (auto at = after_s / 60 * 60 + 60; at < until;) {
+    const auto local = at + zone_->offset_at(at);
+    const auto shown = civil_of(local);
+    if (!has_day(shown)) {
+      at = std::max(at + 60, zone_->utc_of((local / day_s + 1) * day_s));
+      continue;
+    }
+    if (cron_.hours[static_cast<std::size_t>(shown.hour())]
+        && cron_.minutes[static_cast<std::size_t>(shown.minute())])
+      return at;
+    at += 60;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> schedule_rule::next_after(std::uint64_t ms) const {
+  if (interval_ms_ > 0)
+    return ms + interval_ms_;
+  const auto after_s = static_cast<std::int64_t>(ms / 1'000);
+  const auto next = cron_.any_hour ? next_in_any_hour(after_s) : next_fixed(after_s);
+  return next ? std::optional{static_cast<std::uint64_t>(*next) * 1'000} : std::nullopt;
+}
+
+std::uint64_t schedule_rule::last_missed(std::uint64_t due_ms, std::uint64_t now_ms) const {
+  if (now_ms <= due_ms)
+    return due_ms;
+  if (interval_ms_ > 0)
+    return due_ms + (now_ms - due_ms) / interval_ms_ * interval_ms_;
+  // Searches a growing window before now, so that few occurrences are enumerated.
+  for (std::uint64_t back_ms = 60'000; back_ms < now_ms - due_ms; back_ms *= 8) {
+    auto last = next_after(now_ms - back_ms);
+    if (!last || *last > now_ms)
+      continue;
+    for (auto next = last; next && *next <= now_ms; next = next_after(*next))
+      last = next;
+    return *last;
+  }
+  auto last = due_ms;
+  for (auto next = next_after(last); next && *next <= now_ms; next = next_after(*next))
+    last = *next;
+  return last;
+}
+
+} // namespace quorate::queues

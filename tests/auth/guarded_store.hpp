@@ -1,0 +1,98 @@
+// A replicated machine with rights switched on, to which a test applies entries on anybody's
+// behalf.
+#pragma once
+
+#include "runtime/base/codec.hpp"
+#include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/machine/machine.hpp"
+#include "runtime/membership/feature_levels.hpp"
+#include "runtime/membership/plan.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace quorate::auth {
+
+/// Has the users `root` and `ann`, who has the role `shop`, which allows nothing yet.
+class guarded_store {
+public:
+  guarded_store() {
+    auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
+    release_0_3.feature_level = 4;
+    const membership::founder self{"n1", "h1", storage_id{7, 1}, {}, membership::told(release_0_3)};
+    const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
+    auto first = next_entry(shared_bytes{base::encode(founding)});
+    first.kind = raft::entry_kind::membership;
+    first.config = std::make_shared<const raft::configuration>(founding.config);
+    state.apply(first);
+    session = open({});
+    for (const change& each :
+         {change{verb::add_user, "root"}, change{verb::grant_role, "root", "root"},
+          change{verb::add_user, "ann", {}, "hash"}, change{verb::add_role, {}, "shop"},
+          change{verb::grant_role, "ann", "shop"}, change{verb::enable}})
+      apply(each);
+  }
+
+  kv::session_id open(const principal& who) {
+    return std::get<kv::session_opened>(apply_entry(kv::make_open_session(), who)).session;
+  }
+  errc apply(change what, const principal& who = {}) {
+    const auto entry = kv::make_rights_entry({session, ++sequence_, 1, std::move(what)});
+    return std::get<kv::change_result>(apply_entry(entry, who)).outcome;
+  }
+  errc grant_to(const std::string& role, mode allows, kv::key_range keys) {
+    return apply({verb::grant_keys, {}, role, {}, {allows, std::move(keys)}});
+  }
+  errc execute(kv::change what, const principal& who = {}) {
+    const auto entry = kv::make_change_request({session, ++sequence_, 1, std::move(what)});
+    return std::get<kv::change_result>(apply_entry(entry.command, who)).outcome;
+  }
+  errc write(kv::write what, const principal& who) {
+    const auto entry = kv::make_write_request({session, ++sequence_, 1, std::move(what)});
+    return std::get<kv::write_result>(apply_entry(entry.command, who)).outcome;
+  }
+  errc ask(const kv::store_request& what, const principal& who) const {
+    return state.judge_of(who).request(what).error().code;
+  }
+
+  machine::machine state;
+  kv::session_id session{};
+
+private:
+  raft::entry next_entry(shared_bytes payload) const {
+    raft::entry out;
+    out.index = log_index{state.applied().index.value + 1};
+    out.entry_term = term{1};
+    out.kind = raft::entry_kind::command;
+    out.payload = std::move(payload);
+    out.log_time_ms = 1'000;
+    return out;
+  }
+  machine::outcome apply_entry(const shared_bytes& command, const principal& who) {
+    return state.apply(next_entry(is_trusted(who) ? command : kv::with_principal(who, command)));
+  }
+
+  std::uint64_t sequence_ = 0;
+};
+
+inline const principal ann{proof::certificate, "ann", 0, false};
+
+inline kv::txn only_step(kv::txn_step what) {
+  return {{{{}, {std::move(what)}, {}}}};
+}
+
+inline kv::put_step put_of(std::string key, lease_id lease = {}, bool previous = false) {
+  return {std::move(key), "v", lease, false, false, previous};
+}
+
+inline kv::range_query query_of(kv::key_range keys) {
+  kv::range_query out;
+  out.keys = std::move(keys);
+  return out;
+}
+
+} // namespace quorate::auth

@@ -1,0 +1,140 @@
+// What the judge refuses when an entry is applied, and what etcd has once let through.
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+#include "tests/auth/guarded_store.hpp"
+#include "tests/base/hexadecimal.hpp"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <string>
+
+namespace quorate::auth {
+namespace {
+
+constexpr lease_id foreign_lease{7};
+
+/// Ann may read and write `shop/`, and write `box`. `secret` hangs on a lease.
+class the_judge : public testing::Test, public guarded_store {
+protected:
+  the_judge() {
+    grant_to("shop", mode::read_write, {"shop/", "shop0"});
+    grant_to("shop", mode::write, kv::only("box"));
+    execute(kv::lease_grant{foreign_lease, 60'000});
+    execute(only_step(put_of("secret", foreign_lease)));
+  }
+
+  report answer(topic about, const std::string& name, std::uint64_t now_ms = 1'000) const {
+    return state.rights().answer({about, name}, now_ms).value();
+  }
+};
+
+TEST_F(the_judge, looks_into_nested_transactions_and_branches_not_taken) { // CVE-2026-33343
+  const auto nested = [](kv::txn_step innermost) {
+    return kv::txn{{{{}, {put_of("shop/a"), kv::block_step{1}}, {}},
+                    {{}, {}, {kv::block_step{2}}},
+                    {{}, {std::move(innermost)}, {}}}};
+  };
+  EXPECT_EQ(execute(nested(put_of("secret")), ann), errc::not_authorised);
+  EXPECT_EQ(execute(nested(query_of(kv::only("secret"))), ann), errc::not_authorised);
+  EXPECT_FALSE(state.store().get("shop/a").value);
+  EXPECT_EQ(execute(nested(put_of("shop/b")), ann), errc::none);
+}
+
+TEST_F(the_judge, wants_reading_for_what_was_and_writing_for_a_lease) { // CVE-2026-44283
+  EXPECT_EQ(execute(only_step(put_of("box")), ann), errc::none);
+  EXPECT_EQ(execute(only_step(put_of("box", {}, true)), ann), errc::not_authorised);
+  EXPECT_EQ(execute(only_step(kv::erase_step{kv::only("box"), true}), ann), errc::not_authorised);
+  EXPECT_EQ(write(kv::put{"box", "v", {kv::condition::absent, {}}}, ann), errc::not_authorised);
+  EXPECT_EQ(execute(only_step(put_of("shop/a", foreign_lease)), ann), errc::not_authorised);
+  EXPECT_EQ(execute(kv::lease_revocation{foreign_lease}, ann), errc::not_authorised);
+}
+
+TEST_F(the_judge, hides_the_keys_of_a_lease) { // CVE-2023-32082
+  EXPECT_EQ(ask(kv::lease_request{foreign_lease, false}, ann), errc::none);
+  const auto refusal = state.judge_of(ann).request(kv::lease_request{foreign_lease, true});
+  EXPECT_EQ(refusal.error().code, errc::not_authorised);
+  EXPECT_EQ(refusal.error().message.find("secret"), std::string::npos);
+}
+
+TEST_F(the_judge, takes_a_range_without_an_end_for_what_it_is) { // GHSA-xg4h-6gfc-h4m8
+  const kv::range_request from_there{query_of({"shop/", ""})};
+  EXPECT_EQ(ask(from_there, ann), errc::not_authorised);
+  EXPECT_EQ(execute(only_step(kv::erase_step{{"box", ""}, false}), ann), errc::not_authorised);
+  grant_to("shop", mode::read, {"shop0", ""});
+  EXPECT_EQ(ask(from_there, ann), errc::none);
+}
+
+TEST_F(the_judge, refuses_a_write_whose_right_an_entry_before_it_has_taken) {
+  ASSERT_EQ(write(kv::put{"shop/a", "1", {}}, ann), errc::none);
+  apply({verb::revoke_role, "ann", "shop"});
+  EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::not_authorised);
+  base::set_mutant(base::mutant::rights_judged_before_the_log_only);
+  EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::none)
+    << "this test finds the planted bug";
+  base::set_mutant(base::mutant::none);
+}
+
+TEST_F(the_judge, keeps_the_answers_of_a_session_from_other_users) {
+  const principal connected{proof::connection, "ann", 0, false};
+  EXPECT_EQ(write(kv::put{"shop/a", "1", {}}, connected), errc::session_expired);
+  session = open(connected);
+  EXPECT_EQ(write(kv::put{"shop/a", "1", {}}, connected), errc::none);
+}
+
+TEST_F(the_judge, ends_a_login_with_its_password_and_a_signed_token_with_any_change) {
+  const principal by_password{proof::password, "ann", state.rights().revision(), false};
+  const principal by_jwt{proof::jwt, "ann", state.rights().revision(), false};
+  const kv::store_status_request status;
+  EXPECT_EQ(ask(status, by_jwt), errc::none);
+  apply({verb::add_role, {}, "other"});
+  EXPECT_EQ(ask(status, by_jwt), errc::outdated_token);
+  EXPECT_EQ(ask(status, by_password), errc::none);
+  apply({verb::set_password, "ann", {}, "another"});
+  EXPECT_EQ(ask(status, by_password), errc::invalid_token);
+  EXPECT_EQ(ask(status, {proof::none, {}, 0, false}), errc::no_user);
+}
+
+TEST_F(the_judge, ends_tokens_with_their_time_and_when_rights_are_switched_off) {
+  ASSERT_EQ(apply({verb::keep_token, "ann", {}, "t", {}, state.rights().revision(), 500}),
+            errc::none);
+  const auto holder = answer(topic::token, "t", 1'499).holder;
+  EXPECT_EQ(holder.user, "ann");
+  EXPECT_EQ(answer(topic::token, "t", 1'500).holder.by, proof::invalid);
+  EXPECT_EQ(apply({verb::disable}, ann), errc::not_authorised);
+  apply({verb::disable});
+  EXPECT_EQ(ask(kv::store_status_request{}, {proof::password, "ann", holder.revision, true}),
+            errc::invalid_token);
+  apply({verb::enable});
+  EXPECT_EQ(answer(topic::token, "t").holder.by, proof::invalid);
+  EXPECT_EQ(ask(kv::store_status_request{}, holder), errc::invalid_token);
+}
+
+TEST_F(the_judge, keeps_root_and_refuses_what_is_beyond_the_limits) {
+  EXPECT_EQ(apply({verb::remove_user, "root"}), errc::root_needed);
+  EXPECT_EQ(apply({verb::revoke_role, "root", "root"}), errc::root_needed);
+  for (std::size_t i = 2; i < limits::permissions_per_role_max; ++i)
+    ASSERT_EQ(grant_to("shop", mode::read, kv::only(std::to_string(i))), errc::none);
+  EXPECT_EQ(grant_to("shop", mode::read, kv::only("one more")), errc::too_many_rights);
+}
+
+TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
+  apply({verb::keep_token, "ann", {}, "t", {}, state.rights().revision(), 500});
+  session = open({proof::connection, "ann", 0, false});
+  const auto entry = kv::with_principal(
+    ann, kv::make_rights_entry(
+           {session, 1, 1, {verb::grant_keys, {}, "shop", {}, {mode::read, {"a", "b"}}}}));
+  std::string golden_entry;
+  std::string golden_image;
+  std::ifstream{QUORATE_AUTH_TESTS "/formats.txt"} >> golden_entry >> golden_image;
+  EXPECT_EQ(base::hexadecimal(entry.view()), golden_entry);
+  EXPECT_EQ(base::hexadecimal(state.image()), golden_image);
+  const auto read = machine::machine::load(base::from_hexadecimal(golden_image), state.applied());
+  ASSERT_TRUE(read) << to_string(read.error());
+  EXPECT_EQ(read->state_hash(), state.state_hash());
+  EXPECT_TRUE(read->judge_of(ann).key(mode::read, "shop/a"));
+  EXPECT_FALSE(read->judge_of(ann).key(mode::read, "box"));
+}
+
+} // namespace
+} // namespace quorate::auth

@@ -1,0 +1,68 @@
+#include "runtime/auth/process_owners.hpp"
+
+#include "runtime/base/codec.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quorate::auth {
+namespace {
+
+class owners_of_entries : public testing::Test {
+protected:
+  owners_of_entries() {
+    store.begin_history();
+    store.execute(kv::change{kv::lease_grant{lease, 60'000}});
+  }
+
+  static std::string key_of(int process) {
+    return std::string{kv::process_keys} + std::to_string(process);
+  }
+  void run(const std::string& user, const kv::txn_step& step) {
+    const kv::txn transaction{{{{}, {step}, {}}}};
+    const auto vacant = process_owners::vacant_in(store, transaction);
+    ASSERT_EQ(store.execute(kv::change{transaction}).outcome, errc::none);
+    for (const auto& key : vacant)
+      owners.record(store, key, user);
+  }
+  void put(const std::string& user, int process) {
+    run(user, kv::put_step{key_of(process), {}, lease, false, false, false});
+  }
+  void erase(int process) {
+    run("root", kv::erase_step{kv::only(key_of(process)), false});
+  }
+
+  const lease_id lease{7};
+  kv::store store;
+  process_owners owners;
+};
+
+TEST_F(owners_of_entries, are_the_creators_until_the_key_is_deleted) {
+  put("ann", 1);
+  put("bob", 1);
+  EXPECT_TRUE(owners.is_owner(store, key_of(1), "ann"));
+  EXPECT_FALSE(owners.is_owner(store, key_of(1), "bob"));
+  erase(1);
+  put("bob", 1);
+  EXPECT_FALSE(owners.is_owner(store, key_of(1), "ann"));
+}
+
+TEST_F(owners_of_entries, stay_few_while_processes_come_and_go_and_survive_a_snapshot) {
+  put("ann", 0);
+  for (int process = 1; process < 1'000; ++process) {
+    put("bob", process);
+    erase(process);
+  }
+  const auto bytes = base::encode(owners);
+  EXPECT_LT(bytes.size(), 64 * (key_of(999).size() + 16));
+  const auto loaded = base::decode<process_owners>(bytes).value();
+  EXPECT_TRUE(loaded.is_owner(store, key_of(0), "ann"));
+  EXPECT_EQ(loaded.state_hash(), owners.state_hash());
+  EXPECT_FALSE(base::decode<process_owners>(bytes.substr(0, bytes.size() - 1)));
+}
+
+} // namespace
+} // namespace quorate::auth

@@ -1,0 +1,92 @@
+// A test fixture: etcd's calls on a local cluster, each of which waits for its response.
+#pragma once
+
+#include "quorate/local_cluster.hpp"
+#include "etcd/rpc/calls.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <string>
+#include <utility>
+
+namespace quorate::etcd {
+
+inline cluster cluster_of(local_cluster& nodes, const std::string& name, std::size_t clients = 2) {
+  cluster out;
+  for (std::size_t i = 0; i < clients; ++i)
+    out.clients.push_back(nodes.client());
+  out.membership = nodes.membership();
+  out.status = [&nodes, name] { return nodes.status(name); };
+  out.url = "http://127.0.0.1:2379";
+  out.url_of = [](const node_record& other) -> result<std::string> {
+    return other.name == "n2" ? "http://n2:2379" : std::string{};
+  };
+  return out;
+}
+
+template <class Response>
+struct call_result {
+  outcome status;
+  Response response;
+
+  const Response* operator->() const {
+    EXPECT_TRUE(status) << status.message;
+    return &response;
+  }
+};
+
+class cluster_fixture : public testing::Test {
+public:
+  explicit cluster_fixture(std::size_t count = 1)
+    : nodes(start(count)),
+      subject(cluster_of(nodes, "n1")) {
+    // nop
+  }
+
+  static local_cluster start(std::size_t count) {
+    local_cluster_options options;
+    options.nodes = count;
+    auto out = local_cluster::start(options);
+    EXPECT_TRUE(out && out->wait_for_members(count, std::chrono::seconds{30}));
+    return std::move(*out);
+  }
+
+  template <class Response, class Request>
+  call_result<Response> call(const Request& request) {
+    return call_at<Response>(subject, request);
+  }
+
+  template <class Response, class Request>
+  static call_result<Response> call_at(calls& endpoint, const Request& request) {
+    call_result<Response> out;
+    std::promise<outcome> promise;
+    endpoint.answer(request, out.response,
+                    [&](outcome result) { promise.set_value(std::move(result)); });
+    out.status = promise.get_future().get();
+    return out;
+  }
+
+  call_result<pb::PutResponse> put(const std::string& key, const std::string& value,
+                                   std::int64_t lease = 0) {
+    pb::PutRequest request;
+    request.set_key(key);
+    request.set_value(value);
+    request.set_lease(lease);
+    return call<pb::PutResponse>(request);
+  }
+
+  call_result<pb::RangeResponse> get(const std::string& key, const std::string& end = {}) {
+    pb::RangeRequest request;
+    request.set_key(key);
+    request.set_range_end(end);
+    return call<pb::RangeResponse>(request);
+  }
+
+  local_cluster nodes;
+  calls subject;
+};
+
+} // namespace quorate::etcd

@@ -1,0 +1,298 @@
+// The services Cluster and Maintenance, and what happens to calls when the leader dies.
+#include "etcd/rpc/announcements.hpp"
+#include "etcd/rpc/headers.hpp"
+#include "tests/etcd/rpc/cluster_fixture.hpp"
+#include "tests/etcd/rpc/stream_reader.hpp"
+#include "tests/network/network.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace quorate::etcd {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
+
+struct etcd_cluster : cluster_fixture {
+  etcd_cluster() : cluster_fixture(3) {
+    // nop
+  }
+
+  std::uint64_t leader() {
+    const auto found = nodes.status("n1");
+    return found ? member_number(found->leader) : 0;
+  }
+  std::uint64_t id_of(const std::string& name) {
+    const auto found = nodes.status(name);
+    return found ? member_number(found->id) : 0;
+  }
+};
+
+TEST_F(etcd_cluster, lists_each_member_with_its_own_url) {
+  const auto all = call<pb::MemberListResponse>(pb::MemberListRequest{});
+  ASSERT_EQ(all->members_size(), 3);
+  for (const auto& each : all->members()) {
+    EXPECT_NE(each.id(), 0u);
+    EXPECT_FALSE(each.islearner());
+    ASSERT_EQ(each.clienturls_size(), each.name() == "n3" ? 0 : 1);
+    if (each.name() == "n3")
+      continue;
+    EXPECT_EQ(each.clienturls(0), each.name() == "n2" ? "http://n2:2379" : "http://127.0.0.1:2379");
+  }
+  const auto own = all->header().member_id();
+  EXPECT_TRUE(std::any_of(all->members().begin(), all->members().end(),
+                          [&](const auto& x) { return x.id() == own && x.name() == "n1"; }));
+  EXPECT_EQ(all->header().revision(), 0);
+}
+
+TEST_F(etcd_cluster, says_who_leads) {
+  const auto found = call<pb::StatusResponse>(pb::StatusRequest{});
+  EXPECT_EQ(found->leader(), leader());
+  EXPECT_EQ(found->errors_size(), 0);
+  EXPECT_GT(found->dbsize(), 0);
+  EXPECT_EQ(call<pb::AlarmResponse>(pb::AlarmRequest{})->alarms_size(), 0);
+}
+
+TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compacted) {
+  const auto size = [this] { return call<pb::StatusResponse>(pb::StatusRequest{})->dbsize(); };
+  constexpr std::int64_t value_bytes = 4'096;
+  constexpr std::int64_t puts = 25;
+  pb::CompactionRequest compaction;
+  for (std::int64_t i = 0; i < puts; ++i)
+    compaction.set_revision(put("k", std::string(value_bytes, 'v'))->header().revision());
+  EXPECT_GT(size(), puts * value_bytes);
+  ASSERT_TRUE(call<pb::CompactionResponse>(compaction).status);
+  EXPECT_LT(size(), puts * value_bytes / 2);
+}
+
+TEST_F(etcd_cluster, has_another_one_lead) {
+  ASSERT_EQ(leader(), id_of("n1"));
+  pb::MoveLeaderRequest x;
+  x.set_targetid(member_number(node_id{99}));
+  EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: bad leader transferee");
+  x.set_targetid(id_of("n2"));
+  EXPECT_TRUE(call<pb::MoveLeaderResponse>(x).status);
+  EXPECT_EQ(leader(), id_of("n2"));
+  EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: not leader");
+}
+
+TEST_F(etcd_cluster, lets_one_of_three_members_go) {
+  pb::MemberRemoveRequest x;
+  x.set_id(id_of("n3"));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(x)->members_size(), 2);
+}
+
+TEST_F(etcd_cluster, has_one_hash_for_each_revision_whatever_else_happens) {
+  const auto hash_at = [this](std::int64_t at) {
+    pb::HashKVRequest x;
+    x.set_revision(at);
+    return call<pb::HashKVResponse>(x)->hash();
+  };
+  for (int i = 0; i < 300; ++i) // More than a page.
+    put(std::to_string(i), "first");
+  const auto at = put("last", "first")->header().revision();
+  const auto first = hash_at(0);
+  ASSERT_TRUE(nodes.client().grant(std::chrono::seconds{60}));
+  EXPECT_EQ(hash_at(0), first);
+  put("last", "second");
+  EXPECT_NE(hash_at(0), first);
+  EXPECT_EQ(hash_at(at), first);
+}
+
+TEST_F(etcd_cluster, lists_first_the_lease_that_ends_first) {
+  for (const std::uint64_t id : {1, 2, 3})
+    ASSERT_TRUE(nodes.client().grant(std::chrono::minutes{id == 2 ? 1 : 9 - id}, lease_id{id}));
+  const auto all = call<pb::LeaseLeasesResponse>(pb::LeaseLeasesRequest{});
+  std::string ids;
+  for (const auto& each : all->leases())
+    ids += std::to_string(each.id());
+  EXPECT_EQ(ids, "231");
+}
+
+TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
+  const auto target = [this] { return nodes.membership().nodes()->policy.target_members; };
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://n9:2380");
+  const auto added = call<pb::MemberAddResponse>(add);
+  EXPECT_EQ(added->member().peerurls(0), "http://n9:2380");
+  EXPECT_EQ(added->members_size(), 4);
+  EXPECT_EQ(target(), 4U);
+  calls other{cluster_of(nodes, "n2")};
+  EXPECT_EQ(call_at<pb::MemberAddResponse>(other, add).status.message,
+            "etcdserver: Peer URLs already exists");
+  pb::MemberRemoveRequest x;
+  x.set_id(added->member().id());
+  EXPECT_EQ(call_at<pb::MemberRemoveResponse>(other, x)->members_size(), 3);
+  EXPECT_EQ(target(), 3U);
+  EXPECT_EQ(get(announcements_key)->count(), 0);
+}
+
+TEST_F(etcd_cluster, has_every_acknowledged_change_in_a_linearizable_list) {
+  calls other{cluster_of(nodes, "n2")};
+  pb::MemberListRequest request;
+  request.set_linearizable(true);
+  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 3);
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://n9:2380");
+  ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
+  EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 4);
+}
+
+TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote) {
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://n9:2380");
+  ASSERT_TRUE(call<pb::MemberAddResponse>(add).status);
+  pb::MemberRemoveRequest remove;
+  remove.set_id(id_of("n3"));
+  EXPECT_THAT(call<pb::MemberRemoveResponse>(remove).status.message,
+              HasSubstr("n9:2380 isn't a voter yet"));
+  ASSERT_TRUE(nodes.kill("n3"));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(remove)->members_size(), 3);
+  EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 3U);
+}
+
+TEST_F(etcd_cluster, loses_no_member_that_is_added_beside_another) {
+  const auto add = [this](const std::string& url) {
+    calls endpoint{cluster_of(nodes, "n2")};
+    pb::MemberAddRequest x;
+    x.add_peerurls(url);
+    EXPECT_NE(call_at<pb::MemberAddResponse>(endpoint, x)->member().id(), 0U);
+  };
+  std::thread beside{add, "http://n8:2380"};
+  add("http://n9:2380");
+  beside.join();
+  EXPECT_THAT(get(announcements_key)->kvs(0).value(), AllOf(HasSubstr("n8:"), HasSubstr("n9:")));
+  EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 5U);
+}
+
+TEST_F(etcd_cluster, adds_no_member_beyond_the_highest_target) {
+  pb::MemberAddRequest add;
+  add.add_peerurls();
+  for (int i = 4; i <= 9; ++i) {
+    add.set_peerurls(0, "http://n" + std::to_string(i) + ":2380");
+    EXPECT_EQ(call<pb::MemberAddResponse>(add)->members_size(), i);
+  }
+  add.set_peerurls(0, "http://n10:2380");
+  EXPECT_THAT(call<pb::MemberAddResponse>(add).status.message, HasSubstr("target_out_of_range"));
+  EXPECT_THAT(get(announcements_key)->kvs(0).value(), Not(HasSubstr("n10")));
+}
+
+TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
+  pb::MemberPromoteRequest x;
+  x.set_id(id_of("n1"));
+  EXPECT_EQ(call<pb::MemberPromoteResponse>(x).status.message,
+            "etcdserver: can only promote a learner member");
+  const auto name = nodes.start_node();
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  x.set_id(id_of(*name));
+  ASSERT_TRUE(network::eventually([&] { return bool{call<pb::MemberPromoteResponse>(x).status}; }));
+  const auto after = nodes.membership().nodes();
+  EXPECT_EQ(after->rows.back().role, node_role::voter);
+  EXPECT_EQ(after->policy.target_members, 4U);
+}
+
+TEST_F(etcd_cluster, lists_where_a_member_is_going_to_be) {
+  pb::MemberUpdateRequest x;
+  x.set_id(id_of("n1"));
+  x.add_peerurls("http://n9:2380");
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0), "http://n9:2380");
+  x.set_peerurls(0, "http://" + nodes.status("n1")->address);
+  EXPECT_THAT(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0),
+              HasSubstr(nodes.status("n1")->address));
+  x.set_id(member_number(node_id{99}));
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(x).status.message, "etcdserver: member not found");
+}
+
+TEST_F(etcd_cluster, says_how_a_parked_node_is_promoted) {
+  local_node_options parked;
+  parked.parked = true;
+  const auto name = nodes.start_node(parked);
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  calls its_own{cluster_of(nodes, *name)};
+  pb::MemberPromoteRequest x;
+  x.set_id(id_of(*name));
+  EXPECT_THAT(call_at<pb::MemberPromoteResponse>(its_own, x).status.message,
+              HasSubstr("quorate node activate " + *name));
+}
+
+TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
+  local_node_options parked;
+  parked.parked = true;
+  const auto name = nodes.start_node(parked);
+  ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://" + nodes.status(*name)->address);
+  const auto added = call<pb::MemberAddResponse>(add);
+  EXPECT_TRUE(added.status) << added.status.message;
+  EXPECT_EQ(call<pb::MemberAddResponse>(add).status.message,
+            "etcdserver: Peer URLs already exists");
+  pb::MemberRemoveRequest x;
+  x.set_id(id_of(*name));
+  const auto removed = call<pb::MemberRemoveResponse>(x);
+  EXPECT_TRUE(removed.status) << removed.status.message;
+  EXPECT_EQ(removed->members_size(), 3);
+  x.set_id(member_number(node_id{99}));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(x).status.message, "etcdserver: member not found");
+}
+
+/// Each write says what the one before it has left, so one that happens twice, or not at all,
+/// shows.
+TEST_F(etcd_cluster, writes_once_whoever_leads) {
+  std::atomic<bool> over{false};
+  std::uint64_t counted = 0;
+  std::thread counts{[&] {
+    for (std::int64_t at = 0; !over; ++counted) {
+      pb::TxnRequest x;
+      auto& when = *x.add_compare();
+      when.set_key("count");
+      when.set_target(pb::Compare::MOD);
+      when.set_mod_revision(at);
+      auto& put = *x.add_success()->mutable_request_put();
+      put.set_key("count");
+      put.set_value(std::to_string(counted + 1));
+      const auto done = call<pb::TxnResponse>(x);
+      ASSERT_TRUE(done.status) << done.status.message;
+      ASSERT_TRUE(done->succeeded());
+      at = done->header().revision();
+    }
+  }};
+  for (int i = 0; i < 3; ++i) {
+    const std::string dies = i % 2 == 0 ? "n2" : "n3";
+    EXPECT_TRUE(nodes.membership().transfer_leadership(node_of(id_of(dies))));
+    EXPECT_TRUE(nodes.kill(dies));
+    std::this_thread::sleep_for(std::chrono::milliseconds{500});
+    EXPECT_TRUE(nodes.restart(dies));
+    EXPECT_TRUE(nodes.wait_until_joined({dies}, std::chrono::seconds{10}));
+  }
+  over = true;
+  counts.join();
+  EXPECT_GT(counted, 100u);
+  EXPECT_EQ(get("count")->kvs(0).value(), std::to_string(counted));
+}
+
+TEST_F(etcd_cluster, tells_streams_that_want_to_know_that_nobody_leads) {
+  stream_reader<pb::WatchRequest, pb::WatchResponse> patient{
+    [this](ready_callback on_ready) { return subject.watch(std::move(on_ready)); }};
+  stream_reader<pb::WatchRequest, pb::WatchResponse> other{
+    [this](ready_callback on_ready) { return subject.watch(std::move(on_ready), true); }};
+  EXPECT_TRUE(nodes.kill("n2"));
+  EXPECT_TRUE(nodes.kill("n3"));
+  EXPECT_FALSE(other.next(std::chrono::seconds{15}));
+  ASSERT_TRUE(other.source().final_outcome());
+  EXPECT_EQ(other.source().final_outcome()->message, "etcdserver: no leader");
+  EXPECT_FALSE(patient.source().final_outcome());
+  EXPECT_EQ(call<pb::MemberListResponse>(pb::MemberListRequest{}).status.message, "");
+}
+
+} // namespace
+} // namespace quorate::etcd

@@ -1,0 +1,58 @@
+// The stream of a snapshot. What is in it is in tests/backup, and with etcd itself in ../clients.
+#include "tests/etcd/rpc/cluster_fixture.hpp"
+#include "tests/etcd/rpc/stream_reader.hpp"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+namespace quorate::etcd {
+namespace {
+
+using snapshot_reader = stream_reader<pb::SnapshotRequest, pb::SnapshotResponse>;
+
+class a_snapshot_stream : public cluster_fixture {
+public:
+  a_snapshot_stream() {
+    for (const auto* key : {"a", "b", "c", "d", "e"})
+      EXPECT_TRUE(put(key, std::string(1 << 20, *key)).status);
+  }
+
+  std::unique_ptr<snapshot_reader> ask() {
+    auto out = std::make_unique<snapshot_reader>(
+      [this](ready_callback on_ready) { return subject.snapshot(std::move(on_ready)); });
+    out->send({});
+    return out;
+  }
+};
+
+TEST_F(a_snapshot_stream, says_with_each_piece_how_much_is_left) {
+  const auto reader = ask();
+  std::string file;
+  std::uint64_t all = 0;
+  while (const auto next = reader->next()) {
+    file += next->blob();
+    all = all != 0 ? all : file.size() + next->remaining_bytes();
+    EXPECT_EQ(file.size() + next->remaining_bytes(), all);
+    EXPECT_LT(next->blob().size(), 1U << 20);
+  }
+  EXPECT_TRUE(reader->source().final_outcome().value());
+  EXPECT_EQ(file.size(), all);
+  EXPECT_NE(file.find(std::string(1 << 20, 'e')), std::string::npos);
+}
+
+TEST_F(a_snapshot_stream, that_nobody_reads_holds_up_no_write_and_ends_with_its_client) {
+  auto first = ask();
+  ASSERT_TRUE(first->next());
+  const auto second = ask();
+  EXPECT_TRUE(put("meanwhile", "written").status);
+  first.reset();
+  std::string file;
+  while (const auto next = second->next())
+    file += next->blob();
+  EXPECT_NE(file.find("meanwhile"), std::string::npos);
+}
+
+} // namespace
+} // namespace quorate::etcd

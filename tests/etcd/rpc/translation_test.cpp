@@ -1,0 +1,208 @@
+// Messages in, words of the store out, and back: without a store.
+#include "quorate/error_kind.hpp"
+#include "etcd/rpc/headers.hpp"
+#include "etcd/rpc/members.hpp"
+#include "etcd/rpc/ranges.hpp"
+#include "etcd/rpc/texts.hpp"
+#include "etcd/rpc/txns.hpp"
+#include "etcd/rpc/watches/watch_responses.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace quorate::etcd {
+namespace {
+
+using testing::ElementsAre;
+
+key_value entry(std::string key, std::uint64_t created, std::uint64_t version = 1) {
+  key_value out;
+  out.key = std::move(key);
+  out.value = "v";
+  out.created = out.modified = revision{created};
+  out.version = version;
+  return out;
+}
+
+std::vector<std::string> keys_in(const pb::RangeResponse& x) {
+  std::vector<std::string> out;
+  for (const auto& each : x.kvs())
+    out.push_back(each.key());
+  return out;
+}
+
+TEST(etcd_ranges, end_where_the_request_says) {
+  EXPECT_EQ(keys_of("a", "").to, only("a").to);
+  EXPECT_EQ(keys_of("a", std::string(1, '\0')).to, "") << "there is no end";
+  EXPECT_EQ(keys_of("a", "c").to, "c");
+}
+
+TEST(etcd_ranges, are_sorted_by_the_first_keys_where_no_order_is_wanted) {
+  pb::RangeRequest x;
+  x.set_key("a");
+  x.set_range_end("z");
+  x.set_sort_target(pb::RangeRequest::CREATE);
+  x.set_limit(2);
+  const auto asked = to_store(x);
+  EXPECT_EQ(asked.how.limit, 3u);
+  EXPECT_EQ(asked.how.order, sort_by::key);
+  range_result found;
+  found.entries = {entry("a", 9), entry("b", 5), entry("c", 7)};
+  found.more = true;
+  pb::RangeResponse to;
+  fill(to, x, found);
+  EXPECT_THAT(keys_in(to), ElementsAre("b", "c"));
+  EXPECT_TRUE(to.more());
+}
+
+TEST(etcd_ranges, are_sorted_by_the_store_where_a_limit_follows_an_order) {
+  pb::RangeRequest x;
+  x.set_key("a");
+  x.set_range_end("z");
+  x.set_sort_target(pb::RangeRequest::VERSION);
+  x.set_sort_order(pb::RangeRequest::DESCEND);
+  x.set_limit(2);
+  const auto asked = to_store(x);
+  EXPECT_EQ(asked.how.limit, 2u);
+  EXPECT_EQ(asked.how.order, sort_by::version);
+  EXPECT_TRUE(asked.how.descending);
+  EXPECT_TRUE(asked.how.counted) << "the count is that of all keys";
+}
+
+TEST(etcd_ranges, refuse_an_order_that_there_is_not) {
+  pb::RangeRequest x;
+  x.set_key("a");
+  x.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(9));
+  EXPECT_EQ(check(x).message, "etcdserver: invalid sort option");
+}
+
+void add_put(pb::TxnRequest& to, const std::string& key) {
+  to.add_success()->mutable_request_put()->set_key(key);
+}
+
+TEST(etcd_transactions, have_as_many_operations_as_those_around_leave_to_them) {
+  pb::TxnRequest x;
+  for (int i = 0; i < 100; ++i)
+    add_put(x, "k" + std::to_string(i));
+  auto& inner = *x.add_success()->mutable_request_txn();
+  for (int i = 0; i < 27; ++i)
+    add_put(inner, "i" + std::to_string(i));
+  EXPECT_TRUE(check(x));
+  add_put(inner, "one more");
+  EXPECT_EQ(check(x).message, "etcdserver: too many operations in txn request");
+}
+
+TEST(etcd_transactions, refuse_an_operation_that_is_none) {
+  pb::TxnRequest x;
+  x.add_failure();
+  EXPECT_EQ(check(x).message, "etcdserver: key not found");
+}
+
+TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
+  pb::TxnRequest x;
+  x.add_success()->mutable_request_range()->set_key("a");
+  auto& inner = *x.add_success()->mutable_request_txn();
+  inner.add_failure()->mutable_request_range()->set_key("a");
+  add_put(x, "a");
+  x.add_success()->mutable_request_range()->set_key("a");
+  txn_result within;
+  within.steps = {range_result{}};
+  txn_result found;
+  found.succeeded = true;
+  found.at = revision{7};
+  found.steps = {range_result{}, std::make_shared<const txn_result>(within), put_result{},
+                 range_result{}};
+  pb::TxnResponse to;
+  fill(to, x, found);
+  ASSERT_EQ(to.responses_size(), 4);
+  EXPECT_EQ(to.responses(0).response_range().header().revision(), 6);
+  EXPECT_EQ(to.responses(1).response_txn().responses(0).response_range().header().revision(), 6);
+  EXPECT_EQ(to.responses(2).response_put().header().revision(), 7);
+  EXPECT_EQ(to.responses(3).response_range().header().revision(), 7);
+}
+
+TEST(etcd_transactions, compare_with_numbers_below_zero) {
+  pb::TxnRequest x;
+  for (const auto how : {pb::Compare::GREATER, pb::Compare::LESS}) {
+    auto& each = *x.add_compare();
+    each.set_key("a");
+    each.set_result(how);
+    each.set_version(-1);
+  }
+  const auto change = to_store(x);
+  EXPECT_EQ(change.when[0].how, relation::unequal) << "which all versions are";
+  EXPECT_EQ(change.when[1].how, relation::equal) << "which none is";
+}
+
+TEST(etcd_watches, are_of_one_key_or_of_all_behind_it) {
+  pb::WatchCreateRequest x;
+  EXPECT_EQ(to_store(x).keys.from, std::string(1, '\0')) << "without a key";
+  x.set_key("b");
+  x.set_range_end("a");
+  EXPECT_EQ(to_store(x).keys.to, "a");
+  x.add_filters(pb::WatchCreateRequest::NOPUT);
+  EXPECT_FALSE(to_store(x).how.puts);
+  EXPECT_TRUE(to_store(x).how.erasures);
+}
+
+TEST(etcd_watches, say_that_a_fragment_follows) {
+  headers known;
+  const auto part = to_message({response_kind::events, 3, revision{8}, {}, {{}, {}}, true}, known);
+  EXPECT_TRUE(part.fragment());
+  EXPECT_EQ(part.events_size(), 2);
+  EXPECT_EQ(part.watch_id(), 3);
+  EXPECT_EQ(part.header().revision(), 8);
+}
+
+node_row row_of(std::uint32_t id, node_role role) {
+  node_row out;
+  out.record.id = node_id{id};
+  out.record.name = "n" + std::to_string(id);
+  out.role = role;
+  return out;
+}
+
+TEST(etcd_members, are_listed_with_their_own_url_or_none) {
+  nodes_view x;
+  x.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter), row_of(3, node_role::learner),
+            row_of(4, node_role::outsider), row_of(5, node_role::outsider)};
+  x.labels = {{node_id{2}, "", "http://b"}};
+  const auto all = members_of(
+    roster{x, {}},
+    {node_id{1}, "http://a", {{node_id{2}, "http://outdated"}, {node_id{5}, "http://e"}}});
+  std::vector<std::string> shown;
+  for (const auto& each : all)
+    shown.push_back(each.name() + ' ' + (each.clienturls().empty() ? "-" : each.clienturls(0))
+                    + (each.islearner() ? " learner" : ""));
+  EXPECT_THAT(shown,
+              ElementsAre("n1 http://a", "n2 http://b", "n3 - learner", "n5 http://e learner"));
+}
+
+// A member is looked at anew soon after it had no log yet: no answer has term 0 for a second.
+TEST(etcd_headers, are_complete_once_the_node_knows_its_term) {
+  headers known;
+  node_status of_node;
+  of_node.cluster = fingerprint{1, 2};
+  of_node.id = node_id{3};
+  known.update(of_node);
+  EXPECT_FALSE(known.complete());
+  of_node.has_log = true;
+  of_node.current_term = term{2};
+  known.update(of_node);
+  EXPECT_TRUE(known.complete());
+}
+
+TEST(etcd_refusals, let_clients_ask_again_where_nobody_was_reached) {
+  for (const auto each : all_errcs())
+    if (kind_of(each) == error_kind::unreachable) {
+      EXPECT_EQ(outcome_of(make_error(each)).code, status_code::unavailable) << to_string(each);
+    }
+  EXPECT_EQ(outcome_of(make_error(errc::outcome_unknown)).code, status_code::deadline_exceeded)
+    << "a client that asked again could write twice";
+}
+
+} // namespace
+} // namespace quorate::etcd

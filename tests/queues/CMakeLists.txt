@@ -1,0 +1,1 @@
+quorate_test(NAME queue_tests SOURCES dispatcher_test.cpp queue_worker_test.cpp schedule_firing_test.cpp schedule_rule_test.cpp)

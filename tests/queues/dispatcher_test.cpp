@@ -1,0 +1,255 @@
+#include "tests/queues/fake_leader.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quorate::queues {
+namespace {
+
+using kv::attempt_outcome;
+using kv::result_status;
+
+TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
+  fake_leader leader;
+  leader.add("old");
+  leader.add("new");
+  leader.add("urgent", {5, 0, 0, "x"});
+  leader.add("delayed", {9, 0, leader.wall_ms + 60'000, "x"});
+  std::string order;
+  for (int i = 0; i < 4; ++i) {
+    auto worker = leader.new_worker("w", 1);
+    order += names_in(leader.exchange(worker)) + ',';
+  }
+  EXPECT_EQ(order, "urgent,old,new,,");
+  leader.run_for(60'000);
+  auto worker = leader.new_worker("w", 1);
+  EXPECT_EQ(names_in(leader.exchange(worker)), "delayed");
+}
+
+TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
+  fake_leader leader;
+  for (int i = 0; i < 400; ++i)
+    leader.add("job" + std::to_string(i));
+  auto worker = leader.new_worker("w", 200);
+  for (const auto& job : leader.exchange(worker).jobs)
+    report(worker, job, attempt_outcome::done, "ok");
+  const auto reply = leader.exchange(worker);
+  EXPECT_EQ(reply.jobs.size(), 200U);
+  EXPECT_EQ(reply.results, std::vector(200, result_status::recorded));
+  EXPECT_EQ(leader.entries, 2U);
+  const auto* done = leader.store.find_content(leader.keys.done("job0"));
+  ASSERT_NE(done, nullptr);
+  EXPECT_GE(leader.store.leases().find(done->lease)->ttl_ms, 600'000U);
+}
+
+TEST(the_dispatcher, delivers_claims_again_after_a_lost_reply_and_an_election) {
+  fake_leader leader;
+  leader.add("first");
+  leader.add("second");
+  auto worker = leader.new_worker("w", 1);
+  auto unaware = worker;
+  const auto lost = leader.exchange(worker);
+  leader.elect();
+  const auto again = leader.exchange(unaware);
+  ASSERT_EQ(names_in(again), "first");
+  EXPECT_EQ(again.jobs[0].claim.token, lost.jobs.at(0).claim.token);
+  EXPECT_FALSE(leader.has(leader.keys.claim("second")));
+}
+
+TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
+  fake_leader leader;
+  auto worker = leader.new_worker("w", 1);
+  auto delayed = worker;
+  ++worker.sequence;
+  worker.is_draining = true;
+  leader.exchange(worker);
+  leader.add("job");
+  EXPECT_EQ(names_in(leader.exchange(delayed)), "");
+  EXPECT_FALSE(leader.has(leader.keys.claim("job")));
+}
+
+TEST(the_dispatcher, builds_its_index_in_steps_while_the_store_changes) {
+  fake_leader leader;
+  for (int i = 0; i < 100; ++i)
+    leader.add("job" + std::to_string(i));
+  leader.options.keys_per_step = 10;
+  leader.elect();
+  int steps = 0;
+  for (; !leader.list(); ++steps) {
+    leader.add("new" + std::to_string(steps));
+    leader.write({{}, {erase(leader.keys.waiting("job" + std::to_string(steps)))}, {}});
+    leader.step();
+  }
+  EXPECT_GE(steps, 10);
+  EXPECT_EQ(leader.summary().ready, 100U);
+}
+
+TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
+  fake_leader leader;
+  leader.add("gone");
+  leader.store.execute(kv::txn{{{{}, {erase(leader.keys.waiting("gone"))}, {}}}});
+  for (const auto* name : {"a", "b"})
+    leader.store.execute(kv::txn{{add_job(leader.keys, name, {0, 0, 0, "x"}, 0)}});
+  leader.store.execute(kv::compaction{leader.store.current()});
+  leader.store.tidy(100);
+  auto worker = leader.new_worker("w", 5);
+  EXPECT_EQ(names_in(leader.exchange(worker)), "a b");
+}
+
+TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
+  fake_leader leader;
+  auto broken = leader.new_worker("broken", 1);
+  auto good = leader.new_worker("good", 1);
+  broken.policy.first_backoff_ms = 100;
+  for (int i = 0; i < 4; ++i) { // At each position of the round-robin order.
+    leader.add("job" + std::to_string(i));
+    report(broken, leader.exchange(broken).jobs.at(0), attempt_outcome::failed, "no");
+    leader.exchange(broken);
+    leader.send(broken);
+    const auto retried = leader.exchange(good);
+    ASSERT_EQ(retried.jobs.size(), 1U);
+    EXPECT_EQ(retried.jobs[0].failed_attempts, 1U);
+    report(good, retried.jobs[0], attempt_outcome::done);
+    leader.exchange(good);
+  }
+  leader.add("alone");
+  report(broken, leader.exchange(broken).jobs.at(0), attempt_outcome::failed, "no");
+  leader.exchange(broken);
+  EXPECT_EQ(names_in(leader.exchange(broken)), "alone");
+}
+
+TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
+  fake_leader leader;
+  leader.add("kept");
+  leader.add("cancelled");
+  auto worker = leader.new_worker("w", 2);
+  leader.exchange(worker);
+  worker.free_slots = 0;
+  const auto poll = leader.send(worker);
+  leader.write(
+    {{}, {erase(leader.keys.claim("cancelled")), erase(leader.keys.waiting("cancelled"))}, {}});
+  leader.run_for(0);
+  const auto& reply = leader.replies.at(poll).value();
+  ASSERT_TRUE(reply.lists_claims);
+  ASSERT_EQ(reply.claims.size(), 1U);
+  EXPECT_EQ(reply.claims[0].name, "kept");
+}
+
+TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attempts) {
+  fake_leader leader;
+  leader.add("poison");
+  for (int crashes = 0; crashes <= 3; ++crashes) {
+    auto worker = leader.new_worker("w", 1);
+    worker.policy.crashes_max = 3;
+    const auto reply = leader.exchange(worker);
+    ASSERT_EQ(reply.jobs.size(), crashes < 3 ? 1U : 0U);
+    leader.execute(kv::lease_revocation{worker.lease});
+    leader.run_for(0);
+    leader.elect();
+    leader.run_for(10'000);
+  }
+  const auto failed = leader.value_of(leader.keys.failed("poison"));
+  EXPECT_EQ(read_failed(failed).job.attempts, 0U);
+  EXPECT_NE(failed.find("3 times"), std::string::npos) << failed;
+}
+
+TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0_3_0) {
+  fake_leader leader;
+  leader.write({{}, {put(leader.keys.failed("old"), std::string{"why\n0 10 0 x"})}, {}});
+  leader.add("new");
+  auto worker = leader.new_worker("w", 1);
+  worker.policy.failed_retention_ms = 60'000;
+  report(worker, leader.exchange(worker).jobs.at(0), attempt_outcome::rejected, "one\ntwo");
+  leader.exchange(worker);
+  const auto details = leader.value_of(leader.keys.details("new"));
+  EXPECT_EQ(read_details(details).cause, "one\ntwo");
+  EXPECT_EQ(read_details(details).failed_ms, leader.wall_ms);
+  leader.elect();
+  leader.run_for(59'000);
+  EXPECT_EQ(leader.summary().failed, 2U);
+  leader.run_for(1'000);
+  EXPECT_EQ(leader.summary().failed, 1U);
+  EXPECT_TRUE(leader.has(leader.keys.failed("old")));
+  EXPECT_FALSE(leader.has(leader.keys.details("new")));
+}
+
+TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
+  fake_leader leader;
+  leader.write(add_job(leader.keys, "job", {0, 0, 0, "x"}, 5'000));
+  leader.write({{}, {erase(leader.keys.waiting("job"))}, {}});
+  leader.add("job"); // Another job of that name, without a timeout.
+  auto worker = leader.new_worker("w", 1);
+  EXPECT_EQ(leader.exchange(worker).jobs.at(0).timeout_ms, 0U);
+  EXPECT_FALSE(leader.has(leader.keys.details("job")));
+}
+
+TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_result) {
+  fake_leader leader;
+  leader.add("large", {0, 0, 0, "x"});
+  leader.add("small", {0, 0, 0, "a long value"});
+  leader.is_full = true;
+  auto worker = leader.new_worker("w", 2);
+  for (const auto& job : leader.exchange(worker).jobs)
+    report(worker, job, attempt_outcome::done, "result");
+  EXPECT_EQ(leader.exchange(worker).results,
+            (std::vector{result_status::output_dropped, result_status::recorded}));
+  EXPECT_EQ(leader.value_of(leader.keys.done("large")), "");
+  EXPECT_EQ(leader.value_of(leader.keys.done("small")), "result");
+}
+
+TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
+  fake_leader leader;
+  leader.add("job");
+  leader.is_full = true;
+  auto worker = leader.new_worker("w", 1);
+  report(worker, leader.exchange(worker).jobs.at(0), attempt_outcome::rejected, "a long cause");
+  leader.exchange(worker);
+  EXPECT_EQ(leader.value_of(leader.keys.failed("job")), "The store was full.\n0 1 0 x");
+  EXPECT_FALSE(leader.has(leader.keys.details("job")));
+}
+
+TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
+  fake_leader leader;
+  leader.add("job");
+  auto worker = leader.new_worker("w", 1);
+  const auto job = leader.exchange(worker).jobs.at(0);
+  report(worker, job, attempt_outcome::done);
+  worker.results.push_back({job.claim, attempt_outcome::failed, {}});
+  EXPECT_EQ(leader.exchange(worker).results,
+            (std::vector{result_status::recorded, result_status::stale}));
+  EXPECT_FALSE(leader.has(leader.keys.waiting("job")));
+}
+
+TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
+  fake_leader leader;
+  const std::string value(limits::job_bytes_max, 'v');
+  auto worker = leader.new_worker("w", 20);
+  std::vector<kv::assigned_job> jobs;
+  for (int i = 0; i < 20; ++i)
+    leader.add("job" + std::to_string(i), {0, 0, 0, value});
+  while (jobs.size() < 20)
+    for (auto& job : leader.exchange(worker).jobs)
+      jobs.push_back(std::move(job));
+  for (const auto& job : jobs)
+    report(worker, job, attempt_outcome::rejected, "no");
+  const auto reply = leader.exchange(worker);
+  EXPECT_EQ(std::count(reply.results.begin(), reply.results.end(), result_status::postponed), 16);
+  EXPECT_FALSE(reply.lists_claims);
+  EXPECT_EQ(leader.summary().failed, 4U);
+}
+
+TEST(the_dispatcher, assigns_nothing_while_the_queue_is_paused) {
+  fake_leader leader;
+  leader.add("job");
+  leader.write({{}, {put(leader.keys.paused(), {})}, {}});
+  leader.run_for(0);
+  auto worker = leader.new_worker("w", 1);
+  leader.run_for(5'000);
+  EXPECT_EQ(names_in(leader.exchange(worker)), "");
+  EXPECT_TRUE(leader.summary().is_paused);
+  EXPECT_EQ(leader.summary().oldest_ready_ms, 5'000U);
+  leader.write({{}, {erase(leader.keys.paused())}, {}});
+  EXPECT_EQ(names_in(leader.exchange(worker)), "job");
+}
+
+} // namespace
+} // namespace quorate::queues

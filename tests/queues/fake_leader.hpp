@@ -1,0 +1,141 @@
+// A dispatcher on a store without consensus: an entry is applied in the step after its proposal.
+#pragma once
+
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/queues/dispatcher.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::queues {
+
+class fake_leader {
+public:
+  fake_leader() {
+    store.begin_history();
+    elect();
+  }
+
+  /// Replaces the dispatcher, as a new leader does.
+  void elect() {
+    dispatcher_.emplace(options, base::random{++elections_}, view());
+  }
+
+  void write(kv::txn_block block) {
+    execute(kv::txn{{std::move(block)}});
+  }
+  kv::change_result execute(kv::change change) {
+    auto out = store.execute(std::move(change));
+    dispatcher_->follow(view());
+    return out;
+  }
+  void add(const std::string& name, job_record record = {0, 0, 0, "x"}) {
+    write(add_job(keys, name, record, 0));
+  }
+  bool has(const std::string& key) const {
+    return store.find_content(key) != nullptr;
+  }
+  std::string value_of(const std::string& key) const {
+    return std::string{store.find_content(key)->value.view()};
+  }
+
+  /// The first poll of a worker, whose lease is granted here.
+  kv::poll_request new_worker(const std::string& name, std::uint32_t free_slots) {
+    kv::poll_request out;
+    out.queue = "jobs";
+    out.worker = name;
+    out.lease = lease_id{++leases_};
+    out.free_slots = free_slots;
+    out.wait_ms = 500;
+    execute(kv::lease_grant{out.lease, 10'000});
+    return out;
+  }
+  /// Returns the number under which `replies` gets the answer.
+  std::uint64_t send(kv::poll_request& poll) {
+    ++poll.sequence;
+    dispatcher_->poll(membership::request_token{++polls_}, poll, view());
+    return polls_;
+  }
+  /// Sends the poll, waits for its answer, and prepares the worker's next poll.
+  kv::poll_reply exchange(kv::poll_request& poll) {
+    const auto number = send(poll);
+    while (replies.count(number) == 0)
+      run_for(20);
+    auto reply = replies.at(number).value();
+    poll.results.clear();
+    poll.received = std::max(poll.received, reply.received);
+    poll.held += static_cast<std::uint32_t>(reply.jobs.size());
+    return reply;
+  }
+
+  /// One event-loop iteration.
+  void step() {
+    for (auto& entry : std::exchange(unapplied_, {})) {
+      store.execute(std::move(entry));
+      ++applied_.value;
+      dispatcher_->follow(view());
+    }
+    dispatcher_->step(view(), [this](kv::dispatch entry) -> result<log_index> {
+      unapplied_.push_back(std::move(entry));
+      ++entries;
+      return log_index{applied_.value + unapplied_.size()};
+    });
+    for (auto& each : dispatcher_->take_answers())
+      replies.emplace(each.token.value, std::move(each.reply));
+  }
+  void run_for(std::uint64_t ms) {
+    now_ms += ms;
+    wall_ms += ms;
+    do
+      step();
+    while (!unapplied_.empty() || dispatcher_->has_work(store));
+  }
+
+  result<kv::queue_list_reply> list() const {
+    return dispatcher_->list({}, view(), [](const auto&) { return true; });
+  }
+  kv::queue_summary summary() const {
+    return list().value().queues.at(0);
+  }
+
+  const queue_keys keys{"jobs"};
+  kv::store store;
+  dispatcher_options options;
+  std::uint64_t now_ms = 1'000;
+  std::uint64_t wall_ms = 1'800'000'000'000;
+  bool is_full = false;
+  std::size_t entries = 0;
+  std::map<std::uint64_t, result<kv::poll_reply>> replies;
+
+private:
+  leader_state view() const {
+    return {store, applied_, now_ms, wall_ms, is_full, is_full ? 0 : UINT64_MAX};
+  }
+
+  log_index applied_{1};
+  std::uint64_t elections_ = 0;
+  std::uint64_t leases_ = 0;
+  std::uint64_t polls_ = 0;
+  std::vector<kv::dispatch> unapplied_;
+  std::optional<dispatcher> dispatcher_;
+};
+
+/// Adds a result to the worker's next poll.
+inline void report(kv::poll_request& poll, const kv::assigned_job& job, kv::attempt_outcome outcome,
+                   const std::string& text = {}) {
+  poll.results.push_back({job.claim, outcome, text});
+  --poll.held;
+}
+
+/// Separated by spaces.
+inline std::string names_in(const kv::poll_reply& reply) {
+  std::string out;
+  for (const auto& job : reply.jobs)
+    out += (out.empty() ? "" : " ") + job.claim.name;
+  return out;
+}
+
+} // namespace quorate::queues

@@ -1,0 +1,142 @@
+// The worker against a dispatcher, and against a store that has none, as below feature level 5.
+#include "runtime/queues/queue_worker.hpp"
+
+#include "runtime/kv/validation.hpp"
+#include "tests/queues/fake_leader.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quorate::queues {
+namespace {
+
+/// The parameter says whether the cluster has a dispatcher.
+class a_worker : public ::testing::TestWithParam<bool> {
+protected:
+  a_worker() {
+    worker_options options;
+    options.queue = "jobs";
+    options.process = "w";
+    options.concurrency = 3;
+    options.policy.attempts_max = 1;
+    worker.emplace(options, base::random{1});
+    worker->set_lease(lease);
+  }
+
+  void run_for(std::uint64_t ms) {
+    for (std::uint64_t passed = 0; passed < ms; passed += 10) {
+      auto effects = worker->take_effects(leader.now_ms, leader.wall_ms);
+      for (auto& each : effects.started)
+        started[each.job.claim.name] = each.id;
+      lost.insert(effects.lost.begin(), effects.lost.end());
+      problems.insert(problems.end(), effects.problems.begin(), effects.problems.end());
+      for (auto& [id, request] : effects.requests)
+        send(id, std::move(request));
+      leader.run_for(10);
+      for (auto& [number, reply] : std::exchange(leader.replies, {}))
+        worker->answered(polls_.at(number),
+                         reply ? sharding::answer{kv::store_reply{std::move(*reply)}}
+                               : reply.error(),
+                         leader.now_ms);
+    }
+  }
+
+  fake_leader leader;
+  const lease_id lease = leader.new_worker("w", 0).lease;
+  std::optional<queue_worker> worker;
+  std::map<std::string, attempt_id> started;
+  std::set<attempt_id> lost;
+  std::vector<error> problems;
+
+private:
+  void send(queue_worker::request_id id, sharding::request request) {
+    const auto answer = [&](sharding::answer with) {
+      worker->answered(id, std::move(with), leader.now_ms);
+    };
+    if (auto* change = std::get_if<kv::change>(&request.content)) {
+      EXPECT_TRUE(kv::check_change(*change));
+      return answer(kv::store_reply{leader.execute(std::move(*change))});
+    }
+    auto& read = std::get<kv::store_request>(request.content);
+    EXPECT_TRUE(kv::check_request(read));
+    if (const auto* range = std::get_if<kv::range_request>(&read))
+      return answer(kv::store_reply{kv::range_reply{leader.store.range(range->what).value(), {}}});
+    if (const auto* reads = std::get_if<kv::txn_read_request>(&read))
+      return answer(
+        kv::store_reply{kv::txn_read_reply{leader.store.read(reads->what).value(), {}}});
+    if (!GetParam())
+      return answer(make_error(errc::feature_level_too_low));
+    polls_[leader.send(std::get<kv::poll_request>(read))] = id;
+  }
+
+  std::map<std::uint64_t, queue_worker::request_id> polls_;
+};
+
+TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
+  for (const auto* name : {"large", "small", "failing", "next"})
+    leader.add(name);
+  run_for(500);
+  ASSERT_EQ(started.size(), 3U);
+  worker->finished(started.at("large"), std::string(limits::job_bytes_max + 1, 'x'));
+  worker->finished(started.at("small"), std::string(limits::job_bytes_max, 'x'));
+  worker->finished(started.at("failing"), make_error(errc::invalid_argument, "no\nreally"));
+  run_for(1'000);
+  EXPECT_NE(leader.value_of(leader.keys.failed("large")).find("1 MiB"), std::string::npos);
+  EXPECT_EQ(leader.value_of(leader.keys.failed("failing")), "no\n0 1 0 x");
+  EXPECT_TRUE(leader.has(leader.keys.done("small")));
+  EXPECT_EQ(started.count("next"), 1U);
+}
+
+TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler_returns) {
+  leader.write(add_job(leader.keys, "slow", {0, 0, 0, "x"}, 1'000));
+  run_for(900);
+  EXPECT_TRUE(lost.empty());
+  run_for(500);
+  EXPECT_EQ(lost, std::set{started.at("slow")});
+  EXPECT_NE(leader.value_of(leader.keys.failed("slow")).find("timed out"), std::string::npos);
+  EXPECT_EQ(worker->free_slots(), 2U);
+  worker->finished(started.at("slow"), std::string{"late"});
+  run_for(500);
+  EXPECT_FALSE(leader.has(leader.keys.done("slow")));
+}
+
+TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
+  leader.add("job");
+  run_for(500);
+  worker->drain();
+  leader.add("later");
+  run_for(500);
+  leader.write({{}, {erase(leader.keys.claim("job")), erase(leader.keys.waiting("job"))}, {}});
+  run_for(500);
+  EXPECT_EQ(lost, std::set{started.at("job")});
+  EXPECT_FALSE(worker->is_drained());
+  worker->finished(started.at("job"), std::string{});
+  run_for(1'000);
+  EXPECT_TRUE(worker->is_drained());
+  EXPECT_EQ(started.count("later"), 0U);
+  EXPECT_FALSE(leader.has(leader.keys.claim("later")));
+}
+
+TEST_P(a_worker, releases_a_claim_whose_job_was_deleted) {
+  leader.write({{}, {put(leader.keys.claim("orphan"), std::string{"w"}, lease)}, {}});
+  run_for(2'000);
+  EXPECT_FALSE(leader.has(leader.keys.claim("orphan")));
+}
+
+TEST_P(a_worker, runs_schedules_and_reports_a_missing_time_zone_once) {
+  for (const auto& [name, rule] :
+       {std::pair{"tick", "every 1h"}, {"berlin", "cron * * * * * Europe/Berlin"}})
+    leader.write({{},
+                  {put(leader.keys.schedule(name),
+                       to_text(schedule_record{leader.wall_ms, rule, false, false, 0, "x"}))},
+                  {}});
+  const auto name = occurrence_name("tick", leader.wall_ms);
+  run_for(3'000);
+  EXPECT_EQ(started.count(name), 1U);
+  ASSERT_EQ(problems.size(), 1U);
+  EXPECT_NE(problems[0].message.find("Europe/Berlin"), std::string::npos);
+}
+
+INSTANTIATE_TEST_SUITE_P(with_and_without_a_dispatcher, a_worker, ::testing::Bool());
+
+} // namespace
+} // namespace quorate::queues

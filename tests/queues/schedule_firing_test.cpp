@@ -1,0 +1,91 @@
+#include "tests/queues/fake_leader.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quorate::queues {
+namespace {
+
+class a_schedule : public ::testing::Test {
+protected:
+  void declare(schedule_record record, const std::string& name = "tick") {
+    record.due_ms += leader.wall_ms;
+    leader.write({{}, {put(leader.keys.schedule(name), to_text(record))}, {}});
+  }
+  /// Lets time pass beside a worker without a free slot, and returns the number of waiting jobs.
+  std::uint64_t jobs_after(std::uint64_t ms) {
+    for (const auto until = leader.now_ms + ms; leader.now_ms < until;)
+      leader.exchange(worker);
+    return leader.summary().ready + leader.summary().delayed;
+  }
+
+  fake_leader leader;
+  kv::poll_request worker = leader.new_worker("w", 0);
+};
+
+TEST_F(a_schedule, waits_for_a_worker_and_then_catches_up_on_the_last_or_all_occurrences) {
+  declare({10'000, "every 10s", false, false, 0, "x"}, "last");
+  declare({10'000, "every 10s", true, false, 0, "x"}, "all");
+  const auto third_ms = leader.wall_ms + 30'000;
+  leader.run_for(35'000);
+  EXPECT_EQ(leader.summary().ready, 0U);
+  EXPECT_EQ(jobs_after(1), 4U);
+  EXPECT_TRUE(leader.has(leader.keys.waiting(occurrence_name("last", third_ms))));
+}
+
+TEST_F(a_schedule, skips_occurrences_while_an_earlier_job_is_unfinished) {
+  const auto first_ms = leader.wall_ms + 1'000;
+  declare({1'000, "every 1s", false, true, 0, "x"});
+  EXPECT_EQ(jobs_after(5'000), 1U);
+  leader.write({{}, {erase(leader.keys.waiting(occurrence_name("tick", first_ms)))}, {}});
+  EXPECT_EQ(jobs_after(2'000), 1U);
+}
+
+TEST_F(a_schedule, does_not_repeat_a_completed_occurrence) {
+  leader.write({{}, {put(leader.keys.done(occurrence_name("tick", leader.wall_ms)), {})}, {}});
+  declare({0, "every 1h", false, false, 0, "x"});
+  EXPECT_EQ(jobs_after(2'000), 0U);
+}
+
+TEST_F(a_schedule, keeps_firing_after_a_clock_was_a_year_ahead) {
+  constexpr std::uint64_t year_ms = 365 * 86'400'000ULL;
+  declare({60'000, "cron * * * * *", false, false, 0, "x"});
+  leader.wall_ms += year_ms;
+  const auto early = jobs_after(1);
+  ASSERT_EQ(early, 1U);
+  leader.wall_ms -= year_ms;
+  EXPECT_EQ(jobs_after(180'000), early + 3);
+  EXPECT_NE(leader.summary().problem.find("clock"), std::string::npos);
+}
+
+TEST_F(a_schedule, is_not_rewound_by_a_clock_that_is_behind) {
+  declare({10'000, "every 10s", true, false, 0, "x"});
+  const auto stored = leader.value_of(leader.keys.schedule("tick"));
+  leader.wall_ms -= 86'400'000;
+  EXPECT_EQ(jobs_after(20'000), 2U);
+  EXPECT_EQ(leader.value_of(leader.keys.schedule("tick")), stored);
+}
+
+TEST_F(a_schedule, reports_a_missing_time_zone_and_a_full_store) {
+  declare({0, "cron * * * * * Europe/Berlin", false, false, 0, "x"}, "berlin");
+  EXPECT_NE(leader.exchange(worker).problem.find("Europe/Berlin"), std::string::npos);
+  leader.write({{}, {erase(leader.keys.schedule("berlin"))}, {}});
+  leader.is_full = true;
+  declare({0, "every 1h", false, false, 0, "x"});
+  EXPECT_EQ(jobs_after(2'000), 0U);
+  EXPECT_NE(leader.summary().problem.find("full"), std::string::npos);
+  leader.is_full = false;
+  EXPECT_EQ(jobs_after(2'000), 1U);
+  EXPECT_EQ(leader.summary().problem, "");
+}
+
+TEST_F(a_schedule, fires_beside_many_others_with_the_largest_values) {
+  const std::string value(limits::job_bytes_max, 'v');
+  for (int i = 0; i < 200; ++i)
+    declare({0, "every 1h", false, false, 0, i < 12 ? std::string_view{value} : "x"},
+            std::to_string(i));
+  EXPECT_EQ(jobs_after(1), 200U);
+  EXPECT_GE(leader.entries, 6U);
+}
+
+} // namespace
+} // namespace quorate::queues
