@@ -1,8 +1,8 @@
 // The keys that shards and queues keep in the store, as permissions.
 #include "quorate/access_control.hpp"
+#include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/own_keys.hpp"
 #include "runtime/queues/keys.hpp"
-#include "runtime/sharding/keys.hpp"
 
 #include <algorithm>
 

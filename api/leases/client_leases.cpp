@@ -5,7 +5,7 @@
 #include "api/leases/lease.hpp"
 #include "api/process/seed.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/client/renewals.hpp"
+#include "runtime/kv/lease_ids.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -94,7 +94,7 @@ result<quorate::lease> client::lease(std::chrono::milliseconds ttl, on_lease_los
 
 void client::grant(std::chrono::milliseconds ttl, lease_id id, callback<lease_state> done) {
   if (!id)
-    id = client_side::lease_id_of(api::draw_seed());
+    id = kv::random_lease_id(api::draw_seed());
   state_->handle().submit(kv::change{kv::lease_grant{id, ttl_ms_of(ttl)}},
                           api::answer_callback(std::move(done), to_granted));
 }

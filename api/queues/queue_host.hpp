@@ -3,7 +3,7 @@
 // Thread safety: none; owned by the actor.
 #pragma once
 
-#include "runtime/queues/queue_worker.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
 
 #include <functional>
 #include <map>

@@ -5,7 +5,7 @@
 #include "api/queues/queue_requests.hpp"
 #include "api/sharding/work_host.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/queues/queue_worker.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 // An operator evicts a process by writing a key, on which the set's coordinator acts.
 #include "quorate/shards.hpp"
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 
 #include <algorithm>
 

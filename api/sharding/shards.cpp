@@ -2,7 +2,7 @@
 
 #include "api/sharding/calls/call_host.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/sharding/shard_of.hpp"
+#include "runtime/base/shard_of.hpp"
 
 #include <chrono>
 #include <utility>

@@ -15,12 +15,6 @@ constexpr std::uint64_t pause_ms = 200;
 
 } // namespace
 
-lease_id lease_id_of(std::uint64_t drawn) {
-  constexpr auto low = (std::uint64_t{1} << 53) + 1;
-  constexpr auto high = std::uint64_t{1} << 63;
-  return lease_id{low + drawn % (high - low)};
-}
-
 void renewals::schedule(lease_id id, lease& x, std::uint64_t due_ms) {
   due_.erase({x.due_ms, id});
   x.due_ms = std::min(due_ms, x.until_ms);

@@ -21,10 +21,6 @@ namespace quorate::client_side {
 /// Requests in the time of a lease: two of them may fail before it is lost.
 inline constexpr std::uint64_t renewals_per_ttl = 3;
 
-/// An id for a new lease, made of 64 random bits: positive as a signed number, and beyond what
-/// programs take for a small one, as etcd's are.
-lease_id lease_id_of(std::uint64_t drawn);
-
 class renewals {
 public:
   /// It was granted or kept alive by a request that left then.

@@ -14,6 +14,7 @@ quorate_runtime_sources(
   store_ranges.cpp
   store_replay.cpp
   store_txn.cpp
+  txn_builder.cpp
   txn_rules.cpp
   validation.cpp
   watches.cpp)

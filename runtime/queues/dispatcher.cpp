@@ -1,6 +1,6 @@
 #include "runtime/queues/dispatcher.hpp"
 
-#include "runtime/client/renewals.hpp"
+#include "runtime/kv/lease_ids.hpp"
 
 #include <iterator>
 #include <utility>
@@ -129,7 +129,7 @@ void dispatcher::renew_done_lease(const leader_state& leader) {
                            && leader.store.leases().find(done_lease_.id) == nullptr;
   if (!done_lease_.granted_at || was_revoked || done_lease_.keys >= keys_per_done_lease_max
       || leader.now_ms >= done_lease_.usable_until_ms)
-    done_lease_ = {client_side::lease_id_of(rng_.next()),
+    done_lease_ = {kv::random_lease_id(rng_.next()),
                    {},
                    0,
                    leader.now_ms + options_.done_retention_ms / done_lease_share};

@@ -1,10 +1,10 @@
 #include "runtime/queues/keys.hpp"
 
 #include "runtime/base/limits.hpp"
+#include "runtime/base/shard_of.hpp"
 #include "runtime/kv/key_names.hpp"
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/own_keys.hpp"
-#include "runtime/sharding/shard_of.hpp"
 
 #include <utility>
 

@@ -78,7 +78,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.when.push_back(client_side::created_at(key, claim.token));
+    out.when.push_back(txns::created_at(key, claim.token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;

@@ -14,7 +14,7 @@
 #include "messages/queue.hpp"
 #include "messages/txn.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/client/txn_builder.hpp"
+#include "runtime/kv/txn_builder.hpp"
 #include "runtime/queues/keys.hpp"
 #include "runtime/queues/records.hpp"
 
@@ -27,10 +27,10 @@
 
 namespace quorate::queues {
 
-using client_side::erase;
-using client_side::put;
-using client_side::txn_builder;
-using client_side::unchanged;
+using txns::erase;
+using txns::put;
+using txns::txn_builder;
+using txns::unchanged;
 
 /// Starts a transaction whose blocks don't run while the queue is paused.
 txn_builder unless_paused(const queue_keys& keys);

@@ -2,6 +2,7 @@
 #include "runtime/client/renewals.hpp"
 
 #include "runtime/base/random.hpp"
+#include "runtime/kv/lease_ids.hpp"
 
 #include <gtest/gtest.h>
 
@@ -80,12 +81,12 @@ TEST(leases, that_are_due_soon_are_kept_alive_together) {
 TEST(ids_of_leases, are_positive_and_beyond_small_numbers) {
   base::random rng{7};
   for (int i = 0; i < 10'000; ++i) {
-    const auto id = lease_id_of(rng.next()).value;
+    const auto id = kv::random_lease_id(rng.next()).value;
     ASSERT_GT(id, std::uint64_t{1} << 53);
     ASSERT_LT(id, std::uint64_t{1} << 63);
   }
-  EXPECT_GT(lease_id_of(0).value, std::uint64_t{1} << 53);
-  EXPECT_LT(lease_id_of(~std::uint64_t{0}).value, std::uint64_t{1} << 63);
+  EXPECT_GT(kv::random_lease_id(0).value, std::uint64_t{1} << 53);
+  EXPECT_LT(kv::random_lease_id(~std::uint64_t{0}).value, std::uint64_t{1} << 63);
 }
 
 } // namespace

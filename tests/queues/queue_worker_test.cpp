@@ -1,5 +1,5 @@
 // The worker against a dispatcher, and against a store that has none, as below feature level 5.
-#include "runtime/queues/queue_worker.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
 
 #include "runtime/kv/validation.hpp"
 #include "tests/queues/fake_leader.hpp"

@@ -79,7 +79,7 @@ const std::map<std::string, names> modules_seen_by{
     "service", "etcd", "tests"}},
 };
 
-/// Within runtime/, beside itself. Siblings on one level don't know each other.
+/// The other modules of runtime/ that each module may include. No module includes `client`.
 const std::map<std::string, names> runtime_modules_seen_by{
   {"base", {}},
   {"options", {"base"}},
@@ -94,9 +94,8 @@ const std::map<std::string, names> runtime_modules_seen_by{
   {"machine", {"base", "kv", "auth", "membership", "storage"}},
   {"recover", {"base", "kv", "membership", "storage", "machine"}},
   {"backup", {"base", "kv", "auth", "membership", "storage", "machine"}},
-  {"client", {"base", "kv"}},
-  {"sharding", {"base", "kv", "client"}},
-  {"queues", {"base", "kv", "client", "sharding"}},
+  {"client", {"base", "kv", "queues"}},
+  {"queues", {"base", "kv"}},
   {"driver",
    {"base", "raft", "membership", "kv", "auth", "procedures", "storage", "wire", "machine",
     "queues"}},
@@ -106,8 +105,8 @@ const names thread_headers{"thread", "mutex", "shared_mutex", "condition_variabl
 
 /// Iterating over these differs from one standard library to the next, and then replicas differ.
 const names unordered_headers{"unordered_map", "unordered_set"};
-const names ordered_modules{"raft",   "membership", "client",     "sharding",
-                            "queues", "auth",       "procedures", "driver"};
+const names ordered_modules{"raft", "membership", "client", "queues",
+                            "auth", "procedures", "driver"};
 
 bool is_standard(std::string_view header) {
   return header.find_first_of("./") == std::string_view::npos;

@@ -1,6 +1,6 @@
 // A faulty process, caller or coordinator must not disturb the rest of a set.
-#include "runtime/client/txn_builder.hpp"
-#include "runtime/sharding/reachability.hpp"
+#include "runtime/client/sharding/reachability.hpp"
+#include "runtime/kv/txn_builder.hpp"
 #include "tests/sharding/world.hpp"
 
 #include <gtest/gtest.h>
@@ -83,10 +83,10 @@ TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_
 TEST_F(a_shard_set, gives_an_evicted_process_nothing_until_it_is_readmitted) {
   const auto& evicted = add("evicted");
   const auto& other = add("other");
-  world_.write(client_side::put(keys_.evicted("evicted"), {}));
+  world_.write(txns::put(keys_.evicted("evicted"), {}));
   EXPECT_TRUE(gets(other, 16, 100));
   EXPECT_FALSE(gets(evicted, 1, 600'000));
-  world_.write(client_side::erase(keys_.evicted("evicted")));
+  world_.write(txns::erase(keys_.evicted("evicted")));
   EXPECT_TRUE(gets(evicted, 8, 100));
 }
 
@@ -95,8 +95,8 @@ TEST_F(a_shard_set, replaces_fencing_tokens_only_if_a_restored_store_disagrees) 
   const auto before = owner.begun().at(3);
   owner.lose_history();
   EXPECT_FALSE(gets(owner, 15, 1'000));
-  world_.write(client_side::erase(keys_.held(3)));
-  world_.write(client_side::put(keys_.held(3), "owner", before.lease));
+  world_.write(txns::erase(keys_.held(3)));
+  world_.write(txns::put(keys_.held(3), "owner", before.lease));
   owner.lose_history();
   world_.run_for(1'000);
   ASSERT_EQ(owner.begun().size(), 16U);

@@ -1,5 +1,5 @@
 // What the holder of shards does with calls: which begin, which wait, and what their callers hear.
-#include "runtime/sharding/calls/inbound_calls.hpp"
+#include "runtime/client/sharding/calls/inbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
 

@@ -1,8 +1,8 @@
 // What processes of all builds and languages agree on: these texts and numbers never change within
 // a format.
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 
-#include "runtime/sharding/shard_of.hpp"
+#include "runtime/base/shard_of.hpp"
 
 #include <gtest/gtest.h>
 

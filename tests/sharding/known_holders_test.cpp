@@ -1,5 +1,5 @@
 // Who has which shard, as somebody who only reads the keys sees it.
-#include "runtime/sharding/known_holders.hpp"
+#include "runtime/client/sharding/known_holders.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // What a process does with the calls of its users: when and to whom they are sent, and how they
 // end.
-#include "runtime/sharding/calls/outbound_calls.hpp"
+#include "runtime/client/sharding/calls/outbound_calls.hpp"
 
 #include "runtime/base/limits.hpp"
 

@@ -1,5 +1,5 @@
 // Who should have which shard, and how many of them move for it.
-#include "runtime/sharding/plan.hpp"
+#include "runtime/client/sharding/plan.hpp"
 
 #include "runtime/base/random.hpp"
 

@@ -1,5 +1,5 @@
 // Calls that a process makes to itself, as one of those that share shards.
-#include "runtime/sharding/calls/shard_calls.hpp"
+#include "runtime/client/sharding/calls/shard_calls.hpp"
 
 #include <gtest/gtest.h>
 

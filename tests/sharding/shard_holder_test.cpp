@@ -1,5 +1,5 @@
 // When a process gives a shard back, step by step.
-#include "runtime/sharding/shard_holder.hpp"
+#include "runtime/client/sharding/shard_holder.hpp"
 
 #include "runtime/kv/store.hpp"
 

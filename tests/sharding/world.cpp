@@ -1,7 +1,7 @@
 #include "tests/sharding/world.hpp"
 
 #include "runtime/base/codec.hpp"
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 
 #include <gtest/gtest.h>
 
@@ -262,7 +262,7 @@ void world::send_news() {
 }
 
 void world::write(kv::txn_step step) {
-  EXPECT_TRUE(execute({kv::change{client_side::in_one_block({{}, {std::move(step)}, {}})}}));
+  EXPECT_TRUE(execute({kv::change{txns::in_one_block({{}, {std::move(step)}, {}})}}));
   send_news();
 }
 

@@ -6,7 +6,7 @@
 
 #include "quorate/result.hpp"
 #include "quorate/types.hpp"
-#include "runtime/sharding/calls/started_call.hpp"
+#include "runtime/client/sharding/calls/started_call.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/shard_checks.hpp"

@@ -7,7 +7,7 @@
 #include "messages/calls.hpp"
 #include "messages/wire.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/sharding/calls/inbound_calls.hpp"
+#include "runtime/client/sharding/calls/inbound_calls.hpp"
 #include "tests/sim/world.hpp"
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // Thread safety: none. Errors: a broken promise is a `violation`.
 #pragma once
 
-#include "runtime/queues/queue_worker.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/ledger.hpp"
 #include "tests/sim/queue_judge.hpp"

@@ -4,7 +4,7 @@
 // Thread safety: none. Errors: a broken promise is a `violation`.
 #pragma once
 
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/ledger.hpp"

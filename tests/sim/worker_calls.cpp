@@ -1,7 +1,7 @@
 #include "tests/sim/worker_calls.hpp"
 
-#include "runtime/sharding/keys.hpp"
-#include "runtime/sharding/shard_of.hpp"
+#include "runtime/base/shard_of.hpp"
+#include "runtime/client/sharding/keys.hpp"
 #include "tests/sim/violation.hpp"
 
 #include <algorithm>

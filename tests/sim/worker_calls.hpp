@@ -5,7 +5,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/sharding/calls/shard_calls.hpp"
+#include "runtime/client/sharding/calls/shard_calls.hpp"
 #include "tests/sim/call_checks.hpp"
 #include "tests/sim/call_lines.hpp"
 #include "tests/sim/worker_entities.hpp"

@@ -1,6 +1,6 @@
 #include "tests/sim/worker_entities.hpp"
 
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 #include "tests/sim/violation.hpp"
 
 #include <utility>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "runtime/base/random.hpp"
-#include "runtime/queues/queue_worker.hpp"
+#include "runtime/client/queues/queue_worker.hpp"
 #include "tests/sim/job_checks.hpp"
 #include "tests/sim/world.hpp"
 

@@ -5,7 +5,7 @@
 #include "api/user_calls.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/tables/metrics.hpp"
-#include "runtime/sharding/keys.hpp"
+#include "runtime/client/sharding/keys.hpp"
 
 #include <algorithm>
 

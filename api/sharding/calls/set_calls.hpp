@@ -8,8 +8,8 @@
 #include "api/callbacks/call_queue.hpp"
 #include "api/callbacks/wait_group.hpp"
 #include "network/calls/call_connection.hpp"
-#include "runtime/sharding/calls/shard_calls.hpp"
-#include "runtime/sharding/entities/entity_table.hpp"
+#include "runtime/client/sharding/calls/shard_calls.hpp"
+#include "runtime/client/sharding/entities/entity_table.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,0 +1,79 @@
+// Answers a worker's polls by ordinary reads and transactions, for a cluster below feature level 5,
+// whose leader has no dispatcher.
+//
+//   record results -> read claims -> read a page -> fire schedules -> claim -> read claims -> fetch
+//
+// It is correct, but simple: priorities hold within a page only, and crashes aren't counted.
+//
+// Thread safety: none. Complexity: O(page + claims of the queue) per poll.
+#pragma once
+
+#include "runtime/client/sharding/request.hpp"
+#include "runtime/queues/schedule_firing.hpp"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace quorate::queues {
+
+class fallback_poller {
+public:
+  /// The next request to the store, or the end of the poll.
+  using step = std::variant<sharding::request, result<kv::poll_reply>>;
+
+  fallback_poller(std::string_view queue, zone_source zones, std::uint64_t done_retention_ms,
+                  base::random rng);
+
+  /// No other poll may be in progress.
+  step start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
+  /// Takes the answer to the last request.
+  step resume(sharding::answer answer);
+
+  /// How long to wait after a poll that brought no job.
+  std::uint64_t idle_pause_ms() const noexcept;
+
+private:
+  enum class phase { grant, read_failed, record, read_claims, read_page, fire, claim, fetch };
+
+  step request(phase next, std::variant<kv::change, kv::store_request> content);
+  step record();
+  step on_recorded(const kv::change_result& written);
+  step read_claims(std::string from);
+  step on_claims(const kv::range_result& page);
+  step on_page(const kv::range_result& page);
+  step claim();
+  step fetch();
+  step on_fetched(const kv::txn_result& found);
+  step on_error(const error& failure);
+  step finish();
+  kv::store_request read_jobs(const std::vector<kv::job_claim>& claims) const;
+
+  const queue_keys keys_;
+  const std::uint64_t done_retention_ms_;
+  base::random rng_;
+  schedule_firing firing_;
+  lease_id done_lease_{};
+  std::uint64_t done_lease_until_ms_ = 0;
+  std::string cursor_; ///< Where the next page starts; empty: at the first job.
+
+  /// The state of the poll in progress.
+  struct progress {
+    kv::poll_request poll;
+    std::uint64_t now_ms = 0;
+    std::uint64_t wall_ms = 0;
+    kv::poll_reply reply;
+    phase awaited = phase::record;
+    bool is_store_full = false;
+    bool has_read_page = false;
+    std::optional<kv::txn_result> failed_job; ///< As read for the first result.
+    std::set<std::string> claimed_names;      ///< By any worker.
+    std::vector<kv::job_claim> new_claims;
+    txn_builder claims;
+  };
+  progress poll_;
+};
+
+} // namespace quorate::queues

@@ -1,0 +1,320 @@
+#include "runtime/client/queues/queue_worker.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/mutants.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <variant>
+
+namespace quorate::queues {
+
+namespace {
+
+/// How long a worker uses the fallback before it checks whether the cluster was upgraded.
+constexpr std::uint64_t fallback_period_ms = 5'000;
+/// The backoff after a refusal that only an operator can end, such as a missing permission.
+constexpr std::uint64_t operator_backoff_ms = 5'000;
+/// Short jobs that start together finish together. A poll for the first result would make all
+/// other results wait for a round of consensus, so a busy worker waits this long for them.
+constexpr std::uint64_t gather_results_ms = 3;
+
+} // namespace
+
+kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned) {
+  if (returned && returned->size() > limits::job_bytes_max)
+    returned = make_error(errc::value_too_large, "The result has "
+                                                   + std::to_string(returned->size())
+                                                   + " bytes, and the limit is 1 MiB.");
+  if (returned)
+    return {std::move(claim), kv::attempt_outcome::done, std::move(*returned)};
+  const auto& failure = returned.error();
+  const auto cause = failure.message.empty() ? sentence(failure.code)
+                                             : std::string_view{failure.message};
+  return {std::move(claim),
+          failure.code == errc::job_rejected ? kv::attempt_outcome::rejected
+                                             : kv::attempt_outcome::failed,
+          shared_bytes::copy_of(truncated(cause, limits::job_cause_bytes_max))};
+}
+
+bool refuses_content(errc code) noexcept {
+  return code == errc::invalid_argument || code == errc::value_too_large
+         || code == errc::key_too_large || code == errc::duplicate_key;
+}
+
+queue_worker::queue_worker(worker_options options, base::random rng)
+  : options_(std::move(options)),
+    next_sequence_(options_.first_sequence),
+    fallback_(options_.queue, options_.zones, options_.done_retention_ms, rng) {
+  // nop
+}
+
+// -- attempts -------------------------------------------------------------------------------------
+
+void queue_worker::set_lease(lease_id lease) {
+  if (lease == std::exchange(lease_, lease))
+    return;
+  while (!running_.empty())
+    lose(running_.begin());
+  results_.clear();
+  polls_.clear(); // Their claims end with the old lease, so their answers don't matter.
+  fallback_poll_.reset();
+  received_ = {};
+}
+
+void queue_worker::start(kv::assigned_job job, std::uint64_t now_ms) {
+  if (is_draining_ || handlers_ >= options_.concurrency)
+    return release(std::move(job.claim));
+  const attempt_id id{++last_attempt_};
+  if (job.timeout_ms == 0)
+    job.timeout_ms = options_.timeout_ms;
+  job.timeout_ms = std::min(job.timeout_ms, limits::job_duration_ms_max);
+  const attempt started{job.claim, job.timeout_ms, now_ms + job.timeout_ms};
+  if (job.timeout_ms != 0)
+    deadlines_.emplace(started.deadline_ms, id);
+  running_.emplace_hint(running_.end(), id, started);
+  ++handlers_;
+  effects_.started.push_back({id, std::move(job)});
+}
+
+void queue_worker::release(kv::job_claim claim) {
+  results_.push_back({{std::move(claim), kv::attempt_outcome::released, {}}, false});
+}
+
+queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) {
+  deadlines_.erase({running->second.deadline_ms, running->first});
+  return std::move(running_.extract(running).mapped());
+}
+
+/// The slot stays occupied until the handler returns.
+void queue_worker::lose(attempt_map::iterator running) {
+  effects_.lost.push_back(running->first);
+  take_attempt(running);
+}
+
+void queue_worker::finished(attempt_id id, result<std::string> returned) {
+  QUORATE_CHECK(handlers_ > 0, "attempt", id.value);
+  --handlers_;
+  if (const auto found = running_.find(id); found != running_.end())
+    results_.push_back({to_attempt_result(take_attempt(found).claim, std::move(returned)), false});
+}
+
+void queue_worker::expire_attempts(std::uint64_t now_ms) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
+    const auto id = deadlines_.begin()->second;
+    auto expired = take_attempt(running_.find(id));
+    effects_.lost.push_back(id);
+    const auto cause = "The job timed out after " + std::to_string(expired.timeout_ms) + " ms.";
+    results_.push_back({{std::move(expired.claim), kv::attempt_outcome::failed, cause}, false});
+  }
+}
+
+// -- polls ----------------------------------------------------------------------------------------
+
+std::size_t queue_worker::free_slots() const noexcept {
+  return is_draining_ ? 0 : options_.concurrency - std::min(options_.concurrency, handlers_);
+}
+
+bool queue_worker::is_drained() const noexcept {
+  const bool is_refused = pace_.has_failed() && !sharding::is_transient(failure().code);
+  return is_draining_ && handlers_ == 0 && results_.empty() && polls_.empty()
+         && (is_drain_confirmed_ || !lease_ || is_refused);
+}
+
+bool queue_worker::wants_poll() const {
+  if (!lease_ || fallback_poll_)
+    return false;
+  const auto latest = polls_.find(request_id{next_sequence_ - 1});
+  if (latest == polls_.end())
+    return !results_.empty() || !running_.empty() || !is_drain_confirmed_;
+  // A poll with results is answered soon. Its reply must come first, or `held` would be ambiguous.
+  const auto& last = latest->second;
+  if (!last.results.empty())
+    return false;
+  return !results_.empty() || last.received != received_ || free_slots() > last.free_slots
+         || is_draining_ != last.is_draining;
+}
+
+queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint64_t wall_ms) {
+  expire_attempts(now_ms);
+  if (now_ms >= idle_until_ms_ || !results_.empty() || (is_draining_ && !is_drain_confirmed_))
+    idle_until_ms_ = 0;
+  if (now_ms >= gather_until_ms_ || running_.empty())
+    gather_until_ms_ = 0;
+  if (pace_.allows(now_ms) && idle_until_ms_ == 0 && gather_until_ms_ == 0 && wants_poll())
+    send_poll(now_ms, wall_ms);
+  return std::exchange(effects_, {});
+}
+
+void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
+  sent_poll sent{received_, 0, is_draining_, {}};
+  kv::poll_request poll;
+  for (std::size_t bytes = 0; !results_.empty() && bytes < limits::job_batch_bytes
+                              && poll.results.size() < limits::jobs_per_batch_max;) {
+    const bool is_suspect = results_.front().is_suspect;
+    if (is_suspect && !poll.results.empty())
+      break;
+    bytes += is_suspect ? limits::job_batch_bytes : results_.front().content.text.size();
+    poll.results.push_back(results_.front().content);
+    sent.results.push_back(std::move(results_.front()));
+    results_.pop_front();
+  }
+  // Unsent results occupy slots, which bounds their number.
+  sent.free_slots = static_cast<std::uint32_t>(free_slots()
+                                               - std::min(free_slots(), results_.size()));
+  poll.queue = options_.queue;
+  poll.worker = options_.process;
+  poll.lease = lease_;
+  poll.sequence = next_sequence_++;
+  poll.received = received_;
+  poll.held = static_cast<std::uint32_t>(running_.size() + results_.size());
+  poll.free_slots = sent.free_slots;
+  poll.wait_ms = !has_joined_ || (is_draining_ && !is_drain_confirmed_) ? 0 : options_.wait_ms;
+  poll.is_draining = is_draining_;
+  poll.policy = options_.policy;
+  const request_id id{poll.sequence};
+  polls_.emplace(id, std::move(sent));
+  if (now_ms < fallback_until_ms_) {
+    fallback_poll_ = id;
+    return follow(id, fallback_.start(std::move(poll), now_ms, wall_ms), now_ms);
+  }
+  effects_.requests.emplace_back(
+    id, sharding::request{kv::store_request{std::move(poll)}, sharding::never});
+}
+
+void queue_worker::follow(request_id id, fallback_poller::step step, std::uint64_t now_ms) {
+  if (auto* request = std::get_if<sharding::request>(&step)) {
+    effects_.requests.emplace_back(id, std::move(*request));
+    return;
+  }
+  auto& reply = std::get<result<kv::poll_reply>>(step);
+  if (reply && reply->jobs.empty())
+    idle_until_ms_ = now_ms + fallback_.idle_pause_ms();
+  on_poll_end(id, std::move(reply), now_ms);
+  fallback_poll_.reset();
+}
+
+void queue_worker::answered(request_id id, sharding::answer answer, std::uint64_t now_ms) {
+  if (id == fallback_poll_)
+    return follow(id, fallback_.resume(std::move(answer)), now_ms);
+  if (!answer)
+    return on_poll_end(id, answer.error(), now_ms);
+  if (auto* reply = std::get_if<kv::poll_reply>(&*answer))
+    return on_poll_end(id, std::move(*reply), now_ms);
+  on_poll_end(id, make_error(errc::malformed, "The response has an unexpected type."), now_ms);
+}
+
+void queue_worker::on_poll_end(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms) {
+  auto entry = polls_.extract(id);
+  if (!entry)
+    return;
+  auto& poll = entry.mapped();
+  if (reply && reply->results.size() != poll.results.size())
+    reply = make_error(errc::malformed, "The response doesn't match the poll.");
+  const bool is_latest = id.value + 1 == next_sequence_;
+  if (reply) {
+    // A large reply may have left claims out, so only an empty reply confirms.
+    if (is_latest && poll.is_draining)
+      is_drain_confirmed_ = is_drain_confirmed_ || !reply->received;
+    on_reply(poll, std::move(*reply), now_ms);
+  } else if (is_latest) {
+    on_refusal(poll, reply.error(), now_ms);
+  }
+  results_.insert(results_.begin(), std::make_move_iterator(poll.results.begin()),
+                  std::make_move_iterator(poll.results.end()));
+}
+
+/// Leaves the results that must be sent again in `poll`.
+void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms) {
+  has_joined_ = true;
+  pace_.succeeded();
+  auto sent = std::exchange(poll.results, {});
+  for (std::size_t i = 0; i < sent.size(); ++i)
+    if (reply.results[i] == kv::result_status::postponed)
+      poll.results.push_back(std::move(sent[i]));
+    else if (reply.results[i] == kv::result_status::output_dropped)
+      effects_.problems.push_back(
+        make_error(errc::memory_full, "The job '" + sent[i].content.claim.name
+                                        + "' is done, but the full store has dropped its result."));
+  if (reply.lists_claims)
+    compare_claims(poll, reply.claims);
+  for (auto& job : reply.jobs)
+    if (job.claim.token > received_) // Else another reply has delivered the job.
+      start(std::move(job), now_ms);
+  received_ = std::max(received_, reply.received);
+  if (reply.jobs.size() > 1 && reply.jobs.size() >= poll.free_slots) // The queue has a backlog.
+    gather_until_ms_ = now_ms + gather_results_ms;
+  if (!reply.problem.empty() && reply.problem != std::exchange(reported_problem_, reply.problem))
+    effects_.problems.push_back(make_error(errc::invalid_argument, reply.problem));
+}
+
+/// Gives up the attempts whose claim is gone, and releases the claims that have no attempt.
+void queue_worker::compare_claims(const sent_poll& poll, const std::vector<kv::job_claim>& listed) {
+  std::set<std::pair<revision, std::string_view>> unknown;
+  for (const auto& claim : listed)
+    unknown.emplace(claim.token, claim.name);
+  for (auto next = running_.begin(); next != running_.end();) {
+    const auto current = next++;
+    const auto& claim = current->second.claim;
+    if (unknown.erase({claim.token, claim.name}) == 0 && claim.token <= poll.received)
+      lose(current);
+  }
+  const auto remove_known = [&unknown](const auto& results) {
+    for (const auto& each : results)
+      unknown.erase({each.content.claim.token, each.content.claim.name});
+  };
+  remove_known(results_);
+  remove_known(poll.results);
+  for (const auto& [id, other] : polls_)
+    remove_known(other.results);
+  for (const auto& [token, name] : unknown)
+    release({std::string{name}, token});
+}
+
+void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms) {
+  if (reason.code == errc::feature_level_too_low && !fallback_poll_) {
+    fallback_until_ms_ = now_ms + fallback_period_ms;
+    return;
+  }
+  if (refuses_content(reason.code) && !poll.results.empty())
+    return replace_refused(poll.results, reason);
+  if (reason.code != pace_.failure().code && reason.code != errc::lease_unknown)
+    effects_.problems.push_back(reason);
+  pace_.failed(now_ms, reason);
+  if (sharding::is_transient(reason.code))
+    return;
+  pace_.pause(now_ms,
+              refuses_content(reason.code) ? sharding::never - now_ms : operator_backoff_ms);
+}
+
+/// A refused batch is split. A result that is refused alone fails its job; if that failure is
+/// refused too, the claim is released; and a refused release leaves the claim to the lease.
+void queue_worker::replace_refused(std::vector<pending_result>& results, const error& reason) {
+  if (mutated(mutant::refused_results_repeated))
+    return;
+  for (auto& each : results)
+    each.is_suspect = true;
+  if (results.size() > 1)
+    return;
+  auto& refused = results.front().content;
+  const auto cause = "The cluster refused the result: " + to_string(reason);
+  effects_.problems.push_back(
+    make_error(reason.code, "The job '" + refused.claim.name + "': " + cause));
+  if (refused.outcome == kv::attempt_outcome::released)
+    results.clear();
+  else if (refused.outcome == kv::attempt_outcome::done)
+    refused = {refused.claim, kv::attempt_outcome::failed, cause};
+  else
+    refused = {refused.claim, kv::attempt_outcome::released, {}};
+}
+
+std::uint64_t queue_worker::due_ms() const {
+  auto out = deadlines_.empty() ? sharding::never : deadlines_.begin()->first;
+  for (const auto wait_ms : {pace_.not_before_ms(), idle_until_ms_, gather_until_ms_})
+    if (wait_ms != 0)
+      out = std::min(out, wait_ms);
+  return out;
+}
+
+} // namespace quorate::queues

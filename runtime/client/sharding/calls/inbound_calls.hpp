@@ -1,0 +1,216 @@
+// The calls that a process handles as the owner of shards: one bounded queue per key, which is also
+// the mailbox of the key's entity.
+//
+//   calls.set_valid_until(lease_expiry);
+//   calls.prepare(7, token);
+//   calls.begin(7, token);                      // accepts calls for shard 7
+//   calls.received(caller, id, request, now);
+//   while (auto call = calls.next_call(now))    // run the handler, then `handled`
+//   calls.drain(7, reason, now);                // until `effects::drained` has the shard
+//
+// A call starts only before its deadline, and while this process certainly owns the shard. A reply
+// leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
+// for one key start one at a time, and keys take turns.
+//
+// Thread safety: none; one owner. Complexity: O(log calls) per event; O(calls) when a connection
+// closes or a shard drains, and once per second while calls are queued.
+#pragma once
+
+#include "quorate/result.hpp"
+#include "quorate/types.hpp"
+#include "messages/calls.hpp"
+#include "messages/wire.hpp"
+#include "runtime/base/limits.hpp"
+#include "runtime/base/shard_of.hpp"
+#include "runtime/client/sharding/calls/call_budget.hpp"
+#include "runtime/client/sharding/calls/started_call.hpp"
+#include "runtime/client/sharding/request.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorate::calls {
+
+using sharding::never;
+
+struct inbound_options {
+  std::string shards; ///< The name of the set.
+  sharding::shard_layout layout{};
+  std::uint64_t patience_ms = 30'000;
+  std::size_t mailbox_max = limits::calls_under_way_max; ///< Queued calls per key.
+  bool has_entities = false; ///< Calls start by `take_entity_input`, instead of `next_call`.
+};
+
+struct inbound_counts {
+  std::uint64_t queued = 0;
+  std::uint64_t expired_total = 0;
+  std::uint64_t rejected_total = 0;
+};
+
+class inbound_calls {
+public:
+  explicit inbound_calls(inbound_options options) : options_(std::move(options)) {
+    // nop
+  }
+
+  // -- shards ---------------------------------------------------------------------------------------
+
+  /// This process owns the shard, and is about to run `on_begin`.
+  void prepare(std::uint32_t number, revision token);
+  /// `on_begin` has returned: accepts calls, unless the shard was lost meanwhile.
+  void begin(std::uint32_t number, revision token);
+  /// Redirects the queued calls, and waits for the running calls. After half of the callback
+  /// timeout, abandons the calls whose handler has returned without a reply.
+  void drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms);
+  /// Another process may own the shard: redirects the queued calls, and fails the running calls.
+  void lose(std::uint32_t number);
+  /// Sets the earliest expiry of the process's lease. Zero: the lease has expired, so all running
+  /// calls fail, even if the process gets a new lease.
+  void set_valid_until(std::uint64_t ms);
+  /// Redirects the queued calls of all shards, and accepts no more calls.
+  void close();
+
+  // -- callers --------------------------------------------------------------------------------------
+
+  void received(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
+  /// The caller's connection has closed: drops its queued calls, and the replies to its other
+  /// calls.
+  void on_gone(caller_id caller);
+
+  // -- handlers -------------------------------------------------------------------------------------
+
+  bool has_ready_calls() const noexcept {
+    return !ready_.empty();
+  }
+  /// Starts a call. Its handler must run immediately, followed by `handler_returned`.
+  std::optional<started_call> next_call(std::uint64_t now_ms);
+  void handler_returned(run_id id);
+  void handled(run_id id, reply content, std::uint64_t now_ms);
+  /// Lets the next call for the same key start before this call has a reply.
+  void let_next_begin(run_id id);
+
+  // -- entities -------------------------------------------------------------------------------------
+
+  /// Finished calls alone are worth a wake-up only if the entity table `awaits_replies`.
+  bool has_entity_input(bool awaits_replies) const noexcept;
+  entity_input take_entity_input(std::uint64_t now_ms);
+  void apply(entity_output output, std::uint64_t now_ms);
+  /// The entity table no longer exists, so no shard waits for it.
+  void detach_entities();
+
+  // -- effects --------------------------------------------------------------------------------------
+
+  struct answered {
+    caller_id to{};
+    wire::call<reply> what;
+  };
+  struct refused {
+    caller_id to{};
+    wire::call_refused what;
+  };
+  struct effects {
+    std::vector<answered> answers;
+    std::vector<refused> refusals;
+    std::vector<drained_shard> drained;
+  };
+  effects take_effects() {
+    return std::exchange(effects_, {});
+  }
+  void tick(std::uint64_t now_ms);
+  std::uint64_t due_ms() const;
+
+  /// The keys of the calls that have exceeded the callback timeout.
+  std::vector<std::string> hanging(std::uint64_t now_ms) const;
+  /// Queued and running calls.
+  std::size_t in_flight() const noexcept {
+    return running_.size() + budget_.calls();
+  }
+  inbound_counts counts() const noexcept {
+    return {budget_.calls(), expired_total_, rejected_total_};
+  }
+
+private:
+  struct queued_call {
+    wire::call_id id{};
+    started_call call;
+    call_budget::ticket ticket{};
+  };
+  struct key_queue {
+    std::list<queued_call> calls;
+    run_id blocker{};      ///< The running call for which the queue waits.
+    bool is_ready = false; ///< The queue is in `ready_`.
+  };
+  using queues = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
+
+  struct run {
+    caller_id caller{};
+    wire::call_id id{};
+    std::uint32_t shard = 0;
+    std::string key;
+    std::uint64_t since_ms = 0;
+    std::optional<queues::iterator> blocked; ///< The queue that waits for this call.
+    bool is_in_handler = false;
+    bool is_answered = false;
+  };
+  using runs = std::map<run_id, run>;
+
+  struct owned_shard {
+    revision token{};
+    bool has_begun = false;
+  };
+  struct draining_shard {
+    std::size_t running = 0;
+    std::uint64_t abandon_ms = 0; ///< `never`: that time has passed.
+    bool awaits_entities = false;
+    bool is_graceful = true;
+  };
+
+  // -- inbound_queues.cpp
+  bool owns(const request& content, std::uint64_t now_ms) const;
+  error check_layout(const request& content) const;
+  void refuse(const queued_call& queued);
+  void fail(const queued_call& queued, error reason);
+  queued_call pop(key_queue& queue);
+  void expire(const queued_call& queued);
+  template <class Predicate>
+  void remove_queued(Predicate should_remove);
+  void schedule(queues::iterator queue);
+  void stop_accepting(std::uint32_t number);
+  void requeue(started_call call, std::uint64_t now_ms);
+  void sweep(std::uint64_t now_ms);
+
+  void answer(run& running, reply content);
+  void fail_as_lost(run& running);
+  void unblock(run& running);
+  void finish(runs::iterator running);
+  void abandon_if_overdue(runs::iterator running);
+  void complete_drain(std::uint32_t number);
+
+  inbound_options options_;
+  std::map<std::uint32_t, owned_shard> owned_;
+  std::map<std::uint32_t, draining_shard> draining_;
+  std::uint64_t valid_until_ms_ = 0;
+  bool is_closed_ = false;
+  queues queues_;
+  std::deque<queues::iterator> ready_; ///< Queues whose first call can start.
+  call_budget budget_;
+  runs running_;
+  std::uint64_t last_run_ = 0;
+  std::uint64_t sweep_ms_ = never;   ///< When expired calls are removed from the queues.
+  std::uint64_t abandon_ms_ = never; ///< No later than the earliest time in `draining_`.
+  /// The last round in which a call was refused, by caller and shard.
+  std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> refused_rounds_;
+  std::uint64_t expired_total_ = 0;
+  std::uint64_t rejected_total_ = 0;
+  entity_input for_entities_;
+  effects effects_;
+};
+
+} // namespace quorate::calls

@@ -1,0 +1,209 @@
+// The part of `inbound_calls` that admits, queues and starts calls.
+#include "runtime/base/mutants.hpp"
+#include "runtime/client/sharding/calls/inbound_calls.hpp"
+
+#include <algorithm>
+
+namespace quorate::calls {
+
+namespace {
+
+/// The sweep only frees memory: a call's deadline is checked again when the call starts.
+constexpr std::uint64_t sweep_interval_ms = 1'000;
+
+std::size_t bytes_of(const request& content) {
+  return content.key.size() + content.input.size();
+}
+
+} // namespace
+
+// -- admission ------------------------------------------------------------------------------------
+
+bool inbound_calls::owns(const request& content, std::uint64_t now_ms) const {
+  const auto shard = owned_.find(content.number);
+  return shard != owned_.end() && shard->second.token == content.token && shard->second.has_begun
+         && (now_ms < valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
+}
+
+/// A key in the wrong shard would have two owners, both with a valid fencing token.
+error inbound_calls::check_layout(const request& content) const {
+  const auto& layout = options_.layout;
+  if ((content.count == 0 || content.count == layout.count)
+      && layout.shard_of(content.key) == content.number)
+    return {};
+  return make_error(errc::invalid_argument,
+                    "The caller maps keys to other shards than the owner, which has "
+                      + std::to_string(layout.count) + " shards for '" + options_.shards
+                      + "'. All processes need the same count and hash.");
+}
+
+/// The caller sends a refused call again, usually to the next owner.
+void inbound_calls::refuse(const queued_call& queued) {
+  const auto& content = queued.call.content;
+  auto& round = refused_rounds_[{queued.call.caller, content.number}];
+  round = std::max(round, content.round);
+  auto reason = make_error(errc::unreachable, "The called process doesn't currently own shard "
+                                                + std::to_string(content.number) + " of '"
+                                                + options_.shards + "'.");
+  effects_.refusals.push_back({queued.call.caller, {queued.id, std::move(reason)}});
+}
+
+/// Unlike a refusal, a failure is final, and doesn't delay the caller's other keys of the shard.
+void inbound_calls::fail(const queued_call& queued, error reason) {
+  effects_.answers.push_back({queued.call.caller, {queued.id, {std::move(reason)}}});
+}
+
+void inbound_calls::received(caller_id caller, wire::call_id id, request content,
+                             std::uint64_t now_ms) {
+  const auto deadline_ms = now_ms + std::min(content.at_most_ms, never - now_ms);
+  queued_call queued{id, {{}, caller, std::move(content), deadline_ms}};
+  const auto& call = queued.call.content;
+  if (!owns(call, now_ms))
+    return refuse(queued);
+  if (auto mismatch = check_layout(call); mismatch.code != errc::none)
+    return fail(queued, std::move(mismatch));
+  const auto round = refused_rounds_.find({caller, call.number});
+  if (round != refused_rounds_.end() && call.round <= round->second
+      && !mutated(mutant::refused_call_overtaken))
+    return refuse(queued);
+  const auto found = queues_.try_emplace({call.number, call.key}).first;
+  auto& queue = found->second;
+  while (!queue.calls.empty() && now_ms >= queue.calls.front().call.deadline_ms)
+    expire(pop(queue));
+  const auto ticket = queue.calls.size() < options_.mailbox_max
+                        ? budget_.acquire(call.key, bytes_of(call))
+                        : std::nullopt;
+  if (ticket) {
+    if (options_.has_entities && queue.blocker && queue.calls.empty())
+      for_entities_.contended.push_back(queue.blocker);
+    queued.ticket = *ticket;
+    queue.calls.push_back(std::move(queued));
+    sweep_ms_ = std::min(sweep_ms_, now_ms + sweep_interval_ms);
+  } else {
+    ++rejected_total_;
+    fail(queued, make_error(errc::overloaded, "Too many calls are queued at the key's owner."));
+  }
+  schedule(found);
+}
+
+void inbound_calls::requeue(started_call call, std::uint64_t now_ms) {
+  const auto running = running_.find(call.id);
+  if (running == running_.end())
+    return;
+  queued_call queued{running->second.id, std::move(call)};
+  const bool is_answered = running->second.is_answered;
+  finish(running);
+  if (is_answered)
+    return;
+  const auto& content = queued.call.content;
+  if (owned_.count(content.number) == 0)
+    return refuse(queued);
+  const auto queue = queues_.try_emplace({content.number, content.key}).first;
+  auto& calls = queue->second.calls;
+  queued.ticket = budget_.reacquire(bytes_of(content));
+  calls.insert(mutated(mutant::entity_mailbox_reordered) ? calls.end() : calls.begin(),
+               std::move(queued));
+  sweep_ms_ = std::min(sweep_ms_, now_ms + sweep_interval_ms);
+  schedule(queue);
+}
+
+// -- starting -------------------------------------------------------------------------------------
+
+/// Makes the queue ready if its first call can start, and erases the queue if nothing refers to it.
+void inbound_calls::schedule(queues::iterator queue) {
+  if (queue->second.blocker || queue->second.is_ready)
+    return;
+  if (queue->second.calls.empty()) {
+    queues_.erase(queue);
+    return;
+  }
+  queue->second.is_ready = true;
+  ready_.push_back(queue);
+}
+
+inbound_calls::queued_call inbound_calls::pop(key_queue& queue) {
+  auto out = std::move(queue.calls.front());
+  queue.calls.pop_front();
+  budget_.release(out.call.content.key, out.ticket);
+  return out;
+}
+
+std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
+  while (!ready_.empty()) {
+    const auto found = ready_.front();
+    auto& queue = found->second;
+    if (queue.calls.empty()) {
+      ready_.pop_front();
+      queues_.erase(found);
+      continue;
+    }
+    auto next = pop(queue);
+    auto& call = next.call;
+    if (now_ms >= call.deadline_ms && !mutated(mutant::expired_call_handled)) {
+      expire(next);
+    } else if (!owns(call.content, now_ms)) {
+      refuse(next);
+    } else {
+      ready_.pop_front();
+      queue.is_ready = false;
+      queue.blocker = call.id = run_id{++last_run_};
+      running_.emplace_hint(running_.end(), call.id,
+                            run{call.caller, next.id, call.content.number, call.content.key, now_ms,
+                                found, !options_.has_entities, false});
+      if (options_.has_entities && !queue.calls.empty())
+        for_entities_.contended.push_back(call.id);
+      return std::move(call);
+    }
+  }
+  return std::nullopt;
+}
+
+// -- removal --------------------------------------------------------------------------------------
+
+void inbound_calls::expire(const queued_call& queued) {
+  ++expired_total_;
+  fail(queued, make_error(errc::deadline_exceeded, "The call expired in its key's queue."));
+}
+
+template <class Predicate>
+void inbound_calls::remove_queued(Predicate should_remove) {
+  for (auto& [key, queue] : queues_)
+    queue.calls.remove_if([&](const queued_call& queued) {
+      const bool removes = should_remove(queued);
+      if (removes)
+        budget_.release(queued.call.content.key, queued.ticket);
+      return removes;
+    });
+  for (const auto queue : std::exchange(ready_, {})) {
+    queue->second.is_ready = false;
+    schedule(queue);
+  }
+}
+
+void inbound_calls::sweep(std::uint64_t now_ms) {
+  remove_queued([&](const queued_call& queued) {
+    const bool has_expired = now_ms >= queued.call.deadline_ms;
+    if (has_expired)
+      expire(queued);
+    return has_expired;
+  });
+  sweep_ms_ = budget_.calls() > 0 ? now_ms + sweep_interval_ms : never;
+}
+
+void inbound_calls::stop_accepting(std::uint32_t number) {
+  owned_.erase(number);
+  for (auto next = queues_.lower_bound({number, {}});
+       next != queues_.end() && next->first.first == number; ++next)
+    while (!next->second.calls.empty())
+      refuse(pop(next->second));
+}
+
+void inbound_calls::on_gone(caller_id caller) {
+  remove_queued([caller](const queued_call& queued) { return queued.call.caller == caller; });
+  for (auto& [id, running] : running_)
+    running.is_answered = running.is_answered || running.caller == caller;
+  refused_rounds_.erase(refused_rounds_.lower_bound({caller, 0}),
+                        refused_rounds_.lower_bound({caller_id{caller.value + 1}, 0}));
+}
+
+} // namespace quorate::calls

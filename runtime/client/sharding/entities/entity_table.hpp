@@ -1,0 +1,190 @@
+// The lifecycle of one set's entities in this process: activation, passivation and hand-off.
+//
+//   waiting -> reserved -> active -> draining -> stopping -> killed -> stuck
+//
+// An actor may terminate in any phase from `active` on. The key's next actor starts only then,
+// because both would write under the same fencing token. Only a hand-off abandons a stuck actor:
+// releasing the shard invalidates that token.
+//
+// Messages wait in `calls::inbound_calls`, where they can expire or follow their shard. The table
+// gets a key's next message when the actor has taken the previous message, and returns the messages
+// that no handler has seen.
+//
+// Thread safety: none; one owner. Complexity: O(log entities + the entity's open requests) per
+// event.
+#pragma once
+
+#include "quorate/entities/stop_reason.hpp"
+#include "runtime/client/sharding/calls/started_call.hpp"
+#include "runtime/client/sharding/request.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace quorate::sharding {
+
+/// Identifies one actor of a key. Never reused.
+using activation_id = strong<struct activation_tag, std::uint64_t>;
+
+struct entity_options {
+  std::size_t actors_max = 1'000'000;
+  std::uint64_t idle_timeout_ms = 120'000;
+  std::uint64_t drain_timeout_ms = 3'000; ///< For outstanding replies, before the exit message.
+  std::uint64_t patience_ms = 30'000;     ///< For the whole passivation.
+};
+
+struct entity_counts {
+  std::uint64_t active = 0;
+  std::uint64_t activated_total = 0;
+  std::uint64_t passivated_total = 0;
+  std::uint64_t killed_total = 0;
+};
+
+/// The operations that the host performs on an actor.
+namespace entity_commands {
+
+struct spawn {
+  std::string key;
+  std::uint32_t shard = 0;
+  revision token{};
+};
+struct deliver {
+  calls::run_id call{};
+  shared_bytes message;
+};
+/// Calls `inbound_calls::let_next_begin` when the actor is ready for the message after this call.
+struct probe {
+  calls::run_id call{};
+};
+/// Sends the exit message, after all delivered messages.
+struct stop {
+  stop_reason reason{};
+};
+struct kill {};
+/// Drops the host's handle: the actor has terminated, or is abandoned.
+struct release {};
+
+using any = std::variant<spawn, deliver, probe, stop, kill, release>;
+
+} // namespace entity_commands
+
+class entity_table {
+public:
+  explicit entity_table(entity_options options) : options_(options) {
+    // nop
+  }
+
+  // -- events; each must be followed by `step` ------------------------------------------------------
+
+  void request_passivation(activation_id id, std::uint64_t now_ms);
+  /// `unhandled`: the calls that were still in the actor's mailbox.
+  void terminated(activation_id id, const std::vector<calls::run_id>& unhandled);
+  /// Passivates all entities, including those that the next input activates.
+  void shut_down() noexcept {
+    is_shutting_down_ = true;
+  }
+
+  struct effects {
+    std::vector<std::pair<activation_id, entity_commands::any>> commands; ///< In order.
+    calls::entity_output output;
+  };
+  effects step(calls::entity_input input, std::uint64_t now_ms);
+  /// When to call `step` again, if nothing happens before.
+  std::uint64_t due_ms() const;
+
+  /// Whether a finished call can make a difference now.
+  bool awaits_replies() const noexcept {
+    return count(phase::draining) + count(phase::waiting) > 0;
+  }
+  bool empty() const noexcept {
+    return entities_.empty();
+  }
+  const entity_counts& counts() const noexcept {
+    return counts_;
+  }
+
+private:
+  enum class phase : std::uint8_t {
+    waiting,  ///< No actor: the process is at `actors_max`.
+    reserved, ///< No actor: a slot is kept for the key's requeued call.
+    active,
+    draining, ///< Waits for outstanding replies.
+    stopping, ///< The exit message was sent.
+    killed,
+    stuck, ///< The actor ignores the kill: a handler blocks, or awaits a response.
+    terminated,
+  };
+  static constexpr std::size_t phase_count = static_cast<std::size_t>(phase::terminated) + 1;
+
+  struct entity {
+    activation_id id{};
+    std::string key;
+    std::uint32_t shard = 0;
+    phase state = phase::waiting;
+    stop_reason reason = stop_reason::none;
+    std::list<entity*>::iterator position{}; ///< In the list of its phase.
+    std::uint64_t since_ms = 0;              ///< The last use, or the start of the passivation.
+    std::uint64_t timer_ms = never;          ///< When the phase times out.
+    std::uint64_t awaited_until_ms = 0;      ///< The latest deadline of a delivered call.
+    std::uint64_t delivered = 0;           ///< Without the calls that the actor has left unhandled.
+    std::vector<calls::run_id> open{};     ///< Delivered calls without a reply.
+    std::vector<calls::run_id> buffered{}; ///< Calls for the key's next actor.
+  };
+  struct tracked_call {
+    calls::started_call call;
+    entity* receiver = nullptr;
+    bool is_probed = false;
+  };
+
+  std::list<entity*>& in(phase state) noexcept {
+    return by_phase_[static_cast<std::size_t>(state)];
+  }
+  std::size_t count(phase state) const noexcept {
+    return by_phase_[static_cast<std::size_t>(state)].size();
+  }
+  bool has_free_slot() const noexcept;
+  void enter(entity& target, phase next, std::uint64_t timer_ms = never);
+  void touch(entity& target, std::uint64_t now_ms);
+  void remove(entity& target);
+
+  entity& find_or_add(const calls::started_call& call, std::uint64_t now_ms);
+  void route(calls::started_call call, std::uint64_t now_ms);
+  void probe(calls::run_id id);
+  void finish(calls::run_id id);
+  void requeue_buffered(entity& target);
+  void fail_buffered(entity& target, const error& reason);
+
+  void passivate(entity& target, stop_reason reason, std::uint64_t now_ms);
+  void stop(entity& target);
+  void time_out(entity& target, std::uint64_t now_ms);
+  void remove_terminated(entity& target);
+  void passivate_idle(std::uint64_t now_ms);
+  void make_room(std::uint64_t now_ms);
+  void drain(std::uint32_t shard, stop_reason reason, std::uint64_t now_ms);
+  void complete_drain(std::uint32_t shard);
+
+  entity_options options_;
+  std::map<activation_id, entity> entities_;
+  std::map<std::pair<std::uint32_t, std::string_view>, entity*> by_key_;
+  /// In the order of entering the phase. Active entities are in the order of their last use.
+  std::array<std::list<entity*>, phase_count> by_phase_;
+  std::set<std::pair<std::uint64_t, activation_id>> timers_;
+  std::map<calls::run_id, tracked_call> calls_;
+  std::map<std::uint32_t, calls::drained_shard> draining_;
+  std::uint64_t last_id_ = 0;
+  std::uint64_t poll_ms_ = never; ///< The next step that no entity's timer asks for.
+  bool is_shutting_down_ = false;
+  entity_counts counts_;
+  effects effects_;
+};
+
+} // namespace quorate::sharding

@@ -1,0 +1,162 @@
+#include "runtime/client/sharding/keys.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/kv/own_keys.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+namespace quorate::sharding {
+
+namespace {
+
+/// All numbers have as many digits, so keys are in the order of their numbers.
+constexpr std::size_t number_digits = 4;
+
+std::string digits_of(std::uint32_t number) {
+  auto text = std::to_string(number);
+  return std::string(number_digits - std::min(number_digits, text.size()), '0') + text;
+}
+
+std::optional<std::uint32_t> read_shard_number(std::string_view text) {
+  const auto number = text.size() == number_digits ? read_number(text) : std::nullopt;
+  return number ? std::optional{static_cast<std::uint32_t>(*number)} : std::nullopt;
+}
+
+/// The text behind `prefix`, if it begins so.
+std::optional<std::string_view> rest_behind(std::string_view text, std::string_view prefix) {
+  if (text.substr(0, prefix.size()) != prefix)
+    return std::nullopt;
+  return text.substr(prefix.size());
+}
+
+std::optional<shard_key> about_process(shard_key_kind kind, std::string_view part) {
+  auto name = unescaped(part);
+  return name ? std::optional{shard_key{kind, std::move(*name), 0}} : std::nullopt;
+}
+
+/// Parses `REPORTER/PROCESS`.
+std::optional<shard_key> read_report(std::string_view part) {
+  const auto slash = part.find('/');
+  if (slash == std::string_view::npos)
+    return std::nullopt;
+  auto reporter = unescaped(part.substr(0, slash));
+  auto process = unescaped(part.substr(slash + 1));
+  if (!reporter || !process)
+    return std::nullopt;
+  return shard_key{shard_key_kind::unreachable, std::move(*process), 0, std::move(*reporter)};
+}
+
+} // namespace
+
+// -- names ----------------------------------------------------------------------------------------
+
+std::string processes_prefix() {
+  return std::string{kv::process_keys};
+}
+
+std::string key_of_process(std::string_view name) {
+  return processes_prefix() + escaped(name);
+}
+
+std::string key_of_announcement(std::string_view name) {
+  return key_of_process(name) + std::string{kv::announced_suffix};
+}
+
+// -- shards ---------------------------------------------------------------------------------------
+
+shard_keys::shard_keys(std::string_view name)
+  : prefix_(std::string{kv::own_keys} + "shards/" + escaped(name) + '/') {
+  // nop
+}
+
+std::string shard_keys::assigned(std::string_view process, std::uint32_t number) const {
+  return assigned(process) + digits_of(number);
+}
+
+std::string shard_keys::held(std::uint32_t number) const {
+  return held() + digits_of(number);
+}
+
+kv::key_range shard_keys::held_and_members() const {
+  return {held(), kv::prefixed(members()).to};
+}
+
+std::optional<shard_key> shard_keys::parse(std::string_view key) const {
+  const auto rest = rest_behind(key, prefix_);
+  if (!rest)
+    return std::nullopt;
+  if (*rest == "count")
+    return shard_key{shard_key_kind::count, {}, 0};
+  if (*rest == "step")
+    return shard_key{shard_key_kind::step, {}, 0};
+  if (const auto number = rest_behind(*rest, "held/")) {
+    const auto held = read_shard_number(*number);
+    return held ? std::optional{shard_key{shard_key_kind::held, {}, *held}} : std::nullopt;
+  }
+  if (const auto part = rest_behind(*rest, "assigned/")) {
+    const auto slash = part->find('/');
+    if (slash == std::string_view::npos)
+      return std::nullopt;
+    auto out = about_process(shard_key_kind::assigned, part->substr(0, slash));
+    const auto number = read_shard_number(part->substr(slash + 1));
+    if (!out || !number)
+      return std::nullopt;
+    out->number = *number;
+    return out;
+  }
+  if (const auto part = rest_behind(*rest, "unreachable/"))
+    return read_report(*part);
+  constexpr std::array kinds{
+    std::pair{"quota/", shard_key_kind::quota}, std::pair{"evicted/", shard_key_kind::evicted},
+    std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::heir},
+    std::pair{"deaths/", shard_key_kind::deaths}};
+  for (const auto& [folder, kind] : kinds)
+    if (const auto part = rest_behind(*rest, folder))
+      return about_process(kind, *part);
+  return std::nullopt;
+}
+
+// -- values ---------------------------------------------------------------------------------------
+
+std::optional<std::uint64_t> read_number(std::string_view text) {
+  std::uint64_t out = 0;
+  const auto* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, out);
+  return read.ec == std::errc{} && read.ptr == end ? std::optional{out} : std::nullopt;
+}
+
+std::string to_text(const shard_layout& layout) {
+  return std::to_string(layout.count) + (layout.hash == shard_hash::mixed ? " mixed" : "");
+}
+
+std::optional<shard_layout> read_layout(std::string_view text) {
+  const auto space = text.find(' ');
+  const auto count = read_number(text.substr(0, space));
+  if (!count || *count == 0 || *count > limits::shards_max)
+    return std::nullopt;
+  const shard_layout out{static_cast<std::uint32_t>(*count),
+                         space == std::string_view::npos ? shard_hash::fnv1a : shard_hash::mixed};
+  return to_text(out) == text ? std::optional{out} : std::nullopt;
+}
+
+std::string to_text(const member_value& x) {
+  return std::to_string(x.weight) + ' ' + (x.address.empty() ? "-" : x.address) + ' ' + x.value;
+}
+
+std::optional<member_value> read_member_value(std::string_view text) {
+  const auto space = text.find(' ');
+  const auto next = space != std::string_view::npos ? text.find(' ', space + 1) : space;
+  const auto weight = read_number(text.substr(0, space));
+  if (next == std::string_view::npos || next == space + 1 || !weight || *weight > UINT32_MAX)
+    return std::nullopt;
+  const auto address = text.substr(space + 1, next - space - 1);
+  return member_value{static_cast<std::uint32_t>(*weight),
+                      std::string{address == "-" ? std::string_view{} : address},
+                      std::string{text.substr(next + 1)}};
+}
+
+} // namespace quorate::sharding

@@ -1,0 +1,184 @@
+// All that one process does for the work that it shares with others: its entry among the processes,
+// and its part in each set of shards. Pure: requests, watches and calls of users go out, and what
+// became of them comes in.
+//
+//   participant self{{"n1"}, rng};
+//   self.join({"orders"});
+//   auto todo = self.take_effects(now);
+//
+// Thread safety: none; one owner. Complexity: O(sets) an event, beside that of the parts.
+#pragma once
+
+#include "messages/watch.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/client/range_copy.hpp"
+#include "runtime/client/sharding/known_holders.hpp"
+#include "runtime/client/sharding/process_entry.hpp"
+#include "runtime/client/sharding/request.hpp"
+#include "runtime/client/sharding/seniority.hpp"
+#include "runtime/client/sharding/shard_holder.hpp"
+#include "runtime/client/sharding/shard_planner.hpp"
+#include "runtime/client/watch_client.hpp"
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::sharding {
+
+/// Names a request, so that its answer finds back.
+using request_id = strong<struct work_request_tag, std::uint64_t>;
+/// Names a set of shards that this process has joined.
+using set_id = strong<struct shard_set_tag, std::uint64_t>;
+
+/// The state of a set, as its user sees it.
+struct set_status {
+  /// The process has accepted the join: calls for the set's name belong to this set.
+  bool is_registered = false;
+  /// Why the process isn't a member; `unreachable` until the cluster responds. `none`: it is a
+  /// member.
+  error outside;
+  std::vector<std::uint32_t> hanging; ///< Shards whose callback has timed out or thrown.
+  bool is_drained = false;
+};
+
+class participant {
+public:
+  participant(entry_options how, base::random rng);
+
+  // -- of its user --------------------------------------------------------------------------------
+
+  /// Lists the process until `withdraw`. The announcement with the highest id provides the value.
+  void announce(std::uint64_t id, std::string value);
+  void withdraw(std::uint64_t id);
+  /// The outcome of `announce`; none: it isn't known yet.
+  std::optional<result<void>> presence(std::uint64_t now_ms) const;
+
+  /// A second join of one name waits while the first set drains, and is refused otherwise.
+  set_id join(const shard_options& options);
+  /// Hands off the set's shards. The set still follows the owners, so that calls keep working.
+  void drain(set_id id, std::uint64_t now_ms);
+  /// Drains the set, and then removes it.
+  void close(set_id id, std::uint64_t now_ms);
+  /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
+  void shut_down(std::uint64_t now_ms);
+  /// Whether the shard callbacks since `shut_down` have succeeded; none: some are still running.
+  std::optional<result<void>> hand_off() const;
+  /// The process keeps a lease while it has sets, announcements or queue workers.
+  void set_has_queue_workers(bool has) noexcept {
+    has_queue_workers_ = has;
+  }
+  /// Passes on what the set's calls have found out about the process at `address`.
+  void set_reachable(set_id id, const std::string& process, const std::string& address,
+                     bool is_reachable);
+  /// From now on it knows who holds each shard of that set.
+  void follow_holders(set_id which);
+  /// Null: nobody has asked for that, or it isn't read yet.
+  const known_holders* holders(set_id which) const;
+  /// The callback that `effects::calls` asked for has returned.
+  void returned(set_id which, std::uint32_t number, bool failed, std::uint64_t now_ms);
+
+  const process_entry& entry() const noexcept {
+    return entry_;
+  }
+  /// Null: there is no such set.
+  const shard_holder* find(set_id which) const;
+
+  // -- of the cluster -----------------------------------------------------------------------------
+
+  void answered(request_id which, answer what, std::uint64_t now_ms);
+  void on_news(kv::watch_id which, client_side::watch_news what, std::uint64_t now_ms);
+
+  // -- effects ------------------------------------------------------------------------------------
+
+  struct user_call {
+    set_id set{};
+    shard_call what;
+  };
+  struct effects {
+    std::vector<std::pair<request_id, request>> requests;
+    std::vector<kv::watch_begin> begun; ///< With ids that are unique for this participant.
+    std::vector<kv::watch_id> ended;
+    std::vector<user_call> calls;
+    /// Shards with another holder than before; none: the holders of the set are known now.
+    std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved;
+    std::vector<std::pair<set_id, set_status>> statuses; ///< Only those that have changed.
+    /// Unreachable addresses whose process has left the set, and which need no more probes.
+    std::vector<std::pair<set_id, std::string>> departed;
+  };
+  /// Also notices what time has changed.
+  effects take_effects(std::uint64_t now_ms);
+  /// When to call it again, if nothing happens before.
+  std::uint64_t due_ms() const;
+
+private:
+  enum class part { entry, holder, seniority, planner, assigned, plan, holders };
+  struct address {
+    set_id set{};
+    part which = part::entry;
+  };
+  struct watch {
+    std::uint64_t number = 0; ///< As its part calls it; 0: there is none.
+    kv::watch_id id{};
+  };
+
+  enum class registration { pending, accepted, refused };
+
+  /// One set, with the copies of keys that its parts need.
+  struct shard_set {
+    shard_set(const shard_options& how, const std::string& process);
+
+    shard_options how;
+    shard_holder holder;
+    client_side::range_copy assigned;
+    seniority rank;
+    std::optional<shard_planner> planner;
+    std::optional<client_side::range_copy> plan;
+    watch watches_assigned;
+    std::array<watch, seniority::watched_max> watches_rank;
+    watch watches_plan;
+    std::optional<known_holders> holders;
+    std::optional<client_side::range_copy> held;
+    watch watches_held;
+    request_pace reads;
+    registration registered = registration::pending;
+    bool is_closed = false;
+    bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off`.
+    std::optional<set_status> reported;
+    std::map<std::string, std::string> unreachable; ///< The names of processes, by address.
+  };
+
+  // -- participant_sets.cpp
+  void register_set(shard_set& joining, std::uint64_t now_ms);
+  void report_status(set_id id, shard_set& set, effects& out) const;
+  static void report_departures(set_id id, shard_set& set, effects& out);
+  error reason_outside(const error& failure) const;
+  void publish_announcement();
+  bool needs_lease() const;
+
+  shard_holder& present_holder(shard_set& of, std::uint64_t now_ms);
+  void work_on(set_id id, shard_set& x, effects& out, std::uint64_t now_ms);
+  void follow_rank(set_id id, shard_set& x);
+  void read_copies(set_id id, shard_set& x, effects& out, std::uint64_t now_ms);
+  template <class Part>
+  void keep_watch(address of, watch& present, const Part* wanted, effects& out);
+  void ask(address by, std::optional<request> what, effects& out);
+  void on_read(set_id id, shard_set& x, part which, answer what, std::uint64_t now_ms);
+  void note_holders(set_id id, shard_set& x,
+                    const std::vector<client_side::range_copy::change>& news);
+
+  process_entry entry_;
+  std::map<set_id, shard_set> sets_;
+  std::map<request_id, address> requests_;
+  std::map<kv::watch_id, address> watches_;
+  std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved_;
+  std::map<std::uint64_t, std::string> announcements_;
+  bool has_queue_workers_ = false;
+  std::uint64_t last_id_ = 0;
+};
+
+} // namespace quorate::sharding

@@ -1,0 +1,166 @@
+// The registration of a process's sets and announcements, and its graceful shutdown.
+#include "runtime/client/sharding/participant.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace quorate::sharding {
+
+// -- presence -------------------------------------------------------------------------------------
+
+void participant::announce(std::uint64_t id, std::string value) {
+  announcements_[id] = std::move(value);
+  publish_announcement();
+}
+
+void participant::withdraw(std::uint64_t id) {
+  announcements_.erase(id);
+  publish_announcement();
+}
+
+void participant::publish_announcement() {
+  entry_.announce(announcements_.empty() ? std::nullopt
+                                         : std::optional{announcements_.rbegin()->second});
+}
+
+std::optional<result<void>> participant::presence(std::uint64_t now_ms) const {
+  if (entry_.is_published(now_ms) || entry_.waits_for_name())
+    return result<void>{};
+  auto reason = reason_outside({});
+  if (reason.code == errc::unreachable)
+    return std::nullopt;
+  return result<void>{std::move(reason)};
+}
+
+// -- sets -----------------------------------------------------------------------------------------
+
+set_id participant::join(const shard_options& options) {
+  const set_id id{++last_id_};
+  sets_.try_emplace(id, options, entry_.name());
+  return id;
+}
+
+/// Two sets of one name would both take each shard of the process for their own.
+void participant::register_set(shard_set& joining, std::uint64_t now_ms) {
+  if (joining.registered != registration::pending || joining.holder.is_draining())
+    return;
+  bool waits = false;
+  for (const auto& [id, earlier] : sets_) {
+    if (&earlier == &joining)
+      break;
+    if (earlier.how.name != joining.how.name || earlier.holder.is_drained())
+      continue;
+    if (!earlier.holder.is_draining()) {
+      joining.registered = registration::refused;
+      return joining.holder.drain(now_ms);
+    }
+    waits = true;
+  }
+  if (!waits)
+    joining.registered = registration::accepted;
+}
+
+void participant::drain(set_id id, std::uint64_t now_ms) {
+  if (const auto found = sets_.find(id); found != sets_.end())
+    present_holder(found->second, now_ms).drain(now_ms);
+}
+
+void participant::close(set_id id, std::uint64_t now_ms) {
+  drain(id, now_ms);
+  if (const auto found = sets_.find(id); found != sets_.end())
+    found->second.is_closed = true;
+}
+
+void participant::shut_down(std::uint64_t now_ms) {
+  announcements_.clear();
+  publish_announcement();
+  for (auto& [id, set] : sets_) {
+    set.is_in_shutdown = !set.holder.is_drained();
+    drain(id, now_ms);
+  }
+}
+
+std::optional<result<void>> participant::hand_off() const {
+  result<void> out;
+  for (const auto& [id, set] : sets_) {
+    if (!set.is_in_shutdown)
+      continue;
+    if (set.holder.awaits_callbacks())
+      return std::nullopt;
+    if (set.holder.has_failed_hand_off())
+      out = make_error(
+        errc::deadline_exceeded,
+        "A shard of '" + set.how.name
+          + "' wasn't handed off gracefully: a callback or an exit handler threw, or exceeded shards_options::patience.");
+  }
+  return out;
+}
+
+bool participant::needs_lease() const {
+  return has_queue_workers_ || !announcements_.empty()
+         || std::any_of(sets_.begin(), sets_.end(),
+                        [](const auto& x) { return !x.second.holder.is_drained(); });
+}
+
+error participant::reason_outside(const error& failure) const {
+  for (const auto& reason : {entry_.failure(), failure})
+    if (reason.code != errc::none && !is_transient(reason.code))
+      return reason;
+  return make_error(errc::unreachable, "The cluster hasn't responded yet.");
+}
+
+void participant::report_status(set_id id, shard_set& set, effects& out) const {
+  const auto& holder = set.holder;
+  set_status now{
+    set.registered == registration::accepted, {}, holder.hanging(), holder.is_drained()};
+  if (set.registered == registration::refused)
+    now.outside = make_error(errc::invalid_argument,
+                             "This process has already joined '" + set.how.name + "'.");
+  else if (holder.refusal().code != errc::none)
+    now.outside = holder.refusal();
+  else if (now.is_drained)
+    now.outside = make_error(errc::shutting_down);
+  else if (!holder.joined() && entry_.waits_for_name() && holder.is_successor())
+    now.outside = make_error(errc::name_taken,
+                             "Another process is named '" + entry_.name()
+                               + "', or the previous process's lease hasn't expired yet.");
+  else if (!holder.joined())
+    now.outside = reason_outside(holder.failure());
+  const auto fields = [](const set_status& x) {
+    return std::tie(x.is_registered, x.outside.code, x.hanging, x.is_drained);
+  };
+  if (set.reported && fields(*set.reported) == fields(now))
+    return;
+  set.reported = now;
+  out.statuses.emplace_back(id, std::move(now));
+}
+
+// -- unreachable owners ---------------------------------------------------------------------------
+
+void participant::set_reachable(set_id id, const std::string& process, const std::string& address,
+                                bool is_reachable) {
+  const auto found = sets_.find(id);
+  if (found == sets_.end())
+    return;
+  auto& set = found->second;
+  set.holder.set_reachable(process, is_reachable);
+  if (is_reachable)
+    set.unreachable.erase(address);
+  else
+    set.unreachable[address] = process;
+}
+
+void participant::report_departures(set_id id, shard_set& set, effects& out) {
+  for (auto next = set.unreachable.begin(); next != set.unreachable.end();) {
+    const auto each = next++;
+    const auto& [address, process] = *each;
+    if (!set.holders || set.holders->has_member(process, address))
+      continue;
+    set.holder.set_reachable(process, true);
+    out.departed.emplace_back(id, address);
+    set.unreachable.erase(each);
+  }
+}
+
+} // namespace quorate::sharding

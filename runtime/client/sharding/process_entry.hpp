@@ -1,0 +1,127 @@
+// A process among the others: its one lease, and its name, which nobody else has meanwhile. What it
+// does for the others hangs on that lease, so all of it goes when the process is gone.
+//
+// What was lost comes back by itself: a process that stood still for longer than its lease gets a
+// new one, and its name again. An entry that another client has overwritten or deleted is repaired
+// within one TTL.
+//
+// Thread safety: none; one owner. Complexity: O(1).
+#pragma once
+
+#include "quorate/result.hpp"
+#include "quorate/types.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/client/sharding/request.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::sharding {
+
+/// Whose the name of a process is.
+enum class name_state : std::uint8_t {
+  unknown,
+  own,
+  taken, ///< Another process has it, or had it, and its lease hasn't ended.
+};
+
+struct entry_options {
+  std::string name;
+  std::uint64_t ttl_ms = 10'000; ///< So long others wait for a process that has died.
+};
+
+class process_entry {
+public:
+  process_entry(entry_options how, base::random rng);
+
+  /// Sets the value that `presence` shows to other processes. None: the process isn't listed.
+  void announce(std::optional<std::string> value);
+  /// Whether the store has the last announcement.
+  bool is_published(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) && !has_new_value_ && under_way_ != step::name;
+  }
+  /// Revokes the lease. Unless the process leaves, it then requests a new lease.
+  void lose_lease();
+
+  /// What the cluster is asked next; none: nothing now. Its answer comes before the next call.
+  std::optional<request> next_request(std::uint64_t now_ms);
+  void answered(answer what, std::uint64_t now_ms);
+  /// When to call `next_request` again, if nothing happens before.
+  std::uint64_t due_ms() const;
+
+  const std::string& name() const noexcept {
+    return how_.name;
+  }
+  /// None: it has none, or its time is over by the process's own clock.
+  lease_id lease(std::uint64_t now_ms) const noexcept {
+    return now_ms < until_ms_ ? lease_ : lease_id{};
+  }
+  /// Until when the lease surely lives, unless it is renewed; 0: there is none.
+  std::uint64_t valid_until_ms() const noexcept {
+    return until_ms_;
+  }
+  /// Whether the name is its own.
+  bool is_registered(std::uint64_t now_ms) const noexcept {
+    return is_registered_ && lease(now_ms);
+  }
+  bool waits_for_name() const noexcept {
+    return waits_for_name_;
+  }
+  name_state name_now(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) ? name_state::own
+           : waits_for_name_     ? name_state::taken
+                                 : name_state::unknown;
+  }
+
+  /// Why the cluster has refused its last request, unless it was answered.
+  const error& failure() const noexcept {
+    return pace_.failure();
+  }
+
+  /// Ends the lease, and all that hangs on it.
+  void leave();
+  /// It takes part again.
+  void come_back() noexcept {
+    leaves_ = false;
+  }
+  bool has_left() const noexcept {
+    return leaves_ && old_leases_.empty() && under_way_ == step::none;
+  }
+
+private:
+  enum class step { none, grant, keep_alive, name, look, revoke };
+
+  request ask(step what, std::variant<kv::change, kv::store_request> content, std::uint64_t now_ms,
+              std::uint64_t until_ms);
+  std::uint64_t at_most_ms() const;
+  kv::txn naming() const;
+  std::uint64_t end_of(std::uint64_t ttl_ms) const;
+  void on_grant(answer what, std::uint64_t now_ms);
+  void on_keep_alive(const answer& what, std::uint64_t now_ms);
+  void on_naming(answer what, std::uint64_t now_ms);
+  void on_look(const answer& what, std::uint64_t now_ms);
+  void on_revocation(answer what, std::uint64_t now_ms);
+
+  entry_options how_;
+  base::random rng_;
+  request_pace pace_;
+  step under_way_ = step::none;
+  std::uint64_t asked_ms_ = 0; ///< When the request left that is under way.
+  lease_id asked_{};           ///< The lease that it is about.
+  lease_id lease_{};
+  std::uint64_t until_ms_ = 0;
+  std::uint64_t renew_ms_ = 0;
+  std::vector<lease_id> old_leases_; ///< That may still live, and keep the name.
+  std::optional<std::string> value_;
+  bool is_registered_ = false;
+  revision created_{}; ///< Of its entry, while it is registered.
+  bool has_new_value_ = false;
+  std::uint64_t renewals_ = 0;
+  bool is_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
+  bool waits_for_name_ = false;
+  bool leaves_ = false;
+};
+
+} // namespace quorate::sharding

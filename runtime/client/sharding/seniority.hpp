@@ -1,0 +1,75 @@
+// Elects the planners. The oldest member is the coordinator. The two oldest members that can own
+// shards are standbys, unless they coordinate. A member watches at most two older members, so a
+// departure wakes few processes, however large the set is.
+//
+// Thread safety: none; one owner. Complexity: O(1) an event.
+#pragma once
+
+#include "messages/watch.hpp"
+#include "runtime/client/sharding/request.hpp"
+#include "runtime/client/watch_client.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorate::sharding {
+
+class seniority {
+public:
+  /// `members`: what their keys begin with.
+  seniority(std::string members, bool can_own_shards)
+    : members_(std::move(members)),
+      can_own_shards_(can_own_shards) {
+    // nop
+  }
+
+  /// When this process joined; zero: it isn't a member.
+  void on_joined(revision at);
+
+  std::optional<request> next_request(std::uint64_t now_ms);
+  void answered(answer what, std::uint64_t now_ms);
+  std::uint64_t due_ms() const;
+
+  /// An older member whose departure may change this member's role. Watched like a `range_copy`.
+  struct predecessor {
+    std::string key;
+    revision from{};
+    std::uint64_t number = 0;
+
+    std::uint64_t wanted_watch() const noexcept {
+      return number;
+    }
+    kv::watch_begin watch_request() const;
+  };
+  static constexpr std::size_t watched_max = 2;
+  /// Null: fewer members are watched.
+  const predecessor* watched(std::size_t index) const noexcept {
+    return state_ == state::waits && index < watched_.size() ? &watched_[index] : nullptr;
+  }
+  void on_news(const client_side::watch_news& what);
+
+  bool is_first() const noexcept {
+    return state_ == state::first;
+  }
+  bool is_standby() const noexcept {
+    return is_standby_;
+  }
+
+private:
+  enum class state { outside, unknown, waits, first };
+
+  std::string members_;
+  bool can_own_shards_;
+  bool is_standby_ = false;
+  request_pace pace_;
+  state state_ = state::outside;
+  revision joined_{};
+  revision asked_for_{}; ///< `joined_` when the request left that is under way; zero: none is.
+  std::vector<predecessor> watched_;
+  std::uint64_t watch_ = 0;
+};
+
+} // namespace quorate::sharding

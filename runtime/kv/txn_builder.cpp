@@ -1,0 +1,119 @@
+#include "runtime/kv/txn_builder.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_ranges.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <variant>
+
+namespace quorate::txns {
+
+namespace {
+
+/// The encoded size of a block, condition or step without its keys and values.
+constexpr std::size_t overhead_bytes = 24;
+
+std::size_t encoded_bytes_of(const kv::txn_step& step) {
+  if (const auto* written = std::get_if<kv::put_step>(&step))
+    return overhead_bytes + written->key.size() + written->value.size();
+  const auto* erased = std::get_if<kv::erase_step>(&step);
+  return erased != nullptr ? overhead_bytes + 2 * erased->keys.from.size() : 0;
+}
+
+std::size_t encoded_bytes_of(const kv::txn_block& block) {
+  std::size_t out = overhead_bytes;
+  for (const auto& condition : block.when)
+    out += overhead_bytes + 2 * condition.keys.from.size();
+  for (const auto& step : block.then)
+    out += encoded_bytes_of(step);
+  return out;
+}
+
+} // namespace
+
+kv::comparison key_exists(std::string_view key) {
+  return {kv::only(key), kv::compared::created, kv::relation::unequal, 0, {}};
+}
+
+kv::comparison key_absent(std::string_view key) {
+  return created_at(key, {});
+}
+
+kv::comparison created_at(std::string_view key, revision created) {
+  return {kv::only(key), kv::compared::created, kv::relation::equal, created.value, {}};
+}
+
+kv::comparison unchanged(std::string_view key, revision modified) {
+  return {kv::only(key), kv::compared::modified, kv::relation::equal, modified.value, {}};
+}
+
+kv::comparison attached_to(std::string_view key, lease_id lease) {
+  return {kv::only(key), kv::compared::lease, kv::relation::equal, lease.value, {}};
+}
+
+kv::comparison value_equals(std::string_view key, shared_bytes value) {
+  return {kv::only(key), kv::compared::value, kv::relation::equal, 0, std::move(value)};
+}
+
+kv::txn_step put(std::string key, shared_bytes value, lease_id lease) {
+  return kv::put_step{std::move(key), std::move(value), lease};
+}
+
+kv::txn_step erase(std::string_view key) {
+  return kv::erase_step{kv::only(key)};
+}
+
+kv::range_query read_values(kv::key_range keys) {
+  return {std::move(keys)};
+}
+
+kv::range_query read_keys(kv::key_range keys) {
+  auto out = read_values(std::move(keys));
+  out.keys_only = true;
+  return out;
+}
+
+kv::txn in_one_block(kv::txn_block block) {
+  kv::txn out;
+  out.blocks.push_back(std::move(block));
+  return out;
+}
+
+kv::txn first_match(std::vector<kv::txn_block> cases) {
+  for (std::uint32_t next = 1; next < cases.size(); ++next)
+    cases[next - 1].otherwise = {kv::block_step{next}};
+  return {std::move(cases)};
+}
+
+void txn_builder::require(kv::comparison condition) {
+  transaction_.blocks.front().when.push_back(std::move(condition));
+}
+
+void txn_builder::add(kv::txn_step step) {
+  bytes_ += encoded_bytes_of(step);
+  transaction_.blocks.front().then.push_back(std::move(step));
+}
+
+void txn_builder::add(kv::txn_block block) {
+  append(0, std::move(block));
+}
+
+void txn_builder::add(kv::txn_block outer, kv::txn_block inner) {
+  append(0, std::move(outer));
+  append(transaction_.blocks.size() - 1, std::move(inner));
+}
+
+bool txn_builder::has_room_for(std::size_t steps) const noexcept {
+  const auto& root = transaction_.blocks.front();
+  return std::max(root.when.size(), root.then.size()) + steps <= limits::txn_steps_max;
+}
+
+void txn_builder::append(std::size_t parent, kv::txn_block block) {
+  auto& blocks = transaction_.blocks;
+  bytes_ += encoded_bytes_of(block);
+  blocks[parent].then.emplace_back(kv::block_step{static_cast<std::uint32_t>(blocks.size())});
+  blocks.push_back(std::move(block));
+}
+
+} // namespace quorate::txns

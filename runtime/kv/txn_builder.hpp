@@ -1,0 +1,73 @@
+// Builds the transactions that quorate itself writes, so that no caller numbers blocks by hand.
+//
+// Thread safety: none; one owner.
+#pragma once
+
+#include "quorate/types.hpp"
+#include "messages/txn.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorate::txns {
+
+// -- conditions and steps -------------------------------------------------------------------------
+
+kv::comparison key_exists(std::string_view key);
+kv::comparison key_absent(std::string_view key);
+kv::comparison created_at(std::string_view key, revision created);
+/// Holds if the key was last written at that revision. Revision zero stands for an absent key.
+kv::comparison unchanged(std::string_view key, revision modified);
+/// Lease zero stands for a key that is absent or has no lease.
+kv::comparison attached_to(std::string_view key, lease_id lease);
+kv::comparison value_equals(std::string_view key, shared_bytes value);
+
+kv::txn_step put(std::string key, shared_bytes value, lease_id lease = {});
+kv::txn_step erase(std::string_view key);
+kv::range_query read_values(kv::key_range keys);
+kv::range_query read_keys(kv::key_range keys);
+
+// -- transactions ---------------------------------------------------------------------------------
+
+kv::txn in_one_block(kv::txn_block block);
+/// Runs the first case whose conditions hold, or the `otherwise` branch of the last case.
+kv::txn first_match(std::vector<kv::txn_block> cases);
+
+/// A transaction of independent steps and blocks, under common conditions.
+class txn_builder {
+public:
+  txn_builder() {
+    transaction_.blocks.emplace_back();
+  }
+
+  /// Adds a condition for the whole transaction.
+  void require(kv::comparison condition);
+  void add(kv::txn_step step);
+  void add(kv::txn_block block);
+  /// Adds `outer`, and `inner` as the last step of its first branch.
+  void add(kv::txn_block outer, kv::txn_block inner);
+
+  /// Whether this many more steps, and as many conditions, are within the store's limit.
+  bool has_room_for(std::size_t steps) const noexcept;
+  bool empty() const noexcept {
+    return transaction_.blocks.front().then.empty();
+  }
+  /// An estimate of the encoded size.
+  std::size_t bytes() const noexcept {
+    return bytes_;
+  }
+  kv::txn take() && {
+    return std::move(transaction_);
+  }
+
+private:
+  void append(std::size_t parent, kv::txn_block block);
+
+  kv::txn transaction_;
+  std::size_t bytes_ = 0;
+};
+
+} // namespace quorate::txns
