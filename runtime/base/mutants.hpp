@@ -15,7 +15,7 @@
 
 namespace quorate::base {
 
-/// Their numbers are for command lines; tests/sim/planted_bugs.cpp says what each breaks.
+/// Their numbers are for command lines; tests/sim/runner/planted_bugs.cpp says what each breaks.
 enum class mutant : std::uint8_t {
   none = 0,
   commit_without_own_term,

@@ -1,6 +1,6 @@
 // A node that is being taken in, and has forgotten it.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

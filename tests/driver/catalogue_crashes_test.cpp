@@ -1,7 +1,7 @@
 // Bugs that others had (tests/catalogue.md): crashes while a cluster begins, and while it grows by
 // the very node that it then needs.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include "tests/driver/cluster.hpp"
 
 #include "runtime/kv/commands.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

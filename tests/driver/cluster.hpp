@@ -8,10 +8,10 @@
 #include "messages/membership.hpp"
 #include "messages/ops.hpp"
 #include "runtime/base/mutants.hpp"
-#include "tests/sim/coverage.hpp"
-#include "tests/sim/swarm.hpp"
-#include "tests/sim/trace.hpp"
-#include "tests/sim/world.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/faults/swarm.hpp"
+#include "tests/sim/runner/coverage.hpp"
+#include "tests/sim/runner/trace.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // A leader that dies at any point of a transition: the next one goes on to a settled state, and a
 // retried intent takes effect once.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/commands.hpp"
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/limit_client.hpp"
+#include "tests/sim/clients/limit_client.hpp"
 
 #include <gtest/gtest.h>
 

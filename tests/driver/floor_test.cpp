@@ -3,7 +3,7 @@
 // oldest entries when it is cut off together with A. A and C are a majority of the config that both
 // know, and neither has what was committed since.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Nodes that are parked, activated, replaced and removed, through whole drivers.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include "runtime/driver/health/notices.hpp"
 
 #include "runtime/storage/memory_store.hpp"
-#include "tests/sim/world.hpp"
+#include "tests/sim/cluster/world.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/answers/answers.hpp"
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // What went wrong in other systems' membership, through whole drivers. Which of these tests stands
 // for which bug, tests/catalogue.md says.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Nodes that come back with an empty disk or at another address.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/liveness.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

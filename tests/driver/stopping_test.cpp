@@ -1,6 +1,6 @@
 // Nodes that end in order: nobody waits for timeouts, nothing is lost, and nobody is replaced.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

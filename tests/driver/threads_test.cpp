@@ -6,7 +6,7 @@
 #include "runtime/kv/commands.hpp"
 #include "runtime/membership/controller.hpp"
 #include "runtime/storage/memory_store.hpp"
-#include "tests/sim/swarm.hpp"
+#include "tests/sim/faults/swarm.hpp"
 
 #include <gtest/gtest.h>
 

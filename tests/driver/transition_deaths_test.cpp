@@ -2,7 +2,7 @@
 // once or when all is over. The simulator's promises are checked meanwhile; here, that it is done
 // once.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Two builds in one cluster: what the newer one adds begins when all know it, and nobody halts for
 // it who is still needed.
 #include "tests/driver/cluster.hpp"
-#include "tests/sim/liveness.hpp"
+#include "tests/sim/checks/liveness.hpp"
 
 #include <gtest/gtest.h>
 

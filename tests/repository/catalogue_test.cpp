@@ -23,7 +23,7 @@ known_names known_here() {
       if (file.path().extension() == ".cpp" || file.path().extension() == ".hpp")
         collect_tests(read_file(file.path()), known.tests);
   known.mutants = enumerators_of(read_file(root / "runtime/base/mutants.hpp"), "mutant");
-  known.situations = enumerators_of(read_file(root / "tests/sim/coverage.hpp"), "situation");
+  known.situations = enumerators_of(read_file(root / "tests/sim/runner/coverage.hpp"), "situation");
   return known;
 }
 

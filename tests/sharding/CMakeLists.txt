@@ -1,3 +1,31 @@
 quorate_test(NAME sharding_tests SOURCES faulty_processes_test.cpp keys_test.cpp known_holders_test.cpp plan_test.cpp
                                          shard_holder_test.cpp shards_test.cpp world.cpp)
 quorate_test(NAME calls_tests SOURCES inbound_calls_test.cpp outbound_calls_test.cpp shard_calls_test.cpp)
+quorate_test(NAME sharding_api_tests SOURCES calls_api_test.cpp shards_api_test.cpp ACTORS)
+
+# The remaining tests pause, kill and restart real processes.
+if(NOT TARGET quorate_app OR NOT QUORATE_BUILD_ROCKSDB)
+  return()
+endif()
+
+find_package(Boost REQUIRED COMPONENTS program_options)
+quorate_executable(NAME shard_worker SOURCES call_load.cpp shard_worker.cpp LIBRARIES Boost::program_options)
+target_include_directories(shard_worker PRIVATE "${PROJECT_SOURCE_DIR}")
+
+function(quorate_shards_test name script)
+  add_test(NAME shards.${name} COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/${script}" $<TARGET_FILE:quorate_app>
+                                       $<TARGET_FILE:shard_worker> ${ARGN})
+  set_tests_properties(shards.${name} PROPERTIES TIMEOUT 180)
+endfunction()
+
+quorate_shards_test(move_twice_at_most_in_a_rolling_restart shards_restart_test)
+quorate_shards_test(move_only_when_their_process_is_gone shards_faults_test)
+quorate_shards_test(move_although_memory_is_full shards_memory_test)
+quorate_shards_test(answer_all_calls_in_a_rolling_restart calls_restart_test)
+quorate_shards_test(answer_each_call_once_when_a_process_is_gone calls_faults_test)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  quorate_shards_test(wait_until_0.1.0_is_gone shards_upgrade_test 0.1.0)
+  quorate_shards_test(stay_while_0.2.0_is_upgraded shards_upgrade_test 0.2.0)
+endif()
+
+quorate_quick_tests(shards.move_although_memory_is_full NEEDS quorate_app shard_worker)

@@ -1,8 +1,8 @@
 #include "tests/sim/equals.hpp"
 
-#include "tests/sim/swarm.hpp"
-#include "tests/sim/violation.hpp"
-#include "tests/sim/world.hpp"
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/faults/swarm.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -6,8 +6,8 @@
 // - nobody serves clients before a majority of the members has the first entry.
 #pragma once
 
-#include "tests/sim/coverage.hpp"
-#include "tests/sim/trace.hpp"
+#include "tests/sim/runner/coverage.hpp"
+#include "tests/sim/runner/trace.hpp"
 
 #include <cstdint>
 

@@ -4,7 +4,7 @@
 
 #include "runtime/base/mutants.hpp"
 #include "tests/base/seeds.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

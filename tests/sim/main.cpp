@@ -2,11 +2,11 @@
 //
 // Exit code 1: a seed failed; 2: the command line is wrong.
 #include "runtime/base/mutants.hpp"
-#include "tests/sim/arguments.hpp"
-#include "tests/sim/child.hpp"
-#include "tests/sim/farm.hpp"
-#include "tests/sim/run.hpp"
-#include "tests/sim/shrink.hpp"
+#include "tests/sim/runner/arguments.hpp"
+#include "tests/sim/runner/child.hpp"
+#include "tests/sim/runner/farm.hpp"
+#include "tests/sim/runner/run.hpp"
+#include "tests/sim/runner/shrink.hpp"
 
 #include <cstdint>
 #include <cstdio>

@@ -3,9 +3,9 @@
 #include "runtime/base/mutants.hpp"
 
 #include "tests/base/seeds.hpp"
-#include "tests/sim/farm.hpp"
-#include "tests/sim/hunt.hpp"
-#include "tests/sim/planted_bugs.hpp"
+#include "tests/sim/runner/farm.hpp"
+#include "tests/sim/runner/hunt.hpp"
+#include "tests/sim/runner/planted_bugs.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // The checker of answers notices answers that are wrong.
-#include "tests/sim/question_checks.hpp"
+#include "tests/sim/checks/question_checks.hpp"
 
 #include "tests/membership/situations.hpp"
-#include "tests/sim/violation.hpp"
+#include "tests/sim/checks/violation.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,9 +3,9 @@
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/commands.hpp"
 #include "tests/base/seeds.hpp"
-#include "tests/sim/planted_bugs.hpp"
-#include "tests/sim/swarm.hpp"
-#include "tests/sim/world.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/faults/swarm.hpp"
+#include "tests/sim/runner/planted_bugs.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>

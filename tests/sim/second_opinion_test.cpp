@@ -1,8 +1,8 @@
 // The independent checker, over what the simulator's clients saw.
 #include "runtime/base/mutants.hpp"
 #include "tests/base/seeds.hpp"
-#include "tests/sim/recorder.hpp"
-#include "tests/sim/run.hpp"
+#include "tests/sim/checks/recorder.hpp"
+#include "tests/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // A failure is made small, and still fails; what is printed plays it again.
-#include "tests/sim/shrink.hpp"
+#include "tests/sim/runner/shrink.hpp"
 
 #include "tests/base/seeds.hpp"
-#include "tests/sim/arguments.hpp"
-#include "tests/sim/child.hpp"
-#include "tests/sim/farm.hpp"
+#include "tests/sim/runner/arguments.hpp"
+#include "tests/sim/runner/child.hpp"
+#include "tests/sim/runner/farm.hpp"
 
 #include <gtest/gtest.h>
 

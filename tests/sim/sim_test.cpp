@@ -3,8 +3,8 @@
 //
 // QUORATE_SEEDS_PERCENT scales the number of seeds (100 unless set).
 #include "tests/base/seeds.hpp"
-#include "tests/sim/farm.hpp"
-#include "tests/sim/run.hpp"
+#include "tests/sim/runner/farm.hpp"
+#include "tests/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
 

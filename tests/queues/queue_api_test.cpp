@@ -1,0 +1,305 @@
+// Queues and schedules as their users have them, on a cluster in this process: there, each client
+// counts as a process of its own.
+#include "quorate/local_cluster.hpp"
+#include "quorate/queue.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <future>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace quorate {
+namespace {
+
+using namespace std::chrono_literals;
+
+class queue_of_jobs : public ::testing::Test {
+protected:
+  queue_of_jobs() {
+    local_cluster_options options;
+    options.nodes = 1;
+    options.deadline = 20s;
+    options.work_lease = 1s;
+    options.procedures["order"] = [](procedure_call& call) -> result<std::string> {
+      const auto added = enqueue(call, "mails", call.input(), "from a procedure");
+      if (call.input() == "refused")
+        return make_error(errc::invalid_argument);
+      return added.value() ? "added" : "exists";
+    };
+    auto made = local_cluster::start(options);
+    if (!made)
+      throw std::runtime_error{to_string(made.error())};
+    cluster_.emplace(std::move(*made));
+  }
+
+  queue jobs() {
+    return queue{cluster_->client(), "mails"};
+  }
+
+  bool comes_true(const std::function<bool()>& condition) {
+    for (int i = 0; i < 2'000 && !condition(); ++i)
+      std::this_thread::sleep_for(10ms);
+    return condition();
+  }
+  std::size_t count(job_state which) {
+    const auto found = jobs().list(which);
+    return found ? found->jobs.size() : SIZE_MAX;
+  }
+
+  std::optional<local_cluster> cluster_;
+};
+
+TEST_F(queue_of_jobs, has_each_done_once_and_keeps_its_result) {
+  auto mails = jobs();
+  for (int i = 0; i < 100; ++i) {
+    const auto added = mails.add("job" + std::to_string(i), std::to_string(i));
+    ASSERT_TRUE(added) << to_string(added.error());
+    EXPECT_TRUE(*added);
+  }
+  EXPECT_EQ(mails.add("job1", "again").value(), false);
+  std::atomic<int> sum{0};
+  const auto work = [&sum](const job& x) -> result<std::string> {
+    sum += std::stoi(x.value);
+    return "did " + x.value;
+  };
+  const auto first = jobs().work(3, work);
+  const auto second = jobs().work(3, work);
+  ASSERT_TRUE(first && second);
+  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == 100; }));
+  EXPECT_EQ(sum, 99 * 100 / 2);
+  EXPECT_EQ(count(job_state::waiting), 0U);
+  EXPECT_EQ(mails.add("job1", "again").value(), false);
+  const auto done = mails.list(job_state::done);
+  ASSERT_TRUE(done);
+  for (const auto& each : done->jobs)
+    EXPECT_EQ("did " + each.name.substr(3), each.value);
+}
+
+TEST_F(queue_of_jobs, tries_again_what_fails_and_puts_it_aside_in_the_end) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.add("bad", "value"));
+  work_options how;
+  how.attempts_max = 3;
+  how.first_pause = 10ms;
+  std::atomic<std::uint32_t> last{0};
+  std::atomic<bool> works{false};
+  const auto workers = mails.work(
+    1,
+    [&](const job& x) -> result<std::string> {
+      last = x.attempt;
+      return works ? result<std::string>{"ok"}
+                   : make_error(errc::invalid_argument, "not today\n1 2 3 nor tomorrow");
+    },
+    how);
+  ASSERT_TRUE(workers);
+  ASSERT_TRUE(comes_true([&] { return count(job_state::failed) == 1; }));
+  EXPECT_EQ(last, 3U);
+  const auto failed = mails.list(job_state::failed);
+  EXPECT_EQ(failed->jobs.front().why, "not today");
+  EXPECT_EQ(failed->jobs.front().cause, "not today\n1 2 3 nor tomorrow");
+  EXPECT_NE(failed->jobs.front().failed_ms, 0U);
+  EXPECT_EQ(failed->jobs.front().value, "value");
+  works = true;
+  EXPECT_TRUE(mails.retry("bad").value());
+  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == 1; }));
+}
+
+TEST_F(queue_of_jobs, tells_whoever_does_a_job_that_it_was_cancelled) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.add("long", ""));
+  std::atomic<bool> began{false};
+  std::atomic<bool> was_told{false};
+  auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
+    began = true;
+    while (x.is_wanted())
+      std::this_thread::sleep_for(1ms);
+    was_told = true;
+    return "nobody wants that";
+  });
+  ASSERT_TRUE(workers);
+  ASSERT_TRUE(comes_true([&] { return began.load(); }));
+  EXPECT_EQ(count(job_state::running), 1U);
+  EXPECT_TRUE(mails.cancel("long").value());
+  EXPECT_TRUE(comes_true([&] { return was_told.load(); }));
+  workers->drain();
+  EXPECT_EQ(count(job_state::done), 0U);
+  EXPECT_FALSE(mails.cancel("long").value());
+}
+
+TEST_F(queue_of_jobs, does_what_matters_first_and_what_is_due) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.add("first", ""));
+  std::mutex mutex;
+  std::string order;
+  std::atomic<bool> goes_on{false};
+  const auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
+    while (!goes_on)
+      std::this_thread::sleep_for(1ms);
+    const std::lock_guard guard{mutex};
+    order += x.name + ' ';
+    return "";
+  });
+  ASSERT_TRUE(workers);
+  ASSERT_TRUE(comes_true([&] { return count(job_state::running) == 1; }));
+  ASSERT_TRUE(mails.add("later", "", {9, 500ms}));
+  ASSERT_TRUE(mails.add("small", "", {1, {}}));
+  ASSERT_TRUE(mails.add("large", "", {2, {}}));
+  std::this_thread::sleep_for(100ms); // Until the worker knows of them all.
+  goes_on = true;
+  ASSERT_TRUE(comes_true([&] { return count(job_state::done) == 4; }));
+  const std::lock_guard guard{mutex};
+  EXPECT_EQ(order, "first large small later ");
+}
+
+TEST_F(queue_of_jobs, is_filled_by_schedules) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.schedule("tick", "every 1s", "x"));
+  const auto wrong = mails.schedule("tick", "cron 61 * * * *", "x");
+  ASSERT_FALSE(wrong);
+  EXPECT_EQ(wrong.error().code, errc::invalid_argument);
+  EXPECT_FALSE(mails.schedule("tick", "cron 1 * * * * Mars/Olympus", "x"));
+  std::atomic<int> turns{0};
+  const auto workers = mails.work(1, [&](const job& x) -> result<std::string> {
+    turns += x.value == "x" && x.name.rfind("tick@", 0) == 0 ? 1 : 0;
+    return "";
+  });
+  ASSERT_TRUE(workers);
+  EXPECT_TRUE(comes_true([&] { return turns == 2; }));
+  const auto all = mails.schedules();
+  ASSERT_TRUE(all);
+  ASSERT_EQ(all->size(), 1U);
+  EXPECT_EQ(all->front().rule, "every 1s");
+  EXPECT_FALSE(all->front().all_missed);
+  ASSERT_TRUE(mails.schedule("tick", "every 1h", "x", {7, true}));
+  const auto now = mails.schedules().value().front();
+  EXPECT_EQ(now.rule, "every 1h");
+  EXPECT_EQ(now.priority, 7);
+  EXPECT_TRUE(now.all_missed);
+  EXPECT_TRUE(mails.unschedule("tick").value());
+}
+
+TEST_F(queue_of_jobs, stores_intervals_in_a_form_that_older_workers_can_read) {
+  auto mails = jobs();
+  for (const auto& [typed, stored] : {std::pair{"every 1m30s", "every 90s"},
+                                      {"every 1.5h", "every 90m"},
+                                      {"every 60s", "every 60s"}}) {
+    ASSERT_TRUE(mails.schedule("tick", typed, "x"));
+    EXPECT_EQ(mails.schedules().value().front().rule, stored);
+  }
+}
+
+TEST_F(queue_of_jobs, keeps_the_due_time_of_a_schedule_that_is_declared_again) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.schedule("tick", "every 1h", "x"));
+  const auto due_ms = mails.schedules().value().front().next_ms;
+  const auto written = cluster_->client().put("marker", "").value();
+  std::this_thread::sleep_for(5ms);
+  ASSERT_TRUE(mails.schedule("tick", "@every 1h", "x"));
+  EXPECT_EQ(cluster_->client().put("marker", "").value().value, written.value + 1);
+  ASSERT_TRUE(mails.schedule("tick", "every 1h", "another value"));
+  EXPECT_EQ(mails.schedules().value().front().next_ms, due_ms);
+}
+
+TEST_F(queue_of_jobs, gets_jobs_atomically_from_transactions_and_procedures) {
+  auto store = cluster_->client();
+  for (const auto* name : {"first", "second"}) {
+    txn order{{is_absent("order")}, {put_request{"order", name}}};
+    ASSERT_TRUE(enqueue(order, "mails", name, "from a transaction"));
+    ASSERT_TRUE(store.run(order));
+  }
+  EXPECT_EQ(store.call("order", "first").value().answer, "exists");
+  EXPECT_EQ(store.call("order", "third").value().answer, "added");
+  EXPECT_FALSE(store.call("order", "refused"));
+  std::set<std::string> names;
+  const auto waiting = jobs().list(job_state::waiting);
+  for (const auto& each : waiting.value().jobs)
+    names.insert(each.name);
+  EXPECT_EQ(names, (std::set<std::string>{"first", "third"}));
+}
+
+TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
+  constexpr int concurrency = 200;
+  auto mails = jobs();
+  for (int i = 0; i < concurrency + 1; ++i)
+    ASSERT_TRUE(mails.add(std::to_string(i), ""));
+  std::atomic<int> running{0};
+  std::promise<void> release;
+  const auto workers = mails.work(
+    concurrency, [&, released = release.get_future().share()](const job&) -> result<std::string> {
+      ++running;
+      released.wait();
+      return "";
+    });
+  EXPECT_TRUE(comes_true([&] { return running == concurrency; }));
+  EXPECT_EQ(mails.clear(job_state::waiting).value(), 1U);
+  release.set_value();
+  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == concurrency; }));
+}
+
+TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
+  auto mails = jobs();
+  ASSERT_TRUE(mails.add("rejects", "") && mails.add("throws", ""));
+  work_options options;
+  options.attempts_max = 2;
+  options.first_pause = 1ms;
+  auto workers = mails.work(
+    2,
+    [](const job& x) -> result<std::string> {
+      if (x.name == "throws")
+        throw std::runtime_error{"out of stamps"};
+      return make_error(errc::job_rejected, "no such address");
+    },
+    options);
+  ASSERT_TRUE(comes_true([&] { return count(job_state::failed) == 2; }));
+  const auto failed = mails.list(job_state::failed).value().jobs;
+  EXPECT_EQ(failed[0].attempts, 1U);
+  EXPECT_EQ(failed[1].why, "The handler threw an exception: out of stamps");
+  ASSERT_TRUE(mails.pause().value());
+  EXPECT_EQ(mails.retry_all().value(), 2U);
+  const auto info = list_queues(cluster_->client()).value().at(0);
+  EXPECT_TRUE(info.paused);
+  EXPECT_EQ(std::tie(info.name, info.ready, info.failed, info.workers),
+            std::make_tuple("mails", 2U, 0U, 1U));
+}
+
+TEST_F(queue_of_jobs, has_one_worker_per_process_at_a_time) {
+  const auto store = cluster_->client();
+  queue mails{store, "mails"};
+  const auto handler = [](const job&) -> result<std::string> { return ""; };
+  const auto keeps_lease = queue{store, "other"}.work(1, handler);
+  for (std::size_t round = 1; round <= 3; ++round) {
+    const auto workers = mails.work(1, handler);
+    ASSERT_TRUE(workers);
+    EXPECT_EQ(mails.work(1, handler).error().code, errc::invalid_argument);
+    ASSERT_TRUE(mails.add(std::to_string(round), ""));
+    EXPECT_TRUE(comes_true([&] { return count(job_state::done) == round; }));
+  }
+}
+
+TEST_F(queue_of_jobs, lends_single_jobs_until_they_are_cancelled_or_time_out) {
+  auto mails = jobs();
+  EXPECT_FALSE(mails.claim({}).value());
+  ASSERT_TRUE(mails.add("cancelled", "") && mails.add("late", "", {0, {}, 1ms}));
+  const auto cancelled = mails.claim({}).value().value().handle;
+  EXPECT_TRUE(mails.heartbeat(cancelled).value());
+  ASSERT_TRUE(mails.cancel("cancelled").value());
+  EXPECT_FALSE(mails.heartbeat(cancelled).value());
+  EXPECT_FALSE(mails.complete(cancelled, std::string{}).value());
+  const auto late = mails.claim({}).value().value().handle;
+  std::this_thread::sleep_for(5ms);
+  EXPECT_FALSE(mails.complete(late, std::string{}).value());
+  EXPECT_EQ(mails.list(job_state::waiting).value().jobs.at(0).why, "The job timed out.");
+}
+
+} // namespace
+} // namespace quorate

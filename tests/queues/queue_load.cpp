@@ -1,0 +1,212 @@
+// A process that adds jobs to the queue `chaos` and does some, for the scripts beside this file:
+//
+//   queue_load --cluster ADDRESSES --name NAME    as a client of nodes elsewhere
+//   queue_load --name NAME --initial-nodes ...    with a node of its own
+//
+// It says `added NAME` for each job of which it knows that it was added. With `--witness` it does
+// nothing but look at the queue (queue_witness.hpp).
+#include "tests/queues/queue_witness.hpp"
+
+#include <quorate/node_options_description.hpp>
+#include <quorate/queue.hpp>
+#include <quorate/quorate.hpp>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <csignal>
+#include <iostream>
+#include <optional>
+#include <random>
+#include <string>
+#include <thread>
+#include <utility>
+
+namespace {
+
+namespace po = boost::program_options;
+using namespace std::chrono_literals;
+
+int fail(const quorate::error& why) {
+  std::cerr << "queue_load: " << to_string(why) << '\n';
+  return 1;
+}
+
+class random_numbers {
+public:
+  int below(int end) {
+    return std::uniform_int_distribution<int>{0, end - 1}(numbers_);
+  }
+
+private:
+  std::mt19937 numbers_{std::random_device{}()};
+};
+
+/// Most jobs are short, and some fail.
+quorate::result<std::string> do_job(const quorate::job& x) {
+  thread_local random_numbers draw;
+  const auto until = std::chrono::steady_clock::now()
+                     + std::chrono::milliseconds{draw.below(draw.below(100) == 0 ? 5'000 : 50)};
+  while (x.is_wanted() && std::chrono::steady_clock::now() < until)
+    std::this_thread::sleep_for(5ms);
+  if (draw.below(20) == 0)
+    return quorate::make_error(quorate::errc::invalid_argument, "It fails now and then.");
+  return std::to_string(x.token.value) + ' ' + std::to_string(x.attempt);
+}
+
+/// As long as that file is there. What isn't known to be added is added again, under its name.
+void add_jobs(quorate::queue to, const std::string& by, const po::variables_map& line,
+              const std::atomic<bool>& ends) {
+  const auto file = line["adds-while"].as<std::string>();
+  const std::string value(line["value-bytes"].as<std::size_t>(), 'v');
+  const auto pause = std::chrono::milliseconds{line["pause-ms"].as<std::uint32_t>()};
+  random_numbers draw;
+  for (int number = 1; !ends; ++number) {
+    if (::access(file.c_str(), F_OK) != 0) {
+      std::this_thread::sleep_for(100ms);
+      continue;
+    }
+    const auto name = by + '.' + std::to_string(number);
+    quorate::job_options how;
+    how.priority = draw.below(3);
+    how.delay = std::chrono::milliseconds{draw.below(10) == 0 ? draw.below(2'000) : 0};
+    for (auto added = to.add(name, value, how); !ends; added = to.add(name, value, how)) {
+      if (added) {
+        say_line("added " + name);
+        break;
+      }
+      if (added.error().code == quorate::errc::memory_full)
+        say_line("full " + name);
+      std::this_thread::sleep_for(100ms);
+    }
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+/// Jobs and a schedule are there for as long as that file is.
+int look_at(quorate::client store, const std::string& file, const std::atomic<bool>& ends) {
+  queue_witness all{"chaos"};
+  quorate::watch_options how;
+  how.previous = true;
+  auto events = store.watch(all.keys(), how);
+  if (!events)
+    return fail(events.error());
+  quorate::queue jobs{store, "chaos"};
+  quorate::schedule_options turns;
+  turns.all_missed = true;
+  bool is_scheduled = false;
+  say_line("looks");
+  while (!ends) {
+    const auto update = events->next(100ms);
+    if (!update) {
+      say_line("wrong: the witness is told of nothing more: " + to_string(update.error()));
+      return 1;
+    }
+    if (*update)
+      all.see(**update);
+    const bool is_wanted = ::access(file.c_str(), F_OK) == 0;
+    if (is_wanted && !is_scheduled)
+      is_scheduled = static_cast<bool>(jobs.schedule("tick", "every 1s", "", turns));
+    else if (!is_wanted && is_scheduled)
+      is_scheduled = !jobs.unschedule("tick");
+  }
+  return 0;
+}
+
+/// Until it is told to end.
+int work(const quorate::client& store, const std::string& name, const po::variables_map& line,
+         const sigset_t& all_signals) {
+  std::atomic<bool> ends{false};
+  const auto wait_for_end = [&] {
+    int signal = 0;
+    sigwait(&all_signals, &signal);
+    ends = true;
+  };
+  if (line.count("witness") > 0) {
+    std::thread waits{wait_for_end};
+    const auto result = look_at(store, line["adds-while"].as<std::string>(), ends);
+    if (!ends)
+      std::_Exit(result);
+    waits.join();
+    return result;
+  }
+  quorate::queue jobs{store, "chaos"};
+  std::optional<quorate::queue_workers> workers;
+  if (const auto at_a_time = line["at-a-time"].as<std::size_t>(); at_a_time > 0) {
+    quorate::work_options how;
+    how.attempts_max = how.crashes_max = 1'000;
+    how.first_pause = 100ms;
+    auto made = jobs.work(at_a_time, do_job, how);
+    for (int i = 0; !made && i < 300; ++i) { // There may be no majority for a while.
+      std::this_thread::sleep_for(1s);
+      made = jobs.work(at_a_time, do_job, how);
+    }
+    if (!made)
+      return fail(made.error());
+    workers.emplace(std::move(*made));
+  }
+  say_line("works " + std::to_string(::getpid()));
+  std::thread adds{[&] { add_jobs(jobs, name + '.' + std::to_string(::getpid()), line, ends); }};
+  wait_for_end();
+  adds.join();
+  if (workers)
+    workers->drain();
+  return 0;
+}
+
+int work_beside(const std::string& addresses, const quorate::node_options& like,
+                const po::variables_map& line, const sigset_t& ends) {
+  quorate::remote_options to;
+  for (std::size_t from = 0; from < addresses.size();) {
+    const auto comma = std::min(addresses.find(',', from), addresses.size());
+    to.addresses.push_back(addresses.substr(from, comma - from));
+    from = comma + 1;
+  }
+  to.work_name = like.name;
+  to.work_lease = like.work_lease;
+  to.deadline = 30s;
+  auto cluster = quorate::remote_cluster::connect(to);
+  return cluster ? work(cluster->client(), like.name, line, ends) : fail(cluster.error());
+}
+
+int work_within(const quorate::node_options& options, const po::variables_map& line,
+                const sigset_t& ends) {
+  auto node = quorate::node::start(options);
+  if (!node)
+    return fail(node.error());
+  if (const auto joined = node->wait_until_joined(10min); !joined)
+    return fail(joined.error());
+  const auto result = work(node->client(), options.name, line, ends);
+  const auto stopped = node->stop();
+  return stopped ? result : fail(stopped.error());
+}
+
+} // namespace
+
+int main(int argc, char** argv) {
+  // Before there are threads, which inherit it.
+  sigset_t ends;
+  sigemptyset(&ends);
+  sigaddset(&ends, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+
+  auto known = quorate::node_options_description();
+  auto add = known.add_options();
+  add("cluster", po::value<std::string>(), "addresses of a cluster elsewhere");
+  add("at-a-time", po::value<std::size_t>()->default_value(4), "jobs that it does; 0: none");
+  add("adds-while", po::value<std::string>()->default_value("adding"),
+      "adds jobs while that file is there");
+  add("pause-ms", po::value<std::uint32_t>()->default_value(50), "between two that it adds");
+  add("value-bytes", po::value<std::size_t>()->default_value(100), "of each job");
+  add("witness", "only looks at what happens, and has a schedule");
+  const auto line = quorate::parse_command_line({argv + 1, argv + argc}, known);
+  if (!line)
+    return fail(line.error());
+  const auto options = quorate::read_options<quorate::node_options>(*line);
+  if (!options)
+    return fail(options.error());
+  return line->count("cluster") > 0
+           ? work_beside((*line)["cluster"].as<std::string>(), *options, *line, ends)
+           : work_within(*options, *line, ends);
+}

@@ -1,0 +1,253 @@
+// Presence and shards as their users have them, on a cluster in this process: there, each client
+// counts as a process of its own.
+#include "quorate/local_cluster.hpp"
+#include "quorate/presence.hpp"
+#include "quorate/shards.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace quorate {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Who works on which shard, by what callbacks say.
+class ledger {
+public:
+  shard_callbacks callbacks_of(int process) {
+    return {[this, process](const shard& x) { begin(process, x); },
+            [this, process](const shard& x) { end(process, x); }};
+  }
+
+  /// Waits until each process has as many.
+  bool wait_for(const std::map<int, std::size_t>& wanted) {
+    std::unique_lock lock{mutex_};
+    return changed_.wait_for(lock, 30s, [&] {
+      std::map<int, std::size_t> now;
+      for (const auto& [number, owner] : owners_)
+        ++now[owner.first];
+      return now == wanted;
+    });
+  }
+  /// What was wrong, if anything was.
+  std::vector<std::string> faults() {
+    const std::lock_guard guard{mutex_};
+    return faults_;
+  }
+
+private:
+  void begin(int process, const shard& x) {
+    const std::lock_guard guard{mutex_};
+    if (owners_.count(x.number) != 0)
+      faults_.push_back("shard " + std::to_string(x.number) + " begins twice");
+    if (x.token <= newest_[x.number])
+      faults_.push_back("shard " + std::to_string(x.number) + " has an old token");
+    newest_[x.number] = x.token;
+    owners_[x.number] = {process, x.token};
+    changed_.notify_all();
+  }
+  void end(int process, const shard& x) {
+    const std::lock_guard guard{mutex_};
+    const auto found = owners_.find(x.number);
+    if (found == owners_.end() || found->second != std::pair{process, x.token})
+      faults_.push_back("shard " + std::to_string(x.number) + " ends where it didn't begin");
+    else
+      owners_.erase(found);
+    changed_.notify_all();
+  }
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::map<std::uint32_t, std::pair<int, fencing_token>> owners_;
+  std::map<std::uint32_t, fencing_token> newest_;
+  std::vector<std::string> faults_;
+};
+
+class processes : public ::testing::Test {
+protected:
+  processes() {
+    local_cluster_options options;
+    options.nodes = 1;
+    options.deadline = 20s;
+    options.work_lease = 1s;
+    auto made = local_cluster::start(options);
+    if (!made)
+      throw std::runtime_error{to_string(made.error())};
+    cluster_.emplace(std::move(*made));
+  }
+
+  /// A process of its own.
+  shards join(int process, shards_options how = {}) {
+    how.count = 12;
+    how.value = "at " + std::to_string(process);
+    auto joined = shards::join(cluster_->client(), "jobs", ledger_.callbacks_of(process), how);
+    if (!joined)
+      throw std::runtime_error{to_string(joined.error())};
+    return std::move(*joined);
+  }
+
+  std::optional<local_cluster> cluster_;
+  ledger ledger_;
+};
+
+TEST_F(processes, share_what_there_is_to_do) {
+  auto first = join(1);
+  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  {
+    auto second = join(2);
+    ASSERT_TRUE(ledger_.wait_for({{1, 6}, {2, 6}}));
+    EXPECT_EQ(second.mine().size(), 6U);
+    EXPECT_TRUE(second.takes_part());
+  }
+  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  first.drain();
+  EXPECT_TRUE(ledger_.wait_for({}));
+  EXPECT_EQ(first.mine().size(), 0U);
+  EXPECT_EQ(ledger_.faults(), std::vector<std::string>{});
+}
+
+TEST_F(processes, know_who_has_a_key) {
+  auto first = join(1);
+  ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+  const auto number = first.of("customer/17");
+  std::optional<shard_holder> has;
+  for (int i = 0; i < 100 && !has; ++i) {
+    has = first.holder(number);
+    std::this_thread::sleep_for(10ms);
+  }
+  ASSERT_TRUE(has);
+  EXPECT_EQ(has->value, "at 1");
+  EXPECT_EQ(has->token, first.mine().at(number).token);
+}
+
+TEST_F(processes, may_write_only_what_they_hold) {
+  auto client = cluster_->client();
+  std::optional<shard> kept;
+  {
+    auto first = join(1);
+    ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
+    kept = first.mine().front();
+    EXPECT_TRUE(client.run({{kept->still_held}, {put_request{"report", "one"}}, {}})->succeeded);
+  }
+  EXPECT_FALSE(client.run({{kept->still_held}, {put_request{"report", "two"}}, {}})->succeeded);
+}
+
+TEST_F(processes, have_to_agree_on_the_number_of_shards) {
+  auto first = join(1);
+  shards_options other;
+  other.count = 5;
+  const auto refused = shards::join(cluster_->client(), "jobs", {}, other);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(to_string(refused.error()),
+            "invalid_argument: The processes of 'jobs' share 12 shards, but this process "
+            "requests 5. All processes need the same count; to change it, stop all of them first.");
+}
+
+TEST_F(processes, join_once) {
+  auto client = cluster_->client();
+  {
+    const auto first = shards::join(client, "jobs", {});
+    ASSERT_TRUE(first);
+    const auto second = shards::join(client, "jobs", {});
+    ASSERT_FALSE(second);
+    EXPECT_EQ(to_string(second.error()),
+              "invalid_argument: This process has already joined 'jobs'.");
+  }
+  EXPECT_TRUE(shards::join(client, "jobs", {}));
+}
+
+/// Without a majority nobody can say that it has left.
+TEST(a_process, comes_back_to_shards_that_it_couldnt_leave) {
+  local_cluster_options options;
+  options.nodes = 1;
+  options.deadline = 500ms;
+  options.work_lease = 1s;
+  auto cluster = local_cluster::start(options);
+  ASSERT_TRUE(cluster);
+  shards_options how;
+  how.patience = 100ms;
+  const auto join = [&] { return shards::join(cluster->client(), "jobs", {}, how); };
+  {
+    const auto first = join();
+    ASSERT_TRUE(first);
+    ASSERT_TRUE(cluster->kill("n1"));
+  }
+  const auto without_majority = join();
+  ASSERT_FALSE(without_majority);
+  EXPECT_EQ(without_majority.error().code, errc::deadline_exceeded)
+    << to_string(without_majority.error());
+  ASSERT_TRUE(cluster->restart("n1"));
+  auto again = join();
+  for (int i = 0; !again && i < 20; ++i) {
+    EXPECT_NE(again.error().code, errc::invalid_argument) << to_string(again.error());
+    again = join();
+  }
+  EXPECT_TRUE(again);
+}
+
+TEST_F(processes, lose_a_shard_whose_callback_fails_or_hangs) {
+  std::atomic<int> begun{0};
+  std::atomic<bool> may_return{false};
+  shards_options how;
+  how.count = 12;
+  how.patience = 100ms;
+  const shard_callbacks bad{[&](const shard& x) {
+                              ++begun;
+                              if (x.number % 2 == 0)
+                                throw std::runtime_error{"can't"};
+                              while (!may_return)
+                                std::this_thread::sleep_for(1ms);
+                            },
+                            {}};
+  {
+    auto first = shards::join(cluster_->client(), "jobs", bad, how);
+    ASSERT_TRUE(first);
+    while (begun < 12)
+      std::this_thread::sleep_for(1ms);
+    auto second = join(2);
+    EXPECT_TRUE(ledger_.wait_for({{2, 12}}));
+    may_return = true;
+  }
+}
+
+TEST_F(processes, see_each_other) {
+  const auto first = presence::announce(cluster_->client(), "10.0.0.1:80");
+  ASSERT_TRUE(first);
+  std::mutex mutex;
+  std::vector<std::string> seen;
+  std::condition_variable changed;
+  {
+    const auto second = presence::announce(cluster_->client(), "10.0.0.2:80");
+    ASSERT_TRUE(second);
+    ASSERT_EQ(second->others().size(), 1U);
+    EXPECT_EQ(second->others().front().value, "10.0.0.1:80");
+    EXPECT_EQ(second->others().front().name, first->name());
+  }
+  const auto third = presence::announce(cluster_->client(), "10.0.0.3:80", [&](const auto& others) {
+    const std::lock_guard guard{mutex};
+    seen.clear();
+    for (const auto& each : others)
+      seen.push_back(each.value);
+    changed.notify_all();
+  });
+  ASSERT_TRUE(third);
+  const auto fourth = presence::announce(cluster_->client(), "10.0.0.4:80");
+  std::unique_lock lock{mutex};
+  EXPECT_TRUE(changed.wait_for(lock, 30s, [&] { return seen.size() == 2; }));
+}
+
+} // namespace
+} // namespace quorate

@@ -1,0 +1,183 @@
+#include "tests/sim/clients/auth_user.hpp"
+
+#include "runtime/kv/commands.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "runtime/raft/configurations.hpp"
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/clients/changer.hpp"
+#include "tests/sim/models/auth_model.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace quorate::sim {
+
+void auth_user::begin() {
+  administer();
+  read_everywhere();
+}
+
+void auth_user::stop() {
+  stopped_ = true;
+  for (const auto watcher : std::exchange(watchers_, {}))
+    world_.hang_up(watcher);
+}
+
+principal auth_user::draw_user() {
+  constexpr const char* names[] = {"", "ann", "bob"};
+  const std::string name = names[draw_.below(3)];
+  return {name.empty() ? proof::none : proof::certificate, name};
+}
+
+std::string auth_user::draw_key() {
+  return "auth/" + std::to_string(draw_.below(2));
+}
+
+// -- changes and writes: the ledger checks their outcome ------------------------------------------
+
+auth::change auth_user::draw_change() {
+  using auth::verb;
+  const auto& registry = world_.log().state().rights();
+  const std::string name = draw_.chance(50) ? "ann" : "bob";
+  if (registry.find_user("root") == nullptr)
+    return {verb::add_user, "root"};
+  if (!registry.find_user("root")->is_root)
+    return {verb::grant_role, "root", "root"};
+  if (registry.find_role(name) == nullptr)
+    return {verb::add_role, {}, name};
+  if (draw_.chance(registry.enabled() ? 15 : 40))
+    return {registry.enabled() ? verb::disable : verb::enable};
+  if (registry.find_user(name) == nullptr)
+    return {verb::add_user, name};
+  if (draw_.chance(30))
+    return {draw_.chance(70) ? verb::grant_role : verb::revoke_role, name, name};
+  if (draw_.chance(10))
+    return {draw_.chance(50) ? verb::remove_user : verb::set_password, name};
+  const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)), kv::only(draw_key())};
+  return {draw_.chance(70) ? verb::grant_keys : verb::revoke_keys, {}, name, {}, permission};
+}
+
+void auth_user::administer() {
+  if (stopped_)
+    return;
+  after(2 * shared_.pause, [this] { administer(); });
+  const auto leader = world_.leader();
+  if (!leader)
+    return;
+  if (!session_ || draw_.chance(1)) {
+    return world_.ask(
+      *leader, kv::request{kv::open_session_request{}}, [this](const driver::reply_body& reply) {
+        if (refusal_in(reply) == nullptr)
+          session_ = std::get<kv::session_opened>(std::get<kv::reply>(reply)).session;
+      });
+  }
+  ++sequence_;
+  world_.ask(*leader,
+             kv::store_request{auth::session_change{session_, sequence_, 1, draw_change()}},
+             nullptr);
+  write(*leader); // While the change is in flight.
+  if (draw_.chance(30))
+    watch();
+}
+
+void auth_user::write(std::size_t leader) {
+  const auto who = draw_user();
+  const kv::put put{draw_key(), value_naming(who, ++sequence_), {}};
+  world_.ask(leader, kv::request{kv::make_write_request({session_, sequence_, 1, put})}, nullptr,
+             who);
+}
+
+// -- local reads ----------------------------------------------------------------------------------
+
+void auth_user::read_everywhere() {
+  if (stopped_)
+    return;
+  after(ms(15), [this] { read_everywhere(); });
+  for (std::size_t node = 0; node < world_.size(); ++node) {
+    if (world_.at(node).core() == nullptr || world_.now() < world_.at(node).paused_until)
+      continue;
+    const auto who = draw_user();
+    const auto key = draw_key();
+    kv::range_request range;
+    range.what.keys = kv::only(key);
+    range.level = kv::consistency::local;
+    world_.ask(
+      node,
+      draw_.chance(50) ? world::question{kv::store_request{range}}
+                       : world::question{kv::request{kv::read_request{key, range.level}}},
+      [this, node, who, key,
+       asked = world_.at(node).core()->current().applied](const driver::reply_body& reply) {
+        const auto* refusal = refusal_in(reply);
+        check_read(node, asked, who, key, refusal != nullptr ? refusal->code : errc::none);
+      },
+      who);
+  }
+}
+
+/// The entry that has given the node its present log; the last one if that isn't committed yet.
+log_index auth_user::admission_of(const process& node) const {
+  const raft::replica self{node.node->identity().id, node.storage()};
+  for (const auto& [index, config] : world_.log().configs())
+    if (config->version > node.node->lowest().version && raft::names(*config, self))
+      return index;
+  return world_.log().last();
+}
+
+/// The node has decided somewhere between the index at the request and that at the reply.
+void auth_user::check_read(std::size_t node, log_index asked, const principal& who,
+                           const std::string& key, errc outcome) {
+  const auto& process = world_.at(node);
+  if (!world_.watched() || process.core() == nullptr
+      || (outcome != errc::none && !is_denial(outcome)))
+    return;
+  auto& enforced = enforced_[process.storage()];
+  const auto from = std::max({asked, enforced, admission_of(process)});
+  const auto to = std::max(from, process.node->state()->applied().index);
+  // A denial by an older state is safe.
+  const auto first = outcome == errc::none ? from : std::min(asked, from);
+  bool is_right = false;
+  for (auto index = first; index <= to && !is_right; ++index.value)
+    is_right = world_.log().auth().allows(index, who, auth::mode::read, key)
+               == (outcome == errc::none);
+  require(is_right, "a local read is authorized by all that its node has enforced before",
+          process.options.name, "user", who.user, key, to_string(outcome), "from index",
+          from.value);
+  enforced = std::max(enforced, asked);
+  if (outcome != errc::none)
+    world_.situations().hit(situation::local_read_denied);
+}
+
+// -- watches --------------------------------------------------------------------------------------
+
+void auth_user::watch() {
+  constexpr std::size_t watchers_max = 6;
+  if (watchers_.size() == watchers_max) {
+    world_.hang_up(watchers_.front());
+    watchers_.pop_front();
+  }
+  kv::watch_begin request;
+  request.id = kv::watch_id{1};
+  request.keys = kv::only(draw_key());
+  request.by = draw_user();
+  const auto watcher = std::make_shared<kv::watcher_id>();
+  const auto on_news = [this, watcher, request](const kv::watch_news& news) {
+    const auto* batch = std::get_if<kv::watch_batch>(&news);
+    if (batch == nullptr)
+      return;
+    for (const auto& event : batch->events)
+      require(!world_.watched()
+                || world_.log().auth().has_allowed_since(event.now.modified, request.by,
+                                                         request.keys.from),
+              "a watch gets no event after its permission was lost", "user", request.by.user,
+              request.keys.from, "revision", event.now.modified.value);
+    world_.watch(*watcher, {kv::watch_acknowledge{request.id}});
+  };
+  *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_news, [] {});
+  if (!*watcher)
+    return;
+  watchers_.push_back(*watcher);
+  world_.watch(*watcher, {request});
+}
+
+} // namespace quorate::sim

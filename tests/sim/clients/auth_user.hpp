@@ -1,0 +1,46 @@
+// An administrator who keeps changing users, roles and permissions and toggling auth, and the users
+// whom that affects: they write, watch, and read locally at every node, also while it restarts.
+//
+// Thread safety: none.
+#pragma once
+
+#include "tests/sim/clients/caller.hpp"
+#include "tests/sim/clients/clients.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+
+namespace quorate::sim {
+
+class auth_user final : public caller {
+public:
+  auth_user(world& in, base::random draw, workload& shared) : caller(in, draw), shared_(shared) {
+    // nop
+  }
+
+  void begin();
+  void stop();
+
+private:
+  void administer();
+  auth::change draw_change();
+  principal draw_user();
+  std::string draw_key();
+  void write(std::size_t leader);
+  void read_everywhere();
+  void check_read(std::size_t node, log_index asked, const principal& who, const std::string& key,
+                  errc outcome);
+  log_index admission_of(const process& node) const;
+  void watch();
+
+  workload& shared_;
+  kv::session_id session_{};
+  std::uint64_t sequence_ = 0;
+  /// The newest index by which each storage has decided a read, in any life.
+  std::map<storage_id, log_index> enforced_;
+  std::deque<kv::watcher_id> watchers_;
+};
+
+} // namespace quorate::sim

@@ -1,0 +1,46 @@
+#include "tests/sim/clients/hasty_caller.hpp"
+
+#include "tests/sim/clients/scripts.hpp"
+
+#include <variant>
+
+namespace quorate::sim {
+
+void hasty_caller::begin() {
+  after(2 * shared_.pause, [this] {
+    if (!stopped_)
+      session_ ? call() : open();
+  });
+}
+
+void hasty_caller::open() {
+  attempt(
+    kv::request{kv::open_session_request{}}, shared_.patience,
+    [this](const driver::reply_body& said) {
+      const auto& reply = std::get<kv::reply>(said);
+      if (const auto* opened = std::get_if<kv::session_opened>(&reply))
+        session_ = opened->session;
+      else
+        follow(std::get<error>(reply));
+      begin();
+    },
+    [this] {
+      ask_another();
+      begin();
+    });
+}
+
+/// The ledger judges what comes of them.
+void hasty_caller::call() {
+  if (const auto leader = world_.leader()) {
+    sequence_ += 2;
+    for (const auto number : {sequence_, sequence_ - 1}) {
+      const auto what = draw_script(draw_, shared_, world_.log().store());
+      world_.ask(*leader, kv::store_request{kv::procedure_request{session_, number, number, what}},
+                 nullptr);
+    }
+  }
+  begin();
+}
+
+} // namespace quorate::sim

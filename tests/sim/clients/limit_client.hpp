@@ -1,0 +1,40 @@
+// A client whose keys, values and transactions are at their size limits, or a byte beyond.
+//
+// Thread safety: none.
+#pragma once
+
+#include "tests/sim/clients/caller.hpp"
+#include "tests/sim/clients/clients.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace quorate::sim {
+
+/// Fails unless a frame can carry an append of each entry, between the longest addresses.
+void require_replicable(const std::vector<raft::entry>& entries);
+
+/// A transaction whose encoded request has exactly `bytes`, which is above 14 MiB. Its puts are in
+/// a branch that is never taken, so only the log gets large.
+kv::change_request request_of_size(kv::session_id session, std::uint64_t sequence,
+                                   std::size_t bytes);
+
+class limit_client final : public caller {
+public:
+  limit_client(world& in, base::random draw, workload&) : caller(in, draw) {
+    // nop
+  }
+
+  void begin();
+  void stop() {
+    stopped_ = true;
+  }
+
+private:
+  void send(std::size_t leader);
+
+  kv::session_id session_{};
+  std::uint64_t sequence_ = 0;
+};
+
+} // namespace quorate::sim

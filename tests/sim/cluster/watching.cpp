@@ -1,0 +1,132 @@
+// How the world joins nodes with those who watch keys.
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/runner/describe.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace quorate::sim {
+
+namespace {
+
+/// Whether only a leader says this.
+bool is_word_of_a_leader(const node_mail& mail) {
+  const auto* m = std::get_if<raft::envelope>(&mail.message);
+  return m != nullptr
+         && (std::holds_alternative<raft::append>(m->content)
+             || std::holds_alternative<raft::heartbeat>(m->content)
+             || std::holds_alternative<raft::install_snapshot>(m->content));
+}
+
+} // namespace
+
+kv::watcher_id world::connect(std::size_t i, base::random draw,
+                              std::function<void(const kv::watch_news&)> hears,
+                              std::function<void()> closed) {
+  auto& p = at(i);
+  if (!p.running())
+    return {};
+  const kv::watcher_id id{next_watcher_++};
+  connections_.emplace(id, connection{i, p.life, draw, std::move(hears), std::move(closed), 0, 0});
+  return id;
+}
+
+/// Behind all that was said before on that connection.
+void world::say(kv::watcher_id who, on_process what) {
+  const auto found = connections_.find(who);
+  if (found == connections_.end())
+    return;
+  auto& c = found->second;
+  c.there = std::max(c.there, now() + network_.latency(c.draw));
+  time_.at(c.there,
+           [this, i = c.node, life = c.life, what = std::move(what)] { run_on(i, life, what); });
+}
+
+void world::watch(kv::watcher_id who, std::vector<kv::watch_call> what) {
+  say(who, [this, who, what = std::move(what)](process& p) {
+    for (const auto& each : what) {
+      lines_.line(now(), p.index, "is asked", "by watcher ", who.value, ' ',
+                  [&] { return describe(each); });
+      p.node->watch(who, each);
+    }
+    touch(p);
+    for (const auto& each : what) // One that began by the same mail has ended, too.
+      if (const auto* ended = std::get_if<kv::watch_end>(&each))
+        p.watches.erase({who, ended->id});
+  });
+}
+
+void world::hang_up(kv::watcher_id who) {
+  say(who, [this, who](process& p) {
+    const auto first = p.watches.lower_bound({who, {}});
+    p.watches.erase(first, p.watches.lower_bound({kv::watcher_id{who.value + 1}, {}}));
+    p.node->forget(who);
+    touch(p);
+  });
+  connections_.erase(who);
+}
+
+void world::close_connections(const process& p) {
+  for (auto it = connections_.begin(); it != connections_.end();) {
+    auto& c = it->second;
+    if (c.node != p.index) {
+      ++it;
+      continue;
+    }
+    time_.after(network_.latency(c.draw), std::move(c.closed));
+    it = connections_.erase(it);
+  }
+}
+
+void world::tell(process& p, kv::watcher_news news) {
+  lines_.line(now(), p.index, "tells", "watcher ", news.to.value, ' ',
+              [&] { return describe(news.what); });
+  if (const auto* begun = std::get_if<kv::watch_begun>(&news.what))
+    p.watches.insert({news.to, begun->id});
+  else if (const auto* over = std::get_if<kv::watch_ended>(&news.what))
+    p.watches.erase({news.to, over->id});
+  const auto found = connections_.find(news.to);
+  if (found == connections_.end())
+    return;
+  auto& c = found->second;
+  c.back = std::max(c.back, now() + network_.latency(c.draw));
+  time_.at(c.back, [this, news = std::move(news)] {
+    const auto known = connections_.find(news.to);
+    if (known == connections_.end())
+      return;
+    const auto hears = known->second.hears; // It may hang up.
+    hears(news.what);
+  });
+}
+
+// -- whom a node still hears ----------------------------------------------------------------------------------------
+
+void world::note_leader(process& p, const node_mail& mail) {
+  if (is_word_of_a_leader(mail))
+    p.leader_ms = p.ticked_ms;
+}
+
+/// The time that passes for a node.
+void world::pass_time(process& p) const {
+  const auto passed_ms = local_ms(p) - p.ticked_ms;
+  const auto awake_ms = p.awake_at(now());
+  if (passed_ms > awake_ms - p.awake_ms)
+    p.woke_ms = awake_ms;
+  p.awake_ms = awake_ms;
+  p.ticked_ms += passed_ms;
+}
+
+/// Who watches keys at a node that is cut off has to hear it.
+void world::require_no_false_peace(process& p) {
+  if (p.core() != nullptr && p.core()->current().role == raft::role_kind::leader)
+    p.leader_ms = p.ticked_ms;
+  const auto timeout_ms = p.options.tick_ms * p.options.consensus.election_ticks;
+  require(p.watches.empty() || !p.running() || p.ticked_ms - p.leader_ms <= 3 * timeout_ms
+            || !conditions_.watched,
+          "a node that hears no leader ends its watches", p.options.name, "silent for ms",
+          p.ticked_ms - p.leader_ms);
+}
+
+} // namespace quorate::sim

@@ -1,0 +1,78 @@
+#include "tests/sim/models/auth_model.hpp"
+
+#include <iterator>
+
+namespace quorate::sim {
+
+namespace {
+
+constexpr std::string_view writer_label = "written by ";
+
+} // namespace
+
+std::string value_naming(const principal& who, std::uint64_t number) {
+  return std::string{writer_label} + who.user + '#' + std::to_string(number);
+}
+
+std::optional<principal> writer_of(std::string_view value) {
+  if (value.substr(0, writer_label.size()) != writer_label)
+    return std::nullopt;
+  value.remove_prefix(writer_label.size());
+  std::string user{value.substr(0, value.find('#'))};
+  return principal{user.empty() ? proof::none : proof::certificate, std::move(user)};
+}
+
+bool is_denial(errc code) noexcept {
+  return code == errc::not_authorised || code == errc::no_user;
+}
+
+void auth_model::apply(log_index index, revision store, const auth::change& change) {
+  using auth::verb;
+  auto next = states_.rbegin()->second;
+  next.store = store;
+  const std::pair permission{change.role, change.permission.keys.from};
+  if (change.what == verb::enable || change.what == verb::disable)
+    next.enabled = change.what == verb::enable;
+  if (change.what == verb::add_user)
+    next.users.insert(change.user);
+  if (change.what == verb::remove_user)
+    next.users.erase(change.user);
+  if (change.what == verb::grant_role)
+    next.users_with_role.insert(change.user);
+  if (change.what == verb::revoke_role || change.what == verb::remove_user)
+    next.users_with_role.erase(change.user);
+  if (change.what == verb::grant_keys)
+    next.permissions[permission] = change.permission.allows;
+  if (change.what == verb::revoke_keys)
+    next.permissions.erase(permission);
+  states_.emplace(index, std::move(next));
+}
+
+bool auth_model::state::allows(const principal& who, auth::mode wanted,
+                               const std::string& key) const {
+  if (!enabled)
+    return true;
+  if (users.count(who.user) == 0 || users_with_role.count(who.user) == 0)
+    return false;
+  const auto granted = permissions.find({who.user, key});
+  return granted != permissions.end()
+         && (granted->second == wanted || granted->second == auth::mode::read_write);
+}
+
+bool auth_model::allows(log_index index, const principal& who, auth::mode wanted,
+                        const std::string& key) const {
+  return std::prev(states_.upper_bound(index))->second.allows(who, wanted, key);
+}
+
+bool auth_model::has_allowed_since(revision written, const principal& who,
+                                   const std::string& key) const {
+  for (auto each = states_.rbegin(); each != states_.rend(); ++each) {
+    if (each->second.allows(who, auth::mode::read, key))
+      return true;
+    if (each->second.store < written)
+      break;
+  }
+  return false;
+}
+
+} // namespace quorate::sim

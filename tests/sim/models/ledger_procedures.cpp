@@ -1,0 +1,60 @@
+// Procedures in the ledger: each call does what it would have done alone, where its entry stands.
+#include "runtime/base/codec.hpp"
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/clients/scripts.hpp"
+#include "tests/sim/models/ledger.hpp"
+
+namespace quorate::sim {
+
+void ledger::expect(const kv::procedure_request& call) {
+  inputs_[{call.session, call.sequence}] = call.content.input;
+}
+
+const kv::procedure_reply* ledger::find_call(const std::string& input) const {
+  const auto found = calls_.find(input);
+  return found != calls_.end() ? &found->second : nullptr;
+}
+
+void ledger::forbid_call(const std::string& input) {
+  require(find_call(input) == nullptr, "what failed hasn't happened");
+  forbidden_calls_.insert(input);
+}
+
+/// `reply` null: the entry was outdated.
+void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
+                    const kv::procedure_reply* reply, revision before) {
+  const auto index = x.index.value;
+  require(machine_.nodes().feature_level() >= kv::procedures_feature_level,
+          "nothing is proposed that a member doesn't know", "index", index);
+  const auto& input = inputs_.at({entry.session, entry.sequence});
+  const auto* first = find_call(input);
+  const bool is_refused = reply == nullptr || reply->outcome != errc::none;
+  if (is_refused || first != nullptr) {
+    require(machine_.store().current() == before, "a call takes effect once", "index", index);
+    require(is_refused || base::encode(*reply) == base::encode(*first),
+            "a repeated call gets the first answer", "index", index);
+    situations_.hit(reply == nullptr ? situation::procedure_outdated
+                    : is_refused     ? situation::procedure_refused
+                                     : situation::procedure_repeated);
+    return;
+  }
+  require(forbidden_calls_.count(input) == 0, "what failed never happens", "index", index);
+  calls_.emplace(input, *reply);
+  if (reply->answer.failure == errc::unknown_procedure)
+    return situations_.hit(situation::procedure_unknown);
+  situations_.hit(situation::procedure_done);
+  const auto expected = run_script(input, model_);
+  const bool is_own_text = expected.answer.failure == errc::none
+                           || expected.answer.failure == errc::procedure_failed;
+  require(reply->at == expected.at && reply->answer.failure == expected.answer.failure
+            && (!is_own_text || reply->answer.text == expected.answer.text),
+          "a procedure does what it would have done alone", "index", index, "said",
+          to_string(reply->answer.failure), reply->answer.text.view(), "at", reply->at.value,
+          "expected", to_string(expected.answer.failure), expected.answer.text.view(), "at",
+          expected.at.value);
+  for (const auto& [key, has] : model_.now())
+    require(has.modified <= before || machine_.store().get(key).value == has.value,
+            "a procedure writes what it would have written alone", "index", index, key);
+}
+
+} // namespace quorate::sim

@@ -1,0 +1,58 @@
+// What a transaction has to do, step by step on a copy of the whole store.
+//
+// Thread safety: none.
+#pragma once
+
+#include "tests/sim/models/store_model.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+namespace quorate::sim {
+
+/// What a query finds in that content.
+kv::range_result range_of(const store_model::table& in, const kv::range_query& what);
+
+/// Puts a key, and returns what it was. Before there is history, nobody counts versions.
+std::optional<kv::record> put_into(store_model::table& in, const kv::put_step& what, revision next,
+                                   bool counts);
+
+class txn_model {
+public:
+  /// When the store was at `then`; zero: now.
+  txn_model(const store_model& on, const kv::txn& what, revision then);
+
+  /// Why it does nothing, and the revision that is said with it. `none`: it can be run.
+  std::pair<errc, revision> refusal() const;
+  kv::txn_result run();
+
+  const store_model::table& after() const noexcept {
+    return now_;
+  }
+  const std::vector<store_model::event>& events() const noexcept {
+    return events_;
+  }
+
+private:
+  struct branch {
+    const std::vector<kv::txn_step>* steps = nullptr; ///< Null: the block isn't entered.
+    bool succeeded = false;
+  };
+
+  void enter(std::size_t block);
+  bool holds(const kv::comparison& x) const;
+  errc refusal_of(const kv::txn_step& x) const;
+  kv::step_done take(const kv::txn_step& x);
+  kv::step_done erase(const kv::erase_step& x);
+
+  const store_model& on_;
+  const kv::txn& what_;
+  store_model::table before_;
+  store_model::table now_;
+  std::vector<branch> branches_;
+  std::vector<store_model::event> events_;
+};
+
+} // namespace quorate::sim

@@ -1,0 +1,87 @@
+// Connects the multiplexer of a stream of etcd's watches to the simulated cluster, as
+// etcd/rpc/watches/watch_stream.cpp and the public `watch` do to a real one. Each action takes a
+// time of its own, as on threads.
+//
+// Thread safety: none.
+#pragma once
+
+#include "etcd/rpc/watches/pure/watch_multiplexer.hpp"
+#include "tests/sim/clients/caller.hpp"
+#include "tests/sim/watches/watch_connections.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace quorate::sim {
+
+/// Asks for the store's newest revision, one question at a time.
+class revision_asker final : public caller {
+public:
+  using caller::caller;
+
+  /// `then` gets zero if nobody has answered.
+  void ask(int attempts, const std::function<void(revision)>& then);
+};
+
+class stream_shell {
+public:
+  /// `ready`: there are responses. `unanswered`: a request for progress has found no leader.
+  stream_shell(world& in, base::random draw, const etcd::stream_settings& with,
+               std::function<void()> ready, std::function<void()> unanswered);
+
+  void request(const etcd::watch_request& what);
+  std::optional<etcd::watch_response> take();
+  void hang_up();
+  /// Nothing happens any more.
+  void close();
+
+  /// Nothing waits or is under way, and so many watches of the store are open.
+  bool rests_with(std::size_t watches) const;
+
+private:
+  struct opening {
+    etcd::watch_source source;
+    bool begun = false;
+    bool is_awaited = false; ///< The multiplexer wants its next batch.
+    bool owes_acknowledgement = false;
+    std::vector<watch_update> waiting{};
+    error failure{};
+    revision handed{}; ///< Of the first event of the last batch that had one.
+  };
+
+  void handle(const std::function<void()>& event);
+  void soon(std::function<void()> what);
+
+  void perform(const etcd::open_watch& action);
+  void perform(const etcd::close_watch& action);
+  void perform(const etcd::acknowledge_batch& action);
+  void perform(const etcd::request_progress& action);
+  void perform(const etcd::ask_newest_revision& action);
+  void perform(const etcd::start_timer& action);
+
+  void hear(kv::watch_id id, const client_side::watch_news& news);
+  void hand_over(kv::watch_id id);
+
+  world& world_;
+  base::random draw_;
+  const etcd::stream_settings settings_;
+  const std::function<void()> ready_;
+  const std::function<void()> unanswered_;
+  watch_connections lines_;
+  revision_asker for_requests_;
+  revision_asker for_reports_;
+  etcd::watch_multiplexer watches_;
+  std::map<kv::watch_id, opening> openings_;
+  std::map<std::int64_t, revision> closed_at_; ///< `handed` of the last opening of a watch.
+  std::deque<etcd::watch_response> queue_;
+  std::size_t queued_bytes_ = 0;
+  std::size_t under_way_ = 0; ///< Timers and questions, but for those of the regular reports.
+  bool closed_ = false;
+};
+
+} // namespace quorate::sim

@@ -1,0 +1,82 @@
+#include "tests/sim/workers/job_checks.hpp"
+
+#include "runtime/base/limits.hpp"
+#include "runtime/kv/key_ranges.hpp"
+#include "tests/sim/checks/violation.hpp"
+#include "tests/sim/cluster/world.hpp"
+
+#include <algorithm>
+
+namespace quorate::sim {
+
+namespace {
+
+/// A worker may be idle beside a ready job for the time of a few requests on a slow network.
+constexpr std::uint64_t idle_beside_job_ms_max = 6'000;
+
+} // namespace
+
+std::string job_checks::value_of(const std::string& name) {
+  auto out = "of " + name.substr(0, name.find('@')); // An occurrence has its schedule's value.
+  if (name.rfind("large", 0) == 0)
+    out.resize(limits::job_bytes_max, 'v');
+  return out;
+}
+
+void job_checks::started(const std::string& process, const kv::assigned_job& job) {
+  const auto& [name, token] = job.claim;
+  const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim(name), token);
+  require(claim && claim->created == token && claim->value.view() == process,
+          "a job starts only after it is claimed", name, "process", process, "token", token.value);
+  require(job.value.view() == value_of(name), "a job starts with its value", name);
+  auto& tokens = tokens_[name];
+  require(tokens.insert(token).second, "a job starts once per claim", name, "token", token.value);
+  situations_.hit(tokens.size() == 1 ? situation::job_begun : situation::job_begun_again);
+  if (name.find('@') != std::string::npos)
+    situations_.hit(situation::job_of_a_turn);
+}
+
+void job_checks::follow() {
+  const auto& store = log_.store();
+  for (; seen_ < store.events().size(); ++seen_) {
+    const auto& x = store.events()[seen_];
+    const auto now = store.find(x.key, x.at);
+    judge_.note(x.key, x.at, store.find(x.key, revision{x.at.value - 1}),
+                now ? &now->value : nullptr);
+  }
+  for (const auto& fault : judge_.faults())
+    require(false, "a job is added once, and stays until it is recorded under its claim", fault);
+}
+
+void job_checks::require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
+                                      std::uint64_t now_ms) {
+  const queues::queue_keys keys{queue_name};
+  const auto& all = log_.store().now();
+  for (auto [next, end] = kv::part_of(all, keys.jobs_and_schedules()); next != end; ++next) {
+    const auto key = queues::parse_key(next->first).value();
+    const std::pair version{key.name, next->second.modified};
+    if (key.kind != queues::key_kind::waiting || all.count(keys.claim(key.name)) != 0
+        || queues::read_job(next->second.value.view()).value().due_ms > first_wall_ms + now_ms) {
+      ready_since_ms_.erase(version);
+      continue;
+    }
+    const auto ready_ms = ready_since_ms_.try_emplace(version, now_ms).first->second;
+    require_in_time(now_ms - std::max(ready_ms, idle_since_ms) < idle_beside_job_ms_max,
+                    "no worker is idle while a job is ready", process, key.name);
+  }
+}
+
+std::size_t job_checks::left() const {
+  // Only a leader's dispatcher removes failed jobs.
+  const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
+  std::size_t out = 0;
+  for (const auto& folder : queues::queue_keys{queue_name}.folders())
+    for (auto [next, end] = kv::part_of(log_.store().now(), folder); next != end; ++next) {
+      const auto kind = queues::parse_key(next->first).value().kind;
+      const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
+      out += kind == queues::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
+    }
+  return out;
+}
+
+} // namespace quorate::sim

@@ -1,0 +1,55 @@
+// The promises of the queue that the simulated processes share, checked against the log and against
+// what the handlers receive.
+//
+// Thread safety: none. Errors: a broken promise is a `violation`.
+#pragma once
+
+#include "runtime/client/queues/queue_worker.hpp"
+#include "tests/sim/models/ledger.hpp"
+#include "tests/sim/runner/coverage.hpp"
+#include "tests/sim/workers/queue_judge.hpp"
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+
+namespace quorate::sim {
+
+inline constexpr const char* queue_name = "jobs";
+inline constexpr const char* schedule_name = "tick";
+
+class job_checks {
+public:
+  job_checks(const ledger& log, coverage& situations) : log_(log), situations_(situations) {
+    // nop
+  }
+
+  /// A unique name that starts with `kind`.
+  std::string next_name(const std::string& kind) {
+    return kind + std::to_string(++names_);
+  }
+  /// A job's value follows from its name. The kind `large` has a value at the limit.
+  static std::string value_of(const std::string& name);
+
+  void started(const std::string& process, const kv::assigned_job& job);
+  /// Checks all that is committed by now.
+  void follow();
+  /// In a healed cluster: one worker has had a free slot, and has started nothing, since that time.
+  void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
+                            std::uint64_t now_ms);
+  /// The keys that must disappear in the end: all but those of completed jobs.
+  std::size_t left() const;
+
+private:
+  const ledger& log_;
+  coverage& situations_;
+  queue_judge judge_;
+  std::size_t seen_ = 0; ///< Events of the log.
+  std::size_t names_ = 0;
+  std::map<std::string, std::set<revision>> tokens_; ///< Under which each job has started.
+  /// When `require_no_ready_job` first saw each job ready, and as of which revision.
+  std::map<std::pair<std::string, revision>, std::uint64_t> ready_since_ms_;
+};
+
+} // namespace quorate::sim

@@ -1,0 +1,93 @@
+// The entities of a simulated process: the production `entity_table`, hosted as `entity_host_actor`
+// hosts it, and a model of CAF's actors whose handlers are slow, throw, quit or never reply.
+//
+// Thread safety: none.
+#pragma once
+
+#include "runtime/base/random.hpp"
+#include "runtime/client/sharding/calls/inbound_calls.hpp"
+#include "runtime/client/sharding/entities/entity_table.hpp"
+#include "tests/sim/cluster/world.hpp"
+#include "tests/sim/workers/call_checks.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace quorate::sim {
+
+struct entity_habits {
+  sharding::entity_options table;
+  std::uint64_t handler_ms_max = 20;
+  std::uint64_t quit_percent = 0; ///< The handler replies, and quits or passivates.
+  // Faults, which stop when the cluster heals:
+  std::uint64_t slow_percent = 0; ///< A handler or exit handler blocks for up to twice the timeout.
+  std::uint64_t silent_percent = 0; ///< A handler defers its reply, or an exit handler doesn't
+                                    ///< quit.
+  std::uint64_t throw_percent = 0;  ///< A handler, or the actor's initialization, throws.
+};
+
+class worker_entities {
+public:
+  using action = std::function<void()>;
+  struct process {
+    worker_number number = 0;
+    std::function<void(action)> arrive;
+  };
+
+  worker_entities(world& in, base::random draw, const entity_habits& habits, call_checks& checks,
+                  calls::inbound_calls& inbound, process host);
+
+  /// Schedules a step if one is needed. Returns whether it has taken input.
+  bool work_once();
+  std::uint64_t due_ms() const {
+    return input_ ? sharding::never : table_.due_ms();
+  }
+  void calm_down();
+  /// The process is about to release the shard.
+  void require_stopped(std::uint32_t shard) const;
+
+private:
+  struct actor {
+    sharding::activation_id id{};
+    sharding::entity_commands::spawn identity;
+    std::deque<sharding::entity_commands::any> mailbox{};
+    std::set<calls::run_id> promises{};
+    bool is_busy = true; ///< Also after it has terminated.
+    bool is_killed = false;
+    bool is_abandoned = false;
+    bool has_terminated = false;
+  };
+
+  void step();
+  void perform(sharding::activation_id id, sharding::entity_commands::any command);
+  void spawn(sharding::activation_id id, const sharding::entity_commands::spawn& identity);
+  void run(actor& self);
+  void handle(actor& self, const sharding::entity_commands::deliver& message);
+  void handle_exit(actor& self);
+  void terminate(actor& self);
+  void drop_promises(actor& self);
+  micros draw_duration();
+  /// Continues the actor after a delay, unless it no longer exists.
+  void later(const actor& self, micros delay, std::function<void(actor&)> next);
+  std::uint64_t now_ms() const {
+    return world_.now() / 1'000;
+  }
+
+  world& world_;
+  base::random draw_;
+  entity_habits habits_;
+  call_checks& checks_;
+  calls::inbound_calls& inbound_;
+  process host_;
+  sharding::entity_table table_;
+  std::optional<calls::entity_input> input_;
+  bool has_events_ = false;
+  std::map<sharding::activation_id, actor> actors_;
+};
+
+} // namespace quorate::sim
