@@ -133,7 +133,7 @@ struct enum_bounds<auth::mode>
 
 template <>
 struct enum_bounds<auth::verb>
-  : enum_between<auth::verb, auth::verb::enable, auth::verb::keep_token> {};
+  : enum_between<auth::verb, auth::verb::enable, auth::verb::store_token> {};
 
 template <>
 struct enum_bounds<auth::topic>

@@ -35,48 +35,49 @@ struct process_directory {
 };
 
 /// Errors of all methods: `not_authorised`, `no_user`, `invalid_token`, `outdated_token`.
-class judge {
+class authorizer {
 public:
   /// All three outlive it.
-  judge(const registry& rules, const kv::leases& leases, const principal& who,
-        process_directory processes = {});
+  authorizer(const registry& auth_state, const kv::leases& leases, const principal& caller,
+             process_directory processes = {});
 
-  result<void> any_user() const;
-  result<void> root_only() const;
+  result<void> require_user() const;
+  result<void> require_root() const;
   /// `wanted` is `read` or `write`.
-  result<void> keys(mode wanted, const kv::key_range& range) const;
-  result<void> key(mode wanted, const std::string& name) const;
-  result<void> keys_on(mode wanted, lease_id lease) const;
+  result<void> check_range(mode access, const kv::key_range& range) const;
+  result<void> check_key(mode access, const std::string& name) const;
+  result<void> check_lease_keys(mode access, lease_id lease) const;
 
-  result<void> command(const kv::command& what) const;
+  result<void> check_command(const kv::command& command) const;
   /// One that changes nothing. Of a keep-alive, the user only: each lease has a verdict of its own.
-  result<void> request(const kv::store_request& what) const;
+  result<void> check_request(const kv::store_request& request) const;
 
 private:
-  const kv::key_range* permitted_from(mode wanted, std::string_view key) const;
+  const kv::key_range* find_permitted_range(mode access, std::string_view key) const;
   bool is_confined() const;
   bool owns_process(const std::string& key) const;
   bool may_put_process(const kv::put_step& put) const;
-  error denial(mode wanted, std::string_view what) const;
-  result<void> of(const kv::write& what) const;
-  result<void> of(const kv::txn& what) const;
-  result<void> of(const kv::txn_step& what) const;
-  result<void> of(const kv::change& what) const;
-  result<void> of(const kv::lease_request& what) const;
-  result<void> of(const change& what) const;
-  result<void> of(const question& what) const;
+  error permission_denied(mode access, std::string_view target) const;
+  result<void> check(const kv::write& write) const;
+  result<void> check(const kv::txn& transaction) const;
+  result<void> check(const kv::txn_step& step) const;
+  result<void> check(const kv::change& requested) const;
+  result<void> check(const kv::lease_request& request) const;
+  result<void> check(const change& requested) const;
+  result<void> check(const question& query) const;
 
-  const registry& rules_;
+  const registry& registry_;
   const kv::leases& leases_;
-  const principal& who_;
+  const principal& caller_;
   process_directory processes_;
-  errc refusal_ = errc::none;  ///< Of whatever it asks.
-  const user* user_ = nullptr; ///< Null, and no refusal: it may do everything.
+  errc auth_error_ = errc::none; ///< Of whatever it asks.
+  const user* user_ = nullptr;   ///< Null, and no refusal: it may do everything.
 };
 
 /// Whose a session is that the principal opens. Empty: a node's or an operator's.
-const std::string& owner_for(const principal& who) noexcept;
+const std::string& owner_of_new_session(const principal& caller) noexcept;
 /// Whose sessions the principal may use; null: anybody's.
-const std::string* session_owner(const registry& rules, const principal& who) noexcept;
+const std::string* required_session_owner(const registry& auth_state,
+                                          const principal& caller) noexcept;
 
 } // namespace quorate::auth

@@ -13,8 +13,8 @@ bool process_owners::is_vacant(const kv::store& store, const std::string& key) {
   return entry == nullptr || !entry->lease;
 }
 
-std::vector<std::string> process_owners::vacant_in(const kv::store& store,
-                                                   const kv::txn& transaction) {
+std::vector<std::string> process_owners::vacant_entries_put_by(const kv::store& store,
+                                                               const kv::txn& transaction) {
   std::vector<std::string> out;
   for (const auto& block : transaction.blocks)
     for (const auto* branch : {&block.then, &block.otherwise})
@@ -45,9 +45,9 @@ bool process_owners::is_owner(const kv::store& store, const std::string& key,
 }
 
 void process_owners::set(const std::string& key, owner entry) {
-  const auto [place, is_new] = owners_.try_emplace(key);
-  sum_ += hash_of(key, entry) - (is_new ? 0 : hash_of(key, place->second));
-  place->second = std::move(entry);
+  const auto [it, is_new] = owners_.try_emplace(key);
+  hash_sum_ += hash_of(key, entry) - (is_new ? 0 : hash_of(key, it->second));
+  it->second = std::move(entry);
 }
 
 void process_owners::remove_deleted(const kv::store& store) {
@@ -56,7 +56,7 @@ void process_owners::remove_deleted(const kv::store& store) {
       ++next;
       continue;
     }
-    sum_ -= hash_of(next->first, next->second);
+    hash_sum_ -= hash_of(next->first, next->second);
     next = owners_.erase(next);
   }
 }

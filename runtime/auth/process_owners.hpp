@@ -27,7 +27,8 @@ public:
   /// Whether no process holds the entry: the key is absent, or attached to no lease.
   static bool is_vacant(const kv::store& store, const std::string& key);
   /// The vacant entries that a transaction may put. Call it before the transaction is applied.
-  static std::vector<std::string> vacant_in(const kv::store& store, const kv::txn& transaction);
+  static std::vector<std::string> vacant_entries_put_by(const kv::store& store,
+                                                        const kv::txn& transaction);
 
   /// Makes `user` the owner of `key`, if the transaction since `vacant_in` has claimed the key.
   void record(const kv::store& store, const std::string& key, const std::string& user);
@@ -38,7 +39,7 @@ public:
   }
   /// O(1).
   std::uint64_t state_hash() const noexcept {
-    return sum_;
+    return hash_sum_;
   }
   void save(base::encoder& out) const;
   /// False: `in` says why.
@@ -55,7 +56,7 @@ private:
   void remove_deleted(const kv::store& store);
 
   std::map<std::string, owner> owners_;
-  std::uint64_t sum_ = 0; ///< Of the entries' hashes, modulo 2^64.
+  std::uint64_t hash_sum_ = 0; ///< Of the entries' hashes, modulo 2^64.
 };
 
 } // namespace quorate::auth

@@ -19,10 +19,10 @@ bool has_role(const user& x, const std::string& name) {
 }
 
 /// What the permissions, which ascend, allow of that.
-std::vector<kv::key_range> joined(const std::vector<grant>& all, mode wanted) {
+std::vector<kv::key_range> merge_permissions(const std::vector<grant>& grants, mode access) {
   std::vector<kv::key_range> out;
-  for (const auto& [allows, keys] : all) {
-    if (allows != wanted && allows != mode::read_write)
+  for (const auto& [allows, keys] : grants) {
+    if (allows != access && allows != mode::read_write)
       continue;
     if (out.empty() || (!out.back().to.empty() && out.back().to < keys.from))
       out.push_back(keys);
@@ -33,7 +33,7 @@ std::vector<kv::key_range> joined(const std::vector<grant>& all, mode wanted) {
 }
 
 template <class Record>
-std::string bytes_of_record(const std::string& name, const Record& x) {
+std::string encode_record(const std::string& name, const Record& x) {
   return base::encode(name) + base::encode(x);
 }
 
@@ -56,183 +56,185 @@ std::vector<std::string> names_in(const Map& all) {
 
 // -- changes --------------------------------------------------------------------------------------
 
-errc registry::apply(const change& what, std::uint64_t log_time_ms) {
+errc registry::apply(const change& request, std::uint64_t log_time_ms) {
   auto outcome = errc::none;
-  switch (what.what) {
+  switch (request.what) {
   case verb::keep_token:
-    return keep_token(what, log_time_ms);
+    return store_token(request, log_time_ms);
   case verb::enable:
   case verb::disable:
-    return switch_to(what.what == verb::enable);
+    return set_enabled(request.what == verb::enable);
   case verb::add_user:
   case verb::remove_user:
   case verb::set_password:
-    outcome = change_user(what);
+    outcome = change_user(request);
     break;
   case verb::grant_role:
   case verb::revoke_role:
-    outcome = change_roles_of_user(what);
+    outcome = change_roles_of_user(request);
     break;
   case verb::add_role:
   case verb::remove_role:
-    outcome = add_or_remove_role(what);
+    outcome = add_or_remove_role(request);
     break;
   case verb::grant_keys:
   case verb::revoke_keys:
-    outcome = change_permissions(what);
+    outcome = change_permissions(request);
     break;
   }
   revision_ += outcome == errc::none ? 1 : 0;
   return outcome;
 }
 
-errc registry::refusal_to_enable() const {
-  const auto* first = find_user(root);
-  return first == nullptr         ? errc::unknown_user
-         : has_role(*first, root) ? errc::none
-                                  : errc::not_granted;
+errc registry::check_can_enable() const {
+  const auto* root_user = find_user(root);
+  return root_user == nullptr         ? errc::unknown_user
+         : has_role(*root_user, root) ? errc::none
+                                      : errc::not_granted;
 }
 
-errc registry::switch_to(bool on) {
+errc registry::set_enabled(bool on) {
   if (on == enabled_)
     return errc::none;
-  if (const auto refusal = refusal_to_enable(); on && refusal != errc::none)
+  if (const auto refusal = check_can_enable(); on && refusal != errc::none)
     return refusal;
   enabled_ = on;
   ++revision_;
   if (on)
     enabled_at_ = revision_;
   else
-    end_tokens();
+    revoke_all_tokens();
   return errc::none;
 }
 
-errc registry::change_user(const change& what) {
-  const auto* known = find_user(what.user);
-  if (what.what == verb::remove_user && enabled_ && what.user == root)
+errc registry::change_user(const change& request) {
+  const auto* known = find_user(request.user);
+  if (request.what == verb::remove_user && enabled_ && request.user == root)
     return errc::root_needed;
-  if ((known != nullptr) == (what.what == verb::add_user))
+  if ((known != nullptr) == (request.what == verb::add_user))
     return known != nullptr ? errc::user_exists : errc::unknown_user;
   std::optional<user> next;
-  if (what.what != verb::remove_user)
-    next = user{what.hash, revision_ + 1,
+  if (request.what != verb::remove_user)
+    next = user{request.hash, revision_ + 1,
                 known != nullptr ? known->roles : std::vector<std::string>{}};
-  return replace(users_, what.user, std::move(next)) ? errc::none : errc::too_many_rights;
+  return replace(users_, request.user, std::move(next)) ? errc::none : errc::too_many_rights;
 }
 
 /// The role `root` needs no record.
-errc registry::change_roles_of_user(const change& what) {
-  const auto* known = find_user(what.user);
+errc registry::change_roles_of_user(const change& request) {
+  const auto* known = find_user(request.user);
   if (known == nullptr)
     return errc::unknown_user;
   auto next = *known;
-  const auto place = std::lower_bound(next.roles.begin(), next.roles.end(), what.role);
-  if (what.what == verb::revoke_role) {
-    if (enabled_ && what.user == root && what.role == root)
+  const auto position = std::lower_bound(next.roles.begin(), next.roles.end(), request.role);
+  if (request.what == verb::revoke_role) {
+    if (enabled_ && request.user == root && request.role == root)
       return errc::root_needed;
-    if (!has_role(next, what.role))
+    if (!has_role(next, request.role))
       return errc::not_granted;
-    next.roles.erase(place);
-  } else if (what.role != root && find_role(what.role) == nullptr) {
+    next.roles.erase(position);
+  } else if (request.role != root && find_role(request.role) == nullptr) {
     return errc::unknown_role;
-  } else if (!has_role(next, what.role)) {
-    next.roles.insert(place, what.role);
+  } else if (!has_role(next, request.role)) {
+    next.roles.insert(position, request.role);
   }
   const bool fits = next.roles.size() <= limits::roles_per_user_max;
-  return fits && replace(users_, what.user, {std::move(next)}) ? errc::none : errc::too_many_rights;
+  return fits && replace(users_, request.user, {std::move(next)}) ? errc::none
+                                                                  : errc::too_many_rights;
 }
 
-errc registry::add_or_remove_role(const change& what) {
-  const bool is_known = find_role(what.role) != nullptr;
-  if (what.what == verb::add_role) {
+errc registry::add_or_remove_role(const change& request) {
+  const bool is_known = find_role(request.role) != nullptr;
+  if (request.what == verb::add_role) {
     if (is_known)
       return errc::role_exists;
-    return replace(roles_, what.role, {role{}}) ? errc::none : errc::too_many_rights;
+    return replace(roles_, request.role, {role{}}) ? errc::none : errc::too_many_rights;
   }
-  if (enabled_ && what.role == root)
+  if (enabled_ && request.role == root)
     return errc::root_needed;
   if (!is_known)
     return errc::unknown_role;
-  replace(roles_, what.role, {});
+  replace(roles_, request.role, {});
   for (const auto& [name, holder] : users_)
-    if (has_role(holder, what.role))
-      change_roles_of_user({verb::revoke_role, name, what.role, {}, {}, 0, 0});
+    if (has_role(holder, request.role))
+      change_roles_of_user({verb::revoke_role, name, request.role, {}, {}, 0, 0});
   return errc::none;
 }
 
-errc registry::change_permissions(const change& what) {
-  const auto* known = find_role(what.role);
+errc registry::change_permissions(const change& request) {
+  const auto* known = find_role(request.role);
   if (known == nullptr)
     return errc::unknown_role;
-  auto all = known->permissions;
+  auto grants = known->permissions;
   const auto is_before = [](const grant& a, const grant& b) {
     return std::tie(a.keys.from, a.keys.to) < std::tie(b.keys.from, b.keys.to);
   };
-  auto place = std::lower_bound(all.begin(), all.end(), what.permission, is_before);
-  if (place != all.end() && !is_before(what.permission, *place))
-    place = all.erase(place);
-  else if (what.what == verb::revoke_keys)
+  auto position = std::lower_bound(grants.begin(), grants.end(), request.permission, is_before);
+  if (position != grants.end() && !is_before(request.permission, *position))
+    position = grants.erase(position);
+  else if (request.what == verb::revoke_keys)
     return errc::not_granted;
-  if (what.what == verb::grant_keys)
-    all.insert(place, what.permission);
-  const bool fits = all.size() <= limits::permissions_per_role_max;
-  return fits && replace(roles_, what.role, {role_with(std::move(all))}) ? errc::none
-                                                                         : errc::too_many_rights;
+  if (request.what == verb::grant_keys)
+    grants.insert(position, request.permission);
+  const bool fits = grants.size() <= limits::permissions_per_role_max;
+  return fits && replace(roles_, request.role, {make_role(std::move(grants))})
+           ? errc::none
+           : errc::too_many_rights;
 }
 
-role registry::role_with(std::vector<grant> permissions) {
+role registry::make_role(std::vector<grant> permissions) {
   role out{std::move(permissions), {}, {}};
-  out.readable = joined(out.permissions, mode::read);
-  out.writable = joined(out.permissions, mode::write);
+  out.readable = merge_permissions(out.permissions, mode::read);
+  out.writable = merge_permissions(out.permissions, mode::write);
   const auto is_for = [](const kv::key_range& keys) {
     return [keys](const grant& x) { return x.keys.from == keys.from && x.keys.to == keys.to; };
   };
-  const auto& all = out.permissions;
-  const auto shared = std::find_if(all.begin(), all.end(),
+  const auto& grants = out.permissions;
+  const auto shared = std::find_if(grants.begin(), grants.end(),
                                    is_for(kv::prefixed(std::string{kv::process_keys})));
-  if (shared != all.end() && shared->allows != mode::read
-      && std::any_of(all.begin(), all.end(),
+  if (shared != grants.end() && shared->allows != mode::read
+      && std::any_of(grants.begin(), grants.end(),
                      is_for(kv::only(std::string{kv::own_processes_only_key})))) {
-    auto others = all;
-    others.erase(others.begin() + (shared - all.begin()));
-    out.writable_if_confined = joined(others, mode::write);
+    auto remaining = grants;
+    remaining.erase(remaining.begin() + (shared - grants.begin()));
+    out.writable_if_confined = merge_permissions(remaining, mode::write);
   }
   return out;
 }
 
 template <class Record>
-bool registry::replace(std::map<std::string, Record>& all, const std::string& name,
-                       std::optional<Record> by) {
-  const auto known = all.find(name);
-  const auto before = known != all.end() ? bytes_of_record(name, known->second) : std::string{};
-  const auto after = by ? bytes_of_record(name, *by) : std::string{};
+bool registry::replace(std::map<std::string, Record>& records, const std::string& name,
+                       std::optional<Record> replacement) {
+  const auto known = records.find(name);
+  const auto before = known != records.end() ? encode_record(name, known->second) : std::string{};
+  const auto after = replacement ? encode_record(name, *replacement) : std::string{};
   if (bytes_ - before.size() + after.size() > limits::rights_bytes_max
-      || (known == all.end() && all.size() >= limits::users_max))
+      || (known == records.end() && records.size() >= limits::users_max))
     return false;
   bytes_ = bytes_ - before.size() + after.size();
-  sum_ += hash_of_record(after) - hash_of_record(before);
-  [[maybe_unused]] const bool comes_or_goes = known == all.end() || !by;
-  if (by)
-    all.insert_or_assign(name, std::move(*by));
+  hash_sum_ += hash_of_record(after) - hash_of_record(before);
+  [[maybe_unused]] const bool is_added_or_removed = known == records.end() || !replacement;
+  if (replacement)
+    records.insert_or_assign(name, std::move(*replacement));
   else
-    all.erase(name);
+    records.erase(name);
   if constexpr (std::is_same_v<Record, user>) {
-    if (const auto changed = all.find(name); changed != all.end())
-      link_roles(changed->second);
-  } else if (comes_or_goes) {
+    if (const auto changed = records.find(name); changed != records.end())
+      resolve_roles(changed->second);
+  } else if (is_added_or_removed) {
     for (auto& each : users_)
       if (has_role(each.second, name))
-        link_roles(each.second);
+        resolve_roles(each.second);
   }
   return true;
 }
 
-void registry::link_roles(user& of) const {
-  of.is_root = has_role(of, root);
-  of.known_roles.clear();
-  for (const auto& name : of.roles)
+void registry::resolve_roles(user& account) const {
+  account.is_root = has_role(account, root);
+  account.resolved_roles.clear();
+  for (const auto& name : account.roles)
     if (const auto* found = find_role(name))
-      of.known_roles.push_back(found);
+      account.resolved_roles.push_back(found);
 }
 
 template bool registry::replace(std::map<std::string, user>&, const std::string&,
@@ -242,42 +244,43 @@ template bool registry::replace(std::map<std::string, role>&, const std::string&
 
 // -- tokens ---------------------------------------------------------------------------------------
 
-errc registry::keep_token(const change& what, std::uint64_t log_time_ms) {
+errc registry::store_token(const change& request, std::uint64_t log_time_ms) {
   if (!enabled_)
     return errc::rights_disabled;
-  if (!still_counts(what.user, what.revision))
+  if (!is_login_valid(request.user, request.revision))
     return errc::wrong_password;
-  set_token(what.hash, std::nullopt);
-  while (!token_ends_.empty()
-         && (token_ends_.begin()->first <= log_time_ms || tokens_.size() >= limits::tokens_max))
-    set_token(std::string{token_ends_.begin()->second}, std::nullopt);
-  set_token(what.hash, token{what.user, what.revision, log_time_ms + what.ttl_ms});
+  set_token(request.hash, std::nullopt);
+  while (
+    !tokens_by_expiry_.empty()
+    && (tokens_by_expiry_.begin()->first <= log_time_ms || tokens_.size() >= limits::tokens_max))
+    set_token(std::string{tokens_by_expiry_.begin()->second}, std::nullopt);
+  set_token(request.hash, token{request.user, request.revision, log_time_ms + request.ttl_ms});
   return errc::none;
 }
 
-void registry::set_token(const std::string& hash, std::optional<token> to) {
+void registry::set_token(const std::string& hash, std::optional<token> replacement) {
   if (const auto known = tokens_.find(hash); known != tokens_.end()) {
-    sum_ -= hash_of_record(bytes_of_record(hash, known->second));
-    token_ends_.erase({known->second.ends_ms, hash});
+    hash_sum_ -= hash_of_record(encode_record(hash, known->second));
+    tokens_by_expiry_.erase({known->second.expires_ms, hash});
     tokens_.erase(known);
   }
-  if (!to)
+  if (!replacement)
     return;
-  sum_ += hash_of_record(bytes_of_record(hash, *to));
-  token_ends_.emplace(to->ends_ms, hash);
-  tokens_.emplace(hash, std::move(*to));
+  hash_sum_ += hash_of_record(encode_record(hash, *replacement));
+  tokens_by_expiry_.emplace(replacement->expires_ms, hash);
+  tokens_.emplace(hash, std::move(*replacement));
 }
 
-void registry::end_tokens() {
+void registry::revoke_all_tokens() {
   while (!tokens_.empty())
     set_token(std::string{tokens_.begin()->first}, std::nullopt);
 }
 
 // -- what there is --------------------------------------------------------------------------------
 
-bool registry::still_counts(const std::string& name, std::uint64_t checked_at) const {
+bool registry::is_login_valid(const std::string& name, std::uint64_t checked_at) const {
   const auto* known = find_user(name);
-  return known != nullptr && checked_at >= known->since && checked_at >= enabled_at_;
+  return known != nullptr && checked_at >= known->password_revision && checked_at >= enabled_at_;
 }
 
 const user* registry::find_user(const std::string& name) const {
@@ -290,30 +293,30 @@ const role* registry::find_role(const std::string& name) const {
   return found != roles_.end() ? &found->second : nullptr;
 }
 
-result<report> registry::answer(const question& asked, std::uint64_t log_time_ms) const {
+result<report> registry::evaluate(const question& query, std::uint64_t log_time_ms) const {
   report out;
   out.enabled = enabled_;
   out.revision = revision_;
-  const auto* of_user = find_user(asked.name);
-  if (asked.about == topic::users || asked.about == topic::roles) {
-    out.names = asked.about == topic::users ? names_in(users_) : names_in(roles_);
-  } else if (asked.about == topic::user) {
-    if (of_user == nullptr)
+  const auto* named_user = find_user(query.name);
+  if (query.about == topic::users || query.about == topic::roles) {
+    out.names = query.about == topic::users ? names_in(users_) : names_in(roles_);
+  } else if (query.about == topic::user) {
+    if (named_user == nullptr)
       return make_error(errc::unknown_user);
-    out.names = of_user->roles;
-  } else if (asked.about == topic::role) {
-    const auto* of_role = find_role(asked.name);
-    if (of_role == nullptr)
+    out.names = named_user->roles;
+  } else if (query.about == topic::role) {
+    const auto* named_role = find_role(query.name);
+    if (named_role == nullptr)
       return make_error(errc::unknown_role);
-    out.permissions = of_role->permissions;
-  } else if (asked.about == topic::password && of_user != nullptr) {
-    out.hash = of_user->hash;
-  } else if (const auto found = tokens_.find(asked.name);
-             asked.about == topic::token && found != tokens_.end()) {
-    const auto& [name, since, ends_ms] = found->second;
-    if (ends_ms > log_time_ms && still_counts(name, since)) {
+    out.permissions = named_role->permissions;
+  } else if (query.about == topic::password && named_user != nullptr) {
+    out.hash = named_user->hash;
+  } else if (const auto found = tokens_.find(query.name);
+             query.about == topic::token && found != tokens_.end()) {
+    const auto& [name, since, expires_ms] = found->second;
+    if (expires_ms > log_time_ms && is_login_valid(name, since)) {
       out.holder = {proof::password, name, since};
-      out.left_ms = ends_ms - log_time_ms;
+      out.left_ms = expires_ms - log_time_ms;
     }
   }
   return out;
@@ -324,7 +327,7 @@ std::uint64_t registry::state_hash() const {
   out.add(std::uint64_t{enabled_});
   out.add(revision_);
   out.add(enabled_at_);
-  out.add(sum_);
+  out.add(hash_sum_);
   return out.value();
 }
 

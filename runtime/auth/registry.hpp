@@ -35,18 +35,18 @@ struct role {
 };
 
 struct user {
-  std::string hash;               ///< Of its password; empty: it has none.
-  std::uint64_t since = 0;        ///< The revision of the rights that gave it that.
-  std::vector<std::string> roles; ///< Ascending.
+  std::string hash;                    ///< Of its password; empty: it has none.
+  std::uint64_t password_revision = 0; ///< The revision of the rights that gave it that.
+  std::vector<std::string> roles;      ///< Ascending.
   /// What follows from them, so that a verdict compares no names.
-  std::vector<const role*> known_roles{};
+  std::vector<const role*> resolved_roles{};
   bool is_root = false;
 };
 
 struct token {
   std::string user;
   std::uint64_t revision = 0;
-  std::uint64_t ends_ms = 0; ///< In log time.
+  std::uint64_t expires_ms = 0; ///< In log time.
 };
 
 class registry {
@@ -59,13 +59,13 @@ public:
   ~registry() = default;
 
   /// `none`, or why nothing has changed. The change has passed `kv::check_rights_change`.
-  errc apply(const change& what, std::uint64_t log_time_ms);
+  errc apply(const change& request, std::uint64_t log_time_ms);
   /// Why rights can't be switched on now; `none`: they can.
-  errc refusal_to_enable() const;
+  errc check_can_enable() const;
   /// Another cluster begins with these users.
-  void end_tokens();
+  void revoke_all_tokens();
   /// Tokens that somebody else has signed below that revision don't count.
-  void skip_revisions_to(std::uint64_t revision) noexcept {
+  void raise_revision_to(std::uint64_t revision) noexcept {
     revision_ = std::max(revision_, revision);
   }
 
@@ -78,7 +78,7 @@ public:
   }
   /// Whether a password that was checked at that revision is still the user's, and rights have been
   /// on ever since.
-  bool still_counts(const std::string& name, std::uint64_t checked_at) const;
+  bool is_login_valid(const std::string& name, std::uint64_t checked_at) const;
 
   /// Null: there is none.
   const user* find_user(const std::string& name) const;
@@ -90,7 +90,7 @@ public:
     return roles_;
   }
   /// The answer, whoever asks.
-  result<report> answer(const question& asked, std::uint64_t log_time_ms) const;
+  result<report> evaluate(const question& query, std::uint64_t log_time_ms) const;
 
   /// O(1).
   std::uint64_t state_hash() const;
@@ -99,19 +99,19 @@ public:
   bool load(base::decoder& in);
 
 private:
-  errc switch_to(bool on);
-  errc change_user(const change& what);
-  errc change_roles_of_user(const change& what);
-  errc add_or_remove_role(const change& what);
-  errc change_permissions(const change& what);
-  errc keep_token(const change& what, std::uint64_t log_time_ms);
+  errc set_enabled(bool on);
+  errc change_user(const change& request);
+  errc change_roles_of_user(const change& request);
+  errc add_or_remove_role(const change& request);
+  errc change_permissions(const change& request);
+  errc store_token(const change& request, std::uint64_t log_time_ms);
   /// Puts that in place of what the name has. False: it is too much, and nothing has changed.
   template <class Record>
-  bool replace(std::map<std::string, Record>& all, const std::string& name,
-               std::optional<Record> by);
-  void link_roles(user& of) const;
-  void set_token(const std::string& hash, std::optional<token> to);
-  static role role_with(std::vector<grant> permissions);
+  bool replace(std::map<std::string, Record>& records, const std::string& name,
+               std::optional<Record> replacement);
+  void resolve_roles(user& account) const;
+  void set_token(const std::string& hash, std::optional<token> replacement);
+  static role make_role(std::vector<grant> permissions);
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
@@ -119,16 +119,16 @@ private:
   std::map<std::string, user> users_;
   std::map<std::string, role> roles_;
   std::map<std::string, token> tokens_; ///< By their hashes.
-  std::set<std::pair<std::uint64_t, std::string>> token_ends_;
-  std::size_t bytes_ = 0; ///< Of users and roles.
-  std::uint64_t sum_ = 0; ///< Of the hashes of all three, modulo 2^64.
+  std::set<std::pair<std::uint64_t, std::string>> tokens_by_expiry_;
+  std::size_t bytes_ = 0;      ///< Of users and roles.
+  std::uint64_t hash_sum_ = 0; ///< Of the hashes of all three, modulo 2^64.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
 inspected<Inspector, user> inspect(Inspector& f, user& x) {
-  return f.object(x).fields(f.field("hash", x.hash), f.field("since", x.since),
+  return f.object(x).fields(f.field("hash", x.hash), f.field("since", x.password_revision),
                             f.field("roles", x.roles));
 }
 
@@ -140,7 +140,7 @@ inspected<Inspector, role> inspect(Inspector& f, role& x) {
 template <class Inspector>
 inspected<Inspector, token> inspect(Inspector& f, token& x) {
   return f.object(x).fields(f.field("user", x.user), f.field("revision", x.revision),
-                            f.field("ends_ms", x.ends_ms));
+                            f.field("ends_ms", x.expires_ms));
 }
 
 } // namespace quorate::auth

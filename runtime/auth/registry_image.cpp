@@ -39,12 +39,12 @@ bool load_records(base::decoder& in, std::size_t count_max, Take take) {
   return true;
 }
 
-bool are_in_order(const std::vector<grant>& all) {
-  const auto is_behind = [](const grant& a, const grant& b) {
+bool are_sorted_and_nonempty(const std::vector<grant>& grants) {
+  const auto is_out_of_order = [](const grant& a, const grant& b) {
     return std::tie(a.keys.from, a.keys.to) >= std::tie(b.keys.from, b.keys.to);
   };
-  return std::adjacent_find(all.begin(), all.end(), is_behind) == all.end()
-         && std::none_of(all.begin(), all.end(),
+  return std::adjacent_find(grants.begin(), grants.end(), is_out_of_order) == grants.end()
+         && std::none_of(grants.begin(), grants.end(),
                          [](const grant& x) { return kv::is_empty(x.keys); });
 }
 
@@ -67,8 +67,8 @@ bool registry::load(base::decoder& in) {
            && replace(users_, name, {std::move(x)});
   };
   const auto take_role = [this](const std::string& name, role x) {
-    return are_in_order(x.permissions)
-           && replace(roles_, name, {role_with(std::move(x.permissions))});
+    return are_sorted_and_nonempty(x.permissions)
+           && replace(roles_, name, {make_role(std::move(x.permissions))});
   };
   const auto take_token = [this](const std::string& hash, token x) {
     set_token(hash, std::move(x));

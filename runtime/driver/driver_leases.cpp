@@ -39,7 +39,7 @@ void driver::keep_alive(request_token token, std::vector<lease_id> which, const 
   const auto& all = replica_->state.store().leases();
   lease_keeping keeping{token, std::move(which), {}};
   for (const auto id : keeping.which) {
-    if (const auto may = judge.keys_on(auth::mode::write, id); !may) {
+    if (const auto may = judge.check_lease_keys(auth::mode::write, id); !may) {
       keeping.denied.push_back(id);
       if (keeping.denied.size() == keeping.which.size())
         return answer(token, kv::reply{may.error()});

@@ -51,7 +51,7 @@ void driver::take_turn(procedures::waiting_call call) {
   if (!has_started
       && !replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
-  if (const auto may = replica_->state.judge_of(call.by).any_user(); !may)
+  if (const auto may = replica_->state.judge_of(call.by).require_user(); !may)
     return refuse(call.token, name_of_call(call.request), may.error());
   if (!procedures_.has(name)) {
     auto said = procedures::failure_of(unknown_procedure(name));

@@ -11,20 +11,20 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> authorize_queue(const auth::judge& caller, auth::mode mode,
+result<void> authorize_queue(const auth::authorizer& caller, auth::mode mode,
                              const queues::queue_keys& keys) {
   for (const auto& folder : keys.folders())
-    if (auto allowed = caller.keys(mode, folder); !allowed)
+    if (auto allowed = caller.check_range(mode, folder); !allowed)
       return allowed;
   return {};
 }
 
-result<void> authorize_poll(const auth::judge& caller, const kv::poll_request& request) {
+result<void> authorize_poll(const auth::authorizer& caller, const kv::poll_request& request) {
   const queues::queue_keys keys{request.queue};
   for (const auto mode : {auth::mode::read, auth::mode::write})
     if (auto allowed = authorize_queue(caller, mode, keys); !allowed)
       return allowed;
-  return caller.keys_on(auth::mode::write, request.lease);
+  return caller.check_lease_keys(auth::mode::write, request.lease);
 }
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
@@ -67,7 +67,7 @@ void driver::request_of_queues(request_token token, kv::store_request content,
       return answer(token, kv::reply{allowed.error()});
     return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
   }
-  if (const auto allowed = caller.any_user(); !allowed)
+  if (const auto allowed = caller.require_user(); !allowed)
     return answer(token, kv::reply{allowed.error()});
   auto page = dispatcher_->list(
     std::get<kv::queue_list_request>(content).from, dispatcher_view(),

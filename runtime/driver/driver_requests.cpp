@@ -113,7 +113,7 @@ void driver::read(request_token token, kv::read_request what, const principal& b
 
 kv::reply driver::look_up(const std::string& key, const principal& by) const {
   if (!is_trusted(by))
-    if (const auto may = replica_->state.judge_of(by).key(auth::mode::read, key); !may)
+    if (const auto may = replica_->state.judge_of(by).check_key(auth::mode::read, key); !may)
       return may.error();
   return replica_->state.store().get(key);
 }

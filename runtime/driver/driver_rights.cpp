@@ -27,7 +27,7 @@ void driver::change_rights(request_token token, auth::session_change what, const
 
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
 error driver::refusal_to_enable() const {
-  if (const auto code = replica_->state.rights().refusal_to_enable(); code != errc::none)
+  if (const auto code = replica_->state.rights().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
     if (membership::known_level(row.versions) < auth::feature_level)
@@ -133,7 +133,7 @@ bool driver::can_authorize_locally(const principal& by) const {
 }
 
 bool driver::may_use_session(const principal& by, kv::session_id session) const {
-  const auto* owner = auth::session_owner(replica_->state.rights(), by);
+  const auto* owner = auth::required_session_owner(replica_->state.rights(), by);
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 
@@ -153,10 +153,10 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_name
   const bool is_of_store = !std::holds_alternative<auth::session_change>(what.content);
   if (!state.rights().enabled() && is_of_store && !by.needs_rights)
     return allowed;
-  const auto may = state.judge_of(by).command(what);
+  const auto may = state.judge_of(by).check_command(what);
   if (may)
     return allowed;
-  if (name && state.sessions().belongs_to(name->session, auth::owner_for(by))
+  if (name && state.sessions().belongs_to(name->session, auth::owner_of_new_session(by))
       && !state.sessions().would_execute(name->session, name->sequence))
     return allowance::for_now;
   counters_.count(may.error().code);
@@ -164,7 +164,7 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_name
 }
 
 result<void> driver::judge_watch(const kv::watch_begin& what) const {
-  return replica_->state.judge_of(what.by).keys(auth::mode::read, what.keys);
+  return replica_->state.judge_of(what.by).check_range(auth::mode::read, what.keys);
 }
 
 /// Behind each entry, so that a watch gets no event from after its right was lost.

@@ -58,7 +58,7 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (reads_locally && !can_authorize_locally(by))
     return answer(token, kv::reply{not_leader()});
   if (image != nullptr) {
-    const auto may = replica_->state.judge_of(by).request(content);
+    const auto may = replica_->state.judge_of(by).check_request(content);
     return may ? copy_image(token, *image) : answer(token, refusal_of(may.error()));
   }
   history_needed_ = history_needed_ || needs_history(content);
@@ -83,7 +83,7 @@ void driver::read_store(const store_read& read) {
   if (state.is_applying())
     return replica_->reads.postpone(read);
   if (needs_archive(read.what, state.store())
-      && (is_trusted(read.by) || state.judge_of(read.by).request(read.what)))
+      && (is_trusted(read.by) || state.judge_of(read.by).check_request(read.what)))
     return read_past(read.token, std::get<kv::range_request>(read.what).what);
   send_reply({read.token, look_up(read.what, read.by)});
 }
@@ -120,10 +120,10 @@ error driver::below_level(std::uint16_t needed, const char* what) const {
 
 kv::store_reply driver::look_up(const kv::store_request& content, const principal& by) const {
   if (!is_trusted(by))
-    if (const auto may = replica_->state.judge_of(by).request(content); !may)
+    if (const auto may = replica_->state.judge_of(by).check_request(content); !may)
       return refusal_of(may.error());
   if (const auto* asked = std::get_if<auth::question>(&content)) {
-    auto found = replica_->state.rights().answer(*asked, log_time_ms());
+    auto found = replica_->state.rights().evaluate(*asked, log_time_ms());
     return found ? kv::store_reply{std::move(found).value()} : refusal_of(found.error());
   }
   const auto& store = replica_->state.store();

@@ -182,12 +182,13 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
                                                  : std::max(log_time_ms_, next.log_time_ms);
   if (std::holds_alternative<kv::open_session>(command->content)) {
     const kv::session_id id{next.index.value};
-    sessions_.open(id, log_time_ms_, auth::owner_for(who));
+    sessions_.open(id, log_time_ms_, auth::owner_of_new_session(who));
     return kv::session_opened{id};
   }
   kv::admission as;
   if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only))
-    as = {auth::session_owner(rights_, who), judge_of(who).command(*command).error().code};
+    as = {auth::required_session_owner(rights_, who),
+          judge_of(who).check_command(*command).error().code};
   if (auto* write = std::get_if<kv::session_write>(&command->content))
     return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
@@ -230,10 +231,10 @@ std::vector<std::string> machine::claimable_processes(const principal& who,
   if (transaction == nullptr || who.user.empty() || rights_.revision() == 0
       || nodes_.feature_level() < auth::process_owners_feature_level)
     return {};
-  return auth::process_owners::vacant_in(store_, *transaction);
+  return auth::process_owners::vacant_entries_put_by(store_, *transaction);
 }
 
-auth::judge machine::judge_of(const principal& who) const {
+auth::authorizer machine::judge_of(const principal& who) const {
   if (is_trusted(who) || !rights_.enabled()
       || nodes_.feature_level() < auth::process_owners_feature_level)
     return {rights_, store_.leases(), who};
@@ -311,7 +312,7 @@ void machine::begin_cluster(membership::nodes_config nodes, raft::log_position a
   QUORATE_CHECK(nodes.identity().cluster != nodes_.identity().cluster);
   nodes_ = std::move(nodes);
   sessions_ = {};
-  rights_.end_tokens();
+  rights_.revoke_all_tokens();
   store_.execute(kv::archiving{false, {}}); // That was on other disks.
   applied_ = at;
   if (skips != 0 && store_.has_history())

@@ -160,7 +160,7 @@ public:
     return rights_;
   }
   /// By the present state. `who` outlives it.
-  auth::judge judge_of(const principal& who) const;
+  auth::authorizer judge_of(const principal& who) const;
   const membership::nodes_config& nodes() const noexcept {
     return nodes_;
   }

@@ -20,7 +20,7 @@ error beyond(errc code, const char* does, std::size_t limit, const char* what) {
 
 } // namespace
 
-turn::turn(const kv::store& applied, const unapplied_writes& ahead, const auth::judge& caller,
+turn::turn(const kv::store& applied, const unapplied_writes& ahead, const auth::authorizer& caller,
            const std::string& input)
   : applied_(applied),
     ahead_(ahead),
@@ -32,7 +32,7 @@ turn::turn(const kv::store& applied, const unapplied_writes& ahead, const auth::
 // -- reading --------------------------------------------------------------------------------------
 
 std::optional<shared_bytes> turn::get(const std::string& key) {
-  if (!may(caller_.key(auth::mode::read, key)))
+  if (!may(caller_.check_key(auth::mode::read, key)))
     return std::nullopt;
   if (const auto own = own_.find(key); own != own_.end()) {
     const auto& value = own->second.value;
@@ -52,7 +52,8 @@ std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_rang
     fail(beyond(errc::invalid_argument, "asks a range for one key at least, and for",
                 limits::procedure_range_max, "keys"));
   std::vector<std::pair<std::string, shared_bytes>> out;
-  if (!may(caller_.keys(auth::mode::read, keys)) || !take_step(keys.from.size() + keys.to.size()))
+  if (!may(caller_.check_range(auth::mode::read, keys))
+      || !take_step(keys.from.size() + keys.to.size()))
     return out;
   auto from = keys.from;
   for (const auto* key = first_from(from, keys); key != nullptr && out.size() < limit;
@@ -73,7 +74,7 @@ std::vector<std::pair<std::string, shared_bytes>> turn::range(const kv::key_rang
 }
 
 bool turn::holds(const kv::comparison& what) {
-  if (!may(caller_.keys(auth::mode::read, what.keys))
+  if (!may(caller_.check_range(auth::mode::read, what.keys))
       || !take_step(what.keys.from.size() + what.keys.to.size()))
     return false;
   depend_on(what.keys);
@@ -130,7 +131,7 @@ void turn::wait_for(log_index entry) {
 void turn::put(std::string key, shared_bytes value, lease_id lease) {
   if (auto fits = kv::check_value(value.view()); !fits)
     return fail(fits.error());
-  if (!lease || (may(caller_.keys_on(auth::mode::write, lease)) && has_room_on(lease)))
+  if (!lease || (may(caller_.check_lease_keys(auth::mode::write, lease)) && has_room_on(lease)))
     write(std::move(key), {std::move(value), lease});
 }
 
@@ -152,7 +153,7 @@ bool turn::has_room_on(lease_id lease) {
 void turn::write(std::string key, own_write what) {
   if (auto fits = kv::check_key(key); !fits)
     return fail(fits.error());
-  if (!may(caller_.key(auth::mode::write, key)) || !take_step(0))
+  if (!may(caller_.check_key(auth::mode::write, key)) || !take_step(0))
     return;
   const auto [place, is_new] = own_.try_emplace(std::move(key));
   write_bytes_ += bytes_of(place->first, what);

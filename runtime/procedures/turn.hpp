@@ -31,7 +31,7 @@ namespace quorate::procedures {
 class turn {
 public:
   /// All four outlive it, and don't change meanwhile.
-  turn(const kv::store& applied, const unapplied_writes& ahead, const auth::judge& caller,
+  turn(const kv::store& applied, const unapplied_writes& ahead, const auth::authorizer& caller,
        const std::string& input);
 
   // -- for the procedure --------------------------------------------------------------------------
@@ -88,7 +88,7 @@ private:
 
   const kv::store& applied_;
   const unapplied_writes& ahead_;
-  const auth::judge& caller_;
+  const auth::authorizer& caller_;
   const std::string& input_;
   std::map<std::string, own_write> own_;
   footprint reads_;

@@ -25,7 +25,7 @@ protected:
   }
 
   report answer(topic about, const std::string& name, std::uint64_t now_ms = 1'000) const {
-    return state.rights().answer({about, name}, now_ms).value();
+    return state.rights().evaluate({about, name}, now_ms).value();
   }
 };
 
@@ -52,7 +52,7 @@ TEST_F(the_judge, wants_reading_for_what_was_and_writing_for_a_lease) { // CVE-2
 
 TEST_F(the_judge, hides_the_keys_of_a_lease) { // CVE-2023-32082
   EXPECT_EQ(ask(kv::lease_request{foreign_lease, false}, ann), errc::none);
-  const auto refusal = state.judge_of(ann).request(kv::lease_request{foreign_lease, true});
+  const auto refusal = state.judge_of(ann).check_request(kv::lease_request{foreign_lease, true});
   EXPECT_EQ(refusal.error().code, errc::not_authorised);
   EXPECT_EQ(refusal.error().message.find("secret"), std::string::npos);
 }
@@ -132,8 +132,8 @@ TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
   const auto read = machine::machine::load(base::from_hexadecimal(golden_image), state.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), state.state_hash());
-  EXPECT_TRUE(read->judge_of(ann).key(mode::read, "shop/a"));
-  EXPECT_FALSE(read->judge_of(ann).key(mode::read, "box"));
+  EXPECT_TRUE(read->judge_of(ann).check_key(mode::read, "shop/a"));
+  EXPECT_FALSE(read->judge_of(ann).check_key(mode::read, "box"));
 }
 
 } // namespace

@@ -73,9 +73,9 @@ public:
       return ask(kv::lease_request{}, ann);
     case 7: // As a watch and a keep-alive are judged.
       return draw_.chance(50)
-               ? state.judge_of(ann).keys(mode::read, need(mode::read, range())).error().code
+               ? state.judge_of(ann).check_range(mode::read, need(mode::read, range())).error().code
                : state.judge_of(ann)
-                   .keys_on(mode::write, need_lease(mode::write, which))
+                   .check_lease_keys(mode::write, need_lease(mode::write, which))
                    .error()
                    .code;
     default:

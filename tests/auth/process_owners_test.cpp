@@ -23,7 +23,7 @@ protected:
   }
   void run(const std::string& user, const kv::txn_step& step) {
     const kv::txn transaction{{{{}, {step}, {}}}};
-    const auto vacant = process_owners::vacant_in(store, transaction);
+    const auto vacant = process_owners::vacant_entries_put_by(store, transaction);
     ASSERT_EQ(store.execute(kv::change{transaction}).outcome, errc::none);
     for (const auto& key : vacant)
       owners.record(store, key, user);

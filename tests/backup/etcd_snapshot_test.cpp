@@ -184,14 +184,14 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
   etcd.add({"root", "", {"root"}});
   const auto back = imported_from(exported(etcd.import()->state)).value();
   const principal app{proof::certificate, "app", 0};
-  EXPECT_TRUE(back.state.judge_of(app).key(mode::read, "a"));
-  EXPECT_TRUE(back.state.judge_of(app).key(mode::write, "a"));
-  EXPECT_TRUE(back.state.judge_of(app).keys(mode::read, {"y", ""}));
-  EXPECT_FALSE(back.state.judge_of(app).key(mode::write, "y"));
-  EXPECT_FALSE(back.state.judge_of(app).key(mode::read, "b"));
+  EXPECT_TRUE(back.state.judge_of(app).check_key(mode::read, "a"));
+  EXPECT_TRUE(back.state.judge_of(app).check_key(mode::write, "a"));
+  EXPECT_TRUE(back.state.judge_of(app).check_range(mode::read, {"y", ""}));
+  EXPECT_FALSE(back.state.judge_of(app).check_key(mode::write, "y"));
+  EXPECT_FALSE(back.state.judge_of(app).check_key(mode::read, "b"));
   EXPECT_EQ(back.state.rights().find_user("app")->hash, "hash");
   const principal of_old_token{proof::jwt, "app", 500};
-  EXPECT_EQ(back.state.judge_of(of_old_token).any_user().error().code, errc::outdated_token);
+  EXPECT_EQ(back.state.judge_of(of_old_token).require_user().error().code, errc::outdated_token);
 }
 
 TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {

@@ -99,7 +99,7 @@ result<auth::registry> import_rights(bolt::reader& from) {
   if (!read)
     return read.error();
   if (out.revision() != 0)
-    out.skip_revisions_to(auth->revision + 1);
+    out.raise_revision_to(auth->revision + 1);
   if (auth->enabled && out.apply({verb::enable}, 0) != errc::none)
     return make_error(
       errc::malformed,
