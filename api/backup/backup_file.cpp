@@ -36,12 +36,12 @@ error about_file(const std::string& file, const error& why) {
   return make_error(why.code, file + ": " + why.message);
 }
 
-contents contents_of(const head& from) {
+contents contents_of(const file_header& from) {
   contents out;
-  out.format = from.is_of_etcd ? file_format::etcd : file_format::quorate;
+  out.format = from.is_etcd_snapshot ? file_format::etcd : file_format::quorate;
   // etcd keeps the time of an imported snapshot in its later ones, so that time is a lower bound.
-  out.made_ms = from.is_of_etcd ? 0 : from.made_ms;
-  out.cluster_name = from.is_of_etcd ? "" : from.facts.cluster_name;
+  out.made_ms = from.is_etcd_snapshot ? 0 : from.created_ms;
+  out.cluster_name = from.is_etcd_snapshot ? "" : from.facts.cluster_name;
   out.cluster = from.facts.cluster;
   out.feature_level = from.facts.feature_level;
   out.store = from.facts.store;
@@ -56,8 +56,8 @@ contents contents_of(const head& from) {
 
 // -- reading --------------------------------------------------------------------------------------
 
-result<head> read_backup(const std::string& file, std::function<void(std::string_view)> image,
-                         bool head_only) {
+result<file_header> read_backup(const std::string& file,
+                                std::function<void(std::string_view)> image, bool head_only) {
   const platform::descriptor from{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto unreadable = [&file] {
     return make_error(errc::storage_unreadable, file + " can't be read: " + last_reason() + '.');
@@ -73,19 +73,19 @@ result<head> read_backup(const std::string& file, std::function<void(std::string
     if (got == 0)
       break;
     const std::string_view next{bytes.data(), static_cast<std::size_t>(got)};
-    if (std::exchange(is_first, false) && bolt::begins_database(next))
+    if (std::exchange(is_first, false) && bolt::has_bolt_magic(next))
       return make_error(errc::malformed, file
                                            + " is a snapshot of etcd, which can't be read from a "
                                            + "pipe: write it to a file first.");
     const auto taken = in.add(next);
-    if (head_only && in.about())
-      return *in.about(); // Whatever is wrong behind it.
+    if (head_only && in.header())
+      return *in.header(); // Whatever is wrong behind it.
     if (!taken)
       return about_file(file, taken.error());
   }
   if (auto whole = in.finish(); !whole)
     return about_file(file, whole.error());
-  return *in.about();
+  return *in.header();
 }
 
 } // namespace quorate::backup

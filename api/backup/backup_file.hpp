@@ -15,11 +15,11 @@ namespace quorate::backup {
 error about_file(const std::string& file, const error& why);
 
 /// What it has in front, for users.
-contents contents_of(const head& x);
+contents contents_of(const file_header& x);
 
 /// Reads it to its end, or as far as its head only. `image` gets the image, in parts; it may be
 /// empty. The errors of `part_reader`, with the file's name; `storage_unreadable`.
-result<head> read_backup(const std::string& file, std::function<void(std::string_view)> image,
-                         bool head_only);
+result<file_header> read_backup(const std::string& file,
+                                std::function<void(std::string_view)> image, bool head_only);
 
 } // namespace quorate::backup

@@ -103,10 +103,10 @@ result<std::string> check_sum(const bolt::source& from, std::uint64_t database_b
   return found;
 }
 
-head head_of(const machine::machine& state, std::string_view sum, std::uint64_t file_bytes) {
+file_header head_of(const machine::machine& state, std::string_view sum, std::uint64_t file_bytes) {
   const auto part = [sum](std::size_t i) { return *etcd::read_number(sum.substr(8 * i, 8)); };
-  head out;
-  out.is_of_etcd = true;
+  file_header out;
+  out.is_etcd_snapshot = true;
   out.image_bytes = file_bytes;
   out.facts = state.facts();
   out.facts.cluster_name = node_options{}.cluster_name;
@@ -117,9 +117,10 @@ head head_of(const machine::machine& state, std::string_view sum, std::uint64_t 
   return out;
 }
 
-void tell_differences(const etcd::imported& x, const std::function<void(const std::string&)>& to) {
-  if (x.keys_without_their_lease != 0)
-    to(std::to_string(x.keys_without_their_lease)
+void tell_differences(const etcd::import_result& x,
+                      const std::function<void(const std::string&)>& to) {
+  if (x.keys_with_missing_lease != 0)
+    to(std::to_string(x.keys_with_missing_lease)
        + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
          "lease.");
   for (const auto& [name, user] : x.state.rights().users())
@@ -165,7 +166,7 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
   if (how.warning)
     tell_differences(*found, how.warning);
   auto about = head_of(found->state, *sum, file_bytes);
-  about.made_ms = found->saved_ms;
+  about.created_ms = found->saved_ms;
   return etcd_snapshot{std::move(about), std::move(found->state)};
 }
 
@@ -175,8 +176,8 @@ bool is_etcd_snapshot(const std::string& file) {
   std::error_code problem; // A pipe would lose what is read of it.
   std::string front;
   return std::filesystem::is_regular_file(file, problem)
-         && snapshot_file{file}.read(0, bolt::page_head_bytes + sizeof bolt::magic, front)
-         && bolt::begins_database(front);
+         && snapshot_file{file}.read(0, bolt::page_header_bytes + sizeof bolt::magic, front)
+         && bolt::has_bolt_magic(front);
 }
 
 result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& how) {
@@ -189,12 +190,12 @@ result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_
   return out;
 }
 
-result<std::uint64_t> write_etcd_snapshot(std::string_view image, const head& about, const sink& to,
-                                          const save_options& how) {
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& about,
+                                          const sink& to, const save_options& how) {
   const auto outline = machine::outline_of(image);
   if (!outline)
     return outline.error();
-  const auto buckets = etcd::buckets_of(*outline, about.facts.applied, about.made_ms);
+  const auto buckets = etcd::buckets_of(*outline, about.facts.applied, about.created_ms);
   const auto layout = bolt::measure(buckets);
   const auto all = layout.bytes() + sha256::bytes;
   std::uint64_t done = 0;

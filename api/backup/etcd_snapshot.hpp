@@ -15,7 +15,7 @@ namespace quorate::backup {
 bool is_etcd_snapshot(const std::string& file);
 
 struct etcd_snapshot {
-  head about; ///< Its checksum stands for the cluster and for the hash of the state.
+  file_header about; ///< Its checksum stands for the cluster and for the hash of the state.
   machine::machine state;
 };
 
@@ -24,7 +24,7 @@ struct etcd_snapshot {
 result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& how);
 
 /// Returns the bytes of the file. Errors: `malformed` for the image; the sink's.
-result<std::uint64_t> write_etcd_snapshot(std::string_view image, const head& about, const sink& to,
-                                          const save_options& how);
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& about,
+                                          const sink& to, const save_options& how);
 
 } // namespace quorate::backup

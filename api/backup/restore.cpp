@@ -21,7 +21,7 @@ namespace quorate::backup {
 namespace {
 
 struct loaded_file {
-  head about;
+  file_header about;
   std::string image;
   std::optional<machine::machine> state; ///< In its place, of a snapshot of etcd.
 };
@@ -64,7 +64,7 @@ bool may_be_replaced(const storage::recovered& disk, const std::string& by) {
 /// for.
 result<outcome> left_alone(const loaded_file& from, const std::string& directory,
                            const restore_options& as, const storage::recovered& disk) {
-  const auto earlier = restored_before(from.about, disk);
+  const auto earlier = find_earlier_restoration(from.about, disk);
   if (!earlier)
     return not_empty(directory, *disk.identity);
   const auto& owner = disk.identity->name;
@@ -78,11 +78,11 @@ result<outcome> left_alone(const loaded_file& from, const std::string& directory
   out.what = contents_of(from.about);
   out.cluster = disk.identity->cluster;
   out.cluster_name = earlier->cluster_name;
-  out.has_begun = earlier->has_begun;
+  out.has_begun = earlier->has_writes;
   return out;
 }
 
-first_node first_node_of(const restore_options& as, const head& from,
+first_node first_node_of(const restore_options& as, const file_header& from,
                          const storage::recovered& disk) {
   const auto draw = [] { return api::draw_seed() | 1; };
   first_node out;
@@ -91,12 +91,12 @@ first_node first_node_of(const restore_options& as, const head& from,
   out.cluster_name = as.cluster_name;
   out.storage = disk.identity ? disk.identity->storage : storage_id{draw(), draw()};
   out.boots = disk.identity ? disk.identity->boots + 1 : 1;
-  out.cluster = new_cluster(from, draw());
+  out.cluster = new_cluster_fingerprint(from, draw());
   out.nonce = draw();
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   out.now_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  out.nothing_followed = as.nothing_followed;
+  out.no_later_writes = as.nothing_followed;
   out.initial_node_count = as.initial_node_count;
   return out;
 }
@@ -129,8 +129,8 @@ result<outcome> restore(const std::string& file, const std::string& directory,
   if (!may_be_replaced(*disk, as.name))
     return left_alone(*from, directory, as, *disk);
   const auto first = first_node_of(as, from->about, *disk);
-  auto batch = from->state ? restored(from->about, std::move(*from->state), first)
-                           : restored(from->about, std::move(from->image), first);
+  auto batch = from->state ? make_restore_batch(from->about, std::move(*from->state), first)
+                           : make_restore_batch(from->about, std::move(from->image), first);
   if (!batch)
     return batch.error();
   if (auto done = write_all(store, std::move(*batch)); !done)

@@ -178,9 +178,9 @@ private:
 /// The replica may give its next image while this one is written.
 result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::image_part> part,
                                const sink& to, const save_options& options) {
-  head about;
-  about.is_of_etcd = true;
-  about.made_ms = now_ms();
+  file_header about;
+  about.is_etcd_snapshot = true;
+  about.created_ms = now_ms();
   about.facts = *part->facts;
   whole_image image;
   for (; part && !part->content.empty(); part = from->next())
@@ -203,8 +203,8 @@ result<contents> save_once(const client& from, const sink& to, const save_option
     return part.error();
   if (options.format == file_format::etcd)
     return save_for_etcd(image, std::move(part), to, options);
-  head about;
-  about.made_ms = now_ms();
+  file_header about;
+  about.created_ms = now_ms();
   about.image_bytes = part->image_bytes;
   about.facts = *part->facts;
   part_writer out;

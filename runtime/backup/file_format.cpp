@@ -13,57 +13,58 @@ namespace {
 
 /// Text, so that people and `file` see what it is, with a line end that doesn't survive a transfer
 /// as text.
-constexpr std::string_view first_words = "quorate backup ";
-constexpr std::string_view first_line = "quorate backup 1\n";
+constexpr std::string_view signature_prefix = "quorate backup ";
+constexpr std::string_view signature_line = "quorate backup 1\n";
 constexpr std::size_t number_bytes_max = 5; ///< The digits of a later format's number, with the
                                             ///< line's end.
 
 constexpr std::size_t length_bytes = 4;
-constexpr std::size_t sum_bytes = 8;
+constexpr std::size_t checksum_bytes = 8;
 
 void append_fixed(std::string& to, std::uint64_t x, std::size_t bytes) {
   for (std::size_t i = 0; i < bytes; ++i)
     to += static_cast<char>(x >> (8 * i));
 }
 
-std::uint64_t fixed(std::string_view from) {
+std::uint64_t decode_fixed(std::string_view from) {
   std::uint64_t out = 0;
   for (std::size_t i = from.size(); i > 0; --i)
     out = out << 8 | static_cast<unsigned char>(from[i - 1]);
   return out;
 }
 
-std::uint64_t sum_of(std::string_view content, std::uint64_t before) {
+std::uint64_t chained_checksum(std::string_view content, std::uint64_t before) {
   base::hasher sum;
   sum.add(before);
   sum.add(content);
   return sum.value();
 }
 
-std::uint64_t sum_of_line() {
-  return sum_of(first_line, 0);
+std::uint64_t signature_checksum() {
+  return chained_checksum(signature_line, 0);
 }
 
-struct packed {
-  std::string_view begins;
-  std::string_view unpack;
+struct compression_format {
+  std::string_view magic;
+  std::string_view decompressor;
 };
-constexpr std::array<packed, 4> packers{{{"\x1F\x8B", "gunzip"},
-                                         {"\x28\xB5\x2F\xFD", "unzstd"},
-                                         {"\xFD"
-                                          "7zXZ",
-                                          "unxz"},
-                                         {"BZh", "bunzip2"}}};
+constexpr std::array<compression_format, 4> compression_formats{{{"\x1F\x8B", "gunzip"},
+                                                                 {"\x28\xB5\x2F\xFD", "unzstd"},
+                                                                 {"\xFD"
+                                                                  "7zXZ",
+                                                                  "unxz"},
+                                                                 {"BZh", "bunzip2"}}};
 
 /// Names another kind of file, if its first bytes tell.
-error not_a_backup(std::string_view begins) {
-  for (const auto& each : packers)
-    if (begins.substr(0, each.begins.size()) == each.begins)
-      return make_error(errc::malformed, "The file is compressed: " + std::string{each.unpack}
+error not_a_backup(std::string_view prefix) {
+  for (const auto& each : compression_formats)
+    if (prefix.substr(0, each.magic.size()) == each.magic)
+      return make_error(errc::malformed, "The file is compressed: " + std::string{each.decompressor}
                                            + " decompresses it.");
-  const auto digits = std::min(begins.size(), first_line.size() - 1);
-  if (digits == first_line.size() - 1 && begins.substr(0, digits) == first_line.substr(0, digits)
-      && begins.substr(digits, 1) == "\r")
+  const auto digits = std::min(prefix.size(), signature_line.size() - 1);
+  if (digits == signature_line.size() - 1
+      && prefix.substr(0, digits) == signature_line.substr(0, digits)
+      && prefix.substr(digits, 1) == "\r")
     return make_error(
       errc::malformed,
       "The file was transferred in text mode, which changed its bytes: copy it again in "
@@ -75,141 +76,143 @@ error not_a_backup(std::string_view begins) {
 
 // -- writing --------------------------------------------------------------------------------------
 
-std::string part_writer::begin(const head& x) {
-  sum_ = sum_of_line();
-  return std::string{first_line} + sealed(base::encode(x));
+std::string part_writer::begin(const file_header& x) {
+  checksum_ = signature_checksum();
+  return std::string{signature_line} + frame_with_checksum(base::encode(x));
 }
 
 std::string part_writer::part(std::string_view image) {
   QUORATE_CHECK(!image.empty() && image.size() <= part_bytes_max, "bytes", image.size());
-  return sealed(image);
+  return frame_with_checksum(image);
 }
 
 std::string part_writer::end() {
-  return sealed({});
+  return frame_with_checksum({});
 }
 
-std::string part_writer::sealed(std::string_view content) {
-  sum_ = sum_of(content, sum_);
+std::string part_writer::frame_with_checksum(std::string_view content) {
+  checksum_ = chained_checksum(content, checksum_);
   std::string out;
-  out.reserve(length_bytes + content.size() + sum_bytes);
+  out.reserve(length_bytes + content.size() + checksum_bytes);
   append_fixed(out, content.size(), length_bytes);
   out += content;
-  append_fixed(out, sum_, sum_bytes);
+  append_fixed(out, checksum_, checksum_bytes);
   return out;
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
 part_reader::part_reader(std::function<void(std::string_view)> image)
-  : image_(std::move(image)),
-    sum_(sum_of_line()) {
+  : on_image_bytes_(std::move(image)),
+    checksum_(signature_checksum()) {
   // nop
 }
 
-error part_reader::damaged(const std::string& what) const {
-  return make_error(errc::malformed, "Byte " + std::to_string(offset_) + ": " + what);
+error part_reader::corruption_error(const std::string& problem) const {
+  return make_error(errc::malformed, "Byte " + std::to_string(offset_) + ": " + problem);
 }
 
 result<void> part_reader::add(std::string_view bytes) {
-  waiting_.erase(0, std::exchange(taken_, 0));
-  waiting_ += bytes;
-  if (at_ == place::line)
-    if (auto line = take_line(); !line)
+  buffer_.erase(0, std::exchange(consumed_, 0));
+  buffer_ += bytes;
+  if (state_ == parse_state::line)
+    if (auto line = parse_signature(); !line)
       return line;
-  while (at_ == place::parts) {
-    const auto taken = take_part();
-    if (!taken)
-      return taken.error();
-    if (!*taken)
+  while (state_ == parse_state::parts) {
+    const auto parsed = parse_part();
+    if (!parsed)
+      return parsed.error();
+    if (!*parsed)
       return {};
   }
-  if (at_ == place::behind && taken_ < waiting_.size())
-    return damaged("the backup ends here, but the file has trailing bytes.");
+  if (state_ == parse_state::done && consumed_ < buffer_.size())
+    return corruption_error("the backup ends here, but the file has trailing bytes.");
   return {};
 }
 
-result<void> part_reader::take_line() {
-  const auto known = std::min(waiting_.size(), first_line.size());
-  if (std::string_view{waiting_}.substr(0, known) == first_line.substr(0, known)) {
-    if (known < first_line.size())
+result<void> part_reader::parse_signature() {
+  const auto known = std::min(buffer_.size(), signature_line.size());
+  if (std::string_view{buffer_}.substr(0, known) == signature_line.substr(0, known)) {
+    if (known < signature_line.size())
       return {};
-    at_ = place::parts;
-    taken_ = known;
+    state_ = parse_state::parts;
+    consumed_ = known;
     offset_ = known;
     return {};
   }
-  const auto end = waiting_.find('\n');
-  const auto number = std::string_view{waiting_}.substr(
-    std::min(waiting_.size(), first_words.size()),
-    end == std::string::npos ? end : end - std::min(end, first_words.size()));
-  if (waiting_.compare(0, first_words.size(), first_words) == 0 && !number.empty()
+  const auto end = buffer_.find('\n');
+  const auto number = std::string_view{buffer_}.substr(
+    std::min(buffer_.size(), signature_prefix.size()),
+    end == std::string::npos ? end : end - std::min(end, signature_prefix.size()));
+  if (buffer_.compare(0, signature_prefix.size(), signature_prefix) == 0 && !number.empty()
       && number.size() < number_bytes_max
       && number.find_first_not_of("0123456789") == std::string_view::npos)
     return make_error(errc::storage_format_newer, "The backup has format " + std::string{number}
                                                     + ", and this build knows format 1.");
-  return not_a_backup(waiting_);
+  return not_a_backup(buffer_);
 }
 
 /// Returns false if more bytes have to come first.
-result<bool> part_reader::take_part() {
-  const auto left = std::string_view{waiting_}.substr(taken_);
+result<bool> part_reader::parse_part() {
+  const auto left = std::string_view{buffer_}.substr(consumed_);
   if (left.size() < length_bytes)
     return false;
-  const auto size = static_cast<std::size_t>(fixed(left.substr(0, length_bytes)));
+  const auto size = static_cast<std::size_t>(decode_fixed(left.substr(0, length_bytes)));
   if (size > part_bytes_max)
-    return damaged("the file was modified: no part is " + std::to_string(size) + " bytes long.");
-  const auto whole = length_bytes + size + sum_bytes;
-  if (left.size() < whole)
+    return corruption_error("the file was modified: no part is " + std::to_string(size)
+                            + " bytes long.");
+  const auto part_bytes = length_bytes + size + checksum_bytes;
+  if (left.size() < part_bytes)
     return false;
   const auto content = left.substr(length_bytes, size);
-  const auto sum = sum_of(content, sum_);
-  if (sum != fixed(left.substr(length_bytes + size, sum_bytes)))
-    return damaged("the " + std::to_string(whole) + " bytes from this offset fail their checksum.");
-  sum_ = sum;
-  if (auto taken = take_content(content); !taken)
-    return taken.error();
-  taken_ += whole;
-  offset_ += whole;
+  const auto sum = chained_checksum(content, checksum_);
+  if (sum != decode_fixed(left.substr(length_bytes + size, checksum_bytes)))
+    return corruption_error("the " + std::to_string(part_bytes)
+                            + " bytes from this offset fail their checksum.");
+  checksum_ = sum;
+  if (auto parsed = handle_content(content); !parsed)
+    return parsed.error();
+  consumed_ += part_bytes;
+  offset_ += part_bytes;
   return true;
 }
 
-result<void> part_reader::take_content(std::string_view content) {
-  if (!head_) {
-    auto found = base::decode<head>(content);
+result<void> part_reader::handle_content(std::string_view content) {
+  if (!header_) {
+    auto found = base::decode<file_header>(content);
     if (!found)
-      return damaged("the header can't be read: " + found.error().message);
+      return corruption_error("the header can't be read: " + found.error().message);
     if (found->format != 1)
       return make_error(errc::storage_format_newer, "The backup's header has format "
                                                       + std::to_string(found->format)
                                                       + ", and this build knows format 1.");
-    head_ = std::move(*found);
+    header_ = std::move(*found);
     return {};
   }
   if (content.empty()) {
-    at_ = place::behind;
-    return image_bytes_ == head_->image_bytes
+    state_ = parse_state::done;
+    return image_bytes_ == header_->image_bytes
              ? result<void>{}
-             : damaged("it ends after " + std::to_string(image_bytes_) + " of "
-                       + std::to_string(head_->image_bytes) + " bytes of data.");
+             : corruption_error("it ends after " + std::to_string(image_bytes_) + " of "
+                                + std::to_string(header_->image_bytes) + " bytes of data.");
   }
   image_bytes_ += content.size();
-  if (image_)
-    image_(content);
+  if (on_image_bytes_)
+    on_image_bytes_(content);
   return {};
 }
 
 result<void> part_reader::finish() const {
-  if (at_ == place::behind)
+  if (state_ == parse_state::done)
     return {};
-  const auto size = offset_ + waiting_.size() - taken_;
+  const auto size = offset_ + buffer_.size() - consumed_;
   if (size == 0)
     return make_error(errc::malformed, "The file is empty.");
   return make_error(errc::malformed,
                     "The file ends at byte " + std::to_string(size) + ", and the rest is missing"
-                      + (head_ ? ": it has " + std::to_string(image_bytes_) + " of "
-                                   + std::to_string(head_->image_bytes) + " bytes of data."
-                               : "."));
+                      + (header_ ? ": it has " + std::to_string(image_bytes_) + " of "
+                                     + std::to_string(header_->image_bytes) + " bytes of data."
+                                 : "."));
 }
 
 } // namespace quorate::backup

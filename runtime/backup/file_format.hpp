@@ -26,13 +26,13 @@
 namespace quorate::backup {
 
 /// What stands in front of the image.
-struct head {
+struct file_header {
   std::uint16_t format = 1;
-  std::uint64_t made_ms = 0; ///< When it was written: milliseconds since 1970, by the writer's
-                             ///< clock.
+  std::uint64_t created_ms = 0; ///< When it was written: milliseconds since 1970, by the writer's
+                                ///< clock.
   std::uint64_t image_bytes = 0;
   kv::image_facts facts;
-  bool is_of_etcd = false; ///< In no file: this describes a snapshot of etcd.
+  bool is_etcd_snapshot = false; ///< In no file: this describes a snapshot of etcd.
 };
 
 /// A longer part is damage.
@@ -40,15 +40,15 @@ inline constexpr std::size_t part_bytes_max = std::size_t{16} << 20;
 
 class part_writer {
 public:
-  std::string begin(const head& x);
+  std::string begin(const file_header& x);
   /// The next bytes of the image: at least one, `part_bytes_max` at most.
   std::string part(std::string_view image);
   std::string end();
 
 private:
-  std::string sealed(std::string_view content);
+  std::string frame_with_checksum(std::string_view content);
 
-  std::uint64_t sum_ = 0;
+  std::uint64_t checksum_ = 0;
 };
 
 /// Takes any bytes. Errors: `malformed`, with the place in the file; `storage_format_newer`.
@@ -63,8 +63,8 @@ public:
   result<void> finish() const;
 
   /// Known once the first part is there.
-  const std::optional<head>& about() const noexcept {
-    return head_;
+  const std::optional<file_header>& header() const noexcept {
+    return header_;
   }
   /// How many bytes of the image were read.
   std::uint64_t image_bytes() const noexcept {
@@ -72,28 +72,28 @@ public:
   }
 
 private:
-  enum class place : std::uint8_t { line, parts, behind };
+  enum class parse_state : std::uint8_t { line, parts, done };
 
-  result<void> take_line();
-  result<bool> take_part();
-  result<void> take_content(std::string_view content);
-  error damaged(const std::string& what) const;
+  result<void> parse_signature();
+  result<bool> parse_part();
+  result<void> handle_content(std::string_view content);
+  error corruption_error(const std::string& problem) const;
 
-  std::function<void(std::string_view)> image_;
-  place at_ = place::line;
-  std::string waiting_;      ///< The beginning of a part or line whose rest hasn't come yet.
-  std::size_t taken_ = 0;    ///< How many bytes of `waiting_` are read already.
+  std::function<void(std::string_view)> on_image_bytes_;
+  parse_state state_ = parse_state::line;
+  std::string buffer_;       ///< The beginning of a part or line whose rest hasn't come yet.
+  std::size_t consumed_ = 0; ///< How many bytes of `waiting_` are read already.
   std::uint64_t offset_ = 0; ///< The position in the file of what comes next.
-  std::uint64_t sum_ = 0;
+  std::uint64_t checksum_ = 0;
   std::uint64_t image_bytes_ = 0;
-  std::optional<head> head_;
+  std::optional<file_header> header_;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
-inspected<Inspector, head> inspect(Inspector& f, head& x) {
-  return f.object(x).fields(f.field("format", x.format), f.field("made_ms", x.made_ms),
+inspected<Inspector, file_header> inspect(Inspector& f, file_header& x) {
+  return f.object(x).fields(f.field("format", x.format), f.field("made_ms", x.created_ms),
                             f.field("image_bytes", x.image_bytes), f.field("facts", x.facts));
 }
 

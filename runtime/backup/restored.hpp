@@ -29,36 +29,37 @@ struct first_node {
   std::uint64_t now_ms = 0; ///< Milliseconds since 1970.
   /// Nobody has seen what was written after the backup: revisions go on with the next one, and
   /// history stays.
-  bool nothing_followed = false;
+  bool no_later_writes = false;
   std::uint32_t initial_node_count = 0; ///< A lower target is raised to this.
 };
 
 /// How far the new log's indexes are above those of the backup, and revisions, too, unless nothing
 /// followed: more than could have been written since then, in the old cluster or in another one
 /// that was restored from the same file.
-std::uint64_t skipped(const head& from, std::uint64_t now_ms) noexcept;
+std::uint64_t revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
 /// The store's revision when the new cluster begins.
-revision first_revision(const head& from, const first_node& as) noexcept;
+revision first_revision(const file_header& header, const first_node& node) noexcept;
 
 /// The identity of a cluster that begins with that backup. `drawn` for this.
-fingerprint new_cluster(const head& from, std::uint64_t drawn);
+fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits);
 
 /// Returns everything as one batch, the first of a storage: it is durable as a whole or not at all.
 /// Errors: `malformed` if the image isn't what the replica had; `feature_level_too_low` if this
 /// build is older than the cluster was; `invalid_argument` for a name that can't be one.
-result<storage::write_batch> restored(const head& from, std::string image, const first_node& as);
+result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
+                                                const first_node& node);
 /// Likewise from a state that was read already.
-result<storage::write_batch> restored(const head& from, machine::machine state,
-                                      const first_node& as);
+result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
+                                                const first_node& node);
 
 /// What became of a backup that was restored to a disk before.
 struct earlier_restoration {
   std::string cluster_name;
-  bool has_begun = false; ///< The new cluster has written something since then.
+  bool has_writes = false; ///< The new cluster has written something since then.
 };
 
 /// None: neither that disk's node nor the cluster that it belongs to began with this backup.
-std::optional<earlier_restoration> restored_before(const head& from,
-                                                   const storage::recovered& disk);
+std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
+                                                            const storage::recovered& disk);
 
 } // namespace quorate::backup

@@ -80,7 +80,7 @@ TEST(a_bolt_database, is_refused_wherever_it_is_cut_off) {
 TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {
   auto file = file_of(numbered_records(20, 10), small_page);
   const auto branch = last_page_of(file, bolt::page_kind::branch);
-  file.replace(branch + bolt::page_head_bytes + 8, 8, file.substr(branch, 8));
+  file.replace(branch + bolt::page_header_bytes + 8, 8, file.substr(branch, 8));
   EXPECT_THAT(records_in(file).error().message,
               testing::HasSubstr("Page " + std::to_string(branch / small_page) + " is damaged"));
 }
@@ -88,13 +88,13 @@ TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {
 TEST(a_bolt_database, counts_by_its_first_page_if_the_second_is_torn) {
   const auto records = numbered_records(20, 10);
   auto file = file_of(records, small_page);
-  file[small_page + bolt::page_head_bytes + 48] = 9; // A later transaction.
-  file[small_page + bolt::page_head_bytes + 16] = 3; // Another root.
+  file[small_page + bolt::page_header_bytes + 48] = 9; // A later transaction.
+  file[small_page + bolt::page_header_bytes + 16] = 3; // Another root.
   EXPECT_TRUE(records_in(file).value() == records);
 }
 
 TEST(a_bolt_database, is_not_written_on_when_its_sink_has_failed) {
-  const bolt::buckets all{{"long", [](const bolt::put& put) {
+  const bolt::buckets all{{"long", [](const bolt::record_sink& put) {
                              for (char key = 'a'; key < 'z'; ++key)
                                put({&key, 1}, std::string(200'000, 'v'));
                            }}};

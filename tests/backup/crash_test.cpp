@@ -34,7 +34,7 @@ public:
     as.name = "n1";
     as.storage = storage_id{31, 32};
     as.cluster = fresh;
-    auto batch = restored(from.about(), from.image(), as);
+    auto batch = make_restore_batch(from.about(), from.image(), as);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(*batch)); !done)
       return done;
@@ -69,7 +69,7 @@ void expect_one_or_the_other(a_dying_disk& x, bool acknowledged) {
   }
   ASSERT_TRUE(found.identity);
   EXPECT_EQ(found.identity->cluster, fresh);
-  EXPECT_TRUE(restored_before(x.from.about(), found));
+  EXPECT_TRUE(find_earlier_restoration(x.from.about(), found));
 }
 
 void strike(a_dying_disk& x, int how) {

@@ -30,7 +30,7 @@ inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
 inline std::string file_of(const database& from, std::size_t page_bytes = 4'096) {
   bolt::buckets all;
   for (const auto& bucket : from)
-    all[bucket.first] = [&bucket](const bolt::put& put) {
+    all[bucket.first] = [&bucket](const bolt::record_sink& put) {
       for (const auto& [key, value] : bucket.second)
         put(key, value);
     };
@@ -55,8 +55,8 @@ inline result<bolt::reader> reader_of(std::string_view file) {
   return layout ? bolt::reader::open(from, *layout) : layout.error();
 }
 
-inline result<etcd::imported> imported_from(std::string_view file,
-                                            const etcd::import_options& how = {0, true}) {
+inline result<etcd::import_result> imported_from(std::string_view file,
+                                                 const etcd::import_options& how = {0, true}) {
   auto from = reader_of(file);
   return from ? etcd::import_snapshot(*from, how) : from.error();
 }

@@ -70,16 +70,17 @@ std::string events_from(const kv::store& in, revision first) {
 struct etcd_data {
   void put(std::uint64_t at, const std::string& key, const std::string& value,
            std::uint64_t lease = 0) {
-    records[names::keys][etcd::bytes_of(etcd::position{revision{at}})] = etcd::bytes_of(
-      etcd::key_value{key, revision{at}, revision{at}, 1, value, lease_id{lease}});
+    records[names::keys]
+           [etcd::encode_record(etcd::revision_key{revision{at}})] = etcd::encode_record(
+             etcd::key_value{key, revision{at}, revision{at}, 1, value, lease_id{lease}});
   }
   void compact(const char* meta_key, std::uint64_t to) {
-    records[names::meta][meta_key] = etcd::bytes_of(etcd::position{revision{to}});
+    records[names::meta][meta_key] = etcd::encode_record(etcd::revision_key{revision{to}});
   }
   void add(const etcd::user& x) {
-    records[names::users][x.name] = etcd::bytes_of(x);
+    records[names::users][x.name] = etcd::encode_record(x);
   }
-  result<etcd::imported> import(const etcd::import_options& how = {0, true}) const {
+  result<etcd::import_result> import(const etcd::import_options& how = {0, true}) const {
     return imported_from(file_of(records), how);
   }
 
@@ -125,7 +126,7 @@ TEST(an_etcd_snapshot, keeps_its_revision_where_only_a_compaction_tells_of_it) {
 TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
   etcd_data etcd;
   etcd.put(2, "a", "1");
-  etcd.records[names::keys][etcd::bytes_of(etcd::position{revision{1'002}})] = "";
+  etcd.records[names::keys][etcd::encode_record(etcd::revision_key{revision{1'002}})] = "";
   etcd.compact(names::scheduled_compaction, 1'002);
   etcd.put(1'003, "b", "2");
   const auto found = etcd.import().value();
@@ -137,7 +138,7 @@ TEST(an_etcd_snapshot, leaves_a_key_whose_lease_is_missing) {
   etcd_data etcd;
   etcd.put(2, "a", "1", 77);
   const auto found = etcd.import().value();
-  EXPECT_EQ(found.keys_without_their_lease, 1U);
+  EXPECT_EQ(found.keys_with_missing_lease, 1U);
   const auto& store = found.state.store();
   EXPECT_EQ(base::decode<kv::store>(base::encode(store)).value().state_hash(), store.state_hash());
 }
@@ -173,13 +174,13 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
   using auth::mode;
   etcd_data etcd;
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
-                               {names::auth_revision, etcd::number_bytes(500)}};
+                               {names::auth_revision, etcd::encode_number(500)}};
   etcd.add({"app", "hash", {"gone", "shop"}});
-  etcd.records[names::roles]["shop"] = etcd::bytes_of(etcd::role{"shop",
-                                                                 {{mode::read, kv::only("a")},
-                                                                  {mode::write, kv::only("a")},
-                                                                  {mode::read, {"z", "b"}},
-                                                                  {mode::read, {"x", ""}}}});
+  etcd.records[names::roles]["shop"] = etcd::encode_record(etcd::role{"shop",
+                                                                      {{mode::read, kv::only("a")},
+                                                                       {mode::write, kv::only("a")},
+                                                                       {mode::read, {"z", "b"}},
+                                                                       {mode::read, {"x", ""}}}});
   EXPECT_THAT(etcd.import().error().message, testing::HasSubstr("no user root"));
   etcd.add({"root", "", {"root"}});
   const auto back = imported_from(exported(etcd.import()->state)).value();
@@ -197,28 +198,30 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
 TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {
   const auto image = saved_store{}.image();
   const auto outline = machine::outline_of(image).value();
-  head about;
-  about.is_of_etcd = true;
-  about.made_ms = imported_from(file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
-                    ->saved_ms;
-  EXPECT_EQ(skipped(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
+  file_header about;
+  about.is_etcd_snapshot = true;
+  about.created_ms = imported_from(
+                       file_of(etcd::buckets_of(outline, log_index{9}, saved_ms), 4'096))
+                       ->saved_ms;
+  EXPECT_EQ(revision_jump(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
 }
 
 TEST(an_etcd_snapshot, without_a_date_stays_within_fourteen_digits_until_2039) {
-  head about;
-  about.is_of_etcd = true;
+  file_header about;
+  about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2039_ms = 2'177'452'800'000;
-  EXPECT_LT(skipped(about, in_2039_ms), 100'000'000'000'000U);
-  EXPECT_EQ(skipped(about, in_2039_ms + 1'000) - skipped(about, in_2039_ms), 100'000U);
-  EXPECT_EQ(skipped(about, 0), machine::revisions_skipped);
+  EXPECT_LT(revision_jump(about, in_2039_ms), 100'000'000'000'000U);
+  EXPECT_EQ(revision_jump(about, in_2039_ms + 1'000) - revision_jump(about, in_2039_ms), 100'000U);
+  EXPECT_EQ(revision_jump(about, 0), machine::revisions_skipped);
 }
 
 TEST(an_etcd_snapshot, begins_higher_the_later_it_is_restored) {
-  head about;
-  about.is_of_etcd = true;
+  file_header about;
+  about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2027_ms = 1'800'000'000'000;
-  EXPECT_EQ(skipped(about, in_2027_ms + 1'000) - skipped(about, in_2027_ms), 1'000'000U);
-  EXPECT_LT(skipped(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in JavaScript, too.
+  EXPECT_EQ(revision_jump(about, in_2027_ms + 1'000) - revision_jump(about, in_2027_ms),
+            1'000'000U);
+  EXPECT_LT(revision_jump(about, in_2027_ms), std::uint64_t{1} << 48); // Exact in JavaScript, too.
 }
 
 } // namespace

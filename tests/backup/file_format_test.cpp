@@ -21,7 +21,7 @@ using testing::HasSubstr;
 struct read_file {
   result<void> done;
   std::string image;
-  std::optional<head> about;
+  std::optional<file_header> about;
 };
 
 read_file read(std::string_view file, std::size_t piece = 64) {
@@ -31,7 +31,7 @@ read_file read(std::string_view file, std::size_t piece = 64) {
     out.done = in.add(file.substr(0, piece));
   if (out.done)
     out.done = in.finish();
-  out.about = in.about();
+  out.about = in.header();
   return out;
 }
 
@@ -42,7 +42,7 @@ TEST(a_backup, is_read_as_it_was_written_however_it_comes) {
     const auto got = read(file, piece);
     ASSERT_TRUE(got.done) << to_string(got.done.error());
     EXPECT_EQ(got.image, from.image());
-    EXPECT_EQ(got.about->made_ms, saved_ms);
+    EXPECT_EQ(got.about->created_ms, saved_ms);
     EXPECT_EQ(got.about->facts.keys, 3U);
     EXPECT_EQ(got.about->facts.state_hash, from.state.state_hash());
   }
@@ -121,8 +121,8 @@ TEST(whatever_else, is_called_by_its_name) {
 // -- the golden file: every later build has to read it --------------------------------------------
 
 TEST(format_1, is_written_and_read_as_it_was) {
-  head about;
-  about.made_ms = saved_ms;
+  file_header about;
+  about.created_ms = saved_ms;
   about.image_bytes = 11;
   about.facts = {"home",
                  fingerprint{1, 2},

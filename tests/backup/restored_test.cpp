@@ -51,7 +51,7 @@ kv::record record_of(const machine::machine& in, const std::string& key) {
 
 TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
   const saved_store from;
-  const auto batch = restored(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.about(), from.image(), founder());
   ASSERT_TRUE(batch) << to_string(batch.error());
   const auto state = state_of(*batch);
   EXPECT_EQ(state.store().size(), 3U);
@@ -70,7 +70,7 @@ TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
 
 TEST(a_restored_cluster, is_another_one_with_one_member) {
   const saved_store from;
-  const auto batch = restored(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.about(), from.image(), founder());
   ASSERT_TRUE(batch);
   EXPECT_EQ(batch->identity->cluster, fresh);
   EXPECT_EQ(batch->identity->storage, (storage_id{31, 32}));
@@ -86,8 +86,9 @@ TEST(a_restored_cluster, is_another_one_with_one_member) {
   EXPECT_THAT(nodes.history().back().why, HasSubstr("restored from a backup of cluster home"));
   auto named = founder();
   named.cluster_name = "staging";
-  EXPECT_EQ(state_of(*restored(from.about(), from.image(), named)).nodes().identity().name,
-            "staging");
+  EXPECT_EQ(
+    state_of(*make_restore_batch(from.about(), from.image(), named)).nodes().identity().name,
+    "staging");
 }
 
 TEST(a_restored_cluster, wants_all_initial_nodes_as_voters) {
@@ -95,7 +96,7 @@ TEST(a_restored_cluster, wants_all_initial_nodes_as_voters) {
   for (const auto& [count, target] : {std::pair{1U, 3U}, {4U, 5U}, {5U, 5U}}) {
     auto first = founder();
     first.initial_node_count = count;
-    const auto state = state_of(*restored(from.about(), from.image(), first));
+    const auto state = state_of(*make_restore_batch(from.about(), from.image(), first));
     EXPECT_EQ(state.nodes().policy().target_members, target);
   }
 }
@@ -103,7 +104,7 @@ TEST(a_restored_cluster, wants_all_initial_nodes_as_voters) {
 /// Whoever has seen what came after the backup must not take the new cluster's writes for it.
 TEST(a_restored_cluster, goes_on_above_all_that_somebody_may_have_seen) {
   const saved_store from;
-  const auto batch = restored(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.about(), from.image(), founder());
   const auto state = state_of(*batch);
   EXPECT_EQ(state.store().current(), first_revision(from.about(), founder()));
   EXPECT_GT(state.store().current().value, from.state.store().current().value + an_hour_ms * 1'000);
@@ -122,8 +123,8 @@ TEST(a_restored_cluster, goes_on_above_all_that_somebody_may_have_seen) {
 TEST(a_restored_cluster, keeps_revisions_and_history_if_nothing_followed) {
   const saved_store from;
   auto as = founder();
-  as.nothing_followed = true;
-  const auto state = state_of(*restored(from.about(), from.image(), as));
+  as.no_later_writes = true;
+  const auto state = state_of(*make_restore_batch(from.about(), from.image(), as));
   EXPECT_EQ(state.store().current(), from.state.store().current());
   EXPECT_EQ(state.store().readable_from(), from.state.store().readable_from());
   EXPECT_EQ(state.store().state_hash(), from.state.store().state_hash());
@@ -132,33 +133,35 @@ TEST(a_restored_cluster, keeps_revisions_and_history_if_nothing_followed) {
 
 TEST(a_backup, is_found_where_it_was_restored_before) {
   const saved_store from;
-  auto disk = disk_of(*restored(from.about(), from.image(), founder()));
-  auto found = restored_before(from.about(), disk);
+  auto disk = disk_of(*make_restore_batch(from.about(), from.image(), founder()));
+  auto found = find_earlier_restoration(from.about(), disk);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->cluster_name, "home");
-  EXPECT_FALSE(found->has_begun);
+  EXPECT_FALSE(found->has_writes);
   disk.state.current_term = term{2};
-  EXPECT_TRUE(restored_before(from.about(), disk)->has_begun);
+  EXPECT_TRUE(find_earlier_restoration(from.about(), disk)->has_writes);
   auto another = from.about();
-  ++another.made_ms;
-  EXPECT_FALSE(restored_before(another, disk));
-  EXPECT_FALSE(restored_before(from.about(), {}));
+  ++another.created_ms;
+  EXPECT_FALSE(find_earlier_restoration(another, disk));
+  EXPECT_FALSE(find_earlier_restoration(from.about(), {}));
 }
 
 TEST(a_backup, of_another_content_than_it_says_is_refused) {
   const saved_store from;
   auto about = from.about();
   ++about.facts.state_hash;
-  const auto other = restored(about, from.image(), founder());
+  const auto other = make_restore_batch(about, from.image(), founder());
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().code, errc::malformed);
-  EXPECT_FALSE(restored(from.about(), "no image", founder()));
+  EXPECT_FALSE(make_restore_batch(from.about(), "no image", founder()));
   about = from.about();
   about.facts.feature_level = 99;
-  EXPECT_EQ(restored(about, from.image(), founder()).error().code, errc::feature_level_too_low);
+  EXPECT_EQ(make_restore_batch(about, from.image(), founder()).error().code,
+            errc::feature_level_too_low);
   auto nameless = founder();
   nameless.name.clear();
-  EXPECT_EQ(restored(from.about(), from.image(), nameless).error().code, errc::invalid_argument);
+  EXPECT_EQ(make_restore_batch(from.about(), from.image(), nameless).error().code,
+            errc::invalid_argument);
 }
 
 } // namespace

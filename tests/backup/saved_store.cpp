@@ -78,9 +78,9 @@ void saved_store::change(kv::change what) {
   state.apply(x);
 }
 
-head saved_store::about() const {
-  head out;
-  out.made_ms = saved_ms;
+file_header saved_store::about() const {
+  file_header out;
+  out.created_ms = saved_ms;
   out.image_bytes = image().size();
   out.facts = state.facts();
   return out;

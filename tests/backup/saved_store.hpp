@@ -19,7 +19,7 @@ class saved_store {
 public:
   saved_store();
 
-  head about() const;
+  file_header about() const;
   std::string image() const {
     return state.image();
   }

@@ -19,14 +19,14 @@ inline constexpr std::uint32_t version = 2;
 enum class page_kind : std::uint16_t { branch = 1, leaf = 2, meta = 4, free_list = 16 };
 
 /// Id, kind, the number of its elements, and how many pages it takes behind its first.
-inline constexpr std::size_t page_head_bytes = 16;
+inline constexpr std::size_t page_header_bytes = 16;
 /// Of a branch: where its key is, the key's length, and a page. Of a leaf: flags, where its key is,
 /// and the lengths of key and value.
 inline constexpr std::size_t element_bytes = 16;
 /// The flag of an element whose value is a bucket: its root and a counter, and with root 0 its
 /// leaf.
-inline constexpr std::uint32_t is_bucket = 1;
-inline constexpr std::size_t bucket_head_bytes = 16;
+inline constexpr std::uint32_t bucket_flag = 1;
+inline constexpr std::size_t bucket_header_bytes = 16;
 /// Of pages 0 and 1, behind their heads. The checksum follows.
 inline constexpr std::size_t meta_bytes = 56;
 
@@ -65,9 +65,9 @@ inline std::uint64_t checksum_of(std::string_view meta) noexcept {
 }
 
 /// Whether a file that begins so is meant to be one.
-inline bool begins_database(std::string_view bytes) noexcept {
-  return bytes.size() >= page_head_bytes + sizeof magic
-         && number_at<std::uint32_t>(bytes, page_head_bytes) == magic;
+inline bool has_bolt_magic(std::string_view bytes) noexcept {
+  return bytes.size() >= page_header_bytes + sizeof magic
+         && number_at<std::uint32_t>(bytes, page_header_bytes) == magic;
 }
 
 } // namespace quorate::backup::bolt

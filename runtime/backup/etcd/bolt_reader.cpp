@@ -7,7 +7,7 @@ namespace quorate::backup::bolt {
 
 namespace {
 
-constexpr std::size_t meta_page_bytes = page_head_bytes + meta_bytes + sizeof(std::uint64_t);
+constexpr std::size_t meta_page_bytes = page_header_bytes + meta_bytes + sizeof(std::uint64_t);
 /// The system's own, so 4 to 64 KiB in fact.
 constexpr std::size_t page_bytes_max = std::size_t{1} << 20;
 /// Of a page with its overflow: it has a few values, of which the store takes 2 MiB each.
@@ -18,20 +18,20 @@ error damaged_page(page_id id, const char* problem) {
                     "Page " + std::to_string(id) + " is damaged: " + problem + '.');
 }
 
-error cut_off(std::uint64_t has, std::uint64_t needs) {
+error truncated_error(std::uint64_t has, std::uint64_t needs) {
   return make_error(errc::malformed, "The file is truncated: it has " + std::to_string(has) + " of "
                                        + std::to_string(needs) + " bytes.");
 }
 
 struct meta_page {
-  layout of;
+  layout file_layout;
   std::uint64_t transaction = 0;
 };
 
 /// None: its checksum is wrong.
 std::optional<meta_page> read_meta(std::string_view page) {
-  const auto meta = page.substr(page_head_bytes);
-  if (!begins_database(page)
+  const auto meta = page.substr(page_header_bytes);
+  if (!has_bolt_magic(page)
       || number_at<std::uint64_t>(meta, meta_bytes) != checksum_of(meta.substr(0, meta_bytes)))
     return std::nullopt;
   return meta_page{{number_at<std::uint32_t>(meta, 8), number_at<page_id>(meta, 16),
@@ -46,13 +46,13 @@ page_kind kind_of_page(std::string_view page) {
 /// None: they don't fit into the page.
 std::optional<std::size_t> count_elements(std::string_view page) {
   const std::size_t count = number_at<std::uint16_t>(page, 10);
-  return page_head_bytes + count * element_bytes <= page.size() ? std::optional{count}
-                                                                : std::nullopt;
+  return page_header_bytes + count * element_bytes <= page.size() ? std::optional{count}
+                                                                  : std::nullopt;
 }
 
 } // namespace
 
-error not_of_etcd() {
+error not_etcd_error() {
   return make_error(errc::malformed, "The file is a bbolt database, but not etcd's.");
 }
 
@@ -62,48 +62,53 @@ error not_of_etcd() {
 result<layout> reader::layout_of(const source& from, std::uint64_t file_bytes) {
   std::string pages;
   if (file_bytes < meta_page_bytes)
-    return cut_off(file_bytes, meta_page_bytes);
+    return truncated_error(file_bytes, meta_page_bytes);
   if (auto read = from(0, meta_page_bytes, pages); !read)
     return read.error();
   auto meta = read_meta(pages);
-  if (!meta || meta->of.page_bytes < meta_page_bytes || meta->of.page_bytes > page_bytes_max)
+  if (!meta || meta->file_layout.page_bytes < meta_page_bytes
+      || meta->file_layout.page_bytes > page_bytes_max)
     return damaged_page(0, "it isn't the head of a database");
-  if (const auto its = number_at<std::uint32_t>(pages, page_head_bytes + 4); its != version)
+  if (const auto file_version = number_at<std::uint32_t>(pages, page_header_bytes + 4);
+      file_version != version)
     return make_error(errc::storage_format_newer, "The file is a bbolt database of version "
-                                                    + std::to_string(its)
+                                                    + std::to_string(file_version)
                                                     + ", and this build reads version 2.");
-  const auto page_bytes = meta->of.page_bytes;
+  const auto page_bytes = meta->file_layout.page_bytes;
   if (file_bytes >= 2 * page_bytes) {
     if (auto read = from(page_bytes, meta_page_bytes, pages); !read)
       return read.error();
     const auto second = read_meta(std::string_view{pages}.substr(meta_page_bytes));
-    if (second && second->transaction > meta->transaction && second->of.page_bytes == page_bytes)
+    if (second && second->transaction > meta->transaction
+        && second->file_layout.page_bytes == page_bytes)
       meta = second;
   }
-  if (meta->of.pages > file_bytes / page_bytes)
-    return cut_off(file_bytes, meta->of.bytes());
-  return meta->of;
+  if (meta->file_layout.pages > file_bytes / page_bytes)
+    return truncated_error(file_bytes, meta->file_layout.bytes());
+  return meta->file_layout;
 }
 
-reader::reader(source from, const layout& as)
-  : from_(std::move(from)),
-    layout_(as),
-    claimed_(as.pages) {
+reader::reader(source from, const layout& file_layout)
+  : source_(std::move(from)),
+    layout_(file_layout),
+    claimed_(file_layout.pages) {
   // nop
 }
 
-result<reader> reader::open(source from, const layout& as) {
+result<reader> reader::open(source from, const layout& file_layout) {
   constexpr std::size_t buckets_max = 100; // etcd has ten.
-  reader out{std::move(from), as};
-  const visitor note = [&out](std::string_view name, std::string_view bucket) -> result<void> {
-    const bool is_one = bucket.size() >= bucket_head_bytes && name.size() <= out.layout_.page_bytes
-                        && bucket.size() <= out.layout_.page_bytes;
-    if (!is_one || out.buckets_.size() == buckets_max)
-      return not_of_etcd();
+  reader out{std::move(from), file_layout};
+  const visitor add_bucket = [&out](std::string_view name,
+                                    std::string_view bucket) -> result<void> {
+    const bool is_valid = bucket.size() >= bucket_header_bytes
+                          && name.size() <= out.layout_.page_bytes
+                          && bucket.size() <= out.layout_.page_bytes;
+    if (!is_valid || out.buckets_.size() == buckets_max)
+      return not_etcd_error();
     out.buckets_.emplace(name, bucket);
     return {};
   };
-  if (auto read = out.read_tree(as.root, {note, is_bucket}); !read)
+  if (auto read = out.read_tree(file_layout.root, {add_bucket, bucket_flag}); !read)
     return read.error();
   return out;
 }
@@ -112,30 +117,30 @@ result<void> reader::for_each(std::string_view bucket, const visitor& visit) {
   const auto found = buckets_.find(bucket);
   if (found == buckets_.end())
     return {};
-  walk in{visit};
+  traversal state{visit};
   if (const auto root = number_at<page_id>(found->second, 0); root != 0)
-    return read_tree(root, std::move(in));
-  const auto leaf = std::string_view{found->second}.substr(bucket_head_bytes);
-  if (leaf.size() < page_head_bytes)
+    return read_tree(root, std::move(state));
+  const auto leaf = std::string_view{found->second}.substr(bucket_header_bytes);
+  if (leaf.size() < page_header_bytes)
     return damaged_page(layout_.root, "a bucket in it is too short");
-  return take_leaf(layout_.root, leaf, in);
+  return visit_leaf(layout_.root, leaf, state);
 }
 
 // -- pages ----------------------------------------------------------------------------------------
 
-result<void> reader::read_tree(page_id root, walk in) {
+result<void> reader::read_tree(page_id root, traversal state) {
   if (!claim(root))
     return damaged_page(root, "it isn't there, or belongs to two trees");
-  in.ahead.push_back(root);
-  for (std::string page; !in.ahead.empty();) {
-    const auto id = in.ahead.back();
-    in.ahead.pop_back();
-    auto taken = read_page(id, page);
-    if (taken)
-      taken = kind_of_page(page) == page_kind::branch ? take_branch(id, page, in)
-                                                      : take_leaf(id, page, in);
-    if (!taken)
-      return taken;
+  state.pending_pages.push_back(root);
+  for (std::string page; !state.pending_pages.empty();) {
+    const auto id = state.pending_pages.back();
+    state.pending_pages.pop_back();
+    auto status = read_page(id, page);
+    if (status)
+      status = kind_of_page(page) == page_kind::branch ? visit_branch(id, page, state)
+                                                       : visit_leaf(id, page, state);
+    if (!status)
+      return status;
   }
   return {};
 }
@@ -147,55 +152,57 @@ bool reader::claim(page_id id) {
   return true;
 }
 
-result<void> reader::read_page(page_id id, std::string& to) {
+result<void> reader::read_page(page_id id, std::string& out) {
   const auto page_bytes = layout_.page_bytes;
-  to.clear();
-  if (auto read = from_(id * page_bytes, page_bytes, to); !read)
+  out.clear();
+  if (auto read = source_(id * page_bytes, page_bytes, out); !read)
     return read;
-  if (number_at<page_id>(to, 0) != id)
+  if (number_at<page_id>(out, 0) != id)
     return damaged_page(id, "it has another one's number");
-  const std::uint64_t overflow = number_at<std::uint32_t>(to, 12);
+  const std::uint64_t overflow = number_at<std::uint32_t>(out, 12);
   if (overflow * page_bytes >= node_bytes_max)
     return damaged_page(id, "it is longer than 256 MiB");
   for (std::uint64_t i = 1; i <= overflow; ++i)
     if (!claim(id + i))
       return damaged_page(id, "it overlaps another page, or extends past the last page");
-  return overflow == 0 ? result<void>{} : from_((id + 1) * page_bytes, overflow * page_bytes, to);
+  return overflow == 0 ? result<void>{}
+                       : source_((id + 1) * page_bytes, overflow * page_bytes, out);
 }
 
-result<void> reader::take_branch(page_id id, std::string_view page, walk& in) {
+result<void> reader::visit_branch(page_id id, std::string_view page, traversal& state) {
   const auto count = count_elements(page).value_or(0);
   if (count == 0)
     return damaged_page(id, "it has no children, or more than fit");
   for (auto i = count; i-- > 0;) {
-    in.ahead.push_back(number_at<page_id>(page, page_head_bytes + i * element_bytes + 8));
-    if (!claim(in.ahead.back()))
+    state.pending_pages.push_back(
+      number_at<page_id>(page, page_header_bytes + i * element_bytes + 8));
+    if (!claim(state.pending_pages.back()))
       return damaged_page(id, "it names a page that isn't there, or that another one names");
   }
   return {};
 }
 
-result<void> reader::take_leaf(page_id id, std::string_view page, walk& in) {
+result<void> reader::visit_leaf(page_id id, std::string_view page, traversal& state) {
   const auto count = count_elements(page);
   if (kind_of_page(page) != page_kind::leaf || !count)
     return damaged_page(id, "it is neither a branch nor a leaf");
-  std::uint64_t end = page_head_bytes + *count * element_bytes; // Records follow each other.
+  std::uint64_t end = page_header_bytes + *count * element_bytes; // Records follow each other.
   for (std::size_t i = 0; i < *count; ++i) {
-    const auto element = page_head_bytes + i * element_bytes;
-    const auto field = [&](std::size_t which) -> std::uint64_t {
-      return number_at<std::uint32_t>(page, element + 4 * which);
+    const auto element = page_header_bytes + i * element_bytes;
+    const auto field = [&](std::size_t index) -> std::uint64_t {
+      return number_at<std::uint32_t>(page, element + 4 * index);
     };
     const auto from = element + field(1);
     if (from < std::exchange(end, from + field(2) + field(3)) || end > page.size())
       return damaged_page(id, "a record lies outside of its place");
-    if (field(0) != in.flags)
-      return not_of_etcd();
+    if (field(0) != state.flags)
+      return not_etcd_error();
     const auto key = page.substr(from, field(2));
-    if (key <= in.last_key)
+    if (key <= state.last_key)
       return damaged_page(id, "its keys don't ascend");
-    in.last_key = key;
-    if (auto taken = in.visit(key, page.substr(from + key.size(), field(3))); !taken)
-      return taken;
+    state.last_key = key;
+    if (auto status = state.visit(key, page.substr(from + key.size(), field(3))); !status)
+      return status;
   }
   return {};
 }

@@ -26,7 +26,7 @@ using source = std::function<result<void>(std::uint64_t offset, std::size_t coun
                                           std::string& to)>;
 
 /// The refusal of a database that is whole, but has other buckets than etcd makes.
-error not_of_etcd();
+error not_etcd_error();
 
 class reader {
 public:
@@ -36,7 +36,7 @@ public:
   /// Reads the first two pages only.
   static result<layout> layout_of(const source& from, std::uint64_t file_bytes);
   /// Reads the names of the buckets. `as` is what `layout_of` has found.
-  static result<reader> open(source from, const layout& as);
+  static result<reader> open(source from, const layout& file_layout);
 
   bool has(std::string_view bucket) const {
     return buckets_.count(bucket) != 0;
@@ -46,23 +46,23 @@ public:
 
 private:
   /// A tree that is being read.
-  struct walk {
+  struct traversal {
     const visitor& visit;
-    std::uint32_t flags = 0;      ///< That each of its records has.
-    std::vector<page_id> ahead{}; ///< The next one last.
+    std::uint32_t flags = 0;              ///< That each of its records has.
+    std::vector<page_id> pending_pages{}; ///< The next one last.
     std::string last_key{};
   };
 
-  reader(source from, const layout& as);
+  reader(source from, const layout& file_layout);
 
-  result<void> read_tree(page_id root, walk in);
-  result<void> read_page(page_id id, std::string& to);
-  result<void> take_branch(page_id id, std::string_view page, walk& in);
-  static result<void> take_leaf(page_id id, std::string_view page, walk& in);
+  result<void> read_tree(page_id root, traversal state);
+  result<void> read_page(page_id id, std::string& out);
+  result<void> visit_branch(page_id id, std::string_view page, traversal& state);
+  static result<void> visit_leaf(page_id id, std::string_view page, traversal& state);
   /// False: there is no such page, or something else has it.
   bool claim(page_id id);
 
-  source from_;
+  source source_;
   layout layout_;
   std::vector<bool> claimed_;
   std::map<std::string, std::string, std::less<>> buckets_; ///< As the file has them.

@@ -17,47 +17,47 @@ constexpr std::size_t output_bytes = std::size_t{256} << 10;
 class page_output {
 public:
   /// `to` null: they are only counted.
-  page_output(std::size_t page_bytes, const sink* to) : page_bytes_(page_bytes), to_(to) {
+  page_output(std::size_t page_bytes, const sink* to) : page_bytes_(page_bytes), sink_(to) {
     // nop
   }
 
   /// What a page of so many bytes takes.
-  std::size_t rounded(std::size_t bytes) const noexcept {
+  std::size_t round_up_to_page(std::size_t bytes) const noexcept {
     return (bytes + page_bytes_ - 1) / page_bytes_ * page_bytes_;
   }
 
   page_id add(page_kind kind, std::size_t count, std::string_view front, std::string_view back) {
-    const auto bytes = rounded(page_head_bytes + front.size() + back.size());
-    const auto id = std::exchange(next_, next_ + bytes / page_bytes_);
-    if (to_ == nullptr || !outcome_)
+    const auto bytes = round_up_to_page(page_header_bytes + front.size() + back.size());
+    const auto id = std::exchange(next_page_, next_page_ + bytes / page_bytes_);
+    if (sink_ == nullptr || !outcome_)
       return id;
-    const auto end = waiting_.size() + bytes;
-    append_number<page_id>(waiting_, id);
-    append_number<std::uint16_t>(waiting_, static_cast<std::uint16_t>(kind));
-    append_number<std::uint16_t>(waiting_, count);
-    append_number<std::uint32_t>(waiting_, next_ - id - 1);
-    waiting_.append(front).append(back).resize(end);
-    if (waiting_.size() >= output_bytes)
+    const auto end = buffer_.size() + bytes;
+    append_number<page_id>(buffer_, id);
+    append_number<std::uint16_t>(buffer_, static_cast<std::uint16_t>(kind));
+    append_number<std::uint16_t>(buffer_, count);
+    append_number<std::uint32_t>(buffer_, next_page_ - id - 1);
+    buffer_.append(front).append(back).resize(end);
+    if (buffer_.size() >= output_bytes)
       static_cast<void>(flush());
     return id;
   }
 
   result<void> flush() {
-    if (outcome_ && !waiting_.empty())
-      outcome_ = (*to_)(waiting_);
-    waiting_.clear();
+    if (outcome_ && !buffer_.empty())
+      outcome_ = (*sink_)(buffer_);
+    buffer_.clear();
     return outcome_;
   }
 
   std::uint64_t pages() const noexcept {
-    return next_;
+    return next_page_;
   }
 
 private:
   const std::size_t page_bytes_;
-  const sink* const to_;
-  page_id next_ = 0;
-  std::string waiting_;
+  const sink* const sink_;
+  page_id next_page_ = 0;
+  std::string buffer_;
   result<void> outcome_;
 };
 
@@ -74,18 +74,20 @@ public:
   }
 
   /// `tag`: a leaf's flags, or a branch's page. `stays`: it doesn't begin a page.
-  void add(std::string_view key, std::string_view value, std::uint64_t tag, bool stays = false) {
-    const auto taken = page_head_bytes + elements_.size() * element_bytes + data_.size();
-    const bool fits = taken + element_bytes + key.size() + value.size() <= out_.rounded(taken);
-    if (!fits && !stays && elements_.size() >= 2)
-      end_page();
+  void add(std::string_view key, std::string_view value, std::uint64_t tag,
+           bool keep_on_page = false) {
+    const auto used_bytes = page_header_bytes + elements_.size() * element_bytes + data_.size();
+    const bool fits = used_bytes + element_bytes + key.size() + value.size()
+                      <= out_.round_up_to_page(used_bytes);
+    if (!fits && !keep_on_page && elements_.size() >= 2)
+      finish_page();
     elements_.push_back({data_.size(), key.size(), value.size(), tag});
     data_.append(key).append(value);
   }
 
   /// One page at least.
   std::vector<written_page> finish() {
-    end_page();
+    finish_page();
     return std::move(written_);
   }
 
@@ -97,19 +99,19 @@ private:
     std::uint64_t tag = 0;
   };
 
-  void end_page() {
+  void finish_page() {
     std::string table;
-    for (const auto& each : elements_) {
+    for (const auto& item : elements_) {
       if (kind_ == page_kind::leaf)
-        append_number<std::uint32_t>(table, each.tag);
+        append_number<std::uint32_t>(table, item.tag);
       const auto own_offset = table.size() / element_bytes * element_bytes;
       append_number<std::uint32_t>(table,
-                                   elements_.size() * element_bytes + each.offset - own_offset);
-      append_number<std::uint32_t>(table, each.key_bytes);
+                                   elements_.size() * element_bytes + item.offset - own_offset);
+      append_number<std::uint32_t>(table, item.key_bytes);
       if (kind_ == page_kind::leaf)
-        append_number<std::uint32_t>(table, each.value_bytes);
+        append_number<std::uint32_t>(table, item.value_bytes);
       else
-        append_number<page_id>(table, each.tag);
+        append_number<page_id>(table, item.tag);
     }
     written_.push_back({data_.substr(0, elements_.empty() ? 0 : elements_.front().key_bytes),
                         out_.add(kind_, elements_.size(), table, data_)});
@@ -147,18 +149,18 @@ void write_meta(page_output& out, const layout& plan, std::uint64_t transaction)
 }
 
 /// Returns the root.
-page_id write_pages(page_output& out, const buckets& all, const layout& plan) {
+page_id write_pages(page_output& out, const buckets& contents, const layout& plan) {
   write_meta(out, plan, 2); // The next transaction takes the place of the lower number.
   write_meta(out, plan, 1);
   out.add(page_kind::free_list, 0, {}, {});
   level_writer names{out, page_kind::leaf};
-  for (const auto& [name, records] : all) {
+  for (const auto& [name, records] : contents) {
     level_writer leaves{out, page_kind::leaf};
     records([&leaves](std::string_view key, std::string_view value) { leaves.add(key, value, 0); });
     std::string bucket;
     append_number<page_id>(bucket, write_branches(out, leaves.finish()));
-    bucket.resize(bucket_head_bytes);
-    names.add(name, bucket, is_bucket);
+    bucket.resize(bucket_header_bytes);
+    names.add(name, bucket, bucket_flag);
   }
   return write_branches(out, names.finish());
 }

@@ -19,9 +19,9 @@
 namespace quorate::backup::bolt {
 
 /// Takes the next record. Keys ascend, and none is empty.
-using put = std::function<void(std::string_view key, std::string_view value)>;
+using record_sink = std::function<void(std::string_view key, std::string_view value)>;
 /// By their names. Each gives the same records whenever it is called.
-using buckets = std::map<std::string, std::function<void(const put&)>, std::less<>>;
+using buckets = std::map<std::string, std::function<void(const record_sink&)>, std::less<>>;
 /// Takes the next bytes.
 using sink = std::function<result<void>(std::string_view)>;
 

@@ -12,7 +12,7 @@
 
 namespace quorate::backup::protobuf {
 
-enum wire_type : std::uint8_t { varint = 0, fixed64 = 1, with_length = 2, fixed32 = 5 };
+enum wire_type : std::uint8_t { varint = 0, fixed64 = 1, length_delimited = 2, fixed32 = 5 };
 
 inline void append_varint(std::string& to, std::uint64_t x) {
   for (; x >= 0x80; x >>= 7)
@@ -30,7 +30,7 @@ inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x)
 
 /// Also a message within another one, which counts even if it is empty.
 inline void append_message(std::string& to, std::uint64_t field, std::string_view x) {
-  append_varint(to, field << 3 | with_length);
+  append_varint(to, field << 3 | length_delimited);
   append_varint(to, x.size());
   to += x;
 }
@@ -41,7 +41,7 @@ inline void append_bytes(std::string& to, std::uint64_t field, std::string_view 
     append_message(to, field, x);
 }
 
-inline std::optional<std::uint64_t> take_varint(std::string_view& from) {
+inline std::optional<std::uint64_t> consume_varint(std::string_view& from) {
   std::uint64_t out = 0;
   for (unsigned shift = 0; shift < 64 && !from.empty(); shift += 7) {
     const std::uint64_t byte = static_cast<unsigned char>(from.front());
@@ -58,13 +58,13 @@ inline std::optional<std::uint64_t> take_varint(std::string_view& from) {
 template <class Visit>
 bool read_fields(std::string_view from, Visit visit) {
   while (!from.empty()) {
-    const auto tag = take_varint(from);
+    const auto tag = consume_varint(from);
     if (!tag)
       return false;
     const auto type = *tag & 7;
     std::optional<std::uint64_t> number;
-    if (type == varint || type == with_length)
-      number = take_varint(from);
+    if (type == varint || type == length_delimited)
+      number = consume_varint(from);
     else if (type == fixed64 || type == fixed32)
       number = type == fixed64 ? 8 : 4;
     const std::uint64_t length = type == varint ? 0 : number.value_or(0);

@@ -10,17 +10,17 @@ namespace quorate::backup::etcd {
 namespace {
 
 constexpr std::size_t number_size = 8;
-constexpr std::size_t position_size = 2 * number_size + 1;
+constexpr std::size_t revision_key_size = 2 * number_size + 1;
 /// As the end of a range: there is none. As its beginning: the lowest key.
 constexpr std::string_view zero_byte{"\0", 1};
 
 /// Read is 0, write 1, and both 2.
-std::string permission_bytes(const auth::grant& x) {
+std::string permission_bytes(const auth::grant& grant) {
   std::string out;
-  protobuf::append_number(out, 1, static_cast<std::uint64_t>(x.allows) - 1);
-  protobuf::append_bytes(out, 2, x.keys.from.empty() ? zero_byte : x.keys.from);
-  if (x.keys.from.empty() || !kv::is_one_key(x.keys))
-    protobuf::append_bytes(out, 3, x.keys.to.empty() ? zero_byte : x.keys.to);
+  protobuf::append_number(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
+  protobuf::append_bytes(out, 2, grant.keys.from.empty() ? zero_byte : grant.keys.from);
+  if (grant.keys.from.empty() || !kv::is_one_key(grant.keys))
+    protobuf::append_bytes(out, 3, grant.keys.to.empty() ? zero_byte : grant.keys.to);
   return out;
 }
 
@@ -28,28 +28,28 @@ std::optional<auth::grant> read_permission(std::string_view bytes) {
   std::uint64_t kind = 0;
   std::string key;
   std::string end;
-  const bool is_read = protobuf::read_fields(bytes, [&](auto field, auto number, auto text) {
+  const bool parsed = protobuf::read_fields(bytes, [&](auto field, auto number, auto text) {
     if (field == 1)
       kind = number;
     else if (field == 2 || field == 3)
       (field == 2 ? key : end) = text;
   });
-  if (!is_read || kind > 2)
+  if (!parsed || kind > 2)
     return std::nullopt;
   return auth::grant{static_cast<auth::mode>(kind + 1),
                      end.empty() ? kv::only(key) : kv::key_range{key, end == zero_byte ? "" : end}};
 }
 
 template <class Record>
-std::optional<Record> record_if(bool is_read, Record& x) {
-  return is_read ? std::optional{std::move(x)} : std::nullopt;
+std::optional<Record> record_if(bool parsed, Record& x) {
+  return parsed ? std::optional{std::move(x)} : std::nullopt;
 }
 
 } // namespace
 
 // -- what records stand under ---------------------------------------------------------------------
 
-std::string number_bytes(std::uint64_t x) {
+std::string encode_number(std::uint64_t x) {
   std::string out(number_size, '\0');
   for (auto next = out.rbegin(); next != out.rend(); ++next, x >>= 8)
     *next = static_cast<char>(x);
@@ -63,36 +63,37 @@ std::optional<std::uint64_t> read_number(std::string_view bytes) {
   return record_if(bytes.size() == number_size, out);
 }
 
-std::string bytes_of(const position& x) {
-  return number_bytes(x.at.value) + '_' + number_bytes(x.step) + (x.erases ? "t" : "");
+std::string encode_record(const revision_key& x) {
+  return encode_number(x.main_revision.value) + '_' + encode_number(x.sub_revision)
+         + (x.is_tombstone ? "t" : "");
 }
 
-std::optional<position> read_position(std::string_view bytes) {
-  const bool erases = bytes.size() == position_size + 1 && bytes.back() == 't';
-  if ((bytes.size() != position_size && !erases) || bytes[number_size] != '_')
+std::optional<revision_key> read_revision_key(std::string_view bytes) {
+  const bool erases = bytes.size() == revision_key_size + 1 && bytes.back() == 't';
+  if ((bytes.size() != revision_key_size && !erases) || bytes[number_size] != '_')
     return std::nullopt;
-  return position{revision{*read_number(bytes.substr(0, number_size))},
-                  *read_number(bytes.substr(number_size + 1, number_size)), erases};
+  return revision_key{revision{*read_number(bytes.substr(0, number_size))},
+                      *read_number(bytes.substr(number_size + 1, number_size)), erases};
 }
 
 // -- keys and leases ------------------------------------------------------------------------------
 
-std::string bytes_of(const key_value& x) {
+std::string encode_record(const key_value& record) {
   constexpr std::size_t numbers_bytes_max = 64;
   std::string out;
-  out.reserve(x.key.size() + x.value.size() + numbers_bytes_max);
-  protobuf::append_bytes(out, 1, x.key);
-  protobuf::append_number(out, 2, x.created.value);
-  protobuf::append_number(out, 3, x.modified.value);
-  protobuf::append_number(out, 4, x.version);
-  protobuf::append_bytes(out, 5, x.value);
-  protobuf::append_number(out, 6, x.lease.value);
+  out.reserve(record.key.size() + record.value.size() + numbers_bytes_max);
+  protobuf::append_bytes(out, 1, record.key);
+  protobuf::append_number(out, 2, record.created.value);
+  protobuf::append_number(out, 3, record.modified.value);
+  protobuf::append_number(out, 4, record.version);
+  protobuf::append_bytes(out, 5, record.value);
+  protobuf::append_number(out, 6, record.lease.value);
   return out;
 }
 
 std::optional<key_value> read_key_value(std::string_view bytes) {
   key_value out;
-  const bool is_read = protobuf::read_fields(bytes, [&out](auto field, auto number, auto text) {
+  const bool parsed = protobuf::read_fields(bytes, [&out](auto field, auto number, auto text) {
     if (field == 1 || field == 5)
       (field == 1 ? out.key : out.value) = text;
     else if (field == 2 || field == 3)
@@ -102,10 +103,10 @@ std::optional<key_value> read_key_value(std::string_view bytes) {
     else if (field == 6)
       out.lease = lease_id{number};
   });
-  return record_if(is_read, out);
+  return record_if(parsed, out);
 }
 
-std::string bytes_of(const lease& x) {
+std::string encode_record(const lease& x) {
   std::string out;
   protobuf::append_number(out, 1, x.id.value);
   protobuf::append_number(out, 2, x.ttl_s);
@@ -114,23 +115,23 @@ std::string bytes_of(const lease& x) {
 
 std::optional<lease> read_lease(std::string_view bytes) {
   lease out;
-  const bool is_read = protobuf::read_fields(bytes, [&out](auto field, auto number, auto) {
+  const bool parsed = protobuf::read_fields(bytes, [&out](auto field, auto number, auto) {
     if (field == 1 || field == 2)
       (field == 1 ? out.id.value : out.ttl_s) = number;
   });
-  return record_if(is_read, out);
+  return record_if(parsed, out);
 }
 
 // -- users and roles ------------------------------------------------------------------------------
 
-std::string bytes_of(const user& x) {
+std::string encode_record(const user& record) {
   std::string out;
-  protobuf::append_bytes(out, 1, x.name);
-  protobuf::append_bytes(out, 2, x.hash);
-  for (const auto& each : x.roles)
+  protobuf::append_bytes(out, 1, record.name);
+  protobuf::append_bytes(out, 2, record.hash);
+  for (const auto& each : record.roles)
     protobuf::append_bytes(out, 3, each);
   std::string options;
-  protobuf::append_number(options, 1, x.hash.empty() ? 1 : 0);
+  protobuf::append_number(options, 1, record.hash.empty() ? 1 : 0);
   protobuf::append_message(out, 4, options);
   return out;
 }
@@ -151,14 +152,14 @@ std::optional<user> read_user(std::string_view bytes) {
   const auto take_option = [&](auto field, auto number, auto) {
     has_no_password = field == 1 ? number != 0 : has_no_password;
   };
-  const bool is_read = protobuf::read_fields(bytes, take)
-                       && protobuf::read_fields(options, take_option);
+  const bool parsed = protobuf::read_fields(bytes, take)
+                      && protobuf::read_fields(options, take_option);
   if (has_no_password)
     out.hash.clear();
-  return record_if(is_read, out);
+  return record_if(parsed, out);
 }
 
-std::string bytes_of(const role& x) {
+std::string encode_record(const role& x) {
   std::string out;
   protobuf::append_bytes(out, 1, x.name);
   for (const auto& each : x.permissions)
@@ -168,18 +169,18 @@ std::string bytes_of(const role& x) {
 
 std::optional<role> read_role(std::string_view bytes) {
   role out;
-  bool has_all = true;
-  const bool is_read = protobuf::read_fields(bytes, [&](auto field, auto, auto text) {
+  bool all_parsed = true;
+  const bool parsed = protobuf::read_fields(bytes, [&](auto field, auto, auto text) {
     if (field == 1)
       out.name = text;
     if (field != 2)
       return;
     auto permission = read_permission(text);
-    has_all = has_all && permission;
+    all_parsed = all_parsed && permission;
     if (permission)
       out.permissions.push_back(std::move(*permission));
   });
-  return record_if(is_read && has_all, out);
+  return record_if(parsed && all_parsed, out);
 }
 
 } // namespace quorate::backup::etcd

@@ -37,14 +37,14 @@ inline constexpr const char* saved_ms = "writtenByQuorateMs";
 } // namespace names
 
 /// Eight bytes, the highest first.
-std::string number_bytes(std::uint64_t x);
+std::string encode_number(std::uint64_t x);
 std::optional<std::uint64_t> read_number(std::string_view bytes);
 
 /// What a change stands under in the bucket of keys.
-struct position {
-  revision at{};
-  std::uint64_t step = 0; ///< Within its transaction.
-  bool erases = false;
+struct revision_key {
+  revision main_revision{};
+  std::uint64_t sub_revision = 0; ///< Within its transaction.
+  bool is_tombstone = false;
 };
 
 struct key_value {
@@ -72,14 +72,14 @@ struct role {
   std::vector<auth::grant> permissions{}; ///< Some may have no key in their range.
 };
 
-std::string bytes_of(const position& x);
-std::string bytes_of(const key_value& x);
-std::string bytes_of(const lease& x);
-std::string bytes_of(const user& x);
-std::string bytes_of(const role& x);
+std::string encode_record(const revision_key& x);
+std::string encode_record(const key_value& record);
+std::string encode_record(const lease& x);
+std::string encode_record(const user& record);
+std::string encode_record(const role& x);
 
 /// None: the bytes aren't one.
-std::optional<position> read_position(std::string_view bytes);
+std::optional<revision_key> read_revision_key(std::string_view bytes);
 std::optional<key_value> read_key_value(std::string_view bytes);
 std::optional<lease> read_lease(std::string_view bytes);
 std::optional<user> read_user(std::string_view bytes);

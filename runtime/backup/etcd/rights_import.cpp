@@ -16,14 +16,14 @@ namespace {
 using auth::verb;
 
 /// More changes of rights than there have been anywhere.
-constexpr std::uint64_t changes_max = std::uint64_t{1} << 62;
+constexpr std::uint64_t auth_revision_max = std::uint64_t{1} << 62;
 
 struct auth_state {
   bool enabled = false;
   std::uint64_t revision = 0;
 };
 
-error damaged_rights() {
+error corrupt_auth_error() {
   return make_error(errc::malformed, "Its users and roles are damaged.");
 }
 
@@ -32,63 +32,63 @@ result<auth_state> read_auth(bolt::reader& from) {
   auto read = from.for_each(names::auth, [&out](auto name, auto value) -> result<void> {
     if (name == names::auth_enabled) {
       if (value.size() != 1 || static_cast<unsigned char>(value[0]) > 1)
-        return damaged_rights();
+        return corrupt_auth_error();
       out.enabled = value[0] == 1;
     } else if (name == names::auth_revision) {
-      out.revision = read_number(value).value_or(changes_max);
+      out.revision = read_number(value).value_or(auth_revision_max);
     }
-    return out.revision < changes_max ? result<void>{} : damaged_rights();
+    return out.revision < auth_revision_max ? result<void>{} : corrupt_auth_error();
   });
   return read ? result<auth_state>{out} : read.error();
 }
 
-result<void> change_rights(auth::registry& in, const auth::change& what) {
-  const auto fits = kv::check_rights_change(what);
-  const auto outcome = fits ? in.apply(what, 0) : errc::too_many_rights;
+result<void> apply_auth_change(auth::registry& in, const auth::change& change) {
+  const auto fits = kv::check_rights_change(change);
+  const auto outcome = fits ? in.apply(change, 0) : errc::too_many_rights;
   if (outcome == errc::none)
     return {};
   if (outcome != errc::too_many_rights)
-    return damaged_rights();
+    return corrupt_auth_error();
   constexpr std::size_t shown_max = 100;
-  const auto subject = what.user.empty() ? "role " + what.role : "user " + what.user;
+  const auto subject = change.user.empty() ? "role " + change.role : "user " + change.user;
   return make_error(outcome, "The " + subject.substr(0, shown_max)
                                + " is beyond the limits of users and roles. "
                                + fits.error().message);
 }
 
 /// etcd takes ranges without a key, and the same range more than once.
-result<void> add_role(auth::registry& to, std::string_view record) {
-  const auto x = read_role(record);
-  if (!x)
-    return damaged_rights();
+result<void> add_role(auth::registry& registry, std::string_view record) {
+  const auto parsed = read_role(record);
+  if (!parsed)
+    return corrupt_auth_error();
   std::map<std::pair<std::string, std::string>, unsigned> allowed;
-  for (const auto& [allows, keys] : x->permissions)
+  for (const auto& [allows, keys] : parsed->permissions)
     if (!kv::is_empty(keys))
       allowed[{keys.from, keys.to}] |= static_cast<unsigned>(allows);
-  auto done = change_rights(to, {verb::add_role, {}, x->name});
+  auto done = apply_auth_change(registry, {verb::add_role, {}, parsed->name});
   for (auto next = allowed.begin(); done && next != allowed.end(); ++next) {
     const auth::grant permission{static_cast<auth::mode>(next->second),
                                  {next->first.first, next->first.second}};
-    done = change_rights(to, {verb::grant_keys, {}, x->name, {}, permission});
+    done = apply_auth_change(registry, {verb::grant_keys, {}, parsed->name, {}, permission});
   }
   return done;
 }
 
 /// A role that isn't there allows nothing.
-result<void> add_user(auth::registry& to, std::string_view record) {
-  const auto x = read_user(record);
-  if (!x)
-    return damaged_rights();
-  auto done = change_rights(to, {verb::add_user, x->name, {}, x->hash});
-  for (const auto& name : x->roles)
-    if (done && (name == auth::root || to.find_role(name) != nullptr))
-      done = change_rights(to, {verb::grant_role, x->name, name});
+result<void> add_user(auth::registry& registry, std::string_view record) {
+  const auto parsed = read_user(record);
+  if (!parsed)
+    return corrupt_auth_error();
+  auto done = apply_auth_change(registry, {verb::add_user, parsed->name, {}, parsed->hash});
+  for (const auto& name : parsed->roles)
+    if (done && (name == auth::root || registry.find_role(name) != nullptr))
+      done = apply_auth_change(registry, {verb::grant_role, parsed->name, name});
   return done;
 }
 
 } // namespace
 
-result<auth::registry> import_rights(bolt::reader& from) {
+result<auth::registry> import_auth(bolt::reader& from) {
   const auto auth = read_auth(from);
   if (!auth)
     return auth.error();

@@ -12,6 +12,6 @@ namespace quorate::backup::etcd {
 
 /// Switched on if they were. Their revision is above etcd's, so no token of that one counts.
 /// Errors: the reader's; `malformed`; `too_many_rights`.
-result<auth::registry> import_rights(bolt::reader& from);
+result<auth::registry> import_auth(bolt::reader& from);
 
 } // namespace quorate::backup::etcd

@@ -18,7 +18,7 @@ namespace {
 /// Half of what etcd's numbers hold: revisions are skipped and added from there.
 constexpr revision revision_max{std::uint64_t{1} << 62};
 
-error about_revision(errc code, revision at, const std::string& problem) {
+error error_at_revision(errc code, revision at, const std::string& problem) {
   return make_error(code, "Revision " + std::to_string(at.value) + ": " + problem);
 }
 
@@ -37,10 +37,10 @@ result<snapshot_metadata> read_metadata(bolt::reader& from) {
                         "The snapshot is from an etcd version newer than 3.");
     if (name != names::finished_compaction && name != names::scheduled_compaction)
       return {};
-    const auto to = read_position(value);
-    if (!to || to->at > revision_max)
+    const auto to = read_revision_key(value);
+    if (!to || to->main_revision > revision_max)
       return make_error(errc::malformed, "The revision of its compaction is damaged.");
-    out.compacted = std::max(out.compacted, to->at);
+    out.compacted = std::max(out.compacted, to->main_revision);
     return {};
   });
   return read ? result<snapshot_metadata>{out} : read.error();
@@ -49,35 +49,40 @@ result<snapshot_metadata> read_metadata(bolt::reader& from) {
 /// Plays the changes of keys into a store, the oldest first.
 class key_replay {
 public:
-  key_replay(revision compacted, const import_options& how)
+  key_replay(revision compacted, const import_options& options)
     : compacted_(compacted),
-      how_(how),
+      options_(options),
       history_bytes_(
-        machine::history_bytes_within(how.memory_limit_bytes, limits::history_bytes_default)) {
+        machine::history_bytes_within(options.memory_limit_bytes, limits::history_bytes_default)) {
     // nop
   }
 
-  result<void> take(std::string_view name, std::string_view record) {
-    const auto where = read_position(name);
-    if (!where || !where->at || where->at > revision_max)
-      return about_revision(errc::malformed, store_.current(), "The next revision is damaged.");
-    const auto at = where->at;
-    if (record.empty() && at <= compacted_) // Left by `etcdutl snapshot restore --bump-revision`.
+  result<void> apply_record(std::string_view name, std::string_view record) {
+    const auto record_key = read_revision_key(name);
+    if (!record_key || !record_key->main_revision || record_key->main_revision > revision_max)
+      return error_at_revision(errc::malformed, store_.current(), "The next revision is damaged.");
+    const auto rev = record_key->main_revision;
+    if (record.empty() && rev <= compacted_) // Left by `etcdutl snapshot restore --bump-revision`.
       return {};
-    const auto x = read_key_value(record);
-    if (!x || x->key.empty() || (!where->erases && !is_put_at(at, *x)))
-      return about_revision(errc::malformed, at, "A key is damaged.");
-    kv::content has;
-    if (!where->erases)
-      has = {kv::stored_value::copy_of(x->value), at, x->created, x->version, x->lease, 0};
-    auto fits = kv::check_key(x->key);
+    const auto parsed = read_key_value(record);
+    if (!parsed || parsed->key.empty() || (!record_key->is_tombstone && !is_put_at(rev, *parsed)))
+      return error_at_revision(errc::malformed, rev, "A key is damaged.");
+    kv::content content;
+    if (!record_key->is_tombstone)
+      content = {kv::stored_value::copy_of(parsed->value),
+                 rev,
+                 parsed->created,
+                 parsed->version,
+                 parsed->lease,
+                 0};
+    auto fits = kv::check_key(parsed->key);
     if (fits)
-      fits = kv::check_value(has.value.view());
+      fits = kv::check_value(content.value.view());
     if (!fits)
-      return about_revision(fits.error().code, at, fits.error().message + remedy);
-    if (how_.with_history && at > compacted_)
+      return error_at_revision(fits.error().code, rev, fits.error().message + remedy);
+    if (options_.with_history && rev > compacted_)
       store_.begin_history_at(compacted_);
-    store_.replay(x->key, std::move(has), at);
+    store_.replay(parsed->key, std::move(content), rev);
     return keep_within_limits();
   }
 
@@ -101,29 +106,29 @@ private:
       store_.execute(oldest);
       store_.tidy(std::numeric_limits<std::size_t>::max());
     }
-    const auto limit = how_.memory_limit_bytes;
+    const auto limit = options_.memory_limit_bytes;
     if (limit == 0 || machine::memory_bytes(store_) <= limit)
       return {};
-    return about_revision(errc::memory_full, store_.current(),
-                          "Its " + std::to_string(store_.size())
-                            + " keys need more memory than the limit of " + std::to_string(limit)
-                            + " bytes." + remedy);
+    return error_at_revision(errc::memory_full, store_.current(),
+                             "Its " + std::to_string(store_.size())
+                               + " keys need more memory than the limit of " + std::to_string(limit)
+                               + " bytes." + remedy);
   }
 
   const revision compacted_;
-  const import_options& how_;
+  const import_options& options_;
   const std::uint64_t history_bytes_;
   kv::store store_;
 };
 
-result<void> grant_lease(kv::store& in, std::string_view record) {
-  const auto x = read_lease(record);
-  if (!x || !x->id)
+result<void> grant_lease(kv::store& store, std::string_view record) {
+  const auto parsed = read_lease(record);
+  if (!parsed || !parsed->id)
     return make_error(errc::malformed, "A lease is damaged.");
   kv::lease_grant grant;
-  grant.lease = x->id;
-  grant.ttl_ms = std::min(x->ttl_s, limits::lease_ttl_ms_max / 1'000) * 1'000;
-  const auto outcome = in.execute(kv::change{grant}).outcome;
+  grant.lease = parsed->id;
+  grant.ttl_ms = std::min(parsed->ttl_s, limits::lease_ttl_ms_max / 1'000) * 1'000;
+  const auto outcome = store.execute(kv::change{grant}).outcome;
   if (outcome == errc::lease_exists)
     return make_error(errc::malformed, "The snapshot contains a lease twice.");
   return outcome == errc::none ? result<void>{} : make_error(outcome);
@@ -131,18 +136,18 @@ result<void> grant_lease(kv::store& in, std::string_view record) {
 
 } // namespace
 
-result<imported> import_snapshot(bolt::reader& from, const import_options& how) {
+result<import_result> import_snapshot(bolt::reader& from, const import_options& options) {
   if (!from.has(names::keys) || !from.has(names::meta))
-    return bolt::not_of_etcd();
+    return bolt::not_etcd_error();
   const auto metadata = read_metadata(from);
   if (!metadata)
     return metadata.error();
-  auto users = import_rights(from);
+  auto users = import_auth(from);
   if (!users)
     return users.error();
-  key_replay keys{metadata->compacted, how};
-  auto read = from.for_each(names::keys,
-                            [&keys](auto name, auto record) { return keys.take(name, record); });
+  key_replay keys{metadata->compacted, options};
+  auto read = from.for_each(
+    names::keys, [&keys](auto name, auto record) { return keys.apply_record(name, record); });
   if (!read)
     return read.error();
   auto store = keys.finish();
@@ -151,8 +156,8 @@ result<imported> import_snapshot(bolt::reader& from, const import_options& how) 
   if (!read)
     return read.error();
   const auto without_lease = store.end_replay();
-  return imported{machine::machine{std::move(store), std::move(*users)}, without_lease,
-                  metadata->saved_ms};
+  return import_result{machine::machine{std::move(store), std::move(*users)}, without_lease,
+                       metadata->saved_ms};
 }
 
 } // namespace quorate::backup::etcd

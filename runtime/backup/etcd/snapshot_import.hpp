@@ -19,15 +19,15 @@ struct import_options {
   bool with_history = false;
 };
 
-struct imported {
+struct import_result {
   machine::machine state; ///< Without nodes.
   /// Named a lease that the file hasn't, and have none now. etcd keeps them for good, too.
-  std::size_t keys_without_their_lease = 0;
+  std::size_t keys_with_missing_lease = 0;
   std::uint64_t saved_ms = 0; ///< When quorate saved the snapshot; 0: unknown.
 };
 
 /// Errors: the reader's; `malformed`; `storage_format_newer`; `memory_full`; and for what is beyond
 /// a limit of the store `key_too_large`, `value_too_large`, `too_many_leases`, `too_many_rights`.
-result<imported> import_snapshot(bolt::reader& from, const import_options& how);
+result<import_result> import_snapshot(bolt::reader& from, const import_options& options);
 
 } // namespace quorate::backup::etcd
