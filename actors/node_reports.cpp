@@ -34,7 +34,7 @@ node_status node_actor::status() const {
     out.serves = setup_.network->protocols->get();
   }
   out.waits_for = waits_for();
-  base::add_rows_of_fields(out);
+  base::add_legacy_counter_rows(out);
   return out;
 }
 

@@ -37,7 +37,7 @@ struct inbound_limits {
       return all - std::min(all, sizes.handshakes);
     };
     const auto next = handshakes.size() + 1;
-    const bool may = next <= limits::handshake_places
+    const bool may = next <= limits::handshake_slots
                      && places.take_shared(clients_shared + shared_of(next));
     handshakes_shared = shared_of(may ? next : handshakes.size());
     handshakes.resize(may ? next : handshakes.size());

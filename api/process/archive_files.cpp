@@ -72,7 +72,7 @@ kv::archive_contents archive_files::list() {
   kv::archive_contents out;
   std::error_code problem;
   const auto capacity = fs::space(directory_, problem).capacity;
-  out.bytes_max = problem ? 0 : capacity / limits::archive_disk_share;
+  out.bytes_max = problem ? 0 : capacity / limits::archive_disk_divisor;
   for (fs::directory_iterator at{folder_, problem}; !problem && at != fs::directory_iterator{};
        at.increment(problem)) {
     std::error_code gone;

@@ -179,7 +179,7 @@ result<queue_workers> queue::work(std::size_t concurrency,
                                   const work_options& options) {
   if (auto valid = api::check_queue_name(name_); !valid)
     return valid.error();
-  if (concurrency == 0 || concurrency > limits::jobs_at_a_time_max || !handler
+  if (concurrency == 0 || concurrency > limits::job_concurrency_max || !handler
       || options.attempts_max == 0 || options.crashes_max == 0)
     return make_error(errc::invalid_argument,
                       "queue::work needs a handler, a concurrency of 1 to 10,000, and limits of at "

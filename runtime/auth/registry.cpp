@@ -208,7 +208,7 @@ bool registry::replace(std::map<std::string, Record>& records, const std::string
   const auto known = records.find(name);
   const auto before = known != records.end() ? encode_record(name, known->second) : std::string{};
   const auto after = replacement ? encode_record(name, *replacement) : std::string{};
-  if (bytes_ - before.size() + after.size() > limits::rights_bytes_max
+  if (bytes_ - before.size() + after.size() > limits::auth_bytes_max
       || (known == records.end() && records.size() >= limits::users_max))
     return false;
   bytes_ = bytes_ - before.size() + after.size();

@@ -77,7 +77,7 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   table.log_time_ms = state.log_time_ms();
   auto& transition = table.history.back();
   transition.log_time_ms = table.log_time_ms;
-  transition.op = base::restoration_of(hash_of(header));
+  transition.op = base::restore_op_id(hash_of(header));
   const auto source = header.is_etcd_snapshot ? "a snapshot of etcd"
                                               : "a backup of cluster " + header.facts.cluster_name
                                                   + " (" + to_string(header.facts.cluster) + ')';
@@ -101,7 +101,7 @@ revision first_revision(const file_header& header, const first_node& node) noexc
 }
 
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits) {
-  return base::restored_from(hash_of(header), random_bits);
+  return base::restored_fingerprint(hash_of(header), random_bits);
 }
 
 result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
@@ -141,7 +141,7 @@ std::optional<earlier_restoration> find_earlier_restoration(const file_header& h
   if (disk.image == nullptr)
     return std::nullopt;
   const auto state = machine::machine::load(disk.image->image.view(), disk.image->last);
-  if (!state || state->nodes().find_op(base::restoration_of(hash_of(header))) == nullptr)
+  if (!state || state->nodes().find_op(base::restore_op_id(hash_of(header))) == nullptr)
     return std::nullopt;
   return earlier_restoration{state->nodes().identity().name,
                              !storage::is_unused(disk.state, disk.image, disk.entries)};

@@ -16,7 +16,7 @@ void set_check_hook(check_hook hook) noexcept;
 
 /// `name=value name=value`: the state that a failed check prints.
 template <class... Ts>
-std::string check_state(const Ts&... parts) {
+std::string format_check_state(const Ts&... parts) {
   std::ostringstream out;
   ((out << parts << ' '), ...);
   return out.str();
@@ -28,4 +28,4 @@ std::string check_state(const Ts&... parts) {
 #define QUORATE_CHECK(condition, ...)                                                              \
   ((condition) ? static_cast<void>(0)                                                              \
                : ::quorate::base::check_failed(#condition, __FILE__, __LINE__,                     \
-                                               ::quorate::base::check_state(__VA_ARGS__)))
+                                               ::quorate::base::format_check_state(__VA_ARGS__)))

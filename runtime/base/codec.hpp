@@ -29,25 +29,25 @@ std::string encode(const T& x) {
 /// says where. Takes any input.
 template <class T>
 result<T> decode(std::string_view in) {
-  T x{};
+  T decoded{};
   decoder f{in};
-  f.value(x); // A failure is remembered by the decoder.
+  f.value(decoded); // A failure is remembered by the decoder.
   auto done = f.finish();
   if (!done)
     return done.error();
-  return x;
+  return decoded;
 }
 
 /// Likewise, but the byte strings in the value share those of `in` instead of copying them.
 template <class T>
 result<T> decode_sharing(const shared_bytes& in) {
-  T x{};
+  T decoded{};
   decoder f{in};
-  f.value(x);
+  f.value(decoded);
   auto done = f.finish();
   if (!done)
     return done.error();
-  return x;
+  return decoded;
 }
 
 } // namespace quorate::base

@@ -3,14 +3,14 @@
 namespace quorate::base {
 
 result<void> decoder::finish() {
-  if (!failed() && left() > 0)
-    fail(std::to_string(left()) + " bytes are left over");
+  if (!failed() && bytes_left() > 0)
+    fail(std::to_string(bytes_left()) + " bytes are left over");
   if (!failed())
     return {};
   std::string message = "Doesn't decode at byte " + std::to_string(position_) + " of "
-                        + std::to_string(in_.size());
-  if (!place_.empty())
-    message += ", in " + place_;
+                        + std::to_string(input_.size());
+  if (!error_path_.empty())
+    message += ", in " + error_path_;
   return make_error(errc::malformed, message + ": " + problem_ + '.');
 }
 
@@ -21,34 +21,34 @@ bool decoder::fail(std::string problem) {
   return false;
 }
 
-bool decoder::within(std::string_view name) {
+bool decoder::prepend_error_path(std::string_view name) {
   QUORATE_CHECK(failed(), "name", name);
-  bool joined = place_.empty() || place_.front() == '[';
-  place_.insert(0, joined ? "" : ".");
-  place_.insert(0, name);
+  bool joined = error_path_.empty() || error_path_.front() == '[';
+  error_path_.insert(0, joined ? "" : ".");
+  error_path_.insert(0, name);
   return false;
 }
 
-bool decoder::byte(std::uint8_t& x) {
+bool decoder::byte(std::uint8_t& out) {
   if (failed())
     return false;
-  if (left() == 0)
+  if (bytes_left() == 0)
     return fail("it ends too early");
-  x = static_cast<std::uint8_t>(in_[position_++]);
+  out = static_cast<std::uint8_t>(input_[position_++]);
   return true;
 }
 
-bool decoder::boolean(bool& x) {
+bool decoder::boolean(bool& out) {
   std::uint8_t found = 0;
   if (!byte(found))
     return false;
   if (found > 1)
     return fail("a flag is 0 or 1, not " + std::to_string(found));
-  x = found == 1;
+  out = found == 1;
   return true;
 }
 
-bool decoder::varint(std::uint64_t& x) {
+bool decoder::varint(std::uint64_t& out) {
   std::uint64_t sum = 0;
   for (int shift = 0; shift < 64; shift += 7) {
     std::uint8_t next = 0;
@@ -61,13 +61,13 @@ bool decoder::varint(std::uint64_t& x) {
       continue;
     if (next == 0 && shift > 0)
       return fail("a number isn't in its shortest form");
-    x = sum;
+    out = sum;
     return true;
   }
   return fail("a number has more than 64 bits");
 }
 
-bool decoder::fixed64(std::uint64_t& x) {
+bool decoder::fixed64(std::uint64_t& out) {
   std::uint64_t sum = 0;
   for (int shift = 0; shift < 64; shift += 8) {
     std::uint8_t next = 0;
@@ -75,25 +75,25 @@ bool decoder::fixed64(std::uint64_t& x) {
       return false;
     sum |= static_cast<std::uint64_t>(next) << shift;
   }
-  x = sum;
+  out = sum;
   return true;
 }
 
-bool decoder::length(std::uint64_t& x, std::uint64_t max, std::string_view what) {
-  if (!varint(x))
+bool decoder::length(std::uint64_t& out, std::uint64_t max, std::string_view unit) {
+  if (!varint(out))
     return false;
-  if (x <= max && x <= left())
+  if (out <= max && out <= bytes_left())
     return true;
-  std::string problem = "it announces " + std::to_string(x) + ' ';
-  problem += what;
-  return fail(problem + (x > max ? ", more than allowed" : ", more than there are bytes"));
+  std::string problem = "it announces " + std::to_string(out) + ' ';
+  problem += unit;
+  return fail(problem + (out > max ? ", more than allowed" : ", more than there are bytes"));
 }
 
 bool decoder::bytes(std::string_view& x) {
   std::uint64_t size = 0;
   if (!length(size, limits::decoded_string_bytes_max, "bytes"))
     return false;
-  x = in_.substr(position_, size);
+  x = input_.substr(position_, size);
   position_ += size;
   return true;
 }

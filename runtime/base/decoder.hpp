@@ -32,32 +32,32 @@ namespace quorate::base {
 class decoder : public inspector_base<decoder> {
 public:
   /// `in` has to outlive the decoder; what is decoded holds copies.
-  explicit decoder(std::string_view in) : in_(in) {
+  explicit decoder(std::string_view in) : input_(in) {
     // nop
   }
 
   /// Byte strings that are at least half of `in` share it, and aren't copied. Of all others there
   /// are copies, or the last of them would keep all of it in memory. `in` has to outlive the
   /// decoder itself only.
-  explicit decoder(const shared_bytes& in) : in_(in.view()), shared_(&in) {
+  explicit decoder(const shared_bytes& in) : input_(in.view()), shared_(&in) {
     // nop
   }
 
   /// Reads one value. False: see `finish`; `x` is then valid but unspecified.
   template <class T>
-  bool value(T& x) {
+  bool value(T& out) {
     if constexpr (std::is_enum_v<T>)
-      return enumeration(x);
+      return enumeration(out);
     else if constexpr (std::is_same_v<T, bool>)
-      return boolean(x);
+      return boolean(out);
     else if constexpr (is_one_byte<T>)
-      return one_byte(x);
+      return one_byte(out);
     else if constexpr (is_varint<T>)
-      return integer(x);
-    else if constexpr (loads_itself<T, decoder>)
-      return x.load(*this);
+      return integer(out);
+    else if constexpr (has_load_method<T, decoder>)
+      return out.load(*this);
     else
-      return inspect(*this, x);
+      return inspect(*this, out);
   }
 
   bool value(std::string& x) {
@@ -68,12 +68,12 @@ public:
     return true;
   }
 
-  bool value(shared_bytes& x) {
+  bool value(shared_bytes& out) {
     std::string_view found;
     if (!bytes(found))
       return false;
-    const auto is_much = shared_ != nullptr && found.size() >= shared_->size() / 2;
-    x = is_much ? shared_->share(found) : shared_bytes::copy_of(found);
+    const auto should_share = shared_ != nullptr && found.size() >= shared_->size() / 2;
+    out = should_share ? shared_->share(found) : shared_bytes::copy_of(found);
     return true;
   }
 
@@ -95,15 +95,15 @@ public:
   }
 
   template <class T>
-  bool value(std::shared_ptr<const T>& x) {
+  bool value(std::shared_ptr<const T>& out) {
     bool present = false;
-    x.reset();
+    out.reset();
     if (!boolean(present) || !present)
       return !failed();
     auto content = std::make_shared<T>();
     if (!value(*content))
       return false;
-    x = std::move(content);
+    out = std::move(content);
     return true;
   }
 
@@ -116,21 +116,21 @@ public:
     if (!length(count, limits::decoded_elements_max, "elements"))
       return false;
     // Never more memory than the input has bytes: the rest only as elements turn up.
-    xs.reserve(std::min<std::size_t>(count, left() / sizeof(T) + 1));
+    xs.reserve(std::min<std::size_t>(count, bytes_left() / sizeof(T) + 1));
     for (std::uint64_t i = 0; i < count; ++i)
       if (!value(xs.emplace_back()))
-        return within("[" + std::to_string(i) + "]");
+        return prepend_error_path("[" + std::to_string(i) + "]");
     return true;
   }
 
   template <class... Ts>
-  bool value(std::variant<Ts...>& x) {
+  bool value(std::variant<Ts...>& out) {
     std::uint8_t index = 0;
     if (!one_byte(index))
       return false;
     if (index >= sizeof...(Ts))
       return fail("there is no alternative " + std::to_string(index));
-    return alternative(x, index, std::index_sequence_for<Ts...>{});
+    return alternative(out, index, std::index_sequence_for<Ts...>{});
   }
 
   /// Reads a length-prefixed string without copying it.
@@ -139,8 +139,8 @@ public:
   }
 
   /// How many bytes are left.
-  std::size_t left() const noexcept {
-    return in_.size() - position_;
+  std::size_t bytes_left() const noexcept {
+    return input_.size() - position_;
   }
 
   bool failed() const noexcept {
@@ -165,21 +165,21 @@ public:
 
   template <class T>
   bool visit_field(std::string_view name, T& x) {
-    return value(x) || within(name);
+    return value(x) || prepend_error_path(name);
   }
 
 private:
-  bool byte(std::uint8_t& x);
-  bool boolean(bool& x);
-  bool varint(std::uint64_t& x);
-  bool fixed64(std::uint64_t& x);
+  bool byte(std::uint8_t& out);
+  bool boolean(bool& out);
+  bool varint(std::uint64_t& out);
+  bool fixed64(std::uint64_t& out);
   bool bytes(std::string_view& x);
 
   // A number of elements or bytes, each of which takes at least one byte of what follows.
-  bool length(std::uint64_t& x, std::uint64_t max, std::string_view what);
+  bool length(std::uint64_t& out, std::uint64_t max, std::string_view unit);
 
   // Puts the enclosing field in front of the place of a problem. Returns false.
-  bool within(std::string_view name);
+  bool prepend_error_path(std::string_view name);
 
   template <class T>
   bool one_byte(T& x) {
@@ -191,25 +191,25 @@ private:
   }
 
   template <class T>
-  bool integer(T& x) {
+  bool integer(T& out) {
     std::uint64_t found = 0;
     if (!varint(found))
       return false;
     if constexpr (std::is_unsigned_v<T>) {
       if (found > std::numeric_limits<T>::max())
         return fail(std::to_string(found) + " is too large for its field");
-      x = static_cast<T>(found);
+      out = static_cast<T>(found);
     } else {
       auto number = static_cast<std::int64_t>((found & 1) != 0 ? ~(found >> 1) : found >> 1);
       if (number < std::numeric_limits<T>::min() || number > std::numeric_limits<T>::max())
         return fail(std::to_string(number) + " is out of the range of its field");
-      x = static_cast<T>(number);
+      out = static_cast<T>(number);
     }
     return true;
   }
 
   template <class T>
-  bool enumeration(T& x) {
+  bool enumeration(T& out) {
     using rep = std::underlying_type_t<T>;
     using bounds = enum_bounds<T>; // Not defined? See messages/enum_bounds.hpp.
     rep number{};
@@ -217,7 +217,7 @@ private:
       return false;
     if (number < static_cast<rep>(bounds::first) || number > static_cast<rep>(bounds::last))
       return fail("there is no enumerator " + std::to_string(number));
-    x = static_cast<T>(number);
+    out = static_cast<T>(number);
     return true;
   }
 
@@ -228,11 +228,11 @@ private:
     return done;
   }
 
-  std::string_view in_;
+  std::string_view input_;
   const shared_bytes* shared_ = nullptr; ///< What `in_` is part of, if that can be shared.
   std::size_t position_ = 0;
-  std::string problem_; ///< Empty: none so far.
-  std::string place_;   ///< The path of fields to the problem.
+  std::string problem_;    ///< Empty: none so far.
+  std::string error_path_; ///< The path of fields to the problem.
 };
 
 } // namespace quorate::base

@@ -43,19 +43,19 @@ public:
 
   /// Appends one value of any supported type.
   template <class T>
-  bool value(const T& x) {
+  bool value(const T& item) {
     if constexpr (std::is_enum_v<T>)
-      return value(static_cast<std::underlying_type_t<T>>(x));
+      return value(static_cast<std::underlying_type_t<T>>(item));
     else if constexpr (is_one_byte<T>)
-      return byte(static_cast<std::uint8_t>(x));
+      return byte(static_cast<std::uint8_t>(item));
     else if constexpr (is_varint<T> && std::is_unsigned_v<T>)
-      return varint(x);
+      return varint(item);
     else if constexpr (is_varint<T>)
-      return zigzag(x);
-    else if constexpr (saves_itself<T, encoder>)
-      return x.save(*this), true;
+      return zigzag(item);
+    else if constexpr (has_save_method<T, encoder>)
+      return item.save(*this), true;
     else
-      return inspect_constant(*this, x);
+      return inspect_constant(*this, item);
   }
 
   bool value(const std::string& x) {
@@ -109,7 +109,7 @@ public:
   }
 
   /// Appends what is an encoding already.
-  void encoded(std::string_view bytes) {
+  void append_encoded(std::string_view bytes) {
     out_->append(bytes);
   }
 

@@ -153,15 +153,15 @@ bool is_host(std::string_view text) {
 }
 
 /// For sentences: what is unprintable is a question mark, what is long is cut off.
-std::string shown(std::string_view text) {
+std::string printable(std::string_view text) {
   std::string out{text.substr(0, shown_bytes_max)};
   std::replace_if(
     out.begin(), out.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   return text.size() > shown_bytes_max ? out + "..." : out;
 }
 
-error refusal(std::string_view text, const std::string& why) {
-  return make_error(errc::address_unusable, "'" + shown(text) + "' " + why);
+error address_error(std::string_view text, const std::string& reason) {
+  return make_error(errc::address_unusable, "'" + printable(text) + "' " + reason);
 }
 
 /// What stands before the port. `text` is shown in errors.
@@ -170,18 +170,18 @@ result<std::string> parse_host(std::string_view text, std::string_view host) {
     return std::string{};
   if (host.front() == '[') {
     if (host.back() != ']')
-      return refusal(text, "has a '[' that isn't closed right before the port.");
+      return address_error(text, "has a '[' that isn't closed right before the port.");
     const auto inner = host.substr(1, host.size() - 2);
     if (!parse_ipv6(inner))
-      return refusal(text, "has no IPv6 address in its brackets.");
+      return address_error(text, "has no IPv6 address in its brackets.");
     return std::string{inner};
   }
   if (host.find(':') != std::string_view::npos)
-    return refusal(text, "has more than one colon; an IPv6 address is written [::1]:7400.");
+    return address_error(text, "has more than one colon; an IPv6 address is written [::1]:7400.");
   if (!is_host(host))
-    return refusal(text,
-                   "has no valid host: expected a name, an IPv4 address, or an IPv6 address in "
-                   "brackets.");
+    return address_error(
+      text, "has no valid host: expected a name, an IPv4 address, or an IPv6 address in "
+            "brackets.");
   return std::string{host};
 }
 
@@ -202,16 +202,16 @@ std::string without_url_scheme(std::string_view text) {
 
 result<endpoint> parse_endpoint(std::string_view text) {
   if (text.find('/') != std::string_view::npos)
-    return refusal(text, "contains a '/'; an address is written host:port.");
+    return address_error(text, "contains a '/'; an address is written host:port.");
   const auto colon = text.rfind(':');
   if (colon == std::string_view::npos || text.back() == ']')
-    return refusal(text, "has no port; an address is written host:port.");
+    return address_error(text, "has no port; an address is written host:port.");
   auto host = parse_host(text, text.substr(0, colon));
   if (!host)
     return host.error();
   const auto port = parse_decimal(text.substr(colon + 1), UINT16_MAX);
   if (!port)
-    return refusal(text, "has no port of 0 to 65535 after its last colon.");
+    return address_error(text, "has no port of 0 to 65535 after its last colon.");
   return endpoint{std::move(*host), static_cast<std::uint16_t>(*port)};
 }
 
@@ -220,22 +220,22 @@ std::string to_string(const endpoint& x) {
   return x.host.find(':') == std::string::npos ? x.host + port : '[' + x.host + ']' + port;
 }
 
-bool is_loopback(const endpoint& x) {
-  if (const auto address = parse_ipv4(x.host))
+bool is_loopback(const endpoint& target) {
+  if (const auto address = parse_ipv4(target.host))
     return (*address)[0] == 127;
-  if (const auto address = parse_ipv6(x.host))
+  if (const auto address = parse_ipv6(target.host))
     return *address == ipv6{0, 0, 0, 0, 0, 0, 0, 1};
   constexpr std::string_view name{"localhost"};
-  return std::equal(x.host.begin(), x.host.end(), name.begin(), name.end(),
+  return std::equal(target.host.begin(), target.host.end(), name.begin(), name.end(),
                     [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; });
 }
 
-bool is_every_address(const endpoint& x) {
-  if (const auto address = parse_ipv4(x.host))
+bool is_every_address(const endpoint& target) {
+  if (const auto address = parse_ipv4(target.host))
     return *address == ipv4{};
-  if (const auto address = parse_ipv6(x.host))
+  if (const auto address = parse_ipv6(target.host))
     return *address == ipv6{};
-  return x.host.empty();
+  return target.host.empty();
 }
 
 } // namespace quorate

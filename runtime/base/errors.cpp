@@ -13,7 +13,7 @@ std::string_view to_string(errc code) noexcept {
 }
 
 std::string_view sentence(errc code) noexcept {
-  return base::row_of(code).sentence;
+  return base::row_of(code).message;
 }
 
 error_kind kind_of(errc code) noexcept {
@@ -25,7 +25,7 @@ std::string_view advice_for(errc code) noexcept {
 }
 
 bool names_revision(errc code) noexcept {
-  return base::has(code, base::has_revision);
+  return base::has_trait(code, base::has_revision);
 }
 
 error make_error(errc code) {

@@ -63,18 +63,18 @@ bool inspect_constant(Inspector& f, const T& x) {
 /// Classes that keep invariants write and read themselves: `void save(encoder&) const` and
 /// `bool load(decoder&)`, which fails on what breaks them. They encode like structs.
 template <class T, class Encoder, class = void>
-inline constexpr bool saves_itself = false;
+inline constexpr bool has_save_method = false;
 
 template <class T, class Encoder>
-inline constexpr bool saves_itself<
+inline constexpr bool has_save_method<
   T, Encoder,
   std::void_t<decltype(std::declval<const T&>().save(std::declval<Encoder&>()))>> = true;
 
 template <class T, class Decoder, class = void>
-inline constexpr bool loads_itself = false;
+inline constexpr bool has_load_method = false;
 
 template <class T, class Decoder>
-inline constexpr bool loads_itself<
+inline constexpr bool has_load_method<
   T, Decoder, std::void_t<decltype(std::declval<T&>().load(std::declval<Decoder&>()))>> = true;
 
 /// True for integers that get a varint; `bool` and one-byte integers are one byte each.

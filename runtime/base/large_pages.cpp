@@ -8,15 +8,15 @@
 
 namespace quorate::base {
 
-void reserve_in_large_pages(std::string& to, std::size_t bytes) {
-  to.reserve(bytes);
+void reserve_in_large_pages(std::string& buffer, std::size_t bytes) {
+  buffer.reserve(bytes);
 #ifdef __linux__
   constexpr std::size_t page_bytes = std::size_t{2} << 20;
-  const auto begins = reinterpret_cast<std::uintptr_t>(to.data());
-  const auto first = (begins + page_bytes - 1) / page_bytes * page_bytes;
-  const auto last = (begins + to.capacity()) / page_bytes * page_bytes;
+  const auto address = reinterpret_cast<std::uintptr_t>(buffer.data());
+  const auto first = (address + page_bytes - 1) / page_bytes * page_bytes;
+  const auto last = (address + buffer.capacity()) / page_bytes * page_bytes;
   if (first < last) // Advice: a refusal changes nothing.
-    static_cast<void>(madvise(to.data() + (first - begins), last - first, MADV_HUGEPAGE));
+    static_cast<void>(madvise(buffer.data() + (first - address), last - first, MADV_HUGEPAGE));
 #endif
 }
 

@@ -12,8 +12,8 @@ namespace quorate::limits {
 inline constexpr std::size_t key_bytes_max = std::size_t{1536} << 10;
 inline constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
 /// Below it: members of 0.1.0 abort on more.
-inline constexpr std::size_t key_bytes_max_before = 1024;
-inline constexpr std::size_t value_bytes_max_before = std::size_t{1} << 20;
+inline constexpr std::size_t legacy_key_bytes_max = 1024;
+inline constexpr std::size_t legacy_value_bytes_max = std::size_t{1} << 20;
 /// Payload of a log entry. A frame of 16 MiB holds it together with the append around it, whose
 /// addresses and numbers take less than 1 KiB.
 inline constexpr std::size_t entry_bytes_max = (std::size_t{16} << 20) - 1'024;
@@ -29,21 +29,21 @@ inline constexpr std::size_t keys_per_change_max = 100'000;
 /// Records in one answer, beyond which a range goes on in the next. A single one may be longer.
 inline constexpr std::size_t range_page_bytes = std::size_t{1} << 20;
 /// All that one transaction answers, which isn't cut into pages.
-inline constexpr std::size_t txn_answer_bytes_max = std::size_t{8} << 20;
+inline constexpr std::size_t txn_reply_bytes_max = std::size_t{8} << 20;
 /// Of a transaction's answer, kept for a retry; a longer one loses its records.
-inline constexpr std::size_t kept_answer_bytes_max = std::size_t{1} << 20;
+inline constexpr std::size_t cached_reply_bytes_max = std::size_t{1} << 20;
 /// History that is kept, if nobody wants another limit: minutes of busy writers, days of idle ones.
 inline constexpr std::uint64_t history_bytes_default = std::uint64_t{64} << 20;
 /// Where nobody watches or lists keys, it is this part of the data, but has some thousand changes:
 /// snapshots have it, too, and the log that lies between them is longer by it.
-inline constexpr std::uint64_t history_share_unwatched = 4;
+inline constexpr std::uint64_t unwatched_history_divisor = 4;
 inline constexpr std::uint64_t history_bytes_unwatched_min = std::uint64_t{1} << 20;
 
 /// History on a node's disk takes this part of the file system at most, which is there for the log
 /// and the snapshots first.
-inline constexpr std::uint64_t archive_disk_share = 10;
+inline constexpr std::uint64_t archive_disk_divisor = 10;
 /// Ranges that a node reads from there at a time: each has a page in memory.
-inline constexpr std::size_t past_ranges_max = 256;
+inline constexpr std::size_t archive_range_reads_max = 256;
 
 /// Watches of one node: ten times what large services have.
 inline constexpr std::size_t watches_max = 100'000;
@@ -54,7 +54,7 @@ inline constexpr std::size_t watcher_bytes_max = std::size_t{8} << 20;
 /// A hundred thousand are usual where each service instance has one.
 inline constexpr std::size_t leases_max = 1'000'000;
 /// Leases that one request keeps alive: all of a process with many, at once.
-inline constexpr std::size_t leases_kept_at_once_max = 100'000;
+inline constexpr std::size_t leases_per_keep_alive_max = 100'000;
 /// A shorter one would end by a change of the leader, or a pause of its holder.
 inline constexpr std::uint64_t lease_ttl_ms_min = 1'000;
 /// As etcd's: 285 years.
@@ -70,9 +70,9 @@ inline constexpr std::size_t process_value_bytes_max = std::size_t{4} << 10;
 
 /// Calls to shards of one name that a process has under way, and those that it handles or keeps
 /// waiting for one caller: each a user that waits.
-inline constexpr std::size_t calls_under_way_max = 65'536;
+inline constexpr std::size_t calls_in_flight_max = 65'536;
 /// Their keys and inputs; likewise answers that a caller doesn't read.
-inline constexpr std::size_t calls_under_way_bytes_max = std::size_t{256} << 20;
+inline constexpr std::size_t calls_in_flight_bytes_max = std::size_t{256} << 20;
 /// Of one call, and of its answer: as long as a value and its key, so that what fits into the store
 /// can be asked for.
 inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
@@ -85,7 +85,7 @@ inline constexpr std::size_t job_name_bytes_max = 255 + 21;
 /// The stored cause of a failure: a long stack trace fits.
 inline constexpr std::size_t job_cause_bytes_max = std::size_t{16} << 10;
 /// Concurrent jobs of one worker, each on its own thread.
-inline constexpr std::size_t jobs_at_a_time_max = 10'000;
+inline constexpr std::size_t job_concurrency_max = 10'000;
 /// Results in one poll, and claims in one log entry: a few milliseconds on each replica.
 inline constexpr std::size_t jobs_per_batch_max = 1'000;
 /// A batch is closed when it reaches this size, so with its last job it stays below half an entry.
@@ -107,12 +107,12 @@ inline constexpr std::size_t procedure_steps_max = 10'000;
 /// Keys of one of its ranges.
 inline constexpr std::size_t procedure_range_max = 1'000;
 /// Keys and values that it reads: as much as a transaction answers.
-inline constexpr std::size_t procedure_read_bytes_max = txn_answer_bytes_max;
+inline constexpr std::size_t procedure_read_bytes_max = txn_reply_bytes_max;
 /// Those that it writes: the longest key with the longest value. With the answer, they are no
 /// longer than a request.
 inline constexpr std::size_t procedure_write_bytes_max = key_bytes_max + value_bytes_max;
 /// What it returns. A session keeps all answers that its client may wait for, and as many again.
-inline constexpr std::size_t procedure_answer_bytes_max = std::size_t{16} << 10;
+inline constexpr std::size_t procedure_reply_bytes_max = std::size_t{16} << 10;
 /// Calls that wait at the leader, with the writes that wait behind them: all that 128 clients have
 /// under way.
 inline constexpr std::size_t procedure_backlog_max = 16'384;
@@ -127,7 +127,7 @@ inline constexpr std::size_t permissions_per_role_max = 1'024;
 /// Of either end of a permission's range.
 inline constexpr std::size_t permission_key_bytes_max = std::size_t{4} << 10;
 /// Of all users and roles together.
-inline constexpr std::size_t rights_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t auth_bytes_max = std::size_t{16} << 20;
 /// Simple tokens; the one that would end first makes room, and its client logs in again.
 inline constexpr std::size_t tokens_max = 65'536;
 /// How long one may live without being used.
@@ -146,7 +146,7 @@ inline constexpr std::size_t nodes_max = 100'000;
 /// Rows in one answer: 600 KB at most, so that heartbeats on the same connection don't wait.
 inline constexpr std::size_t rows_per_page_max = 1'000;
 /// Nodes that a question names: operators type them.
-inline constexpr std::size_t nodes_named_max = 64;
+inline constexpr std::size_t nodes_per_query_max = 64;
 /// Registrations that share one entry: keeps the entry below a few hundred KiB, as they usually
 /// are.
 inline constexpr std::size_t registrations_per_entry_max = 1'024;
@@ -156,7 +156,7 @@ inline constexpr std::size_t registrations_waiting_max = nodes_max;
 /// Intents that wait for their turn; operators are few.
 inline constexpr std::size_t intents_waiting_max = 1'024;
 /// Callers that wait at one node until it has joined: a service and its tests are few.
-inline constexpr std::size_t joined_waiting_max = 1'024;
+inline constexpr std::size_t join_waiters_max = 1'024;
 /// A pause of automation: one that is forgotten must not leave the cluster without replacements for
 /// longer than a day. What is meant to last is a policy.
 inline constexpr std::uint64_t pause_ms_max = 24ULL * 3'600 * 1'000;
@@ -165,7 +165,7 @@ inline constexpr std::size_t history_max = 256;
 /// Batches of registrations that are remembered.
 inline constexpr std::size_t registration_history_max = 64;
 /// Refusals that a leader keeps to be asked for.
-inline constexpr std::size_t refusals_kept_max = 256;
+inline constexpr std::size_t refusals_retained_max = 256;
 /// Refusals that a node tells its service a second: a log is read by people, and a joiner that is
 /// refused asks again and again.
 inline constexpr std::size_t refusals_reported_per_second_max = 10;
@@ -179,7 +179,7 @@ inline constexpr std::size_t inflight_messages_max = 64;
 inline constexpr std::size_t inflight_bytes_max = std::size_t{16} << 20;
 /// Appends to one follower in one go. Each takes some 4 ms if it is full, and whoever writes waits
 /// meanwhile. The follower's answers ask for more.
-inline constexpr std::size_t appends_at_once_max = 4;
+inline constexpr std::size_t appends_per_burst_max = 4;
 /// Writes under way in one storage: enough to keep it busy, few enough to gather.
 inline constexpr std::size_t writes_in_flight_max = 4;
 /// Bytes in one append: one large value must fit, and the receiver's mailbox stays small.
@@ -202,8 +202,8 @@ inline constexpr std::size_t uncommitted_bytes_max = std::size_t{64} << 20;
 /// The cluster's own keys may go beyond the limit of the data's memory by this part of the limit,
 /// but by 4 MiB at least: 4,096 shards, 1,000 processes and their lists take less, at some hundred
 /// bytes each. Whoever lets data have more runs larger clusters.
-inline constexpr std::uint64_t own_keys_memory_share = 64;
-inline constexpr std::uint64_t own_keys_memory_bytes_min = std::uint64_t{4} << 20;
+inline constexpr std::uint64_t internal_keys_memory_divisor = 64;
+inline constexpr std::uint64_t internal_keys_memory_bytes_min = std::uint64_t{4} << 20;
 /// How far the data may be above that limit for a transaction to put what its erasures free. The
 /// leader judges by what is applied, so several that are under way may count on one erasure. It is
 /// what one load of writes under way adds, as all data counts twice.
@@ -217,7 +217,7 @@ inline constexpr std::size_t gated_messages_max = 65'536;
 /// Open sessions; the one that was idle longest makes room.
 inline constexpr std::size_t sessions_max = 10'000;
 /// Answers that a session keeps for retries; a client has at most this many writes under way.
-inline constexpr std::size_t session_answers_max = 256;
+inline constexpr std::size_t session_replies_max = 256;
 /// A session that was idle for so long of log time ends.
 inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 
@@ -229,7 +229,7 @@ inline constexpr std::size_t frame_payload_bytes_max = std::size_t{16} << 20;
 static_assert(entry_bytes_max < frame_payload_bytes_max);
 /// Payload of a frame with a message between nodes. Releases up to 0.3.0 appended entries of up to
 /// 64 MiB, and a log that contains such an entry must still be replicated.
-inline constexpr std::size_t mail_payload_bytes_max = std::size_t{65} << 20;
+inline constexpr std::size_t node_message_payload_bytes_max = std::size_t{65} << 20;
 /// A peer that announces a smaller frame is refused: the longest key and value have to fit.
 inline constexpr std::size_t frame_payload_bytes_min = std::size_t{5} << 20;
 /// Payload of a frame of somebody who hasn't said hello yet: that one is below 1 KiB, the rest is
@@ -242,19 +242,19 @@ inline constexpr std::size_t link_window_bytes = inflight_bytes_max + frame_payl
 /// Files of a process that aren't for connections which others make. A storage engine has up to 80:
 /// 64 tables (`max_open_files`), the logs, the manifest, a snapshot. The others are for connections
 /// to other nodes, for certificates and questions to name servers, and for the service around it.
-inline constexpr std::size_t files_kept = 256;
+inline constexpr std::size_t reserved_descriptors = 256;
 /// Nodes that are connected to the port for the cluster and take no place of a client: a cluster
 /// has a handful of members; the rest is for nodes that wait, and say so now and then.
-inline constexpr std::size_t node_places = 1'024;
+inline constexpr std::size_t node_slots = 1'024;
 /// Likewise operators: people, and scripts that watch.
-inline constexpr std::size_t operator_places = 64;
+inline constexpr std::size_t operator_slots = 64;
 /// Who has connected there and hasn't said who it is: each has a moment to greet, and costs a few
 /// kilobytes.
-inline constexpr std::size_t handshake_places = 256;
+inline constexpr std::size_t handshake_slots = 256;
 /// Clients that find a place there, however many there are at other ports.
-inline constexpr std::size_t client_places = 64;
+inline constexpr std::size_t client_slots = 64;
 /// Requests that are answered at once at any other port, however many clients stay.
-inline constexpr std::size_t short_request_places = 64;
+inline constexpr std::size_t short_request_slots = 64;
 
 // -- TLS and certificates -------------------------------------------------------------------------
 /// A file with certificates or a key; ours are below 2 KiB, a long chain is some ten of them.
@@ -264,7 +264,7 @@ inline constexpr std::size_t pem_certificates_max = 16;
 /// The chain that a peer shows. It comes before anything is known of it.
 inline constexpr std::size_t tls_chain_bytes_max = std::size_t{64} << 10;
 /// Authorities between a certificate and the cluster's own.
-inline constexpr int tls_chain_between_max = 3;
+inline constexpr int tls_intermediate_cas_max = 3;
 /// All that a peer may say before the handshake is done: a chain, and the little beside it.
 inline constexpr std::size_t tls_handshake_bytes_max = std::size_t{128} << 10;
 /// How long a certificate may be valid; a longer time is a mistaken unit.

@@ -10,9 +10,9 @@ enum class next_use { read, write };
 
 /// Changes nothing, and costs little if it was in vain. Any address will do.
 template <next_use Use = next_use::read>
-void prefetch(const void* what, std::size_t bytes) noexcept {
+void prefetch(const void* address, std::size_t bytes) noexcept {
   constexpr std::size_t line_bytes = 64;
-  const auto* first = static_cast<const char*>(what);
+  const auto* first = static_cast<const char*>(address);
   for (std::size_t i = 0; i < bytes; i += line_bytes)
     __builtin_prefetch(first + i, Use == next_use::write ? 1 : 0);
 }

@@ -12,8 +12,8 @@ namespace quorate::base {
 class stall_timer {
 public:
   /// The position is `reached`, and the work ends at `wanted`.
-  void update(std::uint64_t reached, std::uint64_t wanted, std::uint64_t now) noexcept {
-    if (reached < wanted && reached == reached_)
+  void update(std::uint64_t reached, std::uint64_t target, std::uint64_t now) noexcept {
+    if (reached < target && reached == reached_)
       return;
     reached_ = reached;
     since_ = now;

@@ -10,19 +10,19 @@ namespace quorate::base {
 
 /// Bytes of the character that begins here; 0: that is no UTF-8 (RFC 3629).
 inline std::size_t character_bytes(std::string_view text) noexcept {
-  const auto at = [&](std::size_t i) {
+  const auto byte_at = [&](std::size_t i) {
     return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
   };
-  const auto first = at(0);
+  const auto first = byte_at(0);
   if (first < 0x80)
     return 1;
   if (first < 0xC2 || first > 0xF4)
     return 0;
   const std::size_t size = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
   for (std::size_t i = 1; i < size; ++i)
-    if ((at(i) & 0xC0U) != 0x80U)
+    if ((byte_at(i) & 0xC0U) != 0x80U)
       return 0;
-  const auto second = at(1);
+  const auto second = byte_at(1);
   const bool overlong = (first == 0xE0 && second < 0xA0) || (first == 0xF0 && second < 0x90);
   const bool surrogate = first == 0xED && second >= 0xA0;
   const bool beyond = first == 0xF4 && second >= 0x90;

@@ -15,14 +15,14 @@
 namespace quorate::base {
 
 /// The name for the marker of a retired storage.
-std::string name_of_retired_storage(std::string_view name, errc why);
+std::string name_of_retired_storage(std::string_view name, errc reason);
 
 struct marker_name {
-  std::string plain;
-  errc verdict = errc::none; ///< Why the storage is retired; `none`: it isn't.
+  std::string node_name;
+  errc retirement_reason = errc::none; ///< Why the storage is retired; `none`: it isn't.
 };
 
 /// Splits a marker's name.
-marker_name read_marker_name(std::string_view kept);
+marker_name read_marker_name(std::string_view stored);
 
 } // namespace quorate::base

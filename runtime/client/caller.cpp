@@ -159,7 +159,7 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
     leader_ = pending.asked;
   // `not_leader` also ends a handover that worked.
   const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.what);
-  if (err != nullptr && base::has(err->code, base::not_passed_on) && !handed_over
+  if (err != nullptr && base::has_trait(err->code, base::never_executed) && !handed_over
       && pending.attempts > 0)
     --pending.attempts;
   if (err != nullptr && is_retryable(err->code, pending)) {
@@ -213,7 +213,7 @@ void caller::on_session_reply(const reply_content& reply, std::uint64_t now_ms) 
   if (opened == nullptr) {
     opening_.retry_ms = now_ms + options_.backoff_ms_max;
     if (const auto* err = error_in(reply);
-        err != nullptr && base::has(err->code, base::not_passed_on))
+        err != nullptr && base::has_trait(err->code, base::never_executed))
       return refuse_waiting(*err);
     return schedule(session_call, opening_);
   }
@@ -237,14 +237,14 @@ bool caller::is_retryable(errc code, const pending_call& pending) const {
   if (code == errc::feature_level_too_low) // Another node may forward it.
     return pending.attempts > 0 || (!pending.by.empty() && pending.too_old < options_.nodes.size());
   // What did nothing lasts, as a rule. But an earlier attempt may have been carried out.
-  return base::has(code, base::ask_again)
-         || (base::has(code, base::not_passed_on) && pending.attempts > 0);
+  return base::has_trait(code, base::retryable)
+         || (base::has_trait(code, base::never_executed) && pending.attempts > 0);
 }
 
 void caller::take_hint(const error& why, const std::string& asked) {
   if (!why.leader_address.empty() && why.leader_address != asked)
     leader_ = why.leader_address;
-  else if (!base::has(why.code, base::from_leader) && leader_ == asked)
+  else if (!base::has_trait(why.code, base::from_leader) && leader_ == asked)
     leader_.clear();
 }
 

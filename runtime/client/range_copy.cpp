@@ -84,7 +84,7 @@ std::vector<range_copy::change> range_copy::on_news(watch_news what) {
 }
 
 bool range_copy::has_failed_permanently() const noexcept {
-  return failure_.code == errc::shutting_down || base::has(failure_.code, base::same_for_ever);
+  return failure_.code == errc::shutting_down || base::has_trait(failure_.code, base::permanent);
 }
 
 std::vector<range_copy::change> range_copy::apply(kv::watch_batch batch) {

@@ -51,7 +51,7 @@ std::vector<lease_id> renewals::take_due(std::uint64_t now_ms) {
   if (due_.empty() || due_.begin()->first > now_ms)
     return out;
   for (auto next = due_.begin(); next != due_.end() && next->first <= now_ms + together_ms
-                                 && out.size() < limits::leases_kept_at_once_max;
+                                 && out.size() < limits::leases_per_keep_alive_max;
        ++next)
     if (!all_.at(next->second).asked)
       out.push_back(next->second);

@@ -33,7 +33,7 @@ kv::watch_id watch_of_attempt(kv::watch_id attempt) {
 
 /// Whether another node would answer the same.
 bool is_final(errc why) {
-  return base::has(why, base::same_at_all | base::same_for_ever);
+  return base::has_trait(why, base::same_on_all_nodes | base::permanent);
 }
 
 } // namespace

@@ -63,7 +63,7 @@ result<std::unique_ptr<driver>> driver::start(options from, storage::recovered d
     return valid.error();
   const auto owner = disk.identity ? base::read_marker_name(disk.identity->name)
                                    : base::marker_name{};
-  if (disk.identity && disk.identity->name != from.name && owner.plain != from.name)
+  if (disk.identity && disk.identity->name != from.name && owner.node_name != from.name)
     return make_error(errc::storage_id_differs,
                       "this storage belongs to node " + disk.identity->name + ", not to "
                         + from.name + ". Start that node here, or use empty storage.");
@@ -112,7 +112,8 @@ void driver::restore(storage::recovered disk) {
   }
   if (marker_.name != options_.name) {
     effects_.writes.clear();
-    const auto verdict = base::read_marker_name(std::exchange(marker_.name, options_.name)).verdict;
+    const auto verdict = base::read_marker_name(std::exchange(marker_.name, options_.name))
+                           .retirement_reason;
     return halt(make_error(
       verdict, "before its last restart this node was told: " + std::string{sentence(verdict)}
                  + " This storage can never vote again: start the node on empty storage."));

@@ -118,7 +118,7 @@ void driver::chunk_read(kv::chunk_read found) {
 
 void driver::read_past(request_token token, kv::range_query what) {
   auto& work = *archive_work_;
-  if (work.reads.size() >= limits::past_ranges_max)
+  if (work.reads.size() >= limits::archive_range_reads_max)
     return answer(token, kv::reply{make_error(errc::overloaded)});
   work.reads.push_back({token, kv::past_range{std::move(what)}, now_ms_ + past_read_ms_max});
   work.search.want(work.reads.back().range.wants());

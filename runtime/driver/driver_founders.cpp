@@ -93,7 +93,7 @@ void driver::answer_forced(const ops::provision_reply& with) {
 void driver::request(request_token token, membership::forced_provision_request what) {
   if (!founders_.has_list() || marker_.id || !takes_part())
     return request(token, std::move(what.what));
-  if (forced_callers_.size() >= limits::joined_waiting_max)
+  if (forced_callers_.size() >= limits::join_waiters_max)
     return answer(token, ops::provision_reply{make_error(errc::overloaded), false, {}});
   if (auto done = founders_.force(); !done)
     return answer(token, ops::provision_reply{done.error(), false, {}});

@@ -277,7 +277,8 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
   if (other.cluster_name == options_.cluster_name
       && !base::is_recovered_from(other.cluster, marker_.cluster)
       && !base::is_recovered_from(marker_.cluster, other.cluster))
-    other_cluster_ = base::two_clusters(other.cluster_name, marker_.cluster, other.cluster);
+    other_cluster_ = base::duplicate_cluster_error(other.cluster_name, marker_.cluster,
+                                                   other.cluster);
 }
 
 /// Nodes of one cluster know each other, and those of two may never meet, although somebody wanted
@@ -304,7 +305,7 @@ bool driver::joined() const noexcept {
 }
 
 void driver::request(request_token token, ops::joined_request) {
-  if (joined_callers_.size() >= limits::joined_waiting_max)
+  if (joined_callers_.size() >= limits::join_waiters_max)
     return answer(token, ops::joined_reply{make_error(errc::overloaded), {}, {}});
   joined_callers_.push_back(token);
   answer_joined();

@@ -102,7 +102,7 @@ bool has_principal(std::string_view command) {
 /// What stands behind the principal; empty: that can't be read.
 std::string_view behind_principal(std::string_view command, principal& who) {
   base::decoder in{command.substr(1)};
-  return in.value(who) ? command.substr(command.size() - in.left()) : std::string_view{};
+  return in.value(who) ? command.substr(command.size() - in.bytes_left()) : std::string_view{};
 }
 
 /// Decoded where it is returned: to move so wide a variant twice costs a put a tenth more.

@@ -210,7 +210,7 @@ sessions::answer sessions::answer_of(change_result change) {
   out.at = change.at;
   out.has_current = true;
   auto bytes = base::encode(change);
-  if (bytes.size() > limits::kept_answer_bytes_max) {
+  if (bytes.size() > limits::cached_reply_bytes_max) {
     change.outcome = errc::answer_forgotten;
     for (auto& block : change.done.blocks)
       for (auto& step : block.steps)
@@ -270,7 +270,7 @@ void sessions::acknowledge(session& where, std::uint64_t ack_below) {
 
 void sessions::keep_bounds(session& where) {
   // The newest answer always fits: a value is smaller than `answer_bytes_max`.
-  while (where.answers.size() > limits::session_answers_max
+  while (where.answers.size() > limits::session_replies_max
          || where.answer_bytes > answer_bytes_max)
     forget_first(where);
   QUORATE_CHECK(!where.answers.empty(), "low_water", where.low_water);

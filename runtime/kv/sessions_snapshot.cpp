@@ -84,7 +84,7 @@ bool sessions::load_session(base::decoder& in, session& into, answer_kind newest
     return false;
   if (into.low_water == 0)
     return in.fail("sequence numbers begin with 1");
-  if (count > limits::session_answers_max)
+  if (count > limits::session_replies_max)
     return in.fail("a session has more answers than allowed");
   for (std::uint64_t i = 0; i < count; ++i)
     if (!load_answer(in, into, newest))

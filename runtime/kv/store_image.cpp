@@ -166,7 +166,7 @@ void store::save(base::encoder& out) const {
   while (!write_some(state, bytes, everything)) {
     // Only what is left out ends a step.
   }
-  out.encoded(bytes);
+  out.append_encoded(bytes);
 }
 
 void store::begin_save() {

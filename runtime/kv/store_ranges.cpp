@@ -231,7 +231,7 @@ result<range_result> store::sorted(const range_query& query, std::size_t bytes_m
   for (const auto& each : all) {
     out.records.push_back(record_of(*each.key, *each.has, !query.keys_only));
     bytes += size_of(out.records.back());
-    if (bytes > std::max(bytes_max, limits::txn_answer_bytes_max))
+    if (bytes > std::max(bytes_max, limits::txn_reply_bytes_max))
       return too_long_to_sort();
   }
   return out;

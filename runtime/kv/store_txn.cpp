@@ -133,7 +133,7 @@ result<void> txn_run::check() {
           return fits;
   if (erased_ > limits::keys_per_change_max)
     return make_error(errc::too_many_keys);
-  if (answer_bytes_ > limits::txn_answer_bytes_max)
+  if (answer_bytes_ > limits::txn_reply_bytes_max)
     return make_error(errc::answer_too_long);
   return check_leases();
 }
@@ -200,7 +200,7 @@ std::uint64_t txn_run::put_bytes_in(const key_range& keys) const {
 }
 
 result<void> txn_run::check(const range_query& x) {
-  const auto found = on_.range(x, limits::txn_answer_bytes_max);
+  const auto found = on_.range(x, limits::txn_reply_bytes_max);
   if (!found)
     return found.error();
   for (const auto& each : found->records)
@@ -287,7 +287,7 @@ step_done txn_run::take(const erase_step& step, store* to) {
 }
 
 step_done txn_run::take(const range_query& x, store*) const {
-  auto found = on_.range(x, limits::txn_answer_bytes_max);
+  auto found = on_.range(x, limits::txn_reply_bytes_max);
   QUORATE_CHECK(found, "why", to_string(found.error()));
   return std::move(found).value();
 }

@@ -149,7 +149,7 @@ result<void> check(const change_request& x, command* read = nullptr) {
 }
 
 result<void> check(const keep_alive_request& x) {
-  if (x.leases.size() > limits::leases_kept_at_once_max)
+  if (x.leases.size() > limits::leases_per_keep_alive_max)
     return make_error(errc::invalid_argument, "The keep-alive request names too many leases.");
   return {};
 }
@@ -182,7 +182,7 @@ result<void> check(const poll_request& x) {
   const auto invalid = [](const char* rule) { return make_error(errc::invalid_argument, rule); };
   if (x.queue.empty() || std::max(x.queue.size(), x.worker.size()) > limits::name_bytes_max)
     return invalid("Queue and worker names must have 1 to 255 bytes.");
-  if (!x.lease || x.free_slots > limits::jobs_at_a_time_max
+  if (!x.lease || x.free_slots > limits::job_concurrency_max
       || x.results.size() > limits::jobs_per_batch_max)
     return invalid("A poll needs a lease, at most 10,000 free slots and at most 1,000 results.");
   const auto& policy = x.policy;

@@ -21,8 +21,8 @@ struct sizes {
   std::size_t value = limits::value_bytes_max;
 };
 /// As long as a member of 0.1.0 may apply the write.
-inline constexpr sizes sizes_before_history{limits::key_bytes_max_before,
-                                            limits::value_bytes_max_before};
+inline constexpr sizes sizes_before_history{limits::legacy_key_bytes_max,
+                                            limits::legacy_value_bytes_max};
 
 /// `key_empty` or `key_too_large`. O(1).
 result<void> check_key(std::string_view key, const sizes& most = {});

@@ -142,7 +142,7 @@ std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool wa
   const auto& store = of.store();
   auto wanted = store.history_bytes_kept();
   if (!watched && !store.has_history_limit())
-    wanted = std::min(wanted, std::max(store.bytes() / limits::history_share_unwatched,
+    wanted = std::min(wanted, std::max(store.bytes() / limits::unwatched_history_divisor,
                                        limits::history_bytes_unwatched_min));
   if (limit == 0)
     return wanted;
@@ -165,7 +165,8 @@ error lack_of_memory(const machine& of, const shared_bytes& command, std::uint64
 }
 
 std::uint64_t own_keys_reserve(std::uint64_t limit) noexcept {
-  return std::max(limit / limits::own_keys_memory_share, limits::own_keys_memory_bytes_min);
+  return std::max(limit / limits::internal_keys_memory_divisor,
+                  limits::internal_keys_memory_bytes_min);
 }
 
 std::uint64_t default_memory_limit(std::optional<std::uint64_t> process_memory) noexcept {

@@ -23,10 +23,10 @@ kv::procedure_answer answer_of(result<std::string> returned, const turn& in) {
     return failure_of(in.failure());
   if (!returned)
     return failure_of(returned.error());
-  if (returned->size() > limits::procedure_answer_bytes_max)
+  if (returned->size() > limits::procedure_reply_bytes_max)
     return failure_of(
       make_error(errc::answer_too_long, "A procedure's result is limited to "
-                                          + std::to_string(limits::procedure_answer_bytes_max)
+                                          + std::to_string(limits::procedure_reply_bytes_max)
                                           + " bytes; store larger results in a key."));
   return {errc::none, std::move(*returned)};
 }
@@ -38,7 +38,7 @@ kv::procedure_answer failure_of(const error& why) {
   const bool misleads = why.code == errc::none || why.code == errc::outcome_unknown
                         || why.code == errc::answer_forgotten;
   return {misleads ? errc::procedure_failed : why.code,
-          why.message.substr(0, limits::procedure_answer_bytes_max)};
+          why.message.substr(0, limits::procedure_reply_bytes_max)};
 }
 
 catalog::catalog(std::shared_ptr<const table> all, std::uint64_t fatal_us)

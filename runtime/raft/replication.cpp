@@ -290,7 +290,7 @@ void core::replicate_to(leader& self, progress& peer) {
     return offer_snapshot(self, peer);
   auto last = log_.last().index;
   std::size_t sent = 0;
-  while (sent < limits::appends_at_once_max && peer.may_send_entries() && peer.next() <= last
+  while (sent < limits::appends_per_burst_max && peer.may_send_entries() && peer.next() <= last
          && is_worth_an_append(peer)) {
     send_append(
       self, peer,

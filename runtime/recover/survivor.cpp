@@ -154,8 +154,8 @@ found examine(std::string directory, const storage::recovered& disk) {
   if (disk.identity) {
     const auto marked = base::read_marker_name(disk.identity->name);
     out.identity = *disk.identity;
-    out.identity.name = marked.plain;
-    told = marked.verdict;
+    out.identity.name = marked.node_name;
+    told = marked.retirement_reason;
     about.name = disk.identity->name;
     about.id = disk.identity->id;
     about.storage = disk.identity->storage;

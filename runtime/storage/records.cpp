@@ -126,7 +126,7 @@ result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_vi
     return content.error();
   std::vector<raft::entry> out;
   base::decoder f{*content};
-  while (f.left() > 0 && f.value(out.emplace_back())) {
+  while (f.bytes_left() > 0 && f.value(out.emplace_back())) {
     // nop
   }
   if (auto whole = f.finish(); !whole)

@@ -117,7 +117,7 @@ result<void> credentials::configure() {
   // authority that the peer has anyhow.
   SSL_CTX_set_mode(context_, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context_, static_cast<long>(limits::tls_chain_bytes_max));
-  SSL_CTX_set_verify_depth(context_, limits::tls_chain_between_max);
+  SSL_CTX_set_verify_depth(context_, limits::tls_intermediate_cas_max);
   SSL_CTX_set_verify(
     context_, SSL_VERIFY_PEER | (spoken_.may_be_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
     nullptr);

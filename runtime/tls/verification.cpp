@@ -53,7 +53,7 @@ result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certi
                       "certificate: it can't be verified: " + last_words() + '.');
   auto* parameters = X509_STORE_CTX_get0_param(check.get());
   X509_VERIFY_PARAM_set_time(parameters, now_s);
-  X509_VERIFY_PARAM_set_depth(parameters, limits::tls_chain_between_max);
+  X509_VERIFY_PARAM_set_depth(parameters, limits::tls_intermediate_cas_max);
   X509_VERIFY_PARAM_set_auth_level(parameters, security_level);
   if (X509_verify_cert(check.get()) != 1) {
     if (const auto time = untimely(check.get()); !time.empty())

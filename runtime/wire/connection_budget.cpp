@@ -9,8 +9,8 @@ namespace quorate::wire {
 
 namespace {
 
-constexpr std::size_t cluster_port_places = limits::node_places + limits::operator_places
-                                            + limits::handshake_places + limits::client_places;
+constexpr std::size_t cluster_port_places = limits::node_slots + limits::operator_slots
+                                            + limits::handshake_slots + limits::client_slots;
 
 /// A port's own places: so many at most, and of few places such a part.
 struct own_places {
@@ -20,20 +20,21 @@ struct own_places {
 
 own_places own_places_of(port_use use) noexcept {
   return use == port_use::cluster ? own_places{cluster_port_places, 6}
-                                  : own_places{limits::short_request_places, 16};
+                                  : own_places{limits::short_request_slots, 16};
 }
 
 } // namespace
 
 std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise) noexcept {
-  const auto kept = std::min(limits::files_kept, limit / 2);
+  const auto kept = std::min(limits::reserved_descriptors, limit / 2);
   // What is open otherwise may grow while it is looked at once a second.
-  const auto used = open_otherwise + std::min(limits::files_kept, limit / 4) / 2;
+  const auto used = open_otherwise + std::min(limits::reserved_descriptors, limit / 4) / 2;
   return limit - std::min(limit, std::max(kept, used));
 }
 
 std::size_t files_wanted(std::size_t clients) noexcept {
-  return clients + cluster_port_places + 2 * limits::short_request_places + limits::files_kept;
+  return clients + cluster_port_places + 2 * limits::short_request_slots
+         + limits::reserved_descriptors;
 }
 
 connection_budget::port_id connection_budget::open(port_use use) {

@@ -13,12 +13,12 @@ connection_limits connection_limits_for(std::size_t clients, std::size_t own_pla
   };
   connection_limits out;
   out.clients = clients;
-  out.operators = part(1, limits::operator_places);
-  out.handshakes = part(3, limits::handshake_places);
-  out.clients_own = std::min(clients, part(2, limits::client_places));
+  out.operators = part(1, limits::operator_slots);
+  out.handshakes = part(3, limits::handshake_slots);
+  out.clients_own = std::min(clients, part(2, limits::client_slots));
   const auto others = out.operators + out.handshakes + out.clients_own;
   out.nodes = std::clamp<std::size_t>(own_places - std::min(own_places, others), 1,
-                                      limits::node_places);
+                                      limits::node_slots);
   return out;
 }
 

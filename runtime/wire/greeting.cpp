@@ -30,7 +30,7 @@ bool is_succession(const hello& a, const hello& b) {
 
 link_limits own_limits(peer_role role) noexcept {
   if (role == peer_role::node)
-    return {limits::mail_payload_bytes_max, limits::mail_payload_bytes_max};
+    return {limits::node_message_payload_bytes_max, limits::node_message_payload_bytes_max};
   return {limits::frame_payload_bytes_max, limits::link_window_bytes};
 }
 
@@ -50,7 +50,7 @@ error refusal_of(const hello& theirs, const hello& own, bool they_dialed) {
                                                     + ", the other to " + theirs.cluster_name
                                                     + '.');
   if (of_two_clusters(theirs, own) && !is_succession(theirs, own))
-    return base::two_clusters(own.cluster_name, own.cluster, theirs.cluster);
+    return base::duplicate_cluster_error(own.cluster_name, own.cluster, theirs.cluster);
   if (is_same_life(theirs, own))
     return make_error(errc::invalid_argument, "The node " + own.name + " has connected to itself.");
   if (!they_dialed && theirs.role != peer_role::node)

@@ -5,7 +5,7 @@ namespace quorate::wire {
 result<late_field_reader> late_field_reader::open(base::decoder& from) {
   late_field_reader out;
   std::uint8_t last = 0;
-  while (!from.failed() && from.left() > 0) {
+  while (!from.failed() && from.bytes_left() > 0) {
     std::uint8_t number = 0;
     std::string_view bytes;
     if (!from.value(number) || !from.view(bytes))

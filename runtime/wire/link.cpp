@@ -173,7 +173,7 @@ void link::on_frame(const frame& x) {
   if (!what)
     return refuse(what.error());
   if (auto* status = std::get_if<call<node_status>>(&*what); status && !reads_late_fields(peer_))
-    base::read_fields_from_rows(status->content);
+    base::read_legacy_counter_rows(status->content);
   if (phase_ == link_phase::greeting)
     return on_greeting(std::move(*what));
   if (auto* last = std::get_if<closing>(&*what))
@@ -265,7 +265,8 @@ void link::open_with(hello theirs) {
   phase_ = link_phase::open;
   was_open_ = true;
   const bool receives_mail = peer_.role == peer_role::node && !options_.dialed;
-  reader_.allow(receives_mail ? limits::mail_payload_bytes_max : limits::frame_payload_bytes_max);
+  reader_.allow(receives_mail ? limits::node_message_payload_bytes_max
+                              : limits::frame_payload_bytes_max);
 }
 
 /// Sends the reason to the other end, too, so that its log has it.
@@ -303,7 +304,7 @@ result<void> link::send(const T& x) {
     return refusal;
   const auto window = std::min<std::uint64_t>(peer_.limits.window_bytes, limits::link_window_bytes);
   const auto before = output_.size();
-  constexpr auto own_max = std::is_same_v<T, node_mail> ? limits::mail_payload_bytes_max
+  constexpr auto own_max = std::is_same_v<T, node_mail> ? limits::node_message_payload_bytes_max
                                                         : limits::frame_payload_bytes_max;
   const auto payload_max = std::min<std::uint64_t>(peer_.limits.frame_bytes, own_max);
   frame_writer out{output_, static_cast<std::size_t>(payload_max), reads_late_fields(peer_)};

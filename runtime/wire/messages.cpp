@@ -43,7 +43,7 @@ result<message> decoded(const frame& from) {
     T x{};
     auto f = std::is_same_v<T, node_mail> ? base::decoder{from.payload.view()}
                                           : base::decoder{from.payload};
-    if (!f.value(x) || f.left() > 0) {
+    if (!f.value(x) || f.bytes_left() > 0) {
       const auto tail = late_field_reader::open(f);
       if (!tail)
         return tail.error();

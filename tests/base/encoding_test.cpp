@@ -166,7 +166,7 @@ TEST(encoding, fails_for_good_after_the_first_error) {
   EXPECT_FALSE(in.value(flag));
   EXPECT_FALSE(in.value(flag));
   EXPECT_TRUE(flag);
-  EXPECT_EQ(in.left(), 1u);
+  EXPECT_EQ(in.bytes_left(), 1u);
 }
 
 TEST(encoding_death, takes_nothing_that_could_not_be_decoded) {

@@ -32,15 +32,15 @@ TEST(a_successors_fingerprint, is_the_same_in_every_release) {
 }
 
 TEST(a_restored_cluster, is_known_by_those_who_have_the_same_backup) {
-  const auto one = restored_from(7, 1);
-  EXPECT_TRUE(began_with(one, 7));
-  EXPECT_FALSE(began_with(one, 8));
-  EXPECT_FALSE(began_with(fingerprint{}, 7));
-  EXPECT_NE(one, restored_from(7, 2));
-  EXPECT_FALSE(is_recovered_from(one, restored_from(7, 2)));
+  const auto one = restored_fingerprint(7, 1);
+  EXPECT_TRUE(is_restored_from(one, 7));
+  EXPECT_FALSE(is_restored_from(one, 8));
+  EXPECT_FALSE(is_restored_from(fingerprint{}, 7));
+  EXPECT_NE(one, restored_fingerprint(7, 2));
+  EXPECT_FALSE(is_recovered_from(one, restored_fingerprint(7, 2)));
   EXPECT_EQ(to_string(one), "00000000000000013bd75685b18d2431") << "in every release";
-  EXPECT_EQ(backup_in(restoration_of(7)), 7U);
-  EXPECT_EQ(backup_in(op_id{1, 7}), 0U) << "an operator's";
+  EXPECT_EQ(backup_hash_of(restore_op_id(7)), 7U);
+  EXPECT_EQ(backup_hash_of(op_id{1, 7}), 0U) << "an operator's";
 }
 
 } // namespace

@@ -78,7 +78,7 @@ TEST(whoever_waits_for_a_node, is_turned_away_where_too_many_wait) {
   auto o = sim::quick_options();
   o.name = o.address = "n1";
   auto node = driver::start(o, disk.load().value(), base::random{1}, 0).value();
-  for (std::uint64_t i = 1; i <= limits::joined_waiting_max + 1; ++i)
+  for (std::uint64_t i = 1; i <= limits::join_waiters_max + 1; ++i)
     node->request(request_token{i}, ops::joined_request{});
   const auto said = node->take_effects().replies;
   ASSERT_EQ(said.size(), 1U);

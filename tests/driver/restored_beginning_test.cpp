@@ -189,7 +189,7 @@ TEST(restored_nodes, of_two_backups_are_one_cluster_and_a_refusal) {
 
 // -- what it concludes ----------------------------------------------------------------------------
 
-const fingerprint own = base::restored_from(monday, 50);
+const fingerprint own = base::restored_fingerprint(monday, 50);
 
 TEST(a_restoration, does_not_take_its_own_sleep_for_the_silence_of_others) {
   restoration x{own, monday, {"n1"}, 1'000};
@@ -206,11 +206,11 @@ TEST(a_restoration, waits_for_whoever_asks_the_same) {
   restoration x{own, monday, {"n1"}, 0};
   x.asked_by("n2", 9'000);
   EXPECT_EQ(x.decide(10'000).what, restoration::decision::wait) << "it may begin, too";
-  x.on_answer("n2", {base::restored_from(monday, 51), ""}, 10'100);
+  x.on_answer("n2", {base::restored_fingerprint(monday, 51), ""}, 10'100);
   EXPECT_EQ(x.decide(10'200).what, restoration::decision::begin) << "that one waits for this";
-  x.on_answer("n2", {base::restored_from(monday, 49), ""}, 10'300);
+  x.on_answer("n2", {base::restored_fingerprint(monday, 49), ""}, 10'300);
   EXPECT_EQ(x.decide(10'400).what, restoration::decision::wait) << "this one waits for that";
-  x.on_answer("n2", {base::restored_from(monday, 49), "sim"}, 10'500);
+  x.on_answer("n2", {base::restored_fingerprint(monday, 49), "sim"}, 10'500);
   const auto next = x.decide(10'500);
   EXPECT_EQ(next.what, restoration::decision::join);
   EXPECT_EQ(next.address, "n2");

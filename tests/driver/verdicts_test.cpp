@@ -52,7 +52,7 @@ TEST(a_rolled_back_disk, is_durably_known_before_its_node_says_so) {
   const auto f = rolled_back(c);
   const auto& kept = c.world.at(f).disk.durable().identity();
   ASSERT_TRUE(kept);
-  EXPECT_EQ(base::read_marker_name(kept->name).verdict, errc::storage_in_use);
+  EXPECT_EQ(base::read_marker_name(kept->name).retirement_reason, errc::storage_in_use);
 }
 
 TEST(a_removed_node, knows_that_before_anybody_tells_it_again) {
@@ -96,12 +96,12 @@ TEST(a_node, that_asked_for_a_cluster_of_another_name_may_ask_again) {
 TEST(a_marker, says_whose_the_storage_is_and_why_it_never_votes_again) {
   const auto kept = base::name_of_retired_storage("n3", errc::storage_in_use);
   EXPECT_EQ(kept, "n3 (storage_in_use: never votes again)") << "older builds show it as it is";
-  EXPECT_EQ(base::read_marker_name(kept).plain, "n3");
-  EXPECT_EQ(base::read_marker_name(kept).verdict, errc::storage_in_use);
+  EXPECT_EQ(base::read_marker_name(kept).node_name, "n3");
+  EXPECT_EQ(base::read_marker_name(kept).retirement_reason, errc::storage_in_use);
   for (const auto* name : {"n3", "", "n3 (blue)", ": never votes again)",
                            "n3 (: never votes again)", "n3 (none: never votes again)"}) {
-    EXPECT_EQ(base::read_marker_name(name).plain, name);
-    EXPECT_EQ(base::read_marker_name(name).verdict, errc::none) << name;
+    EXPECT_EQ(base::read_marker_name(name).node_name, name);
+    EXPECT_EQ(base::read_marker_name(name).retirement_reason, errc::none) << name;
   }
 }
 

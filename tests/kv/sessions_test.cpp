@@ -106,7 +106,7 @@ TEST_F(kv_sessions, never_lower_what_was_acknowledged) {
 }
 
 TEST_F(kv_sessions, keep_as_many_answers_as_a_client_may_wait_for) {
-  auto most = limits::session_answers_max;
+  auto most = limits::session_replies_max;
   for (std::uint64_t i = 1; i <= most + 1; ++i)
     execute(i, put_of("a", std::to_string(i)));
   EXPECT_EQ(execute(1, put_of("a", "again")).outcome, errc::outcome_unknown);

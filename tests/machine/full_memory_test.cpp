@@ -225,7 +225,8 @@ TEST_F(full_memory, has_a_reserve_for_the_clusters_own_keys) {
   const auto own = std::string{kv::own_keys} + 'a';
   fill("old", limits::value_bytes_max);
   fill("other", limits::value_bytes_max);
-  const auto limit = taken() - limits::own_keys_memory_bytes_min; // The reserve is just used up.
+  const auto limit = taken() - limits::internal_keys_memory_bytes_min; // The reserve is just used
+                                                                       // up.
   EXPECT_TRUE(takes(kv::put{own, "v", {}}, limit + 1));
   EXPECT_TRUE(takes(all_of({put(own, 1)}), limit + 1));
   EXPECT_FALSE(takes(kv::put{own, "v", {}}, limit));

@@ -87,7 +87,7 @@ TEST(a_page, has_whoever_is_named_beside_them) {
   wanted.names = {"node-6", "nobody"};
   wanted.ids = {node_id{50}, node_id{7}};
   EXPECT_EQ(ids_in(ask(driver, wanted)), (std::vector<std::uint32_t>{1, 2, 3, 4, 6, 50}));
-  wanted.ids.resize(limits::nodes_named_max, node_id{50});
+  wanted.ids.resize(limits::nodes_per_query_max, node_id{50});
   const auto refused = std::get<ops::page_reply>(driver.ask(ops::page_request{wanted}));
   EXPECT_EQ(refused.refusal.code, errc::invalid_argument);
 }

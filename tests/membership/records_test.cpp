@@ -193,7 +193,7 @@ TEST(refusals, are_bounded) {
     ring.add(one);
   }
   EXPECT_EQ(ring.log().total, 1'000U);
-  EXPECT_EQ(ring.log().records.size(), limits::refusals_kept_max);
+  EXPECT_EQ(ring.log().records.size(), limits::refusals_retained_max);
   EXPECT_EQ(ring.find({1, 1}), nullptr);
   ASSERT_NE(ring.find({1'000, 1'000}), nullptr);
   EXPECT_EQ(ring.log().records.back().op, (op_id{1'000, 1'000}));

@@ -298,7 +298,7 @@ TEST(a_follower_that_lacks_much, is_sent_a_little_with_each_answer) {
       g.step(2, each);
   }
   EXPECT_EQ(g.now(2).last, g.now(1).last);
-  EXPECT_EQ(most, limits::appends_at_once_max);
+  EXPECT_EQ(most, limits::appends_per_burst_max);
 }
 
 TEST(an_idle_group, sends_heartbeats_and_nothing_else) {

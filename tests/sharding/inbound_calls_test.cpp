@@ -257,7 +257,7 @@ TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
 TEST_F(a_holder_of_shards, refuses_more_than_may_wait) {
   receive(ann, 1, call_for("a"));
   auto big = call_for("a");
-  big.input = shared_bytes{std::string(limits::calls_under_way_bytes_max / 2, 'x')};
+  big.input = shared_bytes{std::string(limits::calls_in_flight_bytes_max / 2, 'x')};
   receive(ann, 2, big);
   receive(ann, 3, big);
   look();

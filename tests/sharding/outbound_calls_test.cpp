@@ -219,7 +219,7 @@ TEST_F(a_caller, ends_all_when_it_closes) {
 }
 
 TEST_F(a_caller, has_so_many_bytes_under_way_and_no_more) {
-  const shared_bytes half{std::string(limits::calls_under_way_bytes_max / 2, 'x')};
+  const shared_bytes half{std::string(limits::calls_in_flight_bytes_max / 2, 'x')};
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
   const auto refused = calls_.start({7, "key", half, 1'000, {}}, 0);
@@ -231,8 +231,8 @@ TEST_F(a_caller, has_so_many_bytes_under_way_and_no_more) {
 
 TEST_F(a_caller, keeps_a_reserve_for_other_keys_when_a_hot_key_reaches_the_limit) {
   while (calls_.start({7, "hot", {}, 1'000, {}}, 0))
-    ASSERT_LE(calls_.under_way(), limits::calls_under_way_max + 64);
-  EXPECT_GE(calls_.under_way(), limits::calls_under_way_max);
+    ASSERT_LE(calls_.under_way(), limits::calls_in_flight_max + 64);
+  EXPECT_GE(calls_.under_way(), limits::calls_in_flight_max);
   EXPECT_TRUE(calls_.start({7, "cold", {}, 1'000, {}}, 0));
 }
 

@@ -141,7 +141,7 @@ TEST(late_fields, go_only_to_builds_that_read_them) {
 
 TEST(a_status, of_an_older_node_says_in_its_fields_what_that_has_among_its_counters) {
   auto status = waiting_status();
-  base::add_rows_of_fields(status);
+  base::add_legacy_counter_rows(status);
   status.waits_for = {};
   status.serves = {};
   EXPECT_EQ(waits_for(status).message, "It waits.") << "as programs of release 0.2.0 ask";

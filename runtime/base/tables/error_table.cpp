@@ -10,48 +10,48 @@ namespace {
 using kind = error_kind;
 
 constexpr std::string_view wait_and_retry = "Retry after a short delay.";
+constexpr std::string_view check_address_advice =
+  "Check the address and that the node is running, or use another --address.";
 constexpr std::string_view
-  other_address = "Check the address and that the node is running, or use another --address.";
-constexpr std::string_view
-  why_of_node = "'quorate node explain NODE' shows what the node waits for.";
-constexpr std::string_view
-  empty_storage = "Start the node on an empty data directory: it rejoins under its old name.";
+  explain_node_advice = "'quorate node explain NODE' shows what the node waits for.";
+constexpr std::string_view empty_storage_advice =
+  "Start the node on an empty data directory: it rejoins under its old name.";
 
 constexpr error_row rows[] = {
   {errc::none, "none", kind::success, no_trait, "Nothing went wrong.", ""},
-  {errc::not_leader, "not_leader", kind::unreachable, not_passed_on | ask_again,
+  {errc::not_leader, "not_leader", kind::unreachable, never_executed | retryable,
    "This node isn't the leader.", "Retry, or give the leader's address with --address."},
-  {errc::no_leader, "no_leader", kind::unreachable, not_passed_on | ask_again,
+  {errc::no_leader, "no_leader", kind::unreachable, never_executed | retryable,
    "The cluster has no leader; nothing was proposed.",
    "Start enough members for a quorum. 'quorate node status ADDRESS' shows what each node sees."},
-  {errc::outcome_unknown, "outcome_unknown", kind::undecided, ask_again,
+  {errc::outcome_unknown, "outcome_unknown", kind::undecided, retryable,
    "The request was proposed, and may or may not take effect.",
    "Check the outcome before you retry. A membership change is safe to retry with its --op-id."},
   {errc::deadline_exceeded, "deadline_exceeded", kind::unreachable, no_trait,
    "The request timed out before anything was proposed.",
    "Nothing was changed. Check the address and that a quorum of members is running, or raise "
    "--timeout."},
-  {errc::shutting_down, "shutting_down", kind::unreachable, ask_again,
-   "The node or client is shutting down.", other_address},
-  {errc::overloaded, "overloaded", kind::unreachable, not_passed_on | ask_again | from_leader,
+  {errc::shutting_down, "shutting_down", kind::unreachable, retryable,
+   "The node or client is shutting down.", check_address_advice},
+  {errc::overloaded, "overloaded", kind::unreachable, never_executed | retryable | from_leader,
    "A bounded queue is full, and nothing was proposed.", wait_and_retry},
-  {errc::unprovisioned, "unprovisioned", kind::unreachable, not_passed_on | ask_again,
+  {errc::unprovisioned, "unprovisioned", kind::unreachable, never_executed | retryable,
    "This node isn't part of a cluster yet.",
    "Bootstrap a cluster with 'quorate provision ADDRESS', or give the address of a cluster node "
    "with --address."},
-  {errc::transfer_in_progress, "transfer_in_progress", kind::unreachable, not_passed_on | ask_again,
-   "A leadership transfer is in progress.", wait_and_retry},
-  {errc::storage_failed, "storage_failed", kind::unreachable, ask_again,
+  {errc::transfer_in_progress, "transfer_in_progress", kind::unreachable,
+   never_executed | retryable, "A leadership transfer is in progress.", wait_and_retry},
+  {errc::storage_failed, "storage_failed", kind::unreachable, retryable,
    "A disk write or sync failed, and the node has halted.",
    "Check that node's disk, then restart the node."},
-  {errc::node_halted, "node_halted", kind::unreachable, not_passed_on | ask_again,
+  {errc::node_halted, "node_halted", kind::unreachable, never_executed | retryable,
    "The contacted node has halted.",
    "Use another node with --address. 'quorate node status ADDRESS' shows why this node halted."},
   {errc::storage_corrupt, "storage_corrupt", kind::unreachable, no_trait,
-   "Durable data is corrupt: start this node with empty storage.", empty_storage},
+   "Durable data is corrupt: start this node with empty storage.", empty_storage_advice},
   {errc::storage_amnesiac, "storage_amnesiac", kind::unreachable, no_trait,
    "The storage has lost acknowledged writes or votes: start this node with empty storage.",
-   empty_storage},
+   empty_storage_advice},
   {errc::storage_unreadable, "storage_unreadable", kind::refusal, no_trait,
    "The data directory can't be created, opened or read.",
    "Check the path, its owner and the disk."},
@@ -61,20 +61,20 @@ constexpr error_row rows[] = {
   {errc::storage_format_newer, "storage_format_newer", kind::refusal, no_trait,
    "The data was written by a newer build.",
    "Use a build at least as new as the build that wrote the data."},
-  {errc::storage_full, "storage_full", kind::refusal, not_passed_on | from_leader,
+  {errc::storage_full, "storage_full", kind::refusal, never_executed | from_leader,
    "The disks of too many members are almost full, so writes are refused.",
    "Free disk space on the members; writes resume automatically."},
-  {errc::unreachable, "unreachable", kind::unreachable, not_passed_on | ask_again,
-   "There is no connection to the node; the request wasn't sent.", other_address},
+  {errc::unreachable, "unreachable", kind::unreachable, never_executed | retryable,
+   "There is no connection to the node; the request wasn't sent.", check_address_advice},
   {errc::address_unusable, "address_unusable", kind::unreachable, no_trait,
    "The address can't be listened on, or its host can't be resolved.",
    "An address is HOST:PORT. The addresses of --listen and --http must be local and not in use."},
   {errc::tls_unusable, "tls_unusable", kind::misuse, no_trait,
    "A certificate or key is missing, unreadable, expired or doesn't match.",
    "Check --tls-ca, --tls-cert and --tls-key; 'quorate cert' creates these files."},
-  {errc::memory_full, "memory_full", kind::refusal, not_passed_on | from_leader,
+  {errc::memory_full, "memory_full", kind::refusal, never_executed | from_leader,
    "The data has reached the memory limit.", "Delete keys, or raise --memory-limit on the nodes."},
-  {errc::invalid_argument, "invalid_argument", kind::misuse, same_for_ever,
+  {errc::invalid_argument, "invalid_argument", kind::misuse, permanent,
    "An option or argument is invalid.", "Correct the argument; --help shows the usage."},
   {errc::key_too_large, "key_too_large", kind::misuse, no_trait, "The key exceeds the size limit.",
    "Use a shorter key."},
@@ -96,7 +96,7 @@ constexpr error_row rows[] = {
    "The response exceeds the size limit. A shard call that fails this way was handled.",
    "Request less data at a time. For node lists, upgrade the command: newer versions read page "
    "by page."},
-  {errc::compacted, "compacted", kind::refusal, same_at_all | has_revision,
+  {errc::compacted, "compacted", kind::refusal, same_on_all_nodes | has_revision,
    "The requested revision has been compacted.",
    "Use a later revision; 'quorate kv status' shows the oldest readable revision."},
   {errc::future_revision, "future_revision", kind::refusal, has_revision,
@@ -131,13 +131,12 @@ constexpr error_row rows[] = {
   {errc::peer_has_cluster, "peer_has_cluster", kind::refusal, no_trait,
    "A seed of this node already belongs to a cluster.",
    "Don't provision this node: it joins that cluster automatically."},
-  {errc::cluster_name_differs, "cluster_name_differs", kind::stranger,
-   not_passed_on | same_for_ever, "The cluster names differ.",
-   "Check the address, and --cluster or the node's --cluster-name."},
-  {errc::foreign_cluster, "foreign_cluster", kind::stranger, not_passed_on | same_for_ever,
+  {errc::cluster_name_differs, "cluster_name_differs", kind::stranger, never_executed | permanent,
+   "The cluster names differ.", "Check the address, and --cluster or the node's --cluster-name."},
+  {errc::foreign_cluster, "foreign_cluster", kind::stranger, never_executed | permanent,
    "The node belongs to another cluster: its fingerprint differs.",
    "Clusters never merge: point the node or --address at the intended cluster."},
-  {errc::protocol_unsupported, "protocol_unsupported", kind::refusal, not_passed_on | same_for_ever,
+  {errc::protocol_unsupported, "protocol_unsupported", kind::refusal, never_executed | permanent,
    "The protocol versions of node and cluster don't overlap.",
    "Use a build whose protocol versions overlap with the cluster's."},
   {errc::name_taken, "name_taken", kind::refusal, no_trait, "Another live node has this name.",
@@ -158,11 +157,11 @@ constexpr error_row rows[] = {
   {errc::storage_lost, "storage_lost", kind::refusal, no_trait,
    "The node rejoined under a new id; this storage can never vote again.",
    "Delete this data directory; the node continues under its new id."},
-  {errc::not_authorised, "not_authorised", kind::unauthorised, not_passed_on | same_for_ever,
+  {errc::not_authorised, "not_authorised", kind::unauthorised, never_executed | permanent,
    "The caller's certificate or permissions don't allow the request.",
    "For keys, grant a role with 'quorate role grant'. For membership and backups, give an "
    "operator certificate with --tls-cert."},
-  {errc::untrusted_peer, "untrusted_peer", kind::stranger, not_passed_on | same_for_ever,
+  {errc::untrusted_peer, "untrusted_peer", kind::stranger, never_executed | permanent,
    "The peer's certificate belongs to another cluster or another name.",
    "Check --tls-ca and the address. 'quorate cert show' prints a certificate's owner and expiry."},
   {errc::initial_nodes_missing, "initial_nodes_missing", kind::refusal, no_trait,
@@ -179,12 +178,12 @@ constexpr error_row rows[] = {
   {errc::node_forgotten, "node_forgotten", kind::refusal, no_trait,
    "The node was unresponsive for so long that it was removed.",
    "No action is needed: the node rejoins under a new id."},
-  {errc::no_user, "no_user", kind::unauthorised, not_passed_on | same_for_ever,
+  {errc::no_user, "no_user", kind::unauthorised, never_executed | permanent,
    "Auth is enabled, and the request is unauthenticated.",
    "Log in with a password at the etcd port, or use a client certificate."},
-  {errc::invalid_token, "invalid_token", kind::unauthorised, not_passed_on | same_for_ever,
+  {errc::invalid_token, "invalid_token", kind::unauthorised, never_executed | permanent,
    "The auth token is invalid or expired.", "Log in again."},
-  {errc::outdated_token, "outdated_token", kind::unauthorised, not_passed_on | same_for_ever,
+  {errc::outdated_token, "outdated_token", kind::unauthorised, never_executed | permanent,
    "Users or roles have changed since the JWT was issued.", "Log in again."},
   {errc::wrong_password, "wrong_password", kind::unauthorised, no_trait,
    "The user name or password is wrong.",
@@ -229,24 +228,25 @@ constexpr error_row rows[] = {
    "Members and learners already fill the target and the warm spares.",
    "Raise the target with 'quorate target N', or park a node."},
   {errc::not_stable, "not_stable", kind::refusal, no_trait,
-   "The node hasn't been healthy for long enough yet.", why_of_node},
+   "The node hasn't been healthy for long enough yet.", explain_node_advice},
   {errc::stale_record, "stale_record", kind::refusal, no_trait,
    "The node's view of its own record is stale; it was sent the current record.", wait_and_retry},
-  {errc::feature_level_too_low, "feature_level_too_low", kind::refusal, not_passed_on | same_at_all,
+  {errc::feature_level_too_low, "feature_level_too_low", kind::refusal,
+   never_executed | same_on_all_nodes,
    "The node's build or the cluster's feature level is too old for this.",
    "Upgrade the nodes, and start them without a lower --feature-level."},
   {errc::above_target, "above_target", kind::refusal, no_trait,
    "There would be more members than the target.",
    "Raise the target with 'quorate target N' first."},
   {errc::not_caught_up, "not_caught_up", kind::refusal, no_trait, "The learner's log is behind.",
-   why_of_node},
+   explain_node_advice},
   {errc::no_live_quorum, "no_live_quorum", kind::refusal, no_trait,
    "Too few of the resulting voters are live to form a quorum.",
    "Bring dead members back first. If they are permanently lost, see 'quorate recover'."},
   {errc::still_progressing, "still_progressing", kind::refusal, no_trait,
    "The learner is reachable and making progress.", wait_and_retry},
   {errc::not_dead, "not_dead", kind::refusal, no_trait,
-   "The node is live, or hasn't been unresponsive for long enough.", why_of_node},
+   "The node is live, or hasn't been unresponsive for long enough.", explain_node_advice},
   {errc::leader_not_settled, "leader_not_settled", kind::refusal, no_trait,
    "The leader was elected too recently to declare members dead.",
    "Wait for leader_settle to pass."},
@@ -284,7 +284,7 @@ constexpr error_row rows[] = {
   {errc::not_one_for_one, "not_one_for_one", kind::refusal, no_trait,
    "A replacement must keep the number of members.", "Name one member and one learner."},
   {errc::disk_not_lost, "disk_not_lost", kind::refusal, no_trait, "The member's disk isn't lost.",
-   why_of_node},
+   explain_node_advice},
   {errc::policy_out_of_range, "policy_out_of_range", kind::refusal, no_trait,
    "A policy setting is out of range.", "'quorate policy set --help' lists the settings."},
   {errc::lease_fixed, "lease_fixed", kind::refusal, no_trait,
@@ -304,28 +304,28 @@ constexpr error_row rows[] = {
 };
 
 /// So that a row is found by halves, and no two columns contradict each other.
-constexpr bool are_sound() {
+constexpr bool rows_are_valid() {
   const error_row* before = nullptr;
-  for (const auto& each : rows) {
-    if (before != nullptr && before->code >= each.code)
+  for (const auto& row : rows) {
+    if (before != nullptr && before->code >= row.code)
       return false;
-    const bool lasts = (each.traits & (same_at_all | same_for_ever)) != 0;
-    const bool may_have_happened = each.kind == kind::undecided || each.kind == kind::unanswered;
-    if ((lasts && (each.traits & ask_again) != 0)
-        || (may_have_happened && (each.traits & not_passed_on) != 0))
+    const bool lasts = (row.traits & (same_on_all_nodes | permanent)) != 0;
+    const bool may_have_happened = row.kind == kind::undecided || row.kind == kind::unanswered;
+    if ((lasts && (row.traits & retryable) != 0)
+        || (may_have_happened && (row.traits & never_executed) != 0))
       return false;
-    before = &each;
+    before = &row;
   }
   return true;
 }
-static_assert(are_sound());
+static_assert(rows_are_valid());
 
-constexpr error_row newer{errc::none,
-                          "unknown",
-                          kind::refusal,
-                          no_trait,
-                          "An error from a newer version of quorate.",
-                          "Use a command as new as the cluster."};
+constexpr error_row unknown_error_row{errc::none,
+                                      "unknown",
+                                      kind::refusal,
+                                      no_trait,
+                                      "An error from a newer version of quorate.",
+                                      "Use a command as new as the cluster."};
 
 } // namespace
 
@@ -333,7 +333,7 @@ const error_row& row_of(errc code) noexcept {
   const auto* found = std::lower_bound(
     std::begin(rows), std::end(rows), code,
     [](const error_row& each, errc wanted) { return each.code < wanted; });
-  return found != std::end(rows) && found->code == code ? *found : newer;
+  return found != std::end(rows) && found->code == code ? *found : unknown_error_row;
 }
 
 } // namespace quorate::base

@@ -18,13 +18,13 @@ namespace quorate::base {
 /// again.
 enum error_trait : std::uint8_t {
   no_trait = 0,
-  not_passed_on = 1, ///< The node that says so, or the connection to it, has given the request to
-                     ///< nobody: what was asked hasn't happened, and won't.
-  ask_again = 2,     ///< Another node may do it, or this one a little later.
-  same_at_all = 4,   ///< Another node would answer the same at the moment.
-  same_for_ever = 8, ///< So would all nodes, whatever becomes of the cluster.
-  from_leader = 16,  ///< Whoever says so leads: there is no need to look for another one.
-  has_revision = 32, ///< The error's `at` is a revision to go on with.
+  never_executed = 1, ///< The node that says so, or the connection to it, has given the request to
+                      ///< nobody: what was asked hasn't happened, and won't.
+  retryable = 2,      ///< Another node may do it, or this one a little later.
+  same_on_all_nodes = 4, ///< Another node would answer the same at the moment.
+  permanent = 8,         ///< So would all nodes, whatever becomes of the cluster.
+  from_leader = 16,      ///< Whoever says so leads: there is no need to look for another one.
+  has_revision = 32,     ///< The error's `at` is a revision to go on with.
 };
 
 struct error_row {
@@ -32,7 +32,7 @@ struct error_row {
   std::string_view name;
   error_kind kind;
   std::uint8_t traits; ///< Of `error_trait`.
-  std::string_view sentence;
+  std::string_view message;
   std::string_view advice;
 };
 
@@ -41,7 +41,7 @@ struct error_row {
 const error_row& row_of(errc code) noexcept;
 
 /// Whether any of these traits is the code's.
-inline bool has(errc code, unsigned traits) noexcept {
+inline bool has_trait(errc code, unsigned traits) noexcept {
   return (row_of(code).traits & traits) != 0;
 }
 

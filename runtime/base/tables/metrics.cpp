@@ -216,14 +216,14 @@ constexpr metric_row metric_rows[] = {
 };
 
 /// Each enumerator finds its row by its number, and each name by halves.
-constexpr bool are_in_order() {
+constexpr bool rows_are_sorted() {
   for (std::size_t i = 0; i < std::size(metric_rows); ++i)
     if (static_cast<std::size_t>(metric_rows[i].id) != i
         || (i > 0 && metric_rows[i].info.name <= metric_rows[i - 1].info.name))
       return false;
   return true;
 }
-static_assert(are_in_order());
+static_assert(rows_are_sorted());
 static_assert(std::size(metric_rows) == static_cast<std::size_t>(metric::waits_for) + 1);
 
 bool ends_with(std::string_view text, std::string_view suffix) noexcept {
@@ -232,24 +232,24 @@ bool ends_with(std::string_view text, std::string_view suffix) noexcept {
 
 } // namespace
 
-std::string_view name_of(metric which) noexcept {
-  return metric_rows[static_cast<std::size_t>(which)].info.name;
+std::string_view name_of(metric id) noexcept {
+  return metric_rows[static_cast<std::size_t>(id)].info.name;
 }
 
-void add(std::vector<counter>& to, metric which, std::uint64_t value, std::string label) {
-  to.push_back({std::string{name_of(which)}, std::move(label), value});
+void add(std::vector<counter>& to, metric id, std::uint64_t value, std::string label) {
+  to.push_back({std::string{name_of(id)}, std::move(label), value});
 }
 
 } // namespace base
 
 const std::vector<counter_info>& all_counters() {
-  static const auto all = [] {
+  static const auto infos = [] {
     std::vector<counter_info> out;
     for (const auto& row : base::metric_rows)
       out.push_back(row.info);
     return out;
   }();
-  return all;
+  return infos;
 }
 
 counter_info info_of_counter(std::string_view name) noexcept {

@@ -103,8 +103,8 @@ enum class metric : std::uint8_t {
   waits_for,
 };
 
-std::string_view name_of(metric which) noexcept;
+std::string_view name_of(metric id) noexcept;
 
-void add(std::vector<counter>& to, metric which, std::uint64_t value, std::string label = {});
+void add(std::vector<counter>& to, metric id, std::uint64_t value, std::string label = {});
 
 } // namespace quorate::base

@@ -44,15 +44,15 @@ std::string served_at(const node_status& x, std::string_view protocol) {
 
 namespace base {
 
-void add_rows_of_fields(node_status& x) {
-  for (const auto& each : x.serves)
-    add(x.counters, metric::serves, 1, each.protocol + ' ' + each.at);
-  if (x.waits_for.code != errc::none)
-    add(x.counters, metric::waits_for, static_cast<std::uint64_t>(x.waits_for.code),
-        x.waits_for.message);
+void add_legacy_counter_rows(node_status& status) {
+  for (const auto& each : status.serves)
+    add(status.counters, metric::serves, 1, each.protocol + ' ' + each.at);
+  if (status.waits_for.code != errc::none)
+    add(status.counters, metric::waits_for, static_cast<std::uint64_t>(status.waits_for.code),
+        status.waits_for.message);
 }
 
-void read_fields_from_rows(node_status& x) {
+void read_legacy_counter_rows(node_status& x) {
   x.waits_for = wait_reason_in(x.counters);
   x.serves = protocols_in(x.counters);
 }

@@ -11,9 +11,9 @@
 namespace quorate::base {
 
 /// Adds the rows to the counters.
-void add_rows_of_fields(node_status& x);
+void add_legacy_counter_rows(node_status& status);
 
 /// Fills the fields of a status that has the rows only.
-void read_fields_from_rows(node_status& x);
+void read_legacy_counter_rows(node_status& x);
 
 } // namespace quorate::base

@@ -45,7 +45,7 @@ inline result<kv::change_result> change_in(answer&& from) {
 /// other refusal has come to stay.
 inline bool is_transient(errc refusal) noexcept {
   return refusal == errc::deadline_exceeded || refusal == errc::outcome_unknown
-         || refusal == errc::lease_unknown || base::has(refusal, base::ask_again);
+         || refusal == errc::lease_unknown || base::has_trait(refusal, base::retryable);
 }
 
 /// When the next request may leave.

@@ -18,7 +18,7 @@ std::uint64_t backup_to_begin_with(const raft::boot_state& log, const storage::h
                                    const machine::machine& state) {
   const auto& history = state.nodes().history();
   const bool is_new = storage::is_unused(vote, log.image, log.entries) && history.size() == 1;
-  return is_new ? base::backup_in(history.front().op) : 0;
+  return is_new ? base::backup_hash_of(history.front().op) : 0;
 }
 
 /// Without this node itself, by whatever address the others know it.

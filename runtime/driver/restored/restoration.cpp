@@ -97,7 +97,8 @@ restoration::verdict restoration::decide(std::uint64_t now_ms) const {
   verdict out{decision::begin, {}, {}};
   for (const auto& [address, contact] : contacts_) {
     const bool has_begun = contact.cluster && !contact.cluster_name.empty();
-    if (!contact.refusal.empty() || (has_begun && !base::began_with(contact.cluster, backup_)))
+    if (!contact.refusal.empty()
+        || (has_begun && !base::is_restored_from(contact.cluster, backup_)))
       return {decision::refuse, address, refusal_for(address, contact)};
     if (has_begun)
       out = {decision::join, address, {}};

@@ -32,7 +32,7 @@ bool needs_values(const range_query& query) {
 past_range::past_range(range_query what, std::size_t bytes_max)
   : query_(std::move(what)),
     bytes_max_(query_.by == ordering::key ? bytes_max
-                                          : std::max(bytes_max, limits::txn_answer_bytes_max)),
+                                          : std::max(bytes_max, limits::txn_reply_bytes_max)),
     next_{revision{query_.at.value + 1}, 0} {
   // nop
 }

@@ -230,7 +230,7 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
 
 result<nodes_page> page_of(const nodes_config& config, const observations& seen,
                            const nodes_filter& wanted) {
-  if (wanted.names.size() + wanted.ids.size() > limits::nodes_named_max)
+  if (wanted.names.size() + wanted.ids.size() > limits::nodes_per_query_max)
     return make_error(errc::invalid_argument, "a query is limited to 64 nodes.");
   nodes_page out;
   auto& nodes = out.nodes;
@@ -303,7 +303,7 @@ void refusal_ring::add(refusal_record x) {
     kept.back() = std::move(x);
     return;
   }
-  if (kept.size() == limits::refusals_kept_max)
+  if (kept.size() == limits::refusals_retained_max)
     kept.erase(kept.begin());
   kept.push_back(std::move(x));
 }

@@ -25,14 +25,14 @@ public:
 template <class... Ts>
 void require(bool holds, const char* promise, const Ts&... parts) {
   if (!holds)
-    throw violation(std::string{promise} + ": " + base::check_state(parts...));
+    throw violation(std::string{promise} + ": " + base::format_check_state(parts...));
 }
 
 /// The same for what needs time.
 template <class... Ts>
 void require_in_time(bool holds, const char* promise, const Ts&... parts) {
   if (!holds)
-    throw stall(std::string{promise} + ": " + base::check_state(parts...));
+    throw stall(std::string{promise} + ": " + base::format_check_state(parts...));
 }
 
 /// What found a violation.

@@ -166,7 +166,7 @@ void worker_calls::finish(const calls::outbound_calls::finished& x) {
   if (ended.from && ending_.count(ended.from->number) != 0 && ending_.count(ended.shard) != 0)
     checks_.allow_failure(ended.number);
   if (!x.answer && x.answer.error().code == errc::overloaded
-      && how_.mailbox_max < limits::calls_under_way_max)
+      && how_.mailbox_max < limits::calls_in_flight_max)
     checks_.allow_failure(ended.number);
   checks_.ends(ended.number,
                x.answer ? result<std::string>{std::string{x.answer->view()}} : x.answer.error(),

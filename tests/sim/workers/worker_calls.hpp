@@ -32,7 +32,7 @@ struct calling_habits {
   bool outwaits_inner_calls = false;
   std::uint64_t silent_percent = 0; ///< Handlers that return without a reply.
   std::uint64_t burst_max = 1;      ///< Calls that a user makes for one key at a time.
-  std::size_t mailbox_max = limits::calls_under_way_max;
+  std::size_t mailbox_max = limits::calls_in_flight_max;
   std::optional<entity_habits> entities; ///< None: plain handlers take the calls.
 };
 

@@ -65,7 +65,7 @@ job_habits draw_job_habits(base::random draw, bool large_values) {
   job_habits out;
   if (draw.chance(35) && !large_values)
     return out;
-  out.concurrency = draw.chance(10) ? limits::jobs_at_a_time_max : draw.between(1, 4);
+  out.concurrency = draw.chance(10) ? limits::job_concurrency_max : draw.between(1, 4);
   out.pause_ms_max = draw.between(200, 1'000);
   out.work_ms_max = draw.between(0, 400);
   out.long_percent = draw.chance(50) ? draw.between(1, 15) : 0;

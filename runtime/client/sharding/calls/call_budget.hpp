@@ -64,8 +64,8 @@ private:
     std::size_t bytes = 0;
 
     bool has_room(std::size_t more, std::size_t divisor) const noexcept {
-      return calls < limits::calls_under_way_max / divisor
-             && bytes + more <= limits::calls_under_way_bytes_max / divisor;
+      return calls < limits::calls_in_flight_max / divisor
+             && bytes + more <= limits::calls_in_flight_bytes_max / divisor;
     }
     void add(std::size_t size) noexcept {
       ++calls;

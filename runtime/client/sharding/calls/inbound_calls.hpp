@@ -44,7 +44,7 @@ struct inbound_options {
   std::string shards; ///< The name of the set.
   sharding::shard_layout layout{};
   std::uint64_t patience_ms = 30'000;
-  std::size_t mailbox_max = limits::calls_under_way_max; ///< Queued calls per key.
+  std::size_t mailbox_max = limits::calls_in_flight_max; ///< Queued calls per key.
   bool has_entities = false; ///< Calls start by `take_entity_input`, instead of `next_call`.
 };
 
