@@ -15,7 +15,7 @@
 namespace quorate::api {
 
 /// Takes the reply of the store out of an answer, or the reason why there is none.
-inline result<kv::store_reply> store_reply_in(client_side::answer from) {
+inline result<kv::store_reply> store_reply_in(client_side::client_reply from) {
   if (auto* failed = std::get_if<error>(&from))
     return std::move(*failed);
   auto* store = std::get_if<kv::store_reply>(&from);
@@ -26,7 +26,7 @@ inline result<kv::store_reply> store_reply_in(client_side::answer from) {
 
 /// Likewise, if it is of that kind.
 template <class Reply>
-result<Reply> reply_in(client_side::answer from) {
+result<Reply> reply_in(client_side::client_reply from) {
   auto store = store_reply_in(std::move(from));
   if (!store)
     return store.error();
@@ -39,11 +39,11 @@ result<Reply> reply_in(client_side::answer from) {
 /// Makes the callback of one call: it converts the answer and calls the user once, on a thread that
 /// brings the answers of other calls, too.
 template <class T, class Convert>
-std::function<void(client_side::answer)> answer_callback(std::function<void(result<T>)> done,
-                                                         Convert convert) {
+std::function<void(client_side::client_reply)> answer_callback(std::function<void(result<T>)> done,
+                                                               Convert convert) {
   if (!done)
-    return [](const client_side::answer&) {};
-  return [done = std::move(done), convert](client_side::answer x) mutable {
+    return [](const client_side::client_reply&) {};
+  return [done = std::move(done), convert](client_side::client_reply x) mutable {
     call_user(callback_kind::must_not_block, [&] {
       const auto once = std::exchange(done, nullptr); // What it holds is destroyed within the
                                                       // callback, too.

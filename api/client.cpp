@@ -31,7 +31,7 @@ kv::consistency to_message(read_level level) {
   return level == read_level::local ? kv::consistency::local : kv::consistency::linearizable;
 }
 
-result<revision> to_revision(client_side::answer from) {
+result<revision> to_revision(client_side::client_reply from) {
   if (auto* unanswered = std::get_if<error>(&from))
     return std::move(*unanswered);
   const auto* written = std::get_if<kv::write_result>(&from);
@@ -49,7 +49,7 @@ result<revision> to_revision(client_side::answer from) {
   return failed;
 }
 
-result<std::optional<versioned_value>> to_value(client_side::answer from) {
+result<std::optional<versioned_value>> to_value(client_side::client_reply from) {
   if (auto* failed = std::get_if<error>(&from))
     return std::move(*failed);
   auto* found = std::get_if<kv::read_result>(&from);

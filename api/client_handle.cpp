@@ -43,7 +43,8 @@ void client_handle::refuse(Callback callback) const {
   });
 }
 
-void client_handle::submit(client_side::call what, std::function<void(client_side::answer)> done,
+void client_handle::submit(client_side::client_request what,
+                           std::function<void(client_side::client_reply)> done,
                            std::uint64_t at_most_ms) {
   {
     const std::lock_guard guard{line_->mutex};
@@ -57,7 +58,7 @@ void client_handle::submit(client_side::call what, std::function<void(client_sid
 }
 
 void client_handle::call_soon(std::function<void()> call) {
-  const auto answered = [call = std::move(call)](const client_side::answer&) {
+  const auto answered = [call = std::move(call)](const client_side::client_reply&) {
     const callback_scope scope{callback_kind::must_not_block};
     call();
   };
@@ -76,7 +77,7 @@ kv::watch_id client_handle::next_watch_id() {
 }
 
 void client_handle::open_watch(kv::watch_begin what, bool progress,
-                               std::function<void(client_side::watch_news)> callback) {
+                               std::function<void(client_side::watch_notification)> callback) {
   what.by = who_;
   {
     const std::lock_guard guard{line_->mutex};

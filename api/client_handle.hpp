@@ -37,7 +37,7 @@ public:
   client_handle& operator=(const client_handle&) = delete;
 
   /// `at_most_ms`: how long it may take, if the client's own deadline is later.
-  void submit(client_side::call what, std::function<void(client_side::answer)> done,
+  void submit(client_side::client_request what, std::function<void(client_side::client_reply)> done,
               std::uint64_t at_most_ms = actors::never);
 
   /// Makes the call on the thread that brings answers, or on another one once the handle is closed.
@@ -47,7 +47,7 @@ public:
   static kv::watch_id next_watch_id();
   /// `callback` is called as `done` above, the last time with an error.
   void open_watch(kv::watch_begin what, bool progress,
-                  std::function<void(client_side::watch_news)> callback);
+                  std::function<void(client_side::watch_notification)> callback);
   void acknowledge_watch(kv::watch_id which);
   /// Asks for one progress update as soon as all changes up to `reached` were reported.
   void request_watch_progress(kv::watch_id which, revision reached);

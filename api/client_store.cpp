@@ -17,7 +17,7 @@ namespace {
 
 // -- answers --------------------------------------------------------------------------------------
 
-result<kv::change_result> change_in(client_side::answer from) {
+result<kv::change_result> change_in(client_side::client_reply from) {
   auto done = api::reply_in<kv::change_result>(std::move(from));
   if (!done || done->outcome == errc::none)
     return done;
@@ -30,12 +30,12 @@ result<kv::change_result> change_in(client_side::answer from) {
   return why;
 }
 
-result<revision> to_revision_after(client_side::answer from) {
+result<revision> to_revision_after(client_side::client_reply from) {
   const auto done = change_in(std::move(from));
   return done ? result<revision>{done->at} : done.error();
 }
 
-result<txn_result> to_txn_result(client_side::answer from) {
+result<txn_result> to_txn_result(client_side::client_reply from) {
   if (auto* store = std::get_if<kv::store_reply>(&from))
     if (auto* read = std::get_if<kv::txn_read_reply>(store))
       return api::to_public(std::move(read->found), read->store);
@@ -45,7 +45,7 @@ result<txn_result> to_txn_result(client_side::answer from) {
 
 /// The result of a transaction that has one step.
 template <class Step>
-result<Step> to_only_step(client_side::answer from) {
+result<Step> to_only_step(client_side::client_reply from) {
   auto done = to_txn_result(std::move(from));
   if (!done)
     return done.error();
@@ -53,7 +53,7 @@ result<Step> to_only_step(client_side::answer from) {
   return step != nullptr ? result<Step>{std::move(*step)} : unexpected_answer();
 }
 
-result<store_status> to_status(client_side::answer from) {
+result<store_status> to_status(client_side::client_reply from) {
   const auto x = api::reply_in<kv::store_state>(std::move(from));
   if (!x)
     return x.error();
@@ -87,11 +87,11 @@ public:
   void request_page() {
     handle_->submit(
       kv::store_request{kv::range_request{query_, level_}},
-      [self = shared_from_this()](client_side::answer x) { self->handle(std::move(x)); });
+      [self = shared_from_this()](client_side::client_reply x) { self->handle(std::move(x)); });
   }
 
 private:
-  void handle(client_side::answer answer) {
+  void handle(client_side::client_reply answer) {
     auto page = api::reply_in<kv::range_reply>(std::move(answer));
     if (!page)
       return finish(page.error());
@@ -197,8 +197,8 @@ result<erase_result> client::erase(erase_request what) {
 
 void client::run(txn what, callback<txn_result> done) {
   auto all = api::to_message(what);
-  auto call = kv::writes(all) ? client_side::call{kv::change{std::move(all)}}
-                              : client_side::call{kv::store_request{
+  auto call = kv::writes(all) ? client_side::client_request{kv::change{std::move(all)}}
+                              : client_side::client_request{kv::store_request{
                                 kv::txn_read_request{std::move(all), api::to_message(what.level)}}};
   state_->handle().submit(std::move(call), api::answer_callback(std::move(done), to_txn_result));
 }

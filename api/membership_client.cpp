@@ -17,14 +17,15 @@ namespace {
 
 /// Submits one call; the future gets what `convert` makes of its answer.
 template <class T, class Convert>
-std::future<result<T>> call_async(api::client_handle& to, client_side::call what, Convert convert) {
+std::future<result<T>> call_async(api::client_handle& to, client_side::client_request what,
+                                  Convert convert) {
   api::answer_promise<T> promise;
   auto future = promise.future();
   if (auto may = api::may_promise(); !may) {
     promise(may.error());
     return future;
   }
-  to.submit(std::move(what), [promise = std::move(promise), convert](client_side::answer x) {
+  to.submit(std::move(what), [promise = std::move(promise), convert](client_side::client_reply x) {
     if (auto* failed = std::get_if<error>(&x))
       promise(std::move(*failed));
     else
@@ -35,13 +36,13 @@ std::future<result<T>> call_async(api::client_handle& to, client_side::call what
 
 /// The same, and waits for it.
 template <class T, class Convert>
-result<T> call_and_wait(api::client_handle& to, client_side::call what, Convert convert) {
+result<T> call_and_wait(api::client_handle& to, client_side::client_request what, Convert convert) {
   if (auto may = api::may_wait(); !may)
     return may.error();
   return call_async<T>(to, std::move(what), convert).get();
 }
 
-result<membership_change> to_change(client_side::answer from) {
+result<membership_change> to_change(client_side::client_reply from) {
   auto* reply = std::get_if<membership::reconfigure_reply>(&from);
   if (reply == nullptr)
     return unexpected_answer();
@@ -50,7 +51,7 @@ result<membership_change> to_change(client_side::answer from) {
   return membership_change{reply->changed, reply->version};
 }
 
-result<nodes_view> to_view(client_side::answer from) {
+result<nodes_view> to_view(client_side::client_reply from) {
   auto* boxed = std::get_if<base::boxed<ops::nodes_reply>>(&from);
   if (boxed == nullptr)
     return unexpected_answer();
@@ -62,7 +63,7 @@ result<nodes_view> to_view(client_side::answer from) {
 
 /// The part of a reply of this kind that a user wants.
 template <class Reply, class T>
-result<T> to_answer(client_side::answer from, T Reply::*part) {
+result<T> to_answer(client_side::client_reply from, T Reply::*part) {
   auto* boxed = std::get_if<base::boxed<ops::question_reply>>(&from);
   auto* reply = boxed != nullptr ? std::get_if<Reply>(&**boxed) : nullptr;
   if (reply == nullptr)
@@ -74,8 +75,9 @@ result<T> to_answer(client_side::answer from, T Reply::*part) {
 
 template <class Reply, class T>
 std::future<result<T>> query_async(api::client_handle& to, ops::question what, T Reply::*part) {
-  return call_async<T>(to, std::move(what),
-                       [part](client_side::answer x) { return to_answer(std::move(x), part); });
+  return call_async<T>(to, std::move(what), [part](client_side::client_reply x) {
+    return to_answer(std::move(x), part);
+  });
 }
 
 template <class Reply, class T>
@@ -112,7 +114,7 @@ result<leadership_change> move_leadership(membership_client::state& from, node_i
   const auto led = before->leader;
   return call_and_wait<leadership_change>(
     from.handle(), ops::transfer_request{led, to, dry_run},
-    [led](client_side::answer answer) -> result<leadership_change> {
+    [led](client_side::client_reply answer) -> result<leadership_change> {
       auto* reply = std::get_if<ops::transfer_reply>(&answer);
       if (reply == nullptr)
         return unexpected_answer();

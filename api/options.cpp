@@ -48,7 +48,7 @@ std::uint64_t memory_for_data() {
 
 void suit_network(client_side::caller_options& x) {
   x.attempt_ms_max = attempt_ms_max;
-  x.waits = true;
+  x.reliable_transport = true;
   x.backoff_ms_max = backoff_ms_max;
 }
 

@@ -126,7 +126,7 @@ procedures::timed_answer run_procedure(const procedure& function, procedures::tu
   return {std::move(*answer), static_cast<std::uint64_t>(took.count())};
 }
 
-result<procedure_result> to_procedure_result(client_side::answer from) {
+result<procedure_result> to_procedure_result(client_side::client_reply from) {
   const auto done = api::reply_in<kv::procedure_reply>(std::move(from));
   if (!done)
     return done.error();

@@ -17,7 +17,7 @@ namespace {
 using auth::topic;
 using auth::verb;
 
-result<void> outcome_of_rights_change(client_side::answer from) {
+result<void> outcome_of_rights_change(client_side::client_reply from) {
   const auto done = api::reply_in<kv::change_result>(std::move(from));
   if (!done)
     return done.error();
@@ -25,7 +25,7 @@ result<void> outcome_of_rights_change(client_side::answer from) {
 }
 
 /// A cluster below feature level 4 has no users, and no rights.
-result<auth::report> report_in(client_side::answer from) {
+result<auth::report> report_in(client_side::client_reply from) {
   auto found = api::reply_in<auth::report>(std::move(from));
   return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
 }
@@ -81,7 +81,7 @@ public:
     api::client_handle handle{
       client::state::handle_of(by), {proof::invalid, user.substr(0, name_bytes_max), 0, false}, {}};
     handle.submit(
-      kv::store_request{auth::failed_login_report()}, [](const client_side::answer&) {},
+      kv::store_request{auth::failed_login_report()}, [](const client_side::client_reply&) {},
       timeout_ms);
   }
 
@@ -226,7 +226,7 @@ void access_control::prolong_token(std::string_view token, const principal& hold
 }
 
 void access_control::find_token(std::string_view token, callback<token_state> done) const {
-  const auto to_state = [](client_side::answer from) -> result<token_state> {
+  const auto to_state = [](client_side::client_reply from) -> result<token_state> {
     auto found = report_in(std::move(from));
     if (!found)
       return found.error();
@@ -244,7 +244,8 @@ void access_control::admit(principal who, clearance needed, read_level level,
   const auth::question asked{
     needed == clearance::root ? topic::root : topic::any_user, {}, api::to_message(level)};
   api::client_handle as{client::state::handle_of(state_->by), who, {}};
-  const auto to_verdict = [self = state_, who = std::move(who), level](client_side::answer from) {
+  const auto to_verdict = [self = state_, who = std::move(who),
+                           level](client_side::client_reply from) {
     return self->verdict(api::reply_in<auth::report>(std::move(from)), who, level);
   };
   as.submit(kv::store_request{asked}, api::answer_callback(std::move(done), to_verdict),

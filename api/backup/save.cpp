@@ -122,7 +122,7 @@ private:
     return api::call_async<kv::image_part>([this](auto done) {
       client::state::handle_of(from_).submit(
         kv::store_request{next_},
-        [done](client_side::answer x) { done(api::reply_in<kv::image_part>(std::move(x))); });
+        [done](client_side::client_reply x) { done(api::reply_in<kv::image_part>(std::move(x))); });
     });
   }
 

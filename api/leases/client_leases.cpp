@@ -21,14 +21,14 @@ std::uint64_t ttl_ms_of(std::chrono::milliseconds ttl) {
   return std::min(ms, limits::lease_ttl_ms_max);
 }
 
-result<kv::change_result> change_of_lease(client_side::answer from) {
+result<kv::change_result> change_of_lease(client_side::client_reply from) {
   auto done = api::reply_in<kv::change_result>(std::move(from));
   if (!done || done->outcome == errc::none)
     return done;
   return make_error(done->outcome);
 }
 
-result<lease_state> to_granted(client_side::answer from) {
+result<lease_state> to_granted(client_side::client_reply from) {
   const auto done = change_of_lease(std::move(from));
   if (!done)
     return done.error();
@@ -36,12 +36,12 @@ result<lease_state> to_granted(client_side::answer from) {
   return lease_state{done->lease, ttl, ttl, {}};
 }
 
-result<revision> to_revoked(client_side::answer from) {
+result<revision> to_revoked(client_side::client_reply from) {
   const auto done = change_of_lease(std::move(from));
   return done ? result<revision>{done->at} : done.error();
 }
 
-result<std::vector<lease_state>> to_leases(client_side::answer from) {
+result<std::vector<lease_state>> to_leases(client_side::client_reply from) {
   auto found = api::reply_in<kv::lease_reply>(std::move(from));
   if (!found)
     return found.error();
@@ -53,7 +53,7 @@ result<std::vector<lease_state>> to_leases(client_side::answer from) {
   return out;
 }
 
-result<lease_state> to_only_lease(client_side::answer from) {
+result<lease_state> to_only_lease(client_side::client_reply from) {
   auto found = to_leases(std::move(from));
   if (!found)
     return found.error();
@@ -142,7 +142,7 @@ void look_at_lease(api::client_handle& by, kv::lease_request asked,
                    client::callback<lease_state> done) {
   if (!asked.lease) // To the cluster, that would mean all of them.
     return by.call_soon(
-      [callback = api::answer_callback(std::move(done), [](const client_side::answer&) {
+      [callback = api::answer_callback(std::move(done), [](const client_side::client_reply&) {
          return result<lease_state>{lease_state{}};
        })]() mutable { callback({}); });
   by.submit(kv::store_request{asked}, api::answer_callback(std::move(done), to_only_lease));

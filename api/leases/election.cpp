@@ -18,7 +18,7 @@ const key_value* oldest_of(const Entries& all, const std::string& prefix, Entry 
   const key_value* out = nullptr;
   for (const auto& each : all) {
     const key_value& x = entry(each);
-    if (client_side::stands_in_queue(x.key, prefix) && (out == nullptr || x.created < out->created))
+    if (client_side::is_queue_entry(x.key, prefix) && (out == nullptr || x.created < out->created))
       out = &x;
   }
   return out;

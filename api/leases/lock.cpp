@@ -76,7 +76,7 @@ void lock::state::enqueue(lease_id lease) {
 }
 
 void lock::state::enter_or_query() {
-  client_side::call call;
+  client_side::client_request call;
   {
     const std::lock_guard guard{mutex_};
     if (over_)
@@ -87,12 +87,13 @@ void lock::state::enter_or_query() {
     else
       call = kv::change{entry_->enqueue(shared_bytes{how_.value})};
   }
-  client_->handle().submit(std::move(call), [self = shared_from_this()](client_side::answer x) {
-    api::call_user(api::callback_kind::must_not_block, [&] { self->handle(std::move(x)); });
-  });
+  client_->handle().submit(
+    std::move(call), [self = shared_from_this()](client_side::client_reply x) {
+      api::call_user(api::callback_kind::must_not_block, [&] { self->handle(std::move(x)); });
+    });
 }
 
-void lock::state::handle(client_side::answer answer) {
+void lock::state::handle(client_side::client_reply answer) {
   if (const auto* failure = std::get_if<error>(&answer))
     return may_be_repeated(failure->code) && !tries_ ? enter_or_query() : fail(*failure);
   const auto* store = std::get_if<kv::store_reply>(&answer);
@@ -125,7 +126,7 @@ void lock::state::act(const client_side::lock_queue_entry::next_step& what) {
     is_occupied_ = true;
     return fail(make_error(errc::deadline_exceeded, "Another client holds the lock."));
   }
-  if (std::holds_alternative<entry::ask_again>(what))
+  if (std::holds_alternative<entry::query_again>(what))
     return enter_or_query();
   fail(make_error(errc::key_absent, "The lock's key was deleted, or its lease expired."));
 }
@@ -347,7 +348,7 @@ void lock::detach() {
 
 bool is_key_of_lock(std::string_view key, std::string_view name) {
   const auto prefix = client_side::queue_prefix(name);
-  return key.substr(0, prefix.size()) == prefix && client_side::stands_in_queue(key, prefix);
+  return key.substr(0, prefix.size()) == prefix && client_side::is_queue_entry(key, prefix);
 }
 
 // -- how a client asks for one --------------------------------------------------------------------

@@ -60,7 +60,7 @@ private:
   void enqueue(lease_id lease);
   /// Enters the queue, or asks which entry is before.
   void enter_or_query();
-  void handle(client_side::answer x);
+  void handle(client_side::client_reply x);
   void act(const client_side::lock_queue_entry::next_step& what);
   void hold(revision from);
   void watch_key(const std::string& key, revision from);

@@ -80,14 +80,15 @@ void queue::add(const std::string& name, std::string value, job_options options,
   transaction.blocks.push_back(std::move(*block));
   client::state::handle_of(client_).submit(
     kv::change{std::move(transaction)},
-    api::answer_callback<bool>(std::move(done), [](client_side::answer answer) -> result<bool> {
-      const auto written = api::reply_in<kv::change_result>(std::move(answer));
-      if (!written)
-        return written.error();
-      if (written->outcome != errc::none)
-        return make_error(written->outcome);
-      return !written->done.blocks.empty() && written->done.blocks.front().succeeded;
-    }));
+    api::answer_callback<bool>(
+      std::move(done), [](client_side::client_reply answer) -> result<bool> {
+        const auto written = api::reply_in<kv::change_result>(std::move(answer));
+        if (!written)
+          return written.error();
+        if (written->outcome != errc::none)
+          return make_error(written->outcome);
+        return !written->done.blocks.empty() && written->done.blocks.front().succeeded;
+      }));
 }
 
 std::future<result<bool>> queue::async_add(std::string name, std::string value,

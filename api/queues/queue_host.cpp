@@ -36,13 +36,13 @@ void queue_host::finished(const handlers_returned& returned) {
   for (auto& [number, hosted] : workers_)
     if (hosted.user == returned.user)
       for (auto& [id, outcome] : returned.take())
-        hosted.worker->finished(id, std::move(outcome));
+        hosted.worker->on_handler_returned(id, std::move(outcome));
 }
 
 void queue_host::answered(std::uint64_t worker, queues::queue_worker::request_id id,
-                          sharding::answer answer) {
+                          sharding::store_response answer) {
   if (const auto found = workers_.find(worker); found != workers_.end())
-    found->second.worker->answered(id, std::move(answer), actors::unstopped_ms());
+    found->second.worker->on_store_reply(id, std::move(answer), actors::unstopped_ms());
 }
 
 bool queue_host::has_predecessor(std::uint64_t number, const std::string& queue) const {

@@ -56,7 +56,8 @@ public:
   /// Drains the user's worker, or all workers if `user` is null.
   void drain(const queue_user* user);
   void finished(const handlers_returned& returned);
-  void answered(std::uint64_t worker, queues::queue_worker::request_id id, sharding::answer answer);
+  void answered(std::uint64_t worker, queues::queue_worker::request_id id,
+                sharding::store_response answer);
 
   /// Carries out what the workers want. `lease_refusal` says why the process gets no lease.
   void act(lease_id lease, const error& lease_refusal, const sender& send);

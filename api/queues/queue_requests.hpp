@@ -30,11 +30,11 @@ std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline);
 
 /// Sends one request and waits for its reply.
 template <class Reply>
-result<Reply> request_and_wait(const client& by, client_side::call request) {
+result<Reply> request_and_wait(const client& by, client_side::client_request request) {
   return call_and_wait<Reply>([&](auto done) {
-    client::state::handle_of(by).submit(std::move(request), [done](client_side::answer answer) {
-      done(reply_in<Reply>(std::move(answer)));
-    });
+    client::state::handle_of(by).submit(
+      std::move(request),
+      [done](client_side::client_reply answer) { done(reply_in<Reply>(std::move(answer))); });
   });
 }
 

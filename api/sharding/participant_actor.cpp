@@ -14,8 +14,9 @@ namespace quorate::api {
 
 namespace {
 
-client_side::call call_of(sharding::request what) {
-  return std::visit([](auto& x) { return client_side::call{std::move(x)}; }, what.content);
+client_side::client_request call_of(sharding::request what) {
+  return std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
+                    what.content);
 }
 
 } // namespace
@@ -70,7 +71,7 @@ caf::message_handler participant_actor::user_handlers() {
       flush_soon();
     },
     [this](const follow_holders& x) {
-      self_.follow_holders(set_of(x.user));
+      self_.subscribe_to_owners(set_of(x.user));
       flush_soon();
     },
     [this](const report_reachability& x) {
@@ -94,7 +95,7 @@ caf::message_handler participant_actor::user_handlers() {
       flush_soon();
     },
     [this](const shard_call_returned& x) {
-      self_.returned(x.set, x.number, x.failed, actors::unstopped_ms());
+      self_.on_callback_returned(x.set, x.number, x.failed, actors::unstopped_ms());
       flush_soon();
     },
   };
@@ -106,12 +107,12 @@ caf::behavior participant_actor::make_behavior() {
     .or_else(caf::message_handler{
       // -- the cluster
       [this](work_answered& x) {
-        self_.answered(x.id, store_reply_in(std::move(x.answer)), actors::unstopped_ms());
+        self_.on_reply(x.id, store_reply_in(std::move(x.answer)), actors::unstopped_ms());
         flush_soon();
       },
       [this](work_watched& x) {
         const bool is_batch = std::holds_alternative<kv::watch_batch>(x.news);
-        self_.on_news(x.id, std::move(x.news), actors::unstopped_ms());
+        self_.on_watch_event(x.id, std::move(x.news), actors::unstopped_ms());
         if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
           client_->acknowledge_watch(found->second);
         flush_soon();
@@ -138,12 +139,12 @@ void participant_actor::act() {
   const bool had_queue_workers = !queues_.empty();
   self_.set_has_queue_workers(had_queue_workers);
   auto todo = self_.take_effects(actors::unstopped_ms());
-  for (const auto id : todo.ended)
+  for (const auto id : todo.watches_to_cancel)
     if (const auto found = watches_.find(id); found != watches_.end()) {
       client_->close_watch(found->second);
       watches_.erase(found);
     }
-  for (auto& each : todo.begun)
+  for (auto& each : todo.watches_to_open)
     watch(std::move(each));
   notify_users(todo);
   // Now that calls know which shards are given up: others may have those as soon as this is read.
@@ -153,8 +154,8 @@ void participant_actor::act() {
   if (had_queue_workers && queues_.empty())
     flush_soon(); // The lease may no longer be needed.
   if (!on_present_.empty())
-    complete(on_present_, self_.presence(actors::unstopped_ms()));
-  complete(on_handed_off_, self_.hand_off());
+    complete(on_present_, self_.announce_result(actors::unstopped_ms()));
+  complete(on_handed_off_, self_.hand_off_result());
   if (self_.entry().has_left())
     complete(on_left_, result<void>{});
   set_alarm();
@@ -164,11 +165,11 @@ void participant_actor::run_queue_workers() {
   const auto& entry = self_.entry();
   queues_.act(entry.lease(actors::unstopped_ms()), entry.failure(),
               [this](std::uint64_t worker, auto id, sharding::request request) {
-                client_->submit(
-                  call_of(std::move(request)),
-                  [self = caf::actor_cast<caf::actor>(this), worker, id](client_side::answer x) {
-                    actors::anon_send(self, poll_answered{worker, id, std::move(x)});
-                  });
+                client_->submit(call_of(std::move(request)),
+                                [self = caf::actor_cast<caf::actor>(this), worker,
+                                 id](client_side::client_reply x) {
+                                  actors::anon_send(self, poll_answered{worker, id, std::move(x)});
+                                });
               });
 }
 
@@ -180,12 +181,12 @@ void participant_actor::complete(waiters& waiting, const std::optional<result<vo
 
 void participant_actor::send(sharding::request_id id, sharding::request what) {
   const auto now = actors::unstopped_ms();
-  const auto at_most_ms = what.until_ms == actors::never
+  const auto at_most_ms = what.deadline_ms == actors::never
                             ? actors::never
-                            : what.until_ms - std::min(now, what.until_ms);
+                            : what.deadline_ms - std::min(now, what.deadline_ms);
   client_->submit(
     call_of(std::move(what)),
-    [self = caf::actor_cast<caf::actor>(this), id](client_side::answer x) {
+    [self = caf::actor_cast<caf::actor>(this), id](client_side::client_reply x) {
       actors::anon_send(self, work_answered{id, std::move(x)});
     },
     at_most_ms);
@@ -194,10 +195,11 @@ void participant_actor::send(sharding::request_id id, sharding::request what) {
 void participant_actor::watch(kv::watch_begin what) {
   const auto own = std::exchange(what.id, client_handle::next_watch_id());
   watches_[own] = what.id;
-  client_->open_watch(std::move(what), false,
-                      [self = caf::actor_cast<caf::actor>(this), own](client_side::watch_news x) {
-                        actors::anon_send(self, work_watched{own, std::move(x)});
-                      });
+  client_->open_watch(
+    std::move(what), false,
+    [self = caf::actor_cast<caf::actor>(this), own](client_side::watch_notification x) {
+      actors::anon_send(self, work_watched{own, std::move(x)});
+    });
 }
 
 /// Zero: the set no longer exists.
@@ -209,15 +211,15 @@ sharding::set_id participant_actor::set_of(const shard_user* user) const {
 
 /// Lost shards go first: the expiry of a new lease must not apply to them.
 void participant_actor::notify_users(const sharding::participant::effects& effects) {
-  for (const auto& each : effects.calls)
-    if (each.what.is_lost())
+  for (const auto& each : effects.callbacks)
+    if (each.event.is_lost())
       call_user(each);
   for (const auto& [id, user] : sets_)
     user->set_valid_until(self_.entry().valid_until_ms());
-  for (const auto& each : effects.calls)
-    if (!each.what.is_lost())
+  for (const auto& each : effects.callbacks)
+    if (!each.event.is_lost())
       call_user(each);
-  for (const auto& [id, moved] : effects.moved)
+  for (const auto& [id, moved] : effects.owner_changes)
     report_holders(id, moved);
   for (const auto& [id, address] : effects.departed)
     sets_.at(id)->on_departed(address);
@@ -227,9 +229,9 @@ void participant_actor::notify_users(const sharding::participant::effects& effec
     next = self_.find(next->first) == nullptr ? sets_.erase(next) : std::next(next);
 }
 
-void participant_actor::call_user(const sharding::participant::user_call& x) {
-  sets_.at(x.set)->call(x.what, [self = caf::actor_cast<caf::actor_addr>(this), set = x.set,
-                                 number = x.what.number](bool failed) {
+void participant_actor::call_user(const sharding::participant::user_callback& x) {
+  sets_.at(x.set)->call(x.event, [self = caf::actor_cast<caf::actor_addr>(this), set = x.set,
+                                  number = x.event.number](bool failed) {
     if (const auto alive = caf::actor_cast<caf::actor>(self))
       actors::anon_send(alive, shard_call_returned{set, number, failed});
   });
@@ -238,10 +240,10 @@ void participant_actor::call_user(const sharding::participant::user_call& x) {
 void participant_actor::report_holders(sharding::set_id id,
                                        const std::vector<std::uint32_t>& moved) {
   const auto found = sets_.find(id);
-  const auto* holders = self_.holders(id);
+  const auto* holders = self_.owners(id);
   if (found == sets_.end() || holders == nullptr)
     return;
-  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> out;
+  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> out;
   out.reserve(moved.size());
   for (const auto number : moved)
     out.emplace_back(number, holders->find(number));

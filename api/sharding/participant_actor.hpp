@@ -35,13 +35,13 @@ public:
   virtual ~shard_user() = default;
 
   /// Calls the user, and then `returned`, which says whether the callback has thrown.
-  virtual void call(const sharding::shard_call& what, std::function<void(bool)> returned) = 0;
+  virtual void call(const sharding::shard_event& what, std::function<void(bool)> returned) = 0;
   /// The earliest expiry of the process's lease, as an `unstopped_time`; zero: there is no lease.
   virtual void set_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::set_status& status) = 0;
   /// These shards have another holder than before; as of now, all holders are known.
   virtual void set_holders(
-    std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>>) = 0;
+    std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
   /// The unreachable process at this address has left the set.
   virtual void on_departed(const std::string& address) = 0;
 };
@@ -87,18 +87,18 @@ struct leave_work {
 
 struct work_answered {
   sharding::request_id id{};
-  client_side::answer answer;
+  client_side::client_reply answer;
 };
 
 struct poll_answered {
   std::uint64_t worker = 0;
   queues::queue_worker::request_id id{};
-  client_side::answer answer;
+  client_side::client_reply answer;
 };
 
 struct work_watched {
   kv::watch_id id{};
-  client_side::watch_news news;
+  client_side::watch_notification news;
 };
 
 struct shard_call_returned {
@@ -133,7 +133,7 @@ private:
   void watch(kv::watch_begin what);
   sharding::set_id set_of(const shard_user* user) const;
   void notify_users(const sharding::participant::effects& effects);
-  void call_user(const sharding::participant::user_call& x);
+  void call_user(const sharding::participant::user_callback& x);
   void report_holders(sharding::set_id id, const std::vector<std::uint32_t>& moved);
   static void complete(waiters& waiting, const std::optional<result<void>>& outcome);
   void set_alarm();

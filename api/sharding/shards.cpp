@@ -37,7 +37,7 @@ sharding::shard_options message_of(const std::string& name, const shards_options
   out.weight = how.weight;
   out.value = how.value;
   out.address = std::move(address);
-  out.patience_ms = static_cast<std::uint64_t>(countable(how.patience).count());
+  out.callback_timeout_ms = static_cast<std::uint64_t>(countable(how.patience).count());
   return out;
 }
 
@@ -87,7 +87,7 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
     options_(message_of(name, options,
                         callbacks_.on_call || has_entities ? client_->work().how().address : "")),
     calls_(client_->work().calls()->join(
-      {{name, options_.layout(), options_.patience_ms, options.mailbox_max, has_entities},
+      {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities},
        static_cast<std::uint64_t>(client_->work().how().lease.count()),
        options.handler_threads_max,
        callbacks_.on_call,
@@ -101,15 +101,15 @@ result<void> shards::state::join() {
     set_status({false, make_error(errc::shutting_down), {}, true});
   std::unique_lock lock{mutex_};
   if (!changed_.wait_for(lock, countable(client_->work().how().deadline),
-                         [this] { return status_.outside.code != errc::unreachable; }))
+                         [this] { return status_.membership_error.code != errc::unreachable; }))
     return make_error(errc::deadline_exceeded);
-  return status_.outside.code == errc::name_taken ? error{} : status_.outside;
+  return status_.membership_error.code == errc::name_taken ? error{} : status_.membership_error;
 }
 
 // -- events from the participant ------------------------------------------------------------------
 
 /// `mine` lists a shard from before `on_begin` until its hand-off starts.
-void shards::state::call(const sharding::shard_call& event, std::function<void(bool)> returned) {
+void shards::state::call(const sharding::shard_event& event, std::function<void(bool)> returned) {
   auto owned = api::make_shard(options_.name, event.number, event.token);
   std::shared_ptr<api::call_queue> queue;
   {
@@ -121,16 +121,16 @@ void shards::state::call(const sharding::shard_call& event, std::function<void(b
         known->close();
     }
     queue = known;
-    if (event.begins)
+    if (event.is_start)
       mine_.insert_or_assign(event.number, owned);
     else
       mine_.erase(event.number);
   }
   client_->work().count(options_.name, [&](api::work_host::shard_counts& counts) {
-    counts.begun_total += event.begins ? 1 : 0;
-    counts.held = event.begins ? counts.held + 1 : counts.held - 1;
+    counts.begun_total += event.is_start ? 1 : 0;
+    counts.held = event.is_start ? counts.held + 1 : counts.held - 1;
   });
-  if (!event.begins)
+  if (!event.is_start)
     return calls_->drain(event.number, event.reason,
                          [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
                            queue->add([=] {
@@ -161,29 +161,29 @@ void shards::state::set_status(const sharding::set_status& status) {
   if (status.is_registered && !status.is_drained)
     process.calls()->route_to(calls_);
   calls_->update([&](auto& all, std::uint64_t) {
-    for (const auto number : status.hanging)
+    for (const auto number : status.stuck_shards)
       all.inbound().lose(number);
   });
   const std::lock_guard guard{mutex_};
   if (status.is_registered && !status_.is_drained)
     process.count(options_.name, [&](auto& counts) {
-      counts.hanging = status.is_drained ? std::vector<std::uint32_t>{} : status.hanging;
+      counts.hanging = status.is_drained ? std::vector<std::uint32_t>{} : status.stuck_shards;
     });
   status_ = status;
-  for (const auto number : status.hanging)
+  for (const auto number : status.stuck_shards)
     mine_.erase(number);
   changed_.notify_all();
 }
 
 void shards::state::set_holders(
-  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> moved) {
+  std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) {
   calls_->update([&](auto& all, std::uint64_t now) {
     for (const auto& [number, owner] : moved)
-      all.on_holder(number,
-                    owner
-                      ? std::optional{calls::holder{owner->process, owner->address, owner->token}}
-                      : std::nullopt,
-                    now);
+      all.set_owner(
+        number,
+        owner ? std::optional{calls::owner_endpoint{owner->process, owner->address, owner->token}}
+              : std::nullopt,
+        now);
   });
   const std::lock_guard guard{mutex_};
   knows_holders_ = true;
@@ -214,7 +214,7 @@ std::vector<shard> shards::state::mine() const {
 
 result<void> shards::state::takes_part() const {
   const std::lock_guard guard{mutex_};
-  return status_.outside;
+  return status_.membership_error;
 }
 
 void shards::state::follow_holders() {
@@ -247,7 +247,7 @@ void shards::state::drain() {
   if (!api::may_wait() || api::within_callback())
     return;
   std::unique_lock lock{mutex_};
-  const auto timeout = std::chrono::milliseconds{options_.patience_ms}
+  const auto timeout = std::chrono::milliseconds{options_.callback_timeout_ms}
                        + client_->work().how().lease;
   changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
 }

@@ -51,11 +51,11 @@ public:
   result<void> takes_part() const;
 
   // -- what the actor says ------------------------------------------------------------------------
-  void call(const sharding::shard_call& what, std::function<void(bool)> returned) override;
+  void call(const sharding::shard_event& what, std::function<void(bool)> returned) override;
   void set_valid_until(std::uint64_t ms) override;
   void set_status(const sharding::set_status& status) override;
   void set_holders(
-    std::vector<std::pair<std::uint32_t, std::optional<sharding::known_holder>>> moved) override;
+    std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
   void on_departed(const std::string& address) override;
 
 private:

@@ -20,7 +20,7 @@ result<void> work_host::shut_down() {
   if (!within_callback()) { // The hand-off may be waiting for that very callback.
     std::uint64_t patience_ms = 0;
     for (const auto& each : sets)
-      patience_ms = std::max(patience_ms, each->options().patience_ms);
+      patience_ms = std::max(patience_ms, each->options().callback_timeout_ms);
     // A shard may still need its `on_begin` and its `on_end`.
     const auto timeout = countable(std::chrono::milliseconds{2 * patience_ms}) + how_.deadline;
     outcome = handed_off.wait_for(timeout) == std::future_status::ready

@@ -33,14 +33,15 @@ void watch::state::begin(key_range keys, const watch_options& options,
   request.puts = options.puts;
   request.erasures = options.erasures;
   // Only the user keeps this object alive.
-  client_->handle().open_watch(
-    std::move(request), options.progress, [self = weak_from_this()](client_side::watch_news x) {
-      const api::callback_scope scope{api::callback_kind::must_not_block}; // The last reference to
-                                                                           // the watch may be
-                                                                           // dropped here.
-      if (const auto alive = self.lock())
-        alive->handle(std::move(x));
-    });
+  client_->handle().open_watch(std::move(request), options.progress,
+                               [self = weak_from_this()](client_side::watch_notification x) {
+                                 const api::callback_scope scope{
+                                   api::callback_kind::must_not_block}; // The last reference to
+                                                                        // the watch may be
+                                                                        // dropped here.
+                                 if (const auto alive = self.lock())
+                                   alive->handle(std::move(x));
+                               });
 }
 
 void watch::state::report_begun(const result<revision>& x) {
@@ -79,19 +80,19 @@ revision watch::state::from() const {
 
 // -- what it hears --------------------------------------------------------------------------------
 
-void watch::state::handle(client_side::watch_news news) {
+void watch::state::handle(client_side::watch_notification news) {
   if (const auto* started = std::get_if<client_side::watch_started>(&news)) {
     report_begun(started->from);
   } else if (auto* batch = std::get_if<kv::watch_batch>(&news)) {
     handle(std::move(*batch));
   } else if (const auto* progress = std::get_if<client_side::watch_progress>(&news)) {
     add({{revision{progress->next.value - 1}, {}, true}}, false);
-  } else if (const auto* service = std::get_if<client_side::watch_service>(&news)) {
+  } else if (const auto* service = std::get_if<client_side::watch_availability>(&news)) {
     if (wants_interruptions_)
       add({{revision{std::max<std::uint64_t>(service->next.value, 1) - 1},
             {},
             true,
-            !service->works}},
+            !service->is_available}},
           false);
   } else {
     handle(std::get<error>(news));

@@ -39,7 +39,7 @@ public:
   void report_at(revision reached);
 
 private:
-  void handle(client_side::watch_news what);
+  void handle(client_side::watch_notification what);
   void handle(kv::watch_batch batch);
   void handle(const error& why);
   void add(std::vector<watch_update> all, bool is_last);

@@ -27,7 +27,7 @@ public:
 
   result<void> start() {
     read();
-    if (copy_.wants_read())
+    if (copy_.needs_read())
       return copy_.failure();
     open_watch();
     return {};
@@ -44,29 +44,30 @@ public:
 
   std::optional<key_value> get(const std::string& key) const {
     return locked([&] {
-      const auto found = copy_.all().find(key);
-      return found != copy_.all().end() ? std::optional{api::to_public(found->second)}
-                                        : std::nullopt;
+      const auto found = copy_.records().find(key);
+      return found != copy_.records().end() ? std::optional{api::to_public(found->second)}
+                                            : std::nullopt;
     });
   }
   entries all(const std::string& prefix = {}) const {
     return locked([&] {
       entries out;
-      for (auto next = copy_.all().lower_bound(prefix);
-           next != copy_.all().end() && next->first.compare(0, prefix.size(), prefix) == 0; ++next)
+      for (auto next = copy_.records().lower_bound(prefix);
+           next != copy_.records().end() && next->first.compare(0, prefix.size(), prefix) == 0;
+           ++next)
         out.emplace_hint(out.end(), next->first, api::to_public(next->second));
       return out;
     });
   }
   revision at() const {
-    return locked([this] { return copy_.at(); });
+    return locked([this] { return copy_.current_revision(); });
   }
   result<void> is_current() const {
     return locked([this] { return ended_ ? make_error(errc::shutting_down) : copy_.failure(); });
   }
 
   result<void> wait_for(revision at, std::chrono::milliseconds timeout) const {
-    return wait_until([this, at] { return copy_.at() >= at; }, timeout);
+    return wait_until([this, at] { return copy_.current_revision() >= at; }, timeout);
   }
   result<revision> wait_for_change(revision after, std::chrono::milliseconds timeout) const {
     revision seen{};
@@ -108,12 +109,12 @@ private:
   template <class Event>
   void update(Event event) {
     std::vector<std::string> keys;
-    const bool was_loaded = static_cast<bool>(copy_.at());
+    const bool was_loaded = static_cast<bool>(copy_.current_revision());
     locked([&] {
       for (auto& each : event())
         keys.push_back(std::move(each.key));
       if (!keys.empty())
-        last_change_ = copy_.at();
+        last_change_ = copy_.current_revision();
     });
     changed_.notify_all();
     if (callback_ && was_loaded && !keys.empty())
@@ -124,7 +125,7 @@ private:
 
   /// Reads all pages, or until a request fails.
   void read() {
-    for (bool succeeded = true; succeeded && copy_.wants_read();) {
+    for (bool succeeded = true; succeeded && copy_.needs_read();) {
       auto page = api::call_and_wait<kv::range_reply>(
         [this](client::callback<kv::range_reply> done) {
           handle().submit(copy_.next_read(),
@@ -141,31 +142,32 @@ private:
   void open_watch() {
     auto request = copy_.watch_request();
     const auto id = watch_ = request.id = api::client_handle::next_watch_id();
-    handle().open_watch(std::move(request), true,
-                        [weak = weak_from_this(), calls = calls_](client_side::watch_news news) {
-                          calls->add([weak, news = std::move(news)]() mutable {
-                            if (const auto self = weak.lock())
-                              self->on_news(std::move(news));
-                          });
-                        });
+    handle().open_watch(
+      std::move(request), true,
+      [weak = weak_from_this(), calls = calls_](client_side::watch_notification news) {
+        calls->add([weak, news = std::move(news)]() mutable {
+          if (const auto self = weak.lock())
+            self->on_news(std::move(news));
+        });
+      });
     if (locked([this] { return ended_; }))
       handle().close_watch(id);
   }
 
-  void on_news(client_side::watch_news news) {
+  void on_news(client_side::watch_notification news) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    for (auto& part : client_side::by_revision(std::move(news)))
-      update([&] { return copy_.on_news(std::move(part)); });
+    for (auto& part : client_side::split_by_revision(std::move(news)))
+      update([&] { return copy_.on_watch_event(std::move(part)); });
     if (is_batch)
       handle().acknowledge_watch(watch_);
-    if (copy_.wants_read())
+    if (copy_.needs_read())
       reload();
   }
 
   /// Retries until the keys are read, the error is permanent, or the map is destroyed.
   void reload() {
     constexpr base::backoff retries{20, 1'000};
-    for (auto delay_ms = retries.first_ms; copy_.wants_read(); delay_ms = retries.next(delay_ms)) {
+    for (auto delay_ms = retries.first_ms; copy_.needs_read(); delay_ms = retries.next(delay_ms)) {
       const auto slept = wait_until([] { return false; }, std::chrono::milliseconds{delay_ms});
       if (slept.error().code != errc::deadline_exceeded)
         return;
@@ -181,7 +183,7 @@ private:
 
   mutable std::mutex mutex_; ///< Guards what follows against readers on other threads.
   mutable std::condition_variable changed_;
-  client_side::range_copy copy_;
+  client_side::range_cache copy_;
   revision last_change_{};
   bool ended_ = false;
 };

@@ -17,9 +17,9 @@ namespace {
 /// What has failed for long will go on for a while. So the pause before the next attempt may be
 /// this part of the time since the first: clients that find no room come back ever more seldom, and
 /// what is over is still noticed soon, measured by how long it took.
-constexpr std::uint64_t backoff_share = 16;
+constexpr std::uint64_t backoff_age_divisor = 16;
 /// Likewise, where a node has more to do than it can, and would be sent the whole again.
-constexpr std::uint64_t overload_share = 4;
+constexpr std::uint64_t overload_age_divisor = 4;
 
 } // namespace
 
@@ -29,24 +29,25 @@ caller::caller(caller_options from, base::random rng) : options_(std::move(from)
 
 // -- calls ----------------------------------------------------------------------------------------
 
-void caller::submit(call_id id, call request, std::uint64_t now_ms, call_terms terms) {
+void caller::submit(call_id id, client_request request, std::uint64_t now_ms,
+                    submit_options terms) {
   QUORATE_CHECK(id != session_call && id != probe_call && calls_.count(id) == 0, "call", id.value);
   if (auto fits = check_call(request); !fits)
     return finish(id, fits.error());
   if (calls_.size() >= options_.calls_waiting_max)
     return finish(id, make_error(errc::overloaded));
-  if (terms.at_most_ms == 0) // Sent now, a write would only be one that nobody knows the outcome
+  if (terms.timeout_ms == 0) // Sent now, a write would only be one that nobody knows the outcome
                              // of.
     return finish(id, make_error(errc::deadline_exceeded));
   auto& pending = calls_[id];
-  pending.what = std::move(request);
-  if (!is_trusted(terms.as))
-    pending.as = std::move(terms.as);
+  pending.request = std::move(request);
+  if (!is_trusted(terms.requester))
+    pending.requester = std::move(terms.requester);
   pending.abandoned = std::move(terms.abandoned);
-  pending.began_ms = now_ms;
-  pending.deadline_ms = now_ms + std::min(options_.deadline_ms, terms.at_most_ms);
+  pending.started_ms = now_ms;
+  pending.deadline_ms = now_ms + std::min(options_.deadline_ms, terms.timeout_ms);
   pending.backoff_ms = options_.backoff_ms_min;
-  if (is_write(pending.what)) {
+  if (is_write(pending.request)) {
     waiting_writes_.push_back(id);
     schedule(id, pending);
     start_writes(now_ms);
@@ -66,7 +67,7 @@ void caller::start_writes(std::uint64_t now_ms) {
     return;
   }
   while (!waiting_writes_.empty()
-         && next_sequence_ < lowest_unanswered() + options_.writes_in_flight_max) {
+         && next_sequence_ < lowest_pending_sequence() + options_.writes_in_flight_max) {
     const auto id = waiting_writes_.front();
     waiting_writes_.pop_front();
     auto found = calls_.find(id);
@@ -78,7 +79,7 @@ void caller::start_writes(std::uint64_t now_ms) {
   }
 }
 
-std::uint64_t caller::lowest_unanswered() const {
+std::uint64_t caller::lowest_pending_sequence() const {
   return sequences_.empty() ? next_sequence_ : sequences_.begin()->first;
 }
 
@@ -87,34 +88,34 @@ void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
     pending.deadline_ms = pending.retry_ms = std::max<std::uint64_t>(now_ms, 1);
     return schedule(id, pending);
   }
-  auto to = target_of(pending, now_ms);
-  if (to.empty()) {
+  auto address = target_of(pending, now_ms);
+  if (address.empty()) {
     pending.retry_ms = now_ms + options_.backoff_ms_max;
     return schedule(id, pending);
   }
   outgoing_request out;
   out.attempt = pending.attempt = next_attempt_++;
   pending.attempt_until_ms = std::min(pending.deadline_ms, now_ms + options_.attempt_ms_max);
-  pending.asked = std::move(to);
-  choose_way(out, pending, now_ms);
+  pending.target = std::move(address);
+  choose_route(out, pending, now_ms);
   out.deadline_ms = pending.deadline_ms;
-  if (!is_trusted(pending.as))
-    out.by = pending.as;
+  if (!is_trusted(pending.requester))
+    out.requester = pending.requester;
   attempts_.emplace(pending.attempt, id);
   schedule(id, pending);
   if (id == session_call) {
     out.content = kv::request{kv::open_session_request{}};
-  } else if (is_write(pending.what)) {
+  } else if (is_write(pending.request)) {
     ++pending.attempts;
     out.content = write_request(pending);
-  } else if (const auto* change = std::get_if<membership::reconfigure_request>(&pending.what)) {
+  } else if (const auto* change = std::get_if<membership::reconfigure_request>(&pending.request)) {
     ++pending.attempts;
     out.content = *change;
-  } else if (const auto* transfer = std::get_if<ops::transfer_request>(&pending.what)) {
+  } else if (const auto* transfer = std::get_if<ops::transfer_request>(&pending.request)) {
     ++pending.attempts;
     out.content = *transfer;
   } else {
-    out.content = read_request_of(pending.what); // Changes nothing, so it isn't counted.
+    out.content = read_request_of(pending.request); // Changes nothing, so it isn't counted.
   }
   effects_.requests.push_back(std::move(out));
 }
@@ -122,22 +123,23 @@ void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
 /// Encoded anew for each attempt: what is acknowledged has moved on.
 request_content caller::write_request(const pending_call& pending) const {
   return write_request_of(
-    pending.what,
+    pending.request,
     {session_,
      pending.sequence + (mutated(mutant::client_renumbers_retries) ? pending.attempts - 1 : 0),
-     mutated(mutant::client_acknowledges_unanswered) ? pending.sequence : lowest_unanswered()});
+     mutated(mutant::client_acknowledges_unanswered) ? pending.sequence
+                                                     : lowest_pending_sequence()});
 }
 
 void caller::open_session(std::uint64_t now_ms) {
-  if (opening_.attempt != 0)
-    return probe_if_in_doubt(now_ms);
-  if (opening_.retry_ms > now_ms)
-    return schedule(session_call, opening_);
-  if (opening_.began_ms == 0)
-    opening_.began_ms = now_ms;
-  opening_.deadline_ms = now_ms + options_.deadline_ms;
-  opening_.backoff_ms = std::max(opening_.backoff_ms, options_.backoff_ms_min);
-  start(session_call, opening_, now_ms);
+  if (session_request_.attempt != 0)
+    return probe_if_stalled(now_ms);
+  if (session_request_.retry_ms > now_ms)
+    return schedule(session_call, session_request_);
+  if (session_request_.started_ms == 0)
+    session_request_.started_ms = now_ms;
+  session_request_.deadline_ms = now_ms + options_.deadline_ms;
+  session_request_.backoff_ms = std::max(session_request_.backoff_ms, options_.backoff_ms_min);
+  start(session_call, session_request_, now_ms);
 }
 
 // -- answers --------------------------------------------------------------------------------------
@@ -149,26 +151,26 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
   const auto id = found->second;
   if (id == probe_call)
     return on_probe_reply(reply, now_ms);
-  if (id == trial_call)
-    return on_trial(reply);
+  if (id == direct_probe_call)
+    return on_direct_probe_reply(reply);
   auto& pending = find(id);
-  end_attempt(id, pending);
-  learn_way(pending, reply, now_ms);
+  clear_attempt(id, pending);
+  update_routes(pending, reply, now_ms);
   const auto* err = error_in(reply);
-  if (err == nullptr && !pending.anywhere)
-    leader_ = pending.asked;
+  if (err == nullptr && !pending.allows_follower)
+    leader_ = pending.target;
   // `not_leader` also ends a handover that worked.
-  const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.what);
+  const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.request);
   if (err != nullptr && base::has_trait(err->code, base::never_executed) && !handed_over
       && pending.attempts > 0)
     --pending.attempts;
   if (err != nullptr && is_retryable(err->code, pending)) {
-    if (!is_asked_another_way(pending))
-      take_hint(*err, pending.asked);
+    if (!will_be_forwarded(pending))
+      apply_leader_hint(*err, pending.target);
     if (err->code == errc::overloaded)
       pending.backoff_ms = std::max({pending.backoff_ms, options_.backoff_ms_max,
-                                     (now_ms - pending.began_ms) / overload_share});
-    pending.last_why = to_string(*err);
+                                     (now_ms - pending.started_ms) / overload_age_divisor});
+    pending.last_error = to_string(*err);
     // A node that refused at once has proposed nothing; earlier attempts may have.
     return retry(id, pending, now_ms);
   }
@@ -176,10 +178,10 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
     return on_session_reply(reply, now_ms);
   if (outcome_in(reply) == errc::session_expired)
     on_expired_session(id, pending, now_ms);
-  else if (has_lost_only_reads(reply)) // So it can be done anew, for a whole answer.
-    submit_anew(id, pending, now_ms);
+  else if (is_evicted_read_only_reply(reply)) // So it can be done anew, for a whole answer.
+    resubmit(id, pending, now_ms);
   else
-    finish(id, answer_from(std::move(reply)));
+    finish(id, to_client_reply(std::move(reply)));
   start_writes(now_ms);
 }
 
@@ -189,11 +191,11 @@ void caller::on_expired_session(call_id id, pending_call& pending, std::uint64_t
   session_ = kv::session_id{};
   if (pending.attempts > 1)
     return finish(id, make_error(errc::outcome_unknown));
-  submit_anew(id, pending, now_ms);
+  resubmit(id, pending, now_ms);
 }
 
 /// As another write: for certain, nothing has come of it so far.
-void caller::submit_anew(call_id id, pending_call& pending, std::uint64_t now_ms) {
+void caller::resubmit(call_id id, pending_call& pending, std::uint64_t now_ms) {
   sequences_.erase(pending.sequence);
   pending.sequence = 0;
   pending.attempts = 0;
@@ -203,19 +205,19 @@ void caller::submit_anew(call_id id, pending_call& pending, std::uint64_t now_ms
 }
 
 void caller::on_session_reply(const reply_content& reply, std::uint64_t now_ms) {
-  opening_.began_ms = 0;
-  opening_.too_old = 0;
-  opening_.backoff_ms = options_.backoff_ms_min;
-  opening_.retry_ms = 0;
-  schedule(session_call, opening_);
+  session_request_.started_ms = 0;
+  session_request_.unsupported_forwards = 0;
+  session_request_.backoff_ms = options_.backoff_ms_min;
+  session_request_.retry_ms = 0;
+  schedule(session_call, session_request_);
   const auto* kv = std::get_if<kv::reply>(&reply);
   const auto* opened = kv != nullptr ? std::get_if<kv::session_opened>(kv) : nullptr;
   if (opened == nullptr) {
-    opening_.retry_ms = now_ms + options_.backoff_ms_max;
+    session_request_.retry_ms = now_ms + options_.backoff_ms_max;
     if (const auto* err = error_in(reply);
         err != nullptr && base::has_trait(err->code, base::never_executed))
-      return refuse_waiting(*err);
-    return schedule(session_call, opening_);
+      return fail_waiting_writes(*err);
+    return schedule(session_call, session_request_);
   }
   session_ = opened->session;
   next_sequence_ = 1;
@@ -224,47 +226,48 @@ void caller::on_session_reply(const reply_content& reply, std::uint64_t now_ms) 
 }
 
 /// Writes that wait for a session. None of them was ever sent.
-void caller::refuse_waiting(const error& why) {
+void caller::fail_waiting_writes(const error& reason) {
   for (const auto id : std::exchange(waiting_writes_, {}))
     if (calls_.count(id) != 0)
-      finish(id, why);
-  schedule(session_call, opening_);
+      finish(id, reason);
+  schedule(session_call, session_request_);
 }
 
 bool caller::is_retryable(errc code, const pending_call& pending) const {
   if (code == errc::outcome_unknown) // The session and the op id make a repetition safe.
     return !mutated(mutant::client_gives_up_on_unknown);
   if (code == errc::feature_level_too_low) // Another node may forward it.
-    return pending.attempts > 0 || (!pending.by.empty() && pending.too_old < options_.nodes.size());
+    return pending.attempts > 0
+           || (!pending.forwarder.empty() && pending.unsupported_forwards < options_.nodes.size());
   // What did nothing lasts, as a rule. But an earlier attempt may have been carried out.
   return base::has_trait(code, base::retryable)
          || (base::has_trait(code, base::never_executed) && pending.attempts > 0);
 }
 
-void caller::take_hint(const error& why, const std::string& asked) {
-  if (!why.leader_address.empty() && why.leader_address != asked)
-    leader_ = why.leader_address;
-  else if (!base::has_trait(why.code, base::from_leader) && leader_ == asked)
+void caller::apply_leader_hint(const error& reason, const std::string& address) {
+  if (!reason.leader_address.empty() && reason.leader_address != address)
+    leader_ = reason.leader_address;
+  else if (!base::has_trait(reason.code, base::from_leader) && leader_ == address)
     leader_.clear();
 }
 
 caller::pending_call& caller::find(call_id id) {
-  return id == session_call ? opening_ : calls_.at(id);
+  return id == session_call ? session_request_ : calls_.at(id);
 }
 
 /// It was answered, or nobody waits for its answer any more.
-void caller::end_attempt(call_id id, pending_call& pending) {
+void caller::clear_attempt(call_id id, pending_call& pending) {
   attempts_.erase(pending.attempt);
   pending.attempt = 0;
-  doubted_.erase(id);
+  stalled_calls_.erase(id);
 }
 
 void caller::retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
-  end_attempt(id, pending);
+  clear_attempt(id, pending);
   // Jitter keeps callers that failed together from coming back together.
   pending.retry_ms = now_ms + pending.backoff_ms / 2 + rng_.below(pending.backoff_ms / 2 + 1);
   const auto longest_ms = std::max(options_.backoff_ms_max,
-                                   (now_ms - pending.began_ms) / backoff_share);
+                                   (now_ms - pending.started_ms) / backoff_age_divisor);
   pending.backoff_ms = base::backoff{0, longest_ms}.next(pending.backoff_ms);
   schedule(id, pending);
 }
@@ -275,12 +278,12 @@ void caller::retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
 void caller::schedule(call_id id, pending_call& pending) {
   if (pending.due_ms != 0)
     due_.erase({pending.due_ms, id});
-  const bool opens = id == session_call;
-  const bool looks = id == probe_call;
-  const bool starts = opens   ? !waiting_writes_.empty()
-                      : looks ? !doubted_.empty()
-                              : !is_write(pending.what) || pending.sequence != 0;
-  pending.due_ms = opens || looks ? 0 : pending.deadline_ms;
+  const bool is_session_request = id == session_call;
+  const bool is_probe = id == probe_call;
+  const bool starts = is_session_request ? !waiting_writes_.empty()
+                      : is_probe         ? !stalled_calls_.empty()
+                                         : !is_write(pending.request) || pending.sequence != 0;
+  pending.due_ms = is_session_request || is_probe ? 0 : pending.deadline_ms;
   const auto next_ms = pending.attempt != 0 ? pending.attempt_until_ms
                        : starts             ? pending.retry_ms
                                             : 0;
@@ -290,11 +293,11 @@ void caller::schedule(call_id id, pending_call& pending) {
     due_.emplace(pending.due_ms, id);
 }
 
-void caller::finish(call_id id, answer content) {
+void caller::finish(call_id id, client_reply content) {
   if (auto found = calls_.find(id); found != calls_.end()) {
     if (found->second.sequence != 0)
       sequences_.erase(found->second.sequence);
-    end_attempt(id, found->second);
+    clear_attempt(id, found->second);
     due_.erase({found->second.due_ms, id});
     calls_.erase(found);
   }
@@ -306,18 +309,19 @@ void caller::finish(call_id id, answer content) {
 void caller::expire(call_id id, const pending_call& pending) {
   const bool sent = pending.attempts > 0 && !mutated(mutant::client_says_not_sent);
   const auto code = sent ? errc::outcome_unknown : errc::deadline_exceeded;
-  auto reason = !pending.last_why.empty() ? pending.last_why : opening_.last_why;
-  if (doubted_.count(id) != 0)
-    reason = pending.asked + (pending.by.empty() ? "" : ", contacted through " + pending.by + ',')
+  auto reason = !pending.last_error.empty() ? pending.last_error : session_request_.last_error;
+  if (stalled_calls_.count(id) != 0)
+    reason = pending.target
+             + (pending.forwarder.empty() ? "" : ", contacted through " + pending.forwarder + ',')
              + " hasn't responded yet.";
   if (reason.empty())
     return finish(id, make_error(code));
   // What the last try says of itself isn't true of those before it.
-  const auto said =
+  const auto summary =
     sent ? std::
         string{"An attempt got no response: it may have been proposed, and may still take effect."}
          : std::string{sentence(code)};
-  finish(id, make_error(code, said + " The last attempt: " + reason));
+  finish(id, make_error(code, summary + " The last attempt: " + reason));
 }
 
 void caller::tick(std::uint64_t now_ms) {
@@ -326,19 +330,19 @@ void caller::tick(std::uint64_t now_ms) {
     if (id == probe_call)
       probe_leader(now_ms);
     else
-      wake(id, find(id), now_ms);
+      on_timer(id, find(id), now_ms);
   }
   start_writes(now_ms);
 }
 
 /// What is due: the deadline, an attempt that got no answer, or the next one.
-void caller::wake(call_id id, pending_call& pending, std::uint64_t now_ms) {
+void caller::on_timer(call_id id, pending_call& pending, std::uint64_t now_ms) {
   if (id != session_call && now_ms >= pending.deadline_ms)
     return expire(id, pending);
   if (pending.attempt != 0) {
-    if (options_.waits)
-      return doubt(id, pending, now_ms);
-    if (leader_ == pending.asked)
+    if (options_.reliable_transport)
+      return mark_stalled(id, pending, now_ms);
+    if (leader_ == pending.target)
       leader_.clear(); // Perhaps it is dead: ask around.
     return retry(id, pending, now_ms);
   }
@@ -349,28 +353,28 @@ void caller::wake(call_id id, pending_call& pending, std::uint64_t now_ms) {
   open_session(now_ms);
 }
 
-void caller::node_gone(const std::string& address, std::uint64_t now_ms) {
+void caller::on_disconnect(const std::string& address, std::uint64_t now_ms) {
   if (leader_ == address)
     leader_.clear();
-  ways_.lost(address);
+  routes_.drop_forwarder(address);
   for (auto& [id, x] : calls_)
     if (x.attempt != 0 && x.was_sent_to(address))
       retry(id, x, now_ms);
-  if (opening_.attempt != 0 && opening_.was_sent_to(address))
-    retry(session_call, opening_, now_ms);
-  if (probe_.attempt != 0 && probe_.asked == address)
+  if (session_request_.attempt != 0 && session_request_.was_sent_to(address))
+    retry(session_call, session_request_, now_ms);
+  if (probe_.attempt != 0 && probe_.target == address)
     probe_leader(now_ms);
 }
 
-void caller::nodes_changed(std::vector<std::string> addresses, std::string own) {
+void caller::nodes_changed(std::vector<std::string> addresses, std::string local_node) {
   options_.nodes = std::move(addresses);
-  options_.own = std::move(own);
+  options_.local_node = std::move(local_node);
 }
 
-void caller::stop(errc why) {
+void caller::stop(errc reason) {
   while (!calls_.empty()) {
     const auto& [id, x] = *calls_.begin();
-    finish(id, make_error(x.attempts > 0 ? errc::outcome_unknown : why));
+    finish(id, make_error(x.attempts > 0 ? errc::outcome_unknown : reason));
   }
   waiting_writes_.clear();
 }

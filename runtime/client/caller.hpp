@@ -45,14 +45,15 @@ namespace quorate::client_side {
 using call_id = strong<struct client_call_tag, std::uint64_t>;
 
 /// A call as the user made it.
-using call = std::variant<kv::put, kv::erase, kv::read_request, kv::change, kv::invocation,
-                          kv::store_request, membership::reconfigure_request, ops::question,
-                          ops::nodes_request, ops::transfer_request, auth::change>;
+using client_request = std::variant<kv::put, kv::erase, kv::read_request, kv::change,
+                                    kv::invocation, kv::store_request,
+                                    membership::reconfigure_request, ops::question,
+                                    ops::nodes_request, ops::transfer_request, auth::change>;
 
 /// Its final answer.
-using answer = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,
-                            membership::reconfigure_reply, base::boxed<ops::question_reply>,
-                            base::boxed<ops::nodes_reply>, ops::transfer_reply>;
+using client_reply = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,
+                                  membership::reconfigure_reply, base::boxed<ops::question_reply>,
+                                  base::boxed<ops::nodes_reply>, ops::transfer_reply>;
 
 /// What connections carry for callers. The last two enclose one of the others, and no caller says
 /// them itself.
@@ -62,13 +63,13 @@ using request_content = std::variant<
 
 /// One request to one node. The attempt comes back with the reply.
 struct outgoing_request {
-  std::string to;
+  std::string address;
   std::uint64_t attempt = 0;
   request_content content;
   std::uint64_t deadline_ms = 0; ///< Then nobody waits for the reply any more.
   std::string forward_to;        ///< `to` is to forward it to that address; empty: `to` answers.
   std::uint64_t connect_until_ms = 0; ///< Refused if there is no connection by then; 0: any time.
-  principal by{};
+  principal requester{};
 };
 
 /// The last one only answers what was forwarded for others than callers.
@@ -77,18 +78,18 @@ using reply_content = std::variant<error, kv::reply, kv::store_reply, membership
                                    ops::transfer_reply, base::boxed<node_status>>;
 
 /// Its user sets it when it waits no more. It is looked at before each attempt; may be null.
-using abandonment = std::shared_ptr<const std::atomic<bool>>;
+using cancellation_flag = std::shared_ptr<const std::atomic<bool>>;
 
-struct call_terms {
+struct submit_options {
   /// Until its deadline, if that of the options is later.
-  std::uint64_t at_most_ms = std::numeric_limits<std::uint64_t>::max();
-  principal as{};
-  abandonment abandoned{};
+  std::uint64_t timeout_ms = std::numeric_limits<std::uint64_t>::max();
+  principal requester{};
+  cancellation_flag abandoned{};
 };
 
 struct finished_call {
   call_id id{};
-  answer content;
+  client_reply content;
 };
 
 struct caller_effects {
@@ -98,13 +99,13 @@ struct caller_effects {
 
 struct caller_options {
   std::vector<std::string> nodes; ///< Addresses where the cluster may be found.
-  std::string own; ///< The node of this process, which answers local reads; empty: any may.
+  std::string local_node; ///< The node of this process, which answers local reads; empty: any may.
   std::uint64_t deadline_ms = 10'000; ///< For each call, from its submission.
   /// A request without an answer for so long is repeated, unless the caller `waits`.
   std::uint64_t attempt_ms_max = 1'000;
   /// Each request is answered, or `node_gone` says that it won't be: so it is repeated only if
   /// somebody else leads, for whom the caller looks after `attempt_ms_max`.
-  bool waits = false;
+  bool reliable_transport = false;
   /// Between attempts, doubled up to the maximum, jittered. What has failed for long fails longer:
   /// then it is a part of that time.
   std::uint64_t backoff_ms_min = 5;
@@ -121,15 +122,15 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  void submit(call_id id, call what, std::uint64_t now_ms, call_terms terms = {});
+  void submit(call_id id, client_request request, std::uint64_t now_ms, submit_options terms = {});
   void received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
   /// The node there is gone: what was asked of it is asked elsewhere.
-  void node_gone(const std::string& address, std::uint64_t now_ms);
+  void on_disconnect(const std::string& address, std::uint64_t now_ms);
   /// Nodes may come and go; the newest list counts.
-  void nodes_changed(std::vector<std::string> addresses, std::string own = {});
+  void nodes_changed(std::vector<std::string> addresses, std::string local_node = {});
   void tick(std::uint64_t now_ms);
   /// Answers everything with `why`.
-  void stop(errc why);
+  void stop(errc reason);
 
   caller_effects take_effects();
 
@@ -142,10 +143,10 @@ public:
 
 private:
   struct pending_call {
-    call what;
-    principal as;
-    abandonment abandoned;
-    std::uint64_t began_ms = 0;
+    client_request request;
+    principal requester;
+    cancellation_flag abandoned;
+    std::uint64_t started_ms = 0;
     std::uint64_t deadline_ms = 0;
     std::uint64_t sequence = 0;         ///< Of a write that was given one.
     std::uint64_t attempt = 0;          ///< Under way; 0: none.
@@ -154,21 +155,22 @@ private:
     std::uint64_t backoff_ms = 0;
     std::uint64_t due_ms = 0;   ///< When `tick` has something to do for it.
     std::uint32_t attempts = 0; ///< Requests that may have been proposed.
-    std::string asked;          ///< The node that is to answer,
-    std::string by;             ///< and the one that forwards the request there; empty: none.
-    std::uint32_t too_old = 0;  ///< Attempts that failed because a build doesn't know forwarding.
-    bool anywhere = false;      ///< Any replica may answer: that one needn't lead.
-    std::string last_why;       ///< Why the last attempt was refused, if one was.
+    std::string target;         ///< The node that is to answer,
+    std::string forwarder;      ///< and the one that forwards the request there; empty: none.
+    std::uint32_t unsupported_forwards = 0; ///< Attempts that failed because a build doesn't know
+                                            ///< forwarding.
+    bool allows_follower = false;           ///< Any replica may answer: that one needn't lead.
+    std::string last_error;                 ///< Why the last attempt was refused, if one was.
 
     bool was_sent_to(const std::string& address) const noexcept {
-      return (by.empty() ? asked : by) == address;
+      return (forwarder.empty() ? target : forwarder) == address;
     }
   };
 
   /// Under which the caller's own requests travel; users' calls never have them.
   static constexpr call_id session_call{0};
   static constexpr call_id probe_call{~std::uint64_t{0}};
-  static constexpr call_id trial_call{~std::uint64_t{1}};
+  static constexpr call_id direct_probe_call{~std::uint64_t{1}};
 
   void start(call_id id, pending_call& pending, std::uint64_t now_ms);
   request_content write_request(const pending_call& pending) const;
@@ -176,48 +178,49 @@ private:
   void open_session(std::uint64_t now_ms);
   void retry(call_id id, pending_call& pending, std::uint64_t now_ms);
   void schedule(call_id id, pending_call& pending);
-  void wake(call_id id, pending_call& pending, std::uint64_t now_ms);
+  void on_timer(call_id id, pending_call& pending, std::uint64_t now_ms);
   void on_expired_session(call_id id, pending_call& pending, std::uint64_t now_ms);
-  void submit_anew(call_id id, pending_call& pending, std::uint64_t now_ms);
-  void take_hint(const error& why, const std::string& asked);
-  void end_attempt(call_id id, pending_call& pending);
+  void resubmit(call_id id, pending_call& pending, std::uint64_t now_ms);
+  void apply_leader_hint(const error& reason, const std::string& address);
+  void clear_attempt(call_id id, pending_call& pending);
   pending_call& find(call_id id);
-  void finish(call_id id, answer content);
+  void finish(call_id id, client_reply content);
   void expire(call_id id, const pending_call& pending);
   void on_session_reply(const reply_content& reply, std::uint64_t now_ms);
-  void refuse_waiting(const error& why);
+  void fail_waiting_writes(const error& reason);
   bool is_retryable(errc code, const pending_call& pending) const;
-  std::uint64_t lowest_unanswered() const;
+  std::uint64_t lowest_pending_sequence() const;
 
   // -- whom a call is for, and the way there (ways.cpp) -------------------------------------------
-  std::string target(std::uint64_t now_ms);
+  std::string leader_or_next_node(std::uint64_t now_ms);
   std::string target_of(pending_call& pending, std::uint64_t now_ms);
-  void choose_way(outgoing_request& out, pending_call& pending, std::uint64_t now_ms);
-  void try_directly(const std::string& to, std::uint64_t now_ms);
-  void on_trial(const reply_content& reply);
-  void learn_way(pending_call& pending, const reply_content& reply, std::uint64_t now_ms);
-  bool is_asked_another_way(const pending_call& pending) const;
+  void choose_route(outgoing_request& out, pending_call& pending, std::uint64_t now_ms);
+  void send_direct_probe(const std::string& address, std::uint64_t now_ms);
+  void on_direct_probe_reply(const reply_content& reply);
+  void update_routes(pending_call& pending, const reply_content& reply, std::uint64_t now_ms);
+  bool will_be_forwarded(const pending_call& pending) const;
 
   // -- whether somebody else leads meanwhile (leader_probe.cpp) ----------------------------------------
-  void doubt(call_id id, pending_call& pending, std::uint64_t now_ms);
-  void probe_if_in_doubt(std::uint64_t now_ms);
+  void mark_stalled(call_id id, pending_call& pending, std::uint64_t now_ms);
+  void probe_if_stalled(std::uint64_t now_ms);
   void probe_leader(std::uint64_t now_ms);
-  void send_probe(const std::string& to, std::uint64_t now_ms);
+  void send_probe(const std::string& address, std::uint64_t now_ms);
   std::uint64_t next_probe_ms(std::uint64_t now_ms) const;
   void on_probe_reply(const reply_content& reply, std::uint64_t now_ms);
-  void follow_leader(const std::string& leads, std::uint64_t now_ms);
+  void redirect_to_leader(const std::string& leader, std::uint64_t now_ms);
 
   caller_options options_;
   base::random rng_;
   std::string leader_;
-  detours ways_;
-  std::uint64_t trial_ = 0; ///< The attempt that asks a node itself again; 0: none yet.
-  std::string tried_;       ///< That node.
+  forwarding_routes routes_;
+  std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that asks a node itself again; 0: none
+                                           ///< yet.
+  std::string direct_probe_address_;       ///< That node.
   std::size_t next_node_ = 0;
   kv::session_id session_{};
-  pending_call opening_;      ///< The session request; `attempt` is 0 while none is under way.
-  std::set<call_id> doubted_; ///< Under way where perhaps nobody leads any more.
-  pending_call probe_;        ///< The question who leads, as long as there are such.
+  pending_call session_request_; ///< The session request; `attempt` is 0 while none is under way.
+  std::set<call_id> stalled_calls_; ///< Under way where perhaps nobody leads any more.
+  pending_call probe_;              ///< The question who leads, as long as there are such.
   std::uint64_t next_sequence_ = 1;
   std::uint64_t next_attempt_ = 1;
   std::map<call_id, pending_call> calls_;

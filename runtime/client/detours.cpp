@@ -6,47 +6,48 @@
 
 namespace quorate::client_side {
 
-void detours::answered(const std::string& address) {
-  if (reached_ != address)
-    reached_ = address;
-  if (!failed_.empty())
-    failed_.erase(address);
+void forwarding_routes::on_direct_reply(const std::string& address) {
+  if (forwarder_ != address)
+    forwarder_ = address;
+  if (!unreachable_.empty())
+    unreachable_.erase(address);
 }
 
-void detours::failed(const std::string& address, std::uint64_t now_ms) {
-  lost(address);
-  if (failed_.size() >= failed_max && failed_.count(address) == 0)
-    failed_.erase(failed_.begin());
-  failed_.try_emplace(address, failure{now_ms + pause_ms_min, pause_ms_min});
+void forwarding_routes::on_connect_failed(const std::string& address, std::uint64_t now_ms) {
+  drop_forwarder(address);
+  if (unreachable_.size() >= unreachable_max && unreachable_.count(address) == 0)
+    unreachable_.erase(unreachable_.begin());
+  unreachable_.try_emplace(address, failure{now_ms + backoff_ms_min, backoff_ms_min});
 }
 
-void detours::lost(const std::string& address) {
-  if (reached_ == address)
-    reached_.clear();
+void forwarding_routes::drop_forwarder(const std::string& address) {
+  if (forwarder_ == address)
+    forwarder_.clear();
 }
 
-const std::string& detours::by_whom(const std::string& to) const {
+const std::string& forwarding_routes::forwarder_for(const std::string& to) const {
   static const std::string nobody;
-  return !failed_.empty() && has_another_way(to) && failed_.count(to) != 0 ? reached_ : nobody;
+  return !unreachable_.empty() && can_forward_to(to) && unreachable_.count(to) != 0 ? forwarder_
+                                                                                    : nobody;
 }
 
-bool detours::may_be_back(const std::string& to, std::uint64_t now_ms) {
-  if (by_whom(to).empty())
+bool forwarding_routes::should_try_directly(const std::string& to, std::uint64_t now_ms) {
+  if (forwarder_for(to).empty())
     return true;
-  const auto found = failed_.find(to);
-  if (now_ms < found->second.again_ms)
+  const auto found = unreachable_.find(to);
+  if (now_ms < found->second.retry_at_ms)
     return false;
-  failed_.erase(found);
+  unreachable_.erase(found);
   return true;
 }
 
-bool detours::take_trial(const std::string& to, std::uint64_t now_ms) {
-  const auto found = failed_.find(to);
-  if (found == failed_.end() || now_ms < found->second.again_ms)
+bool forwarding_routes::take_due_probe(const std::string& to, std::uint64_t now_ms) {
+  const auto found = unreachable_.find(to);
+  if (found == unreachable_.end() || now_ms < found->second.retry_at_ms)
     return false;
   auto& x = found->second;
-  x.pause_ms = base::backoff{0, pause_ms_max}.next(x.pause_ms);
-  x.again_ms = now_ms + x.pause_ms;
+  x.backoff_ms = base::backoff{0, backoff_ms_max}.next(x.backoff_ms);
+  x.retry_at_ms = now_ms + x.backoff_ms;
   return true;
 }
 

@@ -18,42 +18,42 @@
 
 namespace quorate::client_side {
 
-class detours {
+class forwarding_routes {
 public:
   /// Nodes that failed; more are forgotten, and fail again.
-  static constexpr std::size_t failed_max = 64;
+  static constexpr std::size_t unreachable_max = 64;
   /// Until a node is tried again that failed, doubled up to the maximum.
-  static constexpr std::uint64_t pause_ms_min = 1'000;
-  static constexpr std::uint64_t pause_ms_max = 60'000;
+  static constexpr std::uint64_t backoff_ms_min = 1'000;
+  static constexpr std::uint64_t backoff_ms_max = 60'000;
 
   /// The node there has answered a request that came directly.
-  void answered(const std::string& address);
+  void on_direct_reply(const std::string& address);
   /// No connection to it came about.
-  void failed(const std::string& address, std::uint64_t now_ms);
+  void on_connect_failed(const std::string& address, std::uint64_t now_ms);
   /// The connection to it has ended, or it forwards nothing.
-  void lost(const std::string& address);
+  void drop_forwarder(const std::string& address);
 
   /// The node that forwards what is for `to`; empty: `to` is asked itself.
-  const std::string& by_whom(const std::string& to) const;
+  const std::string& forwarder_for(const std::string& to) const;
   /// Whether somebody could forward it if no connection came about.
-  bool has_another_way(const std::string& to) const noexcept {
-    return !reached_.empty() && reached_ != to;
+  bool can_forward_to(const std::string& to) const noexcept {
+    return !forwarder_.empty() && forwarder_ != to;
   }
   /// Whether it is time to try that node itself, although another one forwards what is for it. Then
   /// the next time is later.
-  bool take_trial(const std::string& to, std::uint64_t now_ms);
+  bool take_due_probe(const std::string& to, std::uint64_t now_ms);
   /// Whether that node can be asked itself by whoever looks for the leader: it never failed, or so
   /// long ago that it may be back. The one that is reached may know nobody who leads.
-  bool may_be_back(const std::string& to, std::uint64_t now_ms);
+  bool should_try_directly(const std::string& to, std::uint64_t now_ms);
 
 private:
   struct failure {
-    std::uint64_t again_ms = 0;
-    std::uint64_t pause_ms = 0;
+    std::uint64_t retry_at_ms = 0;
+    std::uint64_t backoff_ms = 0;
   };
 
-  std::string reached_; ///< Answered last; empty: none.
-  std::map<std::string, failure> failed_;
+  std::string forwarder_; ///< Answered last; empty: none.
+  std::map<std::string, failure> unreachable_;
 };
 
 } // namespace quorate::client_side

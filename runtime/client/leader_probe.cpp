@@ -10,47 +10,47 @@ namespace {
 
 /// The pause between two probes is this part of the time that has passed. So a new leader is found
 /// soon, measured by how long its election took, and a slow leader costs the other nodes little.
-constexpr std::uint64_t probe_share = 8;
+constexpr std::uint64_t probe_interval_divisor = 8;
 
 } // namespace
 
-void caller::doubt(call_id id, pending_call& pending, std::uint64_t now_ms) {
+void caller::mark_stalled(call_id id, pending_call& pending, std::uint64_t now_ms) {
   pending.attempt_until_ms = 0;
-  doubted_.insert(id);
+  stalled_calls_.insert(id);
   schedule(id, pending);
-  probe_if_in_doubt(now_ms);
+  probe_if_stalled(now_ms);
 }
 
-void caller::probe_if_in_doubt(std::uint64_t now_ms) {
-  if (doubted_.empty() || probe_.due_ms != 0)
+void caller::probe_if_stalled(std::uint64_t now_ms) {
+  if (stalled_calls_.empty() || probe_.due_ms != 0)
     return;
-  probe_.began_ms = now_ms - std::min(now_ms, options_.attempt_ms_max);
+  probe_.started_ms = now_ms - std::min(now_ms, options_.attempt_ms_max);
   probe_leader(now_ms);
 }
 
 /// Sends a read to the next of the other nodes. Only the leader answers it. The others name the
 /// leader, and stop doing so within an election timeout after it has fallen silent.
 void caller::probe_leader(std::uint64_t now_ms) {
-  end_attempt(probe_call, probe_);
+  clear_attempt(probe_call, probe_);
   probe_.retry_ms = 0;
-  if (!doubted_.empty() && !calls_.empty()) {
+  if (!stalled_calls_.empty() && !calls_.empty()) {
     probe_.retry_ms = next_probe_ms(now_ms);
-    const auto suspect = find(*doubted_.begin()).asked;
+    const auto suspect = find(*stalled_calls_.begin()).target;
     for (std::size_t i = 0; i < options_.nodes.size() && probe_.attempt == 0; ++i)
       if (const auto& to = options_.nodes[next_node_++ % options_.nodes.size()];
-          to != suspect && ways_.may_be_back(to, now_ms))
+          to != suspect && routes_.should_try_directly(to, now_ms))
         send_probe(to, now_ms);
   }
   schedule(probe_call, probe_);
 }
 
-void caller::send_probe(const std::string& to, std::uint64_t now_ms) {
-  probe_.asked = to;
+void caller::send_probe(const std::string& address, std::uint64_t now_ms) {
+  probe_.target = address;
   probe_.attempt = next_attempt_++;
   probe_.attempt_until_ms = now_ms + options_.attempt_ms_max;
   attempts_.emplace(probe_.attempt, probe_call);
   outgoing_request out;
-  out.to = to;
+  out.address = address;
   out.attempt = probe_.attempt;
   out.content = kv::request{kv::read_request{"?", kv::consistency::linearizable}};
   out.deadline_ms = probe_.attempt_until_ms;
@@ -58,34 +58,35 @@ void caller::send_probe(const std::string& to, std::uint64_t now_ms) {
 }
 
 std::uint64_t caller::next_probe_ms(std::uint64_t now_ms) const {
-  return now_ms + std::max(options_.backoff_ms_max, (now_ms - probe_.began_ms) / probe_share);
+  return now_ms
+         + std::max(options_.backoff_ms_max, (now_ms - probe_.started_ms) / probe_interval_divisor);
 }
 
 void caller::on_probe_reply(const reply_content& reply, std::uint64_t now_ms) {
-  end_attempt(probe_call, probe_);
+  clear_attempt(probe_call, probe_);
   const auto* err = error_in(reply);
-  const auto leads = err == nullptr ? probe_.asked : err->leader_address;
+  const auto leads = err == nullptr ? probe_.target : err->leader_address;
   if (!leads.empty())
-    follow_leader(leads, now_ms);
+    redirect_to_leader(leads, now_ms);
   probe_.retry_ms = next_probe_ms(now_ms);
   schedule(probe_call, probe_);
 }
 
 /// Repeats there the requests that wait at other nodes. Those that wait at the leader itself stay:
 /// it is only slow.
-void caller::follow_leader(const std::string& leads, std::uint64_t now_ms) {
+void caller::redirect_to_leader(const std::string& leader, std::uint64_t now_ms) {
   std::set<std::string> deposed;
-  for (const auto id : doubted_)
-    if (const auto& asked = find(id).asked; asked != leads)
+  for (const auto id : stalled_calls_)
+    if (const auto& asked = find(id).target; asked != leader)
       deposed.insert(asked);
   if (deposed.empty())
     return;
-  leader_ = leads;
+  leader_ = leader;
   for (auto& [id, pending] : calls_)
-    if (pending.attempt != 0 && deposed.count(pending.asked) != 0)
+    if (pending.attempt != 0 && deposed.count(pending.target) != 0)
       retry(id, pending, now_ms);
-  if (opening_.attempt != 0 && deposed.count(opening_.asked) != 0)
-    retry(session_call, opening_, now_ms);
+  if (session_request_.attempt != 0 && deposed.count(session_request_.target) != 0)
+    retry(session_call, session_request_, now_ms);
 }
 
 } // namespace quorate::client_side

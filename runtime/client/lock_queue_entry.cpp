@@ -16,7 +16,7 @@ constexpr std::size_t digits_max = 16;
 /// Keys that each query returns. More than two are needed only if names are nested: `a` and `a/b`.
 constexpr std::uint64_t keys_per_query = 8;
 
-std::string in_digits(lease_id id) {
+std::string to_hex_id(lease_id id) {
   std::array<char, digits_max> text{};
   const auto end = std::to_chars(text.data(), text.data() + text.size(), id.value, 16).ptr;
   return {text.data(), end};
@@ -28,7 +28,7 @@ std::string queue_prefix(std::string_view name) {
   return std::string{name} + '/';
 }
 
-bool stands_in_queue(std::string_view key, std::string_view prefix) {
+bool is_queue_entry(std::string_view key, std::string_view prefix) {
   const auto rest = key.substr(std::min(prefix.size(), key.size()));
   return !rest.empty() && rest.size() <= digits_max
          && rest.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -36,7 +36,7 @@ bool stands_in_queue(std::string_view key, std::string_view prefix) {
 
 lock_queue_entry::lock_queue_entry(std::string_view name, lease_id lease)
   : prefix_(queue_prefix(name)),
-    key_(prefix_ + in_digits(lease)) {
+    key_(prefix_ + to_hex_id(lease)) {
   // nop
 }
 
@@ -52,12 +52,12 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   std::from_chars(digits.data(), digits.data() + digits.size(), put.lease.value, 16);
   block.then.emplace_back(put);
   block.then.emplace_back(predecessor_query());
-  kv::range_query own;
-  own.keys = kv::only(key_);
-  own.keys_only = true;
+  kv::range_query read_back;
+  read_back.keys = kv::only(key_);
+  read_back.keys_only = true;
   // Whoever asks again keeps its place, and may have another value.
   block.otherwise.emplace_back(std::move(put));
-  block.otherwise.emplace_back(std::move(own));
+  block.otherwise.emplace_back(std::move(read_back));
   kv::txn out;
   out.blocks.push_back(std::move(block));
   return out;
@@ -71,48 +71,48 @@ kv::range_query lock_queue_entry::predecessor_query() const {
   out.descending = true;
   out.limit = keys_per_query;
   out.keys_only = true;
-  out.created_max = below_ ? revision{below_.value - 1} : created_;
+  out.created_max = page_cursor_ ? revision{page_cursor_.value - 1} : created_;
   return out;
 }
 
-lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::txn_result& of_enqueue,
-                                                       revision at) {
-  if (of_enqueue.blocks.empty() || of_enqueue.blocks.front().steps.empty())
+lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::txn_result& reply,
+                                                       revision store_revision) {
+  if (reply.blocks.empty() || reply.blocks.front().steps.empty())
     return lost{};
-  const auto& block = of_enqueue.blocks.front();
+  const auto& block = reply.blocks.front();
   const auto* found = std::get_if<kv::range_result>(&block.steps.back());
   if (found == nullptr)
     return lost{};
   if (block.succeeded)
-    return on_reply(*found, at);
+    return on_reply(*found, store_revision);
   if (found->records.empty())
     return lost{};
   created_ = found->records.front().created; // An earlier attempt has created the key.
-  return ask_again{};
+  return query_again{};
 }
 
-lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::range_result& of_query,
-                                                       revision at) {
-  const auto& all = of_query.records;
-  auto entry = all.begin();
-  if (!below_) {
-    entry = std::find_if(all.begin(), all.end(),
+lock_queue_entry::next_step lock_queue_entry::on_reply(const kv::range_result& reply,
+                                                       revision store_revision) {
+  const auto& records = reply.records;
+  auto entry = records.begin();
+  if (!page_cursor_) {
+    entry = std::find_if(records.begin(), records.end(),
                          [&](const kv::record& x) { return x.key == key_; });
-    if (entry == all.end())
+    if (entry == records.end())
       return lost{};
     created_ = entry->created;
-    seen_ = at;
+    last_seen_at_ = store_revision;
     ++entry;
   }
-  entry = std::find_if(entry, all.end(),
-                       [&](const kv::record& x) { return stands_in_queue(x.key, prefix_); });
-  if (entry != all.end()) {
-    below_ = {};
-    return predecessor{entry->key, revision{at.value + 1}};
+  entry = std::find_if(entry, records.end(),
+                       [&](const kv::record& x) { return is_queue_entry(x.key, prefix_); });
+  if (entry != records.end()) {
+    page_cursor_ = {};
+    return predecessor{entry->key, revision{store_revision.value + 1}};
   }
-  below_ = of_query.more && !all.empty() ? all.back().created : revision{};
-  return below_ ? lock_queue_entry::next_step{ask_again{}}
-                : lock_queue_entry::next_step{lock_grant{revision{seen_.value + 1}}};
+  page_cursor_ = reply.more && !records.empty() ? records.back().created : revision{};
+  return page_cursor_ ? lock_queue_entry::next_step{query_again{}}
+                      : lock_queue_entry::next_step{lock_grant{revision{last_seen_at_.value + 1}}};
 }
 
 } // namespace quorate::client_side

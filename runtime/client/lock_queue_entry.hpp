@@ -21,7 +21,7 @@ namespace quorate::client_side {
 std::string queue_prefix(std::string_view name);
 /// Whether a key with that prefix is an entry of the queue: `a/b/1f` is one of `a/b`, but not of
 /// `a`.
-bool stands_in_queue(std::string_view key, std::string_view prefix);
+bool is_queue_entry(std::string_view key, std::string_view prefix);
 
 class lock_queue_entry {
 public:
@@ -50,20 +50,20 @@ public:
     revision from{}; ///< Watch it from there on.
   };
   /// Send `predecessor_query` now.
-  struct ask_again {};
+  struct query_again {};
   /// The key doesn't exist: its lease has ended, or somebody has erased it.
   struct lost {};
-  using next_step = std::variant<lock_grant, predecessor, ask_again, lost>;
+  using next_step = std::variant<lock_grant, predecessor, query_again, lost>;
 
-  next_step on_reply(const kv::txn_result& of_enqueue, revision at);
-  next_step on_reply(const kv::range_result& of_query, revision at);
+  next_step on_reply(const kv::txn_result& reply, revision store_revision);
+  next_step on_reply(const kv::range_result& reply, revision store_revision);
 
 private:
   std::string prefix_;
   std::string key_;
   revision created_{};
-  revision seen_{};  ///< Of the store, when the own key was last found.
-  revision below_{}; ///< Entries created from there on have been examined; zero: none.
+  revision last_seen_at_{}; ///< Of the store, when the own key was last found.
+  revision page_cursor_{};  ///< Entries created from there on have been examined; zero: none.
 };
 
 } // namespace quorate::client_side

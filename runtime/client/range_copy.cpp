@@ -10,8 +10,8 @@
 namespace quorate::client_side {
 
 /// One revision is read to its end, however many answers that takes.
-kv::store_request range_copy::next_read() {
-  state_ = state::reads;
+kv::store_request range_cache::next_read() {
+  state_ = state::reading;
   kv::range_request out;
   out.what.keys = keys_;
   if (!pages_.empty()) {
@@ -21,7 +21,7 @@ kv::store_request range_copy::next_read() {
   return out;
 }
 
-std::vector<range_copy::change> range_copy::on_read(result<kv::store_reply> found) {
+std::vector<range_cache::change> range_cache::on_read(result<kv::store_reply> found) {
   state_ = state::empty;
   auto* reply = found ? std::get_if<kv::range_reply>(&*found) : nullptr;
   if (reply == nullptr) {
@@ -36,81 +36,81 @@ std::vector<range_copy::change> range_copy::on_read(result<kv::store_reply> foun
                 std::make_move_iterator(records.end()));
   if (reply->found.more && !records.empty())
     return {};
-  state_ = state::watches;
+  state_ = state::watching;
   failure_ = {};
-  ++number_;
-  at_ = read_at_;
+  ++watch_generation_;
+  revision_ = read_at_;
   return replace(std::exchange(pages_, {}));
 }
 
-std::vector<range_copy::change> range_copy::replace(std::vector<kv::record> by) {
+std::vector<range_cache::change> range_cache::replace(std::vector<kv::record> fresh) {
   std::vector<change> out;
-  parts_.clear(); // What is left of that write was just read.
-  auto before = std::exchange(all_, {});
-  for (auto& each : by) {
-    const auto old = before.find(each.key);
-    if (old == before.end() || old->second.modified != each.modified)
-      out.push_back({each.key, each});
+  partial_events_.clear(); // What is left of that write was just read.
+  auto before = std::exchange(records_, {});
+  for (auto& record : fresh) {
+    const auto old = before.find(record.key);
+    if (old == before.end() || old->second.modified != record.modified)
+      out.push_back({record.key, record});
     if (old != before.end())
       before.erase(old);
-    all_.emplace(each.key, std::move(each));
+    records_.emplace(record.key, std::move(record));
   }
   for (const auto& [key, was] : before)
     out.push_back({key, std::nullopt});
   return out;
 }
 
-kv::watch_begin range_copy::watch_request() const {
+kv::watch_begin range_cache::watch_request() const {
   kv::watch_begin out;
   out.keys = keys_;
-  out.from = revision{at_.value + 1};
+  out.from = revision{revision_.value + 1};
   return out;
 }
 
-std::vector<range_copy::change> range_copy::on_news(watch_news what) {
-  if (auto* batch = std::get_if<kv::watch_batch>(&what))
+std::vector<range_cache::change> range_cache::on_watch_event(watch_notification update) {
+  if (auto* batch = std::get_if<kv::watch_batch>(&update))
     return apply(std::move(*batch));
-  if (const auto* progress = std::get_if<watch_progress>(&what))
-    at_ = std::max(at_, revision{progress->next.value - 1});
-  if (const auto* service = std::get_if<watch_service>(&what))
-    failure_ = service->works
+  if (const auto* progress = std::get_if<watch_progress>(&update))
+    revision_ = std::max(revision_, revision{progress->next.value - 1});
+  if (const auto* service = std::get_if<watch_availability>(&update))
+    failure_ = service->is_available
                  ? error{}
                  : make_error(errc::unreachable, "No node currently serves the watch.");
-  if (auto* failed = std::get_if<error>(&what)) {
+  if (auto* failed = std::get_if<error>(&update)) {
     state_ = state::empty;
     failure_ = std::move(*failed);
   }
   return {};
 }
 
-bool range_copy::has_failed_permanently() const noexcept {
+bool range_cache::has_failed_permanently() const noexcept {
   return failure_.code == errc::shutting_down || base::has_trait(failure_.code, base::permanent);
 }
 
-std::vector<range_copy::change> range_copy::apply(kv::watch_batch batch) {
+std::vector<range_cache::change> range_cache::apply(kv::watch_batch batch) {
   std::vector<change> out;
-  parts_.insert(parts_.end(), std::make_move_iterator(batch.events.begin()),
-                std::make_move_iterator(batch.events.end()));
+  partial_events_.insert(partial_events_.end(), std::make_move_iterator(batch.events.begin()),
+                         std::make_move_iterator(batch.events.end()));
   if (!batch.whole)
     return out;
-  for (auto& each : std::exchange(parts_, {})) {
-    if (each.erased) {
-      all_.erase(each.now.key);
-      out.push_back({std::move(each.now.key), std::nullopt});
+  for (auto& event : std::exchange(partial_events_, {})) {
+    if (event.erased) {
+      records_.erase(event.now.key);
+      out.push_back({std::move(event.now.key), std::nullopt});
       continue;
     }
-    out.push_back({each.now.key, each.now});
-    all_.insert_or_assign(each.now.key, std::move(each.now));
+    out.push_back({event.now.key, event.now});
+    records_.insert_or_assign(event.now.key, std::move(event.now));
   }
-  at_ = revision{batch.next.value - 1};
+  revision_ = revision{batch.next.value - 1};
   return out;
 }
 
-std::vector<watch_news> by_revision(watch_news news) {
-  auto* batch = std::get_if<kv::watch_batch>(&news);
+std::vector<watch_notification> split_by_revision(watch_notification update) {
+  auto* batch = std::get_if<kv::watch_batch>(&update);
   if (batch == nullptr || batch->events.empty())
-    return {std::move(news)};
-  std::vector<watch_news> out;
+    return {std::move(update)};
+  std::vector<watch_notification> out;
   for (auto& event : batch->events) {
     const revision next{event.now.modified.value + 1};
     if (out.empty() || std::get<kv::watch_batch>(out.back()).next != next)

@@ -9,40 +9,40 @@ namespace quorate::client_side {
 namespace {
 
 /// What is due within it is kept alive together.
-constexpr std::uint64_t together_ms = 1'000;
+constexpr std::uint64_t batch_window_ms = 1'000;
 /// After a request that failed at once.
-constexpr std::uint64_t pause_ms = 200;
+constexpr std::uint64_t renewal_retry_ms = 200;
 
 } // namespace
 
 void renewals::schedule(lease_id id, lease& x, std::uint64_t due_ms) {
   due_.erase({x.due_ms, id});
-  x.due_ms = std::min(due_ms, x.until_ms);
+  x.due_ms = std::min(due_ms, x.expires_ms);
   due_.emplace(x.due_ms, id);
 }
 
-void renewals::renewed(lease_id id, std::uint64_t ttl_ms, std::uint64_t asked_ms) {
-  auto& x = all_[id];
-  x.until_ms = std::max(x.until_ms, asked_ms + ttl_ms);
-  x.asked = false;
-  schedule(id, x, asked_ms + ttl_ms / renewals_per_ttl);
+void renewals::renewed(lease_id id, std::uint64_t ttl_ms, std::uint64_t sent_ms) {
+  auto& x = leases_[id];
+  x.expires_ms = std::max(x.expires_ms, sent_ms + ttl_ms);
+  x.is_renewing = false;
+  schedule(id, x, sent_ms + ttl_ms / renewals_per_ttl);
 }
 
-void renewals::forget(lease_id id) {
-  const auto found = all_.find(id);
-  if (found == all_.end())
+void renewals::remove(lease_id id) {
+  const auto found = leases_.find(id);
+  if (found == leases_.end())
     return;
   due_.erase({found->second.due_ms, id});
-  all_.erase(found);
+  leases_.erase(found);
 }
 
-std::vector<lease_id> renewals::take_lost(std::uint64_t now_ms) {
+std::vector<lease_id> renewals::take_expired(std::uint64_t now_ms) {
   std::vector<lease_id> out;
   for (auto next = due_.begin(); next != due_.end() && next->first <= now_ms; ++next)
-    if (all_.at(next->second).until_ms <= now_ms)
+    if (leases_.at(next->second).expires_ms <= now_ms)
       out.push_back(next->second);
   for (const auto id : out)
-    forget(id);
+    remove(id);
   return out;
 }
 
@@ -50,24 +50,24 @@ std::vector<lease_id> renewals::take_due(std::uint64_t now_ms) {
   std::vector<lease_id> out;
   if (due_.empty() || due_.begin()->first > now_ms)
     return out;
-  for (auto next = due_.begin(); next != due_.end() && next->first <= now_ms + together_ms
+  for (auto next = due_.begin(); next != due_.end() && next->first <= now_ms + batch_window_ms
                                  && out.size() < limits::leases_per_keep_alive_max;
        ++next)
-    if (!all_.at(next->second).asked)
+    if (!leases_.at(next->second).is_renewing)
       out.push_back(next->second);
   for (const auto id : out) {
-    auto& renewal = all_.at(id);
-    renewal.asked = true;
-    schedule(id, renewal, renewal.until_ms);
+    auto& renewal = leases_.at(id);
+    renewal.is_renewing = true;
+    schedule(id, renewal, renewal.expires_ms);
   }
   return out;
 }
 
-void renewals::unanswered(const std::vector<lease_id>& which, std::uint64_t now_ms) {
-  for (const auto id : which)
-    if (const auto found = all_.find(id); found != all_.end()) {
-      found->second.asked = false;
-      schedule(id, found->second, now_ms + pause_ms);
+void renewals::renewal_failed(const std::vector<lease_id>& ids, std::uint64_t now_ms) {
+  for (const auto id : ids)
+    if (const auto found = leases_.find(id); found != leases_.end()) {
+      found->second.is_renewing = false;
+      schedule(id, found->second, now_ms + renewal_retry_ms);
     }
 }
 

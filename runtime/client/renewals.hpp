@@ -24,29 +24,29 @@ inline constexpr std::uint64_t renewals_per_ttl = 3;
 class renewals {
 public:
   /// It was granted or kept alive by a request that left then.
-  void renewed(lease_id id, std::uint64_t ttl_ms, std::uint64_t asked_ms);
-  void forget(lease_id id);
+  void renewed(lease_id id, std::uint64_t ttl_ms, std::uint64_t sent_ms);
+  void remove(lease_id id);
 
   /// Those whose time is over: they are forgotten.
-  std::vector<lease_id> take_lost(std::uint64_t now_ms);
+  std::vector<lease_id> take_expired(std::uint64_t now_ms);
   /// Those that are kept alive by one request, which leaves now. Beside what is due, it takes what
   /// would be soon.
   std::vector<lease_id> take_due(std::uint64_t now_ms);
   /// That request failed: it is repeated after a pause.
-  void unanswered(const std::vector<lease_id>& which, std::uint64_t now_ms);
+  void renewal_failed(const std::vector<lease_id>& ids, std::uint64_t now_ms);
 
   std::optional<std::uint64_t> next_due_ms() const;
 
 private:
   struct lease {
-    std::uint64_t until_ms = 0;
+    std::uint64_t expires_ms = 0;
     std::uint64_t due_ms = 0; ///< When something is to be done for it: as in `due_`.
-    bool asked = false;       ///< A request for it is under way.
+    bool is_renewing = false; ///< A request for it is under way.
   };
 
   void schedule(lease_id id, lease& x, std::uint64_t due_ms);
 
-  std::map<lease_id, lease> all_;
+  std::map<lease_id, lease> leases_;
   std::set<std::pair<std::uint64_t, lease_id>> due_;
 };
 

@@ -17,9 +17,9 @@ const error* error_in(const reply_content& reply) {
   }
   if (const auto* change = std::get_if<membership::reconfigure_reply>(&reply))
     return change->refusal.code != errc::none ? &change->refusal : nullptr;
-  if (const auto* told = std::get_if<base::boxed<ops::question_reply>>(&reply)) {
+  if (const auto* queried = std::get_if<base::boxed<ops::question_reply>>(&reply)) {
     const auto& refusal = std::visit([](const auto& x) -> const error& { return x.refusal; },
-                                     **told);
+                                     **queried);
     return refusal.code != errc::none ? &refusal : nullptr;
   }
   if (const auto* nodes = std::get_if<base::boxed<ops::nodes_reply>>(&reply))
@@ -41,7 +41,7 @@ errc outcome_in(const reply_content& reply) {
   return changed != nullptr ? changed->outcome : errc::none;
 }
 
-bool has_lost_only_reads(const reply_content& reply) {
+bool is_evicted_read_only_reply(const reply_content& reply) {
   const auto* changed = std::get_if<kv::change_result>(std::get_if<kv::store_reply>(&reply));
   if (changed == nullptr || changed->outcome != errc::answer_forgotten)
     return false;
@@ -55,7 +55,7 @@ bool has_lost_only_reads(const reply_content& reply) {
   });
 }
 
-answer answer_from(reply_content reply) {
+client_reply to_client_reply(reply_content reply) {
   if (auto* store = std::get_if<kv::store_reply>(&reply)) {
     if (auto* refused = std::get_if<kv::refusal>(store)) {
       refused->why.at = refused->at;
@@ -73,8 +73,8 @@ answer answer_from(reply_content reply) {
   }
   if (auto* change = std::get_if<membership::reconfigure_reply>(&reply))
     return std::move(*change);
-  if (auto* told = std::get_if<base::boxed<ops::question_reply>>(&reply))
-    return std::move(*told);
+  if (auto* queried = std::get_if<base::boxed<ops::question_reply>>(&reply))
+    return std::move(*queried);
   if (auto* nodes = std::get_if<base::boxed<ops::nodes_reply>>(&reply))
     return std::move(*nodes);
   if (auto* moved = std::get_if<ops::transfer_reply>(&reply))

@@ -15,9 +15,9 @@ errc outcome_in(const reply_content& reply);
 
 /// Whether it is that of a transaction which was done before and changed nothing, without what the
 /// transaction has read.
-bool has_lost_only_reads(const reply_content& reply);
+bool is_evicted_read_only_reply(const reply_content& reply);
 
 /// What the user gets of it.
-answer answer_from(reply_content reply);
+client_reply to_client_reply(reply_content reply);
 
 } // namespace quorate::client_side

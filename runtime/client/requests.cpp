@@ -8,7 +8,7 @@
 
 namespace quorate::client_side {
 
-result<void> check_call(const call& request) {
+result<void> check_call(const client_request& request) {
   if (const auto* put = std::get_if<kv::put>(&request))
     return kv::check_write(kv::write{*put});
   if (const auto* erase = std::get_if<kv::erase>(&request))
@@ -19,60 +19,62 @@ result<void> check_call(const call& request) {
     return kv::check_change(*change);
   if (const auto* run = std::get_if<kv::invocation>(&request))
     return kv::check_invocation(*run);
-  if (const auto* of_rights = std::get_if<auth::change>(&request))
-    return kv::check_rights_change(*of_rights);
+  if (const auto* auth_change = std::get_if<auth::change>(&request))
+    return kv::check_rights_change(*auth_change);
   if (const auto* asked = std::get_if<kv::store_request>(&request))
     return kv::check_request(*asked);
   return {};
 }
 
-bool is_write(const call& what) {
-  return std::holds_alternative<kv::put>(what) || std::holds_alternative<kv::erase>(what)
-         || std::holds_alternative<kv::change>(what) || std::holds_alternative<kv::invocation>(what)
-         || std::holds_alternative<auth::change>(what);
+bool is_write(const client_request& request) {
+  return std::holds_alternative<kv::put>(request) || std::holds_alternative<kv::erase>(request)
+         || std::holds_alternative<kv::change>(request)
+         || std::holds_alternative<kv::invocation>(request)
+         || std::holds_alternative<auth::change>(request);
 }
 
-bool is_local(const call& what) {
-  if (const auto* read = std::get_if<kv::read_request>(&what))
+bool is_local(const client_request& request) {
+  if (const auto* read = std::get_if<kv::read_request>(&request))
     return read->level == kv::consistency::local;
-  const auto* asked = std::get_if<kv::store_request>(&what);
-  if (asked == nullptr)
+  const auto* store = std::get_if<kv::store_request>(&request);
+  if (store == nullptr)
     return false;
-  if (std::holds_alternative<kv::image_request>(*asked))
+  if (std::holds_alternative<kv::image_request>(*store))
     return true; // Nothing older than the question: the node itself sees to that.
-  return kv::level_of(*asked) == kv::consistency::local;
+  return kv::level_of(*store) == kv::consistency::local;
 }
 
-const std::string& only_node_of(const call& what) {
+const std::string& required_node_of(const client_request& request) {
   static const std::string none;
-  const auto* asked = std::get_if<kv::store_request>(&what);
+  const auto* asked = std::get_if<kv::store_request>(&request);
   const auto* image = asked != nullptr ? std::get_if<kv::image_request>(asked) : nullptr;
   return image != nullptr ? image->node : none;
 }
 
-request_content write_request_of(const call& what, const write_numbers& as) {
-  if (const auto* change = std::get_if<kv::change>(&what))
+request_content write_request_of(const client_request& request, const session_position& position) {
+  if (const auto* change = std::get_if<kv::change>(&request))
+    return kv::store_request{kv::make_change_request(
+      kv::session_change{position.session, position.sequence, position.ack_below, *change})};
+  if (const auto* run = std::get_if<kv::invocation>(&request))
     return kv::store_request{
-      kv::make_change_request(kv::session_change{as.session, as.sequence, as.ack_below, *change})};
-  if (const auto* run = std::get_if<kv::invocation>(&what))
-    return kv::store_request{kv::procedure_request{as.session, as.sequence, as.ack_below, *run}};
-  if (const auto* of_rights = std::get_if<auth::change>(&what))
+      kv::procedure_request{position.session, position.sequence, position.ack_below, *run}};
+  if (const auto* auth_change = std::get_if<auth::change>(&request))
     return kv::store_request{
-      auth::session_change{as.session, as.sequence, as.ack_below, *of_rights}};
-  const auto* put = std::get_if<kv::put>(&what);
-  auto content = put != nullptr ? kv::write{*put} : kv::write{std::get<kv::erase>(what)};
-  return kv::request{kv::make_write_request(
-    kv::session_write{as.session, as.sequence, as.ack_below, std::move(content)})};
+      auth::session_change{position.session, position.sequence, position.ack_below, *auth_change}};
+  const auto* put = std::get_if<kv::put>(&request);
+  auto content = put != nullptr ? kv::write{*put} : kv::write{std::get<kv::erase>(request)};
+  return kv::request{kv::make_write_request(kv::session_write{
+    position.session, position.sequence, position.ack_below, std::move(content)})};
 }
 
-request_content read_request_of(const call& what) {
-  if (const auto* read = std::get_if<kv::read_request>(&what))
+request_content read_request_of(const client_request& request) {
+  if (const auto* read = std::get_if<kv::read_request>(&request))
     return kv::request{*read};
-  if (const auto* store = std::get_if<kv::store_request>(&what))
+  if (const auto* store = std::get_if<kv::store_request>(&request))
     return *store;
-  if (const auto* asked = std::get_if<ops::question>(&what))
+  if (const auto* asked = std::get_if<ops::question>(&request))
     return *asked;
-  return std::get<ops::nodes_request>(what);
+  return std::get<ops::nodes_request>(request);
 }
 
 } // namespace quorate::client_side

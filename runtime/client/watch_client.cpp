@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t distinct_attempts = 4'096;
 
 /// The pause before an attempt doubles each time. Once it has grown so much, the leader is asked.
-std::uint64_t longest_pause_at_random(const watch_client_options& x) {
+std::uint64_t random_node_backoff_max(const watch_client_options& x) {
   return std::min(4 * x.backoff_ms_min, x.backoff_ms_max / 2);
 }
 
@@ -32,7 +32,7 @@ kv::watch_id watch_of_attempt(kv::watch_id attempt) {
 }
 
 /// Whether another node would answer the same.
-bool is_final(errc why) {
+bool is_permanent(errc why) {
   return base::has_trait(why, base::same_on_all_nodes | base::permanent);
 }
 
@@ -46,25 +46,25 @@ watch_client::watch_client(watch_client_options from, base::random rng)
 
 // -- of users -------------------------------------------------------------------------------------
 
-void watch_client::begin(kv::watch_begin what, bool progress, std::uint64_t now_ms,
+void watch_client::start(kv::watch_begin request, bool progress, std::uint64_t now_ms,
                          std::optional<std::uint64_t> deadline_ms) {
-  const auto id = what.id;
-  auto [place, fresh] = all_.try_emplace(id);
+  const auto id = request.id;
+  auto [entry, fresh] = watches_.try_emplace(id);
   QUORATE_CHECK(fresh && id, "watch", id.value);
-  auto& x = place->second;
-  x.what = std::move(what);
-  x.progress = progress;
-  x.until_ms = now_ms + deadline_ms.value_or(options_.deadline_ms);
-  x.backoff_ms = options_.backoff_ms_min;
-  start_attempt(x, now_ms);
+  auto& watched = entry->second;
+  watched.request = std::move(request);
+  watched.wants_progress = progress;
+  watched.start_deadline_ms = now_ms + deadline_ms.value_or(options_.deadline_ms);
+  watched.backoff_ms = options_.backoff_ms_min;
+  start_attempt(watched, now_ms);
 }
 
 void watch_client::acknowledge(kv::watch_id id) {
-  const auto found = all_.find(id);
-  if (found == all_.end() || !found->second.busy)
+  const auto found = watches_.find(id);
+  if (found == watches_.end() || !found->second.user_is_busy)
     return;
   auto& watched = found->second;
-  watched.busy = false;
+  watched.user_is_busy = false;
   if (watched.next_batch) {
     deliver(watched, *std::exchange(watched.next_batch, std::nullopt));
     report_progress(watched);
@@ -75,46 +75,46 @@ void watch_client::acknowledge(kv::watch_id id) {
 
 /// Only to the node that waits for it: one that has sent no batch yet would send two.
 void watch_client::acknowledge_to_node(watch& watched) {
-  if (std::exchange(watched.owes_acknowledgement, false))
-    send(watched.at, kv::watch_acknowledge{watched.attempt});
+  if (std::exchange(watched.ack_pending, false))
+    send(watched.node, kv::watch_acknowledge{watched.attempt});
 }
 
-void watch_client::end(kv::watch_id which) {
-  const auto found = all_.find(which);
-  if (found == all_.end())
+void watch_client::cancel(kv::watch_id id) {
+  const auto found = watches_.find(id);
+  if (found == watches_.end())
     return;
-  if (!found->second.at.empty())
-    send(found->second.at, kv::watch_end{found->second.attempt});
-  forget(found);
+  if (!found->second.node.empty())
+    send(found->second.node, kv::watch_end{found->second.attempt});
+  remove(found);
 }
 
-void watch_client::request_progress(kv::watch_id which, revision reached) {
-  const auto found = all_.find(which);
-  if (found == all_.end())
+void watch_client::request_progress(kv::watch_id id, revision reached) {
+  const auto found = watches_.find(id);
+  if (found == watches_.end())
     return;
   auto& x = found->second;
-  x.progress_wanted = std::max(x.progress_wanted, reached);
-  if (!report_progress(x) && x.begun)
-    send(x.at, kv::watch_request_progress{x.attempt, x.progress_wanted});
+  x.progress_target = std::max(x.progress_target, reached);
+  if (!report_progress(x) && x.is_confirmed)
+    send(x.node, kv::watch_request_progress{x.attempt, x.progress_target});
 }
 
 /// If it was requested. False: it was, and the watch isn't there yet.
 bool watch_client::report_progress(watch& watched) {
-  if (!watched.progress_wanted)
+  if (!watched.progress_target)
     return true;
-  if (watched.next_batch || watched.what.from <= watched.progress_wanted)
+  if (watched.next_batch || watched.request.from <= watched.progress_target)
     return false;
-  watched.progress_wanted = revision{};
-  effects_.news.emplace_back(watched.what.id, watch_progress{watched.what.from});
+  watched.progress_target = revision{};
+  effects_.notifications.emplace_back(watched.request.id, watch_progress{watched.request.from});
   return true;
 }
 
-void watch_client::forget(map::iterator which) {
-  auto& x = which->second;
+void watch_client::remove(map::iterator entry) {
+  auto& x = entry->second;
   schedule(x, 0);
-  if (!x.at.empty())
-    at_[x.at].erase(which->first);
-  all_.erase(which);
+  if (!x.node.empty())
+    watches_by_node_[x.node].erase(entry->first);
+  watches_.erase(entry);
 }
 
 // -- where it is served ---------------------------------------------------------------------------
@@ -126,40 +126,41 @@ void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
   if (watched.next_batch) // Keep one batch at most for a slow user.
     return schedule(watched, now_ms + options_.backoff_ms_max);
   const bool again = watched.backoff_ms > options_.backoff_ms_min;
-  const bool is_unlucky = watched.backoff_ms > longest_pause_at_random(options_);
-  if (!options_.own.empty() && !again)
-    watched.at = options_.own;
-  else if (!watched.leader.empty() && is_unlucky)
-    watched.at = std::exchange(watched.leader, {});
-  else if (!last_server_.empty() && is_unlucky)
-    watched.at = last_server_;
+  const bool failed_repeatedly = watched.backoff_ms > random_node_backoff_max(options_);
+  if (!options_.local_node.empty() && !again)
+    watched.node = options_.local_node;
+  else if (!watched.leader.empty() && failed_repeatedly)
+    watched.node = std::exchange(watched.leader, {});
+  else if (!last_server_.empty() && failed_repeatedly)
+    watched.node = last_server_;
   else if (!options_.nodes.empty())
-    watched.at = options_.nodes[rng_.below(options_.nodes.size())];
+    watched.node = options_.nodes[rng_.below(options_.nodes.size())];
   else
-    watched.at.clear();
+    watched.node.clear();
   schedule(watched,
-           now_ms + (watched.at.empty() ? options_.backoff_ms_max : options_.attempt_ms_max));
-  if (watched.at.empty())
+           now_ms + (watched.node.empty() ? options_.backoff_ms_max : options_.attempt_ms_max));
+  if (watched.node.empty())
     return;
-  watched.skips = watched.reported;
-  watched.attempt = id_of_attempt(watched.what.id, watched.attempts++);
-  at_[watched.at].insert(watched.what.id);
-  auto begin = watched.what;
+  watched.events_to_skip = watched.events_reported;
+  watched.attempt = id_of_attempt(watched.request.id, watched.attempts++);
+  watches_by_node_[watched.node].insert(watched.request.id);
+  auto begin = watched.request;
   begin.id = watched.attempt;
-  send(watched.at, std::move(begin));
+  send(watched.node, std::move(begin));
 }
 
 /// At another node, after a pause.
 void watch_client::retry(watch& watched, std::uint64_t now_ms) {
-  if (!watched.at.empty())
-    at_[watched.at].erase(watched.what.id);
-  if (watched.at == last_server_)
+  if (!watched.node.empty())
+    watches_by_node_[watched.node].erase(watched.request.id);
+  if (watched.node == last_server_)
     last_server_.clear();
-  watched.at.clear();
-  watched.begun = false;
-  watched.owes_acknowledgement = false;
+  watched.node.clear();
+  watched.is_confirmed = false;
+  watched.ack_pending = false;
   if (!std::exchange(watched.interrupted, true))
-    effects_.news.emplace_back(watched.what.id, watch_service{false, watched.what.from});
+    effects_.notifications.emplace_back(watched.request.id,
+                                        watch_availability{false, watched.request.from});
   schedule(watched, now_ms + watched.backoff_ms / 2 + rng_.below(watched.backoff_ms / 2 + 1));
   watched.backoff_ms = base::backoff{options_.backoff_ms_min, options_.backoff_ms_max}.next(
     watched.backoff_ms);
@@ -168,48 +169,48 @@ void watch_client::retry(watch& watched, std::uint64_t now_ms) {
 /// Zero: no timer.
 void watch_client::schedule(watch& watched, std::uint64_t due_ms) {
   if (watched.due_ms != 0)
-    due_.erase({watched.due_ms, watched.what.id});
-  if (due_ms != 0 && watched.until_ms != 0)
-    due_ms = std::min(due_ms, watched.until_ms);
+    due_.erase({watched.due_ms, watched.request.id});
+  if (due_ms != 0 && watched.start_deadline_ms != 0)
+    due_ms = std::min(due_ms, watched.start_deadline_ms);
   watched.due_ms = due_ms;
   if (due_ms != 0)
-    due_.emplace(due_ms, watched.what.id);
+    due_.emplace(due_ms, watched.request.id);
 }
 
-void watch_client::send(const std::string& to, kv::watch_call what) {
-  effects_.calls[to].all.push_back(std::move(what));
+void watch_client::send(const std::string& to, kv::watch_call message) {
+  effects_.calls[to].all.push_back(std::move(message));
 }
 
-void watch_client::node_gone(const std::string& address, std::uint64_t now_ms) {
-  for (const auto id : std::exchange(at_[address], {}))
-    retry(all_.at(id), now_ms);
-  at_.erase(address);
+void watch_client::on_disconnect(const std::string& address, std::uint64_t now_ms) {
+  for (const auto id : std::exchange(watches_by_node_[address], {}))
+    retry(watches_.at(id), now_ms);
+  watches_by_node_.erase(address);
 }
 
-void watch_client::nodes_changed(std::vector<std::string> addresses, std::string own,
+void watch_client::nodes_changed(std::vector<std::string> addresses, std::string local_node,
                                  std::uint64_t now_ms) {
-  const bool knew_nobody = options_.nodes.empty() && options_.own.empty();
+  const bool knew_nobody = options_.nodes.empty() && options_.local_node.empty();
   options_.nodes = std::move(addresses);
-  options_.own = std::move(own);
-  if (!knew_nobody || (options_.nodes.empty() && options_.own.empty()))
+  options_.local_node = std::move(local_node);
+  if (!knew_nobody || (options_.nodes.empty() && options_.local_node.empty()))
     return;
-  for (auto& [id, x] : all_)
-    if (x.at.empty())
+  for (auto& [id, x] : watches_)
+    if (x.node.empty())
       start_attempt(x, now_ms);
 }
 
 void watch_client::tick(std::uint64_t now_ms) {
   while (!due_.empty() && due_.begin()->first <= now_ms) {
-    const auto found = all_.find(due_.begin()->second);
+    const auto found = watches_.find(due_.begin()->second);
     auto& watched = found->second;
-    if (watched.until_ms != 0 && now_ms >= watched.until_ms) {
-      effects_.news.emplace_back(
+    if (watched.start_deadline_ms != 0 && now_ms >= watched.start_deadline_ms) {
+      effects_.notifications.emplace_back(
         found->first, make_error(errc::deadline_exceeded, "No node started the watch in time."));
-      end(found->first);
-    } else if (watched.at.empty()) {
+      cancel(found->first);
+    } else if (watched.node.empty()) {
       start_attempt(watched, now_ms);
     } else { // The node doesn't answer.
-      send(watched.at, kv::watch_end{watched.attempt});
+      send(watched.node, kv::watch_end{watched.attempt});
       retry(watched, now_ms);
     }
   }
@@ -221,27 +222,28 @@ std::optional<std::uint64_t> watch_client::next_due_ms() const {
 
 // -- of nodes -------------------------------------------------------------------------------------
 
-void watch_client::received(const std::string& from, kv::watch_news what, std::uint64_t now_ms) {
-  if (const auto* begun = std::get_if<kv::watch_begun>(&what))
+void watch_client::received(const std::string& from, kv::watch_news message, std::uint64_t now_ms) {
+  if (const auto* begun = std::get_if<kv::watch_begun>(&message))
     on(from, *begun);
-  else if (auto* batch = std::get_if<kv::watch_batch>(&what))
+  else if (auto* batch = std::get_if<kv::watch_batch>(&message))
     on(from, std::move(*batch));
-  else if (const auto* mark = std::get_if<kv::watch_mark>(&what))
+  else if (const auto* mark = std::get_if<kv::watch_mark>(&message))
     on(from, *mark);
   else
-    on(from, std::get<kv::watch_ended>(what), now_ms);
+    on(from, std::get<kv::watch_ended>(message), now_ms);
 }
 
 /// Null: the watch has ended, or has begun another attempt since.
 watch_client::watch* watch_client::find_attempt(const std::string& at, kv::watch_id attempt) {
-  const auto found = all_.find(watch_of_attempt(attempt));
-  return found != all_.end() && found->second.at == at && found->second.attempt == attempt
+  const auto found = watches_.find(watch_of_attempt(attempt));
+  return found != watches_.end() && found->second.node == at && found->second.attempt == attempt
            ? &found->second
            : nullptr;
 }
 
 /// Null: the watch isn't served there any more, and the node is told to end it.
-watch_client::watch* watch_client::served_by(const std::string& from, kv::watch_id attempt) {
+watch_client::watch* watch_client::find_or_cancel_attempt(const std::string& from,
+                                                          kv::watch_id attempt) {
   auto* out = find_attempt(from, attempt);
   if (out == nullptr)
     send(from, kv::watch_end{attempt});
@@ -249,89 +251,94 @@ watch_client::watch* watch_client::served_by(const std::string& from, kv::watch_
 }
 
 void watch_client::on(const std::string& from, const kv::watch_begun& begun) {
-  auto* one = served_by(from, begun.id);
-  if (one == nullptr)
+  auto* watched = find_or_cancel_attempt(from, begun.id);
+  if (watched == nullptr)
     return;
   last_server_ = from;
-  one->begun = true;
-  one->until_ms = 0;
-  one->backoff_ms = options_.backoff_ms_min;
-  schedule(*one, 0);
-  if (!one->what.from)
-    one->what.from = begun.next;
-  if (!std::exchange(one->announced, true))
-    effects_.news.emplace_back(one->what.id, watch_started{one->what.from});
-  if (std::exchange(one->interrupted, false))
-    effects_.news.emplace_back(one->what.id, watch_service{true, one->what.from});
-  if (!report_progress(*one)) // The node before this one didn't answer the request.
-    send(from, kv::watch_request_progress{begun.id, one->progress_wanted});
+  watched->is_confirmed = true;
+  watched->start_deadline_ms = 0;
+  watched->backoff_ms = options_.backoff_ms_min;
+  schedule(*watched, 0);
+  if (!watched->request.from)
+    watched->request.from = begun.next;
+  if (!std::exchange(watched->start_reported, true))
+    effects_.notifications.emplace_back(watched->request.id, watch_started{watched->request.from});
+  if (std::exchange(watched->interrupted, false))
+    effects_.notifications.emplace_back(watched->request.id,
+                                        watch_availability{true, watched->request.from});
+  if (!report_progress(*watched)) // The node before this one didn't answer the request.
+    send(from, kv::watch_request_progress{begun.id, watched->progress_target});
 }
 
 void watch_client::on(const std::string& from, kv::watch_batch batch) {
-  auto* one = served_by(from, batch.id);
-  if (one == nullptr)
+  auto* watched = find_or_cancel_attempt(from, batch.id);
+  if (watched == nullptr)
     return;
-  const auto resumed = one->what.from;
+  const auto resumed = watched->request.from;
   const auto repeated = std::min<std::size_t>(
-    one->skips, static_cast<std::size_t>(std::count_if(
-                  batch.events.begin(), batch.events.end(),
-                  [&](const kv::watch_event& e) { return e.now.modified == resumed; })));
+    watched->events_to_skip,
+    static_cast<std::size_t>(
+      std::count_if(batch.events.begin(), batch.events.end(),
+                    [&](const kv::watch_event& e) { return e.now.modified == resumed; })));
   batch.events.erase(batch.events.begin(),
                      batch.events.begin() + static_cast<std::ptrdiff_t>(repeated));
-  one->skips -= repeated;
+  watched->events_to_skip -= repeated;
   // Of a revision that isn't complete, the next node must skip what the user has.
   const auto of_next = static_cast<std::size_t>(
     std::count_if(batch.events.begin(), batch.events.end(),
                   [&](const kv::watch_event& e) { return e.now.modified == batch.next; }));
-  one->reported = batch.whole ? 0 : of_next + (batch.next == resumed ? one->reported : 0);
-  one->what.from = batch.next;
-  one->owes_acknowledgement = true;
-  if (one->busy)
-    one->next_batch = std::move(batch);
+  watched->events_reported = batch.whole
+                               ? 0
+                               : of_next + (batch.next == resumed ? watched->events_reported : 0);
+  watched->request.from = batch.next;
+  watched->ack_pending = true;
+  if (watched->user_is_busy)
+    watched->next_batch = std::move(batch);
   else
-    deliver(*one, std::move(batch));
-  report_progress(*one);
+    deliver(*watched, std::move(batch));
+  report_progress(*watched);
 }
 
 /// An empty batch is acknowledged at once.
 void watch_client::deliver(watch& watched, kv::watch_batch batch) {
   if (batch.events.empty())
     return acknowledge_to_node(watched);
-  watched.busy = true;
-  effects_.news.emplace_back(watched.what.id, std::move(batch));
+  watched.user_is_busy = true;
+  effects_.notifications.emplace_back(watched.request.id, std::move(batch));
 }
 
 void watch_client::on(const std::string& from, const kv::watch_mark& mark) {
-  const auto there = at_.find(from);
-  if (there == at_.end())
+  const auto there = watches_by_node_.find(from);
+  if (there == watches_by_node_.end())
     return;
   for (const auto id : there->second) {
-    auto& one = all_.at(id);
-    const bool behind = std::find(mark.behind.begin(), mark.behind.end(), one.attempt)
+    auto& watched = watches_.at(id);
+    const bool behind = std::find(mark.behind.begin(), mark.behind.end(), watched.attempt)
                         != mark.behind.end();
-    if (one.begun && !behind && one.what.from < mark.next) {
-      one.what.from = mark.next;
-      one.reported = one.skips = 0;
-      if (one.progress && !one.busy)
-        effects_.news.emplace_back(id, watch_progress{mark.next});
-      report_progress(one);
+    if (watched.is_confirmed && !behind && watched.request.from < mark.next) {
+      watched.request.from = mark.next;
+      watched.events_reported = watched.events_to_skip = 0;
+      if (watched.wants_progress && !watched.user_is_busy)
+        effects_.notifications.emplace_back(id, watch_progress{mark.next});
+      report_progress(watched);
     }
   }
 }
 
-void watch_client::on(const std::string& from, const kv::watch_ended& x, std::uint64_t now_ms) {
-  auto* one = find_attempt(from, x.id);
-  if (one == nullptr)
+void watch_client::on(const std::string& from, const kv::watch_ended& cancelled,
+                      std::uint64_t now_ms) {
+  auto* watched = find_attempt(from, cancelled.id);
+  if (watched == nullptr)
     return;
-  if (!is_final(x.why.code)) {
-    if (!x.why.leader_address.empty())
-      one->leader = x.why.leader_address;
-    return retry(*one, now_ms);
+  if (!is_permanent(cancelled.why.code)) {
+    if (!cancelled.why.leader_address.empty())
+      watched->leader = cancelled.why.leader_address;
+    return retry(*watched, now_ms);
   }
-  auto why = x.why;
-  why.at = x.at;
-  effects_.news.emplace_back(one->what.id, std::move(why));
-  forget(all_.find(one->what.id));
+  auto reason = cancelled.why;
+  reason.at = cancelled.at;
+  effects_.notifications.emplace_back(watched->request.id, std::move(reason));
+  remove(watches_.find(watched->request.id));
 }
 
 watch_client::effects watch_client::take_effects() {

@@ -96,7 +96,7 @@ TEST_F(caller_of_three_nodes, opens_a_session_before_its_first_write_and_numbers
 
 TEST_F(caller_of_three_nodes, repeats_nothing_that_its_user_has_abandoned) {
   const auto abandoned = std::make_shared<std::atomic<bool>>(false);
-  call_terms terms;
+  submit_options terms;
   terms.abandoned = abandoned;
   subject_.submit(call_id{1}, put_of("x"), now_ms_, terms);
   open_session();
@@ -126,11 +126,11 @@ TEST_F(caller_of_three_nodes, follows_a_hint_and_stays_with_the_leader) {
   reply(only_request(), kv::reply{hint("b")});
   wait();
   auto second = only_request();
-  EXPECT_EQ(second.to, "b");
+  EXPECT_EQ(second.address, "b");
   reply(second, kv::reply{kv::read_result{}});
   subject_.take_effects();
   subject_.submit(call_id{2}, read_of("y"), now_ms_);
-  EXPECT_EQ(only_request().to, "b");
+  EXPECT_EQ(only_request().address, "b");
 }
 
 TEST_F(caller_of_three_nodes, asks_another_node_if_one_does_not_answer) {
@@ -138,15 +138,15 @@ TEST_F(caller_of_three_nodes, asks_another_node_if_one_does_not_answer) {
   auto first = only_request();
   wait(); // The attempt is given up,
   wait(); // and after the backoff another one begins.
-  EXPECT_NE(only_request().to, first.to);
+  EXPECT_NE(only_request().address, first.address);
 }
 
 TEST_F(caller_of_three_nodes, asks_elsewhere_when_the_asked_node_is_gone) {
   subject_.submit(call_id{1}, read_of("x"), now_ms_);
   auto first = only_request();
-  subject_.node_gone(first.to, now_ms_);
+  subject_.on_disconnect(first.address, now_ms_);
   wait();
-  EXPECT_NE(only_request().to, first.to);
+  EXPECT_NE(only_request().address, first.address);
 }
 
 TEST_F(caller_of_three_nodes, answers_a_call_that_was_never_proposed_with_deadline_exceeded) {
@@ -205,7 +205,7 @@ TEST_F(caller_of_three_nodes, stays_with_a_leader_that_has_no_room) {
   wait();
   reply(only_request(), kv::reply{make_error(errc::storage_full)});
   wait();
-  EXPECT_EQ(only_request().to, "a");
+  EXPECT_EQ(only_request().address, "a");
 }
 
 TEST_F(caller_of_three_nodes,
@@ -247,7 +247,7 @@ TEST_F(caller_of_three_nodes,
   reply(first, make_error(errc::unreachable, "connection refused."));
   wait();
   const auto second = only_request();
-  EXPECT_NE(second.to, first.to);
+  EXPECT_NE(second.address, first.address);
   reply(second, make_error(errc::unreachable, "connection refused."));
   now_ms_ += 60'000;
   subject_.tick(now_ms_);
@@ -267,7 +267,7 @@ TEST_F(caller_of_three_nodes, asks_a_question_where_the_hint_leads) {
   reply(only_request(), ops::question_reply{ops::plan_reply{hint("c"), {}}});
   wait();
   auto second = only_request();
-  EXPECT_EQ(second.to, "c");
+  EXPECT_EQ(second.address, "c");
   ops::plan_reply told;
   told.plan.members = 3;
   reply(second, ops::question_reply{std::move(told)});
@@ -378,10 +378,10 @@ TEST_F(caller_of_three_nodes, goes_on_with_an_image_where_it_was_begun) {
   };
   subject_.submit(call_id{1}, image_at("c", 10), now_ms_);
   const auto first = only_request();
-  EXPECT_EQ(first.to, "c");
+  EXPECT_EQ(first.address, "c");
   reply(first, hint("a"));
   wait();
-  EXPECT_EQ(only_request().to, "c") << "nobody else has it, whoever leads";
+  EXPECT_EQ(only_request().address, "c") << "nobody else has it, whoever leads";
 }
 
 } // namespace

@@ -35,11 +35,11 @@ protected:
   }
 
   lock_queue_entry::next_step ask(lock_queue_entry& who) {
-    return until_clear(who, lock_queue_entry::ask_again{});
+    return until_clear(who, lock_queue_entry::query_again{});
   }
 
   lock_queue_entry::next_step until_clear(lock_queue_entry& who, lock_queue_entry::next_step next) {
-    while (std::holds_alternative<lock_queue_entry::ask_again>(next)) {
+    while (std::holds_alternative<lock_queue_entry::query_again>(next)) {
       const auto found = store_.range(who.predecessor_query());
       if (!found) {
         ADD_FAILURE() << to_string(found.error());

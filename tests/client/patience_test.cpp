@@ -27,7 +27,7 @@ protected:
     x.nodes = {"a", "b", "c"};
     x.deadline_ms = 60'000;
     x.attempt_ms_max = 500;
-    x.waits = true;
+    x.reliable_transport = true;
     x.backoff_ms_max = 100;
     return x;
   }
@@ -89,12 +89,12 @@ protected:
 
 TEST_F(a_patient_caller, sends_a_write_once_to_a_leader_that_is_slow) {
   const auto asked = write();
-  ASSERT_EQ(asked.to, "a");
+  ASSERT_EQ(asked.address, "a");
   std::size_t looks = 0;
   while (now_ms_ < 31'000)
     for (const auto& x : sent_until(now_ms_ + 50)) {
       EXPECT_FALSE(is_write(x));
-      EXPECT_NE(x.to, "a") << "which has enough to do";
+      EXPECT_NE(x.address, "a") << "which has enough to do";
       ++looks;
       reply(x, kv::reply{leader_is("a")});
     }
@@ -128,7 +128,7 @@ TEST_F(a_patient_caller, sends_nothing_for_a_call_without_any_time) {
 TEST_F(a_patient_caller, repeats_its_write_where_somebody_else_leads) {
   const auto first = write();
   auto look = next();
-  EXPECT_NE(look.to, "a");
+  EXPECT_NE(look.address, "a");
   reply(look, kv::reply{leader_is("a")});
   look = next();
   reply(look, kv::reply{leader_is("")}); // They are electing.
@@ -136,7 +136,7 @@ TEST_F(a_patient_caller, repeats_its_write_where_somebody_else_leads) {
   EXPECT_LT(now_ms_, 2'000u);
   reply(look, kv::reply{leader_is("b")});
   const auto second = next();
-  EXPECT_EQ(second.to, "b");
+  EXPECT_EQ(second.address, "b");
   ASSERT_TRUE(is_write(second));
   const auto number = [](const outgoing_request& x) {
     const auto& asked = std::get<kv::write_request>(std::get<kv::request>(x.content));
@@ -149,7 +149,7 @@ TEST_F(a_patient_caller, finds_the_new_leader_also_by_asking_it) {
   write();
   const auto look = next();
   reply(look, kv::reply{kv::read_result{}});
-  EXPECT_EQ(next().to, look.to);
+  EXPECT_EQ(next().address, look.address);
 }
 
 TEST_F(a_patient_caller, moves_all_that_a_deposed_leader_was_asked) {
@@ -162,20 +162,20 @@ TEST_F(a_patient_caller, moves_all_that_a_deposed_leader_was_asked) {
   sent = sent_until(now_ms_ + 50);
   EXPECT_EQ(sent.size(), 3u);
   for (const auto& x : sent)
-    EXPECT_EQ(x.to, "c");
+    EXPECT_EQ(x.address, "c");
 }
 
 TEST_F(a_patient_caller, asks_another_node_if_the_one_asked_who_leads_is_silent_too) {
   write();
   const auto first = next();
   const auto second = next();
-  EXPECT_NE(second.to, first.to);
-  EXPECT_NE(second.to, "a");
+  EXPECT_NE(second.address, first.address);
+  EXPECT_NE(second.address, "a");
 }
 
 TEST_F(a_patient_caller, repeats_at_once_what_was_asked_on_a_connection_that_ended) {
   write();
-  subject_.node_gone("a", now_ms_);
+  subject_.on_disconnect("a", now_ms_);
   const auto before = now_ms_;
   EXPECT_TRUE(is_write(next()));
   EXPECT_LT(now_ms_, before + 10);
@@ -188,7 +188,7 @@ TEST_F(a_patient_caller, opens_one_session_however_long_that_takes) {
     for (const auto& x : sent_until(now_ms_ + 50)) {
       EXPECT_FALSE(
         std::holds_alternative<kv::open_session_request>(std::get<kv::request>(x.content)));
-      reply(x, kv::reply{leader_is(opening.to)});
+      reply(x, kv::reply{leader_is(opening.address)});
     }
   reply(opening, kv::reply{kv::session_opened{kv::session_id{40}}});
   EXPECT_TRUE(is_write(next()));
@@ -213,7 +213,7 @@ TEST_F(a_patient_caller, comes_back_ever_more_seldom_where_nobody_has_room) {
     const auto x = next();
     at.push_back(now_ms_);
     if (at.size() <= 3)
-      first_three.insert(x.to);
+      first_three.insert(x.address);
     reply(x, make_error(errc::unreachable, "It takes no more clients."));
   }
   EXPECT_EQ(first_three.size(), 3u);

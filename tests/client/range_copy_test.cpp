@@ -28,7 +28,7 @@ protected:
   }
 
   /// One answer of a record or two.
-  std::vector<range_copy::change> read() {
+  std::vector<range_cache::change> read() {
     const auto request = std::get<kv::range_request>(copy_.next_read());
     constexpr std::size_t two_records = 8;
     auto found = store_.range(request.what, two_records);
@@ -38,57 +38,57 @@ protected:
   }
   std::size_t read_all() {
     std::size_t answers = 0;
-    for (; copy_.wants_read(); ++answers)
+    for (; copy_.needs_read(); ++answers)
       read();
     return answers;
   }
 
   /// What its watch has to tell by now.
-  std::vector<range_copy::change> hear() {
-    std::vector<range_copy::change> out;
+  std::vector<range_cache::change> hear() {
+    std::vector<range_cache::change> out;
     watches_.scan(store_);
     for (auto& each : watches_.take_news())
       if (auto* batch = std::get_if<kv::watch_batch>(&each.what))
-        for (auto& change : copy_.on_news(std::move(*batch)))
+        for (auto& change : copy_.on_watch_event(std::move(*batch)))
           out.push_back(std::move(change));
     return out;
   }
 
   kv::store store_;
   kv::watches watches_;
-  range_copy copy_{kv::prefixed("k")};
+  range_cache copy_{kv::prefixed("k")};
 };
 
 TEST_F(a_range_copy, shows_one_revision_however_many_answers_that_takes) {
   read();
-  ASSERT_TRUE(copy_.wants_read()) << "that was all";
-  EXPECT_EQ(copy_.all().size(), 0U) << "a part of it is nothing to show";
+  ASSERT_TRUE(copy_.needs_read()) << "that was all";
+  EXPECT_EQ(copy_.records().size(), 0U) << "a part of it is nothing to show";
   const auto first = store_.current();
   put("k9", "new");
   EXPECT_GT(read_all(), 1U);
-  EXPECT_EQ(copy_.at(), first);
-  EXPECT_EQ(copy_.all().size(), 10U);
-  EXPECT_EQ(copy_.all().at("k9").value.view(), "old");
+  EXPECT_EQ(copy_.current_revision(), first);
+  EXPECT_EQ(copy_.records().size(), 10U);
+  EXPECT_EQ(copy_.records().at("k9").value.view(), "old");
   watches_.begin(kv::watcher_id{1}, copy_.watch_request(), store_);
   EXPECT_EQ(hear().size(), 1U);
-  EXPECT_EQ(copy_.all().at("k9").value.view(), "new");
+  EXPECT_EQ(copy_.records().at("k9").value.view(), "new");
 }
 
 TEST_F(a_range_copy, says_what_has_changed_while_it_was_not_watching) {
   read_all();
-  const auto watch = copy_.wanted_watch();
+  const auto watch = copy_.watch_generation();
   EXPECT_NE(watch, 0U);
   put("k1", "new");
   store_.apply(kv::erase{"k2", {}});
-  EXPECT_TRUE(copy_.on_news(make_error(errc::compacted)).empty());
-  EXPECT_EQ(copy_.wanted_watch(), 0U);
-  std::vector<range_copy::change> changes;
-  while (copy_.wants_read())
+  EXPECT_TRUE(copy_.on_watch_event(make_error(errc::compacted)).empty());
+  EXPECT_EQ(copy_.watch_generation(), 0U);
+  std::vector<range_cache::change> changes;
+  while (copy_.needs_read())
     changes = read();
   ASSERT_EQ(changes.size(), 2U);
   EXPECT_EQ(changes[0].key, "k1");
-  EXPECT_FALSE(changes[1].now);
-  EXPECT_NE(copy_.wanted_watch(), watch) << "it is another watch";
+  EXPECT_FALSE(changes[1].current);
+  EXPECT_NE(copy_.watch_generation(), watch) << "it is another watch";
 }
 
 TEST_F(a_range_copy, begins_anew_when_its_revision_is_gone_between_two_answers) {
@@ -96,8 +96,8 @@ TEST_F(a_range_copy, begins_anew_when_its_revision_is_gone_between_two_answers) 
   put("k0", "new");
   store_.execute(kv::change{kv::compaction{store_.current()}});
   read_all();
-  EXPECT_EQ(copy_.at(), store_.current());
-  EXPECT_EQ(copy_.all().at("k0").value.view(), "new");
+  EXPECT_EQ(copy_.current_revision(), store_.current());
+  EXPECT_EQ(copy_.records().at("k0").value.view(), "new");
 }
 
 } // namespace

@@ -35,8 +35,8 @@ TEST(a_lease, is_lost_when_its_time_is_over_since_it_was_asked_for) {
   subject.renewed(a, 9'000, 3'100);
   EXPECT_EQ(subject.take_due(6'100), ids{a}); // Nobody answers.
   EXPECT_EQ(subject.next_due_ms(), 12'100u);
-  EXPECT_EQ(subject.take_lost(12'099), ids{});
-  EXPECT_EQ(subject.take_lost(12'100), ids{a});
+  EXPECT_EQ(subject.take_expired(12'099), ids{});
+  EXPECT_EQ(subject.take_expired(12'100), ids{a});
   EXPECT_EQ(subject.next_due_ms(), std::nullopt);
 }
 
@@ -44,7 +44,7 @@ TEST(a_lease, is_asked_for_again_soon_after_a_request_that_failed) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
   EXPECT_EQ(subject.take_due(3'000), ids{a});
-  subject.unanswered({a, b}, 3'010);
+  subject.renewal_failed({a, b}, 3'010);
   ASSERT_TRUE(subject.next_due_ms());
   EXPECT_GT(*subject.next_due_ms(), 3'010u);
   EXPECT_LT(*subject.next_due_ms(), 4'000u);
@@ -56,17 +56,17 @@ TEST(a_lease, that_was_answered_late_does_not_get_time_that_it_has_not) {
   subject.renewed(a, 9'000, 0);
   subject.renewed(a, 9'000, 5'000);
   subject.renewed(a, 9'000, 3'000); // The answer of an earlier request.
-  EXPECT_EQ(subject.take_lost(13'999), ids{});
-  EXPECT_EQ(subject.take_lost(14'000), ids{a});
+  EXPECT_EQ(subject.take_expired(13'999), ids{});
+  EXPECT_EQ(subject.take_expired(14'000), ids{a});
 }
 
 TEST(a_lease, that_its_user_has_ended_is_neither_kept_nor_lost) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
-  subject.forget(a);
-  subject.forget(b);
+  subject.remove(a);
+  subject.remove(b);
   EXPECT_EQ(subject.take_due(100'000), ids{});
-  EXPECT_EQ(subject.take_lost(100'000), ids{});
+  EXPECT_EQ(subject.take_expired(100'000), ids{});
 }
 
 TEST(leases, that_are_due_soon_are_kept_alive_together) {

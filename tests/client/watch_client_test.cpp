@@ -32,7 +32,7 @@ public:
     what.id = first;
     what.keys = kv::prefixed("k");
     what.from = revision{from};
-    subject.begin(what, progress, now);
+    subject.start(what, progress, now);
     note_attempt();
   }
 
@@ -48,7 +48,7 @@ public:
   template <class Call>
   std::pair<std::string, Call> only_call() {
     const auto all = subject.take_effects();
-    news.insert(news.end(), all.news.begin(), all.news.end());
+    news.insert(news.end(), all.notifications.begin(), all.notifications.end());
     EXPECT_EQ(all.calls.size(), 1u);
     if (all.calls.empty())
       return {};
@@ -69,7 +69,7 @@ public:
   std::vector<std::string> announced() {
     const auto all = subject.take_effects();
     std::vector<std::string> out;
-    for (const auto& [id, x] : all.news)
+    for (const auto& [id, x] : all.notifications)
       if (const auto* batch = std::get_if<kv::watch_batch>(&x))
         for (const auto& each : batch->events)
           out.push_back(each.now.key);
@@ -78,7 +78,7 @@ public:
 
   /// The node dies, and another one is asked: from where on?
   std::uint64_t resumed_from() {
-    subject.node_gone(at, now);
+    subject.on_disconnect(at, now);
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
@@ -92,7 +92,7 @@ public:
   std::uint64_t now = 1'000;
   std::string at;       ///< The node that is asked,
   kv::watch_id attempt; ///< and by what id it knows the watch.
-  std::vector<std::pair<kv::watch_id, watch_news>> news;
+  std::vector<std::pair<kv::watch_id, watch_notification>> news;
 };
 
 using keys = std::vector<std::string>;
@@ -100,13 +100,13 @@ using keys = std::vector<std::string>;
 TEST_F(a_watching_client, waits_for_its_begin_as_long_as_its_user) {
   kv::watch_begin what;
   what.id = first;
-  subject.begin(what, false, now, 300);
+  subject.start(what, false, now, 300);
   now += 299;
   subject.tick(now);
-  EXPECT_TRUE(subject.take_effects().news.empty());
+  EXPECT_TRUE(subject.take_effects().notifications.empty());
   now += 1;
   subject.tick(now);
-  const auto ended = subject.take_effects().news;
+  const auto ended = subject.take_effects().notifications;
   ASSERT_EQ(ended.size(), 1u);
   EXPECT_EQ(std::get<error>(ended[0].second).code, errc::deadline_exceeded);
 }
@@ -149,7 +149,7 @@ TEST_F(a_watching_client, tells_how_far_it_has_come_when_it_is_asked) {
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
   hear_batch({event_at(7, "k1")}, 10);
-  const auto all = subject.take_effects().news;
+  const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 2u) << "the batch, and what it means";
   EXPECT_EQ(std::get<watch_progress>(all.at(1).second).next, revision{10});
 }
@@ -159,7 +159,7 @@ TEST_F(a_watching_client, asks_the_next_node_how_far_it_has_come) {
   on(kv::watch_begun{attempt, revision{5}});
   subject.request_progress(first, revision{9});
   subject.take_effects();
-  subject.node_gone(at, now);
+  subject.on_disconnect(at, now);
   now = *subject.next_due_ms();
   subject.tick(now);
   note_attempt();
@@ -188,7 +188,7 @@ TEST_F(a_watching_client, keeps_one_batch_at_most_for_a_slow_user) {
   EXPECT_EQ(resumed_from(), 6u);
   hear_batch({event_at(6, "k2")}, 7);
   EXPECT_EQ(announced(), keys{}) << "the first isn't taken yet";
-  subject.node_gone(at, now);
+  subject.on_disconnect(at, now);
   for (int i = 0; i < 10; ++i) {
     now += 1'000;
     subject.tick(now);
@@ -202,8 +202,8 @@ TEST_F(a_watching_client, says_where_to_go_on_when_it_comes_too_late) {
   begin(5);
   on(kv::watch_ended{attempt, make_error(errc::compacted), revision{40}});
   const auto all = subject.take_effects();
-  ASSERT_EQ(all.news.size(), 1u);
-  const auto& why = std::get<error>(all.news[0].second);
+  ASSERT_EQ(all.notifications.size(), 1u);
+  const auto& why = std::get<error>(all.notifications[0].second);
   EXPECT_EQ(why.code, errc::compacted);
   EXPECT_EQ(why.at, revision{40});
   EXPECT_FALSE(subject.next_due_ms());
@@ -228,7 +228,7 @@ TEST_F(a_watching_client, gives_up_if_no_node_begins_it_in_time) {
 
 TEST_F(a_watching_client, ends_what_a_node_still_tells_of_and_nobody_wants) {
   begin();
-  subject.end(first);
+  subject.cancel(first);
   EXPECT_EQ(only_call<kv::watch_end>().first, "n1");
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_end>().first, "n1");
@@ -249,13 +249,14 @@ TEST_F(a_watching_client, takes_no_word_on_an_earlier_attempt_for_one_on_the_pre
     ASSERT_LT(now, 11'000u);
   }
   subject.received("n1", kv::watch_ended{given_up, make_error(errc::compacted), revision{40}}, now);
-  EXPECT_TRUE(subject.take_effects().news.empty());
+  EXPECT_TRUE(subject.take_effects().notifications.empty());
   news.clear();
   subject.received("n1", kv::watch_begun{given_up, revision{5}}, now);
   EXPECT_EQ(only_call<kv::watch_end>().second.id, given_up);
   EXPECT_TRUE(news.empty());
   on(kv::watch_begun{attempt, revision{5}});
-  EXPECT_TRUE(std::holds_alternative<watch_started>(subject.take_effects().news.at(0).second));
+  EXPECT_TRUE(
+    std::holds_alternative<watch_started>(subject.take_effects().notifications.at(0).second));
 }
 
 TEST_F(a_watching_client, goes_to_the_leader_when_chance_finds_no_node_that_serves_it) {
@@ -289,7 +290,7 @@ TEST_F(a_watching_client, remembers_the_leader_while_other_nodes_name_none) {
 TEST_F(a_watching_client, goes_where_another_watch_has_begun_when_nobody_names_a_leader) {
   begin();
   on(kv::watch_begun{attempt, revision{5}});
-  subject.end(first);
+  subject.cancel(first);
   subject.take_effects();
   subject.nodes_changed({"n2", "n3"}, {}, now);
   begin();
@@ -307,7 +308,7 @@ TEST_F(a_watching_client, asks_as_soon_as_it_knows_a_node) {
   subject = watch_client{{}, base::random{1}};
   kv::watch_begin what;
   what.id = first;
-  subject.begin(what, false, now);
+  subject.start(what, false, now);
   EXPECT_TRUE(subject.take_effects().calls.empty());
   subject.nodes_changed({}, {}, now);
   EXPECT_TRUE(subject.take_effects().calls.empty());
@@ -324,16 +325,16 @@ TEST_F(a_watching_client, says_when_no_node_serves_it_and_when_one_does_again) {
   begin(5);
   on(kv::watch_begun{attempt, revision{5}});
   subject.take_effects();
-  subject.node_gone(at, now);
+  subject.on_disconnect(at, now);
   ask_next();
   on(kv::watch_ended{attempt, make_error(errc::no_leader), {}});
   ask_next();
   ASSERT_EQ(news.size(), 1u) << "it is said once";
-  EXPECT_FALSE(std::get<watch_service>(news[0].second).works);
+  EXPECT_FALSE(std::get<watch_availability>(news[0].second).is_available);
   on(kv::watch_begun{attempt, revision{5}});
-  const auto all = subject.take_effects().news;
+  const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 1u);
-  EXPECT_TRUE(std::get<watch_service>(all[0].second).works);
+  EXPECT_TRUE(std::get<watch_availability>(all[0].second).is_available);
 }
 
 /// What a user takes late was sent by the node that is gone.

@@ -32,7 +32,7 @@ protected:
   static caller_options options(std::vector<std::string> nodes) {
     caller_options x;
     x.nodes = std::move(nodes);
-    x.waits = true;
+    x.reliable_transport = true;
     return x;
   }
 
@@ -69,10 +69,10 @@ protected:
   /// The node at the port names the leader, which can't be reached.
   outgoing_request find_the_leader() {
     auto first = next_request();
-    EXPECT_EQ(first.to, "port");
+    EXPECT_EQ(first.address, "port");
     reply(first, leader_at("db1"));
     auto second = next_request();
-    EXPECT_EQ(second.to, "db1");
+    EXPECT_EQ(second.address, "db1");
     EXPECT_EQ(second.forward_to, "");
     EXPECT_NE(second.connect_until_ms, 0U) << "another node could forward it";
     reply(second, no_connection);
@@ -88,13 +88,13 @@ protected:
 TEST_F(caller_by_one_port, has_the_node_there_forward_what_only_the_leader_can_answer) {
   read(1);
   const auto third = find_the_leader();
-  EXPECT_EQ(third.to, "port");
+  EXPECT_EQ(third.address, "port");
   EXPECT_EQ(third.forward_to, "db1");
   reply(third, kv::reply{kv::read_result{}});
   EXPECT_EQ(subject_.take_effects().finished.size(), 1U);
   read(2);
   const auto next = next_request();
-  EXPECT_EQ(next.to, "port") << "it remembers that";
+  EXPECT_EQ(next.address, "port") << "it remembers that";
   EXPECT_EQ(next.forward_to, "db1");
 }
 
@@ -116,10 +116,10 @@ TEST_F(caller_by_one_port, keeps_a_writes_session_and_number_on_either_way) {
 TEST_F(caller_by_one_port, asks_the_leader_itself_as_soon_as_that_works) {
   read(1);
   reply(find_the_leader(), kv::reply{kv::read_result{}});
-  now_ms_ += detours::pause_ms_min;
+  now_ms_ += forwarding_routes::backoff_ms_min;
   read(2);
   const auto trial = next_request();
-  EXPECT_EQ(trial.to, "db1");
+  EXPECT_EQ(trial.address, "db1");
   EXPECT_EQ(trial.forward_to, "");
   const auto call = next_request();
   EXPECT_EQ(call.forward_to, "db1") << "no call waits for the outcome";
@@ -127,7 +127,7 @@ TEST_F(caller_by_one_port, asks_the_leader_itself_as_soon_as_that_works) {
   reply(trial, kv::reply{kv::read_result{}});
   read(3);
   const auto direct = next_request();
-  EXPECT_EQ(direct.to, "db1");
+  EXPECT_EQ(direct.address, "db1");
   EXPECT_EQ(direct.forward_to, "");
 }
 
@@ -135,14 +135,14 @@ TEST_F(caller_by_one_port, follows_leadership_behind_it) {
   read(1);
   reply(find_the_leader(), leader_at("db2"));
   auto next = next_request();
-  EXPECT_EQ(next.to, "db2");
+  EXPECT_EQ(next.address, "db2");
   reply(next, no_connection);
   next = next_request();
-  EXPECT_EQ(next.to, "port");
+  EXPECT_EQ(next.address, "port");
   EXPECT_EQ(next.forward_to, "db2");
   reply(next, make_error(errc::unreachable, "db2 is dead."));
   next = next_request();
-  EXPECT_EQ(next.to, "port");
+  EXPECT_EQ(next.address, "port");
   EXPECT_EQ(next.forward_to, "") << "the node there is asked who leads now";
 }
 
@@ -153,10 +153,10 @@ TEST_F(caller_by_one_port, copies_the_state_of_the_node_that_has_begun_the_copy)
   subject_.submit(call_id{2}, kv::store_request{kv::image_request{kv::image_id{7}, "db3", 100}},
                   now_ms_);
   const auto direct = next_request();
-  EXPECT_EQ(direct.to, "db3");
+  EXPECT_EQ(direct.address, "db3");
   reply(direct, no_connection);
   const auto second = next_request();
-  EXPECT_EQ(second.to, "port");
+  EXPECT_EQ(second.address, "port");
   EXPECT_EQ(second.forward_to, "db3");
 }
 
@@ -180,30 +180,32 @@ protected:
 TEST_F(caller_by_two_ports, goes_on_at_the_other_when_the_first_node_dies) {
   read(1);
   const auto third = find_the_leader();
-  EXPECT_EQ(third.to, "port");
-  subject_.node_gone("port", now_ms_);
+  EXPECT_EQ(third.address, "port");
+  subject_.on_disconnect("port", now_ms_);
   auto next = next_request();
-  while (next.to != "other") { // The leader itself, or the port again.
+  while (next.address != "other") { // The leader itself, or the port again.
     reply(next, no_connection);
     next = next_request();
   }
   reply(next, leader_at("db1"));
   next = next_request();
-  EXPECT_EQ(next.to, "other");
+  EXPECT_EQ(next.address, "other");
   EXPECT_EQ(next.forward_to, "db1");
 }
 
 TEST_F(caller_by_two_ports, asks_a_node_again_that_failed_if_the_other_one_knows_no_leader) {
   read(1);
   auto next = next_request();
-  for (int i = 0; i < 50 && !(next.to == "port" && now_ms_ > 1'000 + detours::pause_ms_min); ++i) {
-    if (next.to == "port")
+  for (int i = 0;
+       i < 50 && !(next.address == "port" && now_ms_ > 1'000 + forwarding_routes::backoff_ms_min);
+       ++i) {
+    if (next.address == "port")
       reply(next, no_connection);
     else
       reply(next, kv::reply{make_error(errc::unprovisioned)});
     next = next_request();
   }
-  EXPECT_EQ(next.to, "port");
+  EXPECT_EQ(next.address, "port");
   EXPECT_EQ(next.forward_to, "");
 }
 

@@ -33,10 +33,10 @@ protected:
         send(id, std::move(request));
       leader.run_for(10);
       for (auto& [number, reply] : std::exchange(leader.replies, {}))
-        worker->answered(polls_.at(number),
-                         reply ? sharding::answer{kv::store_reply{std::move(*reply)}}
-                               : reply.error(),
-                         leader.now_ms);
+        worker->on_store_reply(polls_.at(number),
+                               reply ? sharding::store_response{kv::store_reply{std::move(*reply)}}
+                                     : reply.error(),
+                               leader.now_ms);
     }
   }
 
@@ -49,8 +49,8 @@ protected:
 
 private:
   void send(queue_worker::request_id id, sharding::request request) {
-    const auto answer = [&](sharding::answer with) {
-      worker->answered(id, std::move(with), leader.now_ms);
+    const auto answer = [&](sharding::store_response with) {
+      worker->on_store_reply(id, std::move(with), leader.now_ms);
     };
     if (auto* change = std::get_if<kv::change>(&request.content)) {
       EXPECT_TRUE(kv::check_change(*change));
@@ -76,9 +76,10 @@ TEST_P(a_worker, fails_only_the_job_whose_result_is_too_large) {
     leader.add(name);
   run_for(500);
   ASSERT_EQ(started.size(), 3U);
-  worker->finished(started.at("large"), std::string(limits::job_bytes_max + 1, 'x'));
-  worker->finished(started.at("small"), std::string(limits::job_bytes_max, 'x'));
-  worker->finished(started.at("failing"), make_error(errc::invalid_argument, "no\nreally"));
+  worker->on_handler_returned(started.at("large"), std::string(limits::job_bytes_max + 1, 'x'));
+  worker->on_handler_returned(started.at("small"), std::string(limits::job_bytes_max, 'x'));
+  worker->on_handler_returned(started.at("failing"),
+                              make_error(errc::invalid_argument, "no\nreally"));
   run_for(1'000);
   EXPECT_NE(leader.value_of(leader.keys.failed("large")).find("1 MiB"), std::string::npos);
   EXPECT_EQ(leader.value_of(leader.keys.failed("failing")), "no\n0 1 0 x");
@@ -94,7 +95,7 @@ TEST_P(a_worker, fails_a_job_at_its_timeout_and_keeps_the_slot_until_the_handler
   EXPECT_EQ(lost, std::set{started.at("slow")});
   EXPECT_NE(leader.value_of(leader.keys.failed("slow")).find("timed out"), std::string::npos);
   EXPECT_EQ(worker->free_slots(), 2U);
-  worker->finished(started.at("slow"), std::string{"late"});
+  worker->on_handler_returned(started.at("slow"), std::string{"late"});
   run_for(500);
   EXPECT_FALSE(leader.has(leader.keys.done("slow")));
 }
@@ -109,7 +110,7 @@ TEST_P(a_worker, learns_of_a_cancellation_also_while_it_drains) {
   run_for(500);
   EXPECT_EQ(lost, std::set{started.at("job")});
   EXPECT_FALSE(worker->is_drained());
-  worker->finished(started.at("job"), std::string{});
+  worker->on_handler_returned(started.at("job"), std::string{});
   run_for(1'000);
   EXPECT_TRUE(worker->is_drained());
   EXPECT_EQ(started.count("later"), 0U);

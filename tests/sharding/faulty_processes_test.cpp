@@ -110,11 +110,11 @@ TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name)
     options.name = "jobs";
     options.count = layout.count;
     options.hash = layout.hash;
-    shard_holder successor{options, "restarted"};
+    shard_owner successor{options, "restarted"};
     world_.store().execute(kv::lease_grant{lease_id{5}, 9'000});
     successor.on_lease(lease_id{5}, name_state::taken, 0);
     auto change = std::get<kv::change>(successor.next_request(0).value().content);
-    successor.answered(kv::store_reply{world_.store().execute(std::move(change))}, 0);
+    successor.on_reply(kv::store_reply{world_.store().execute(std::move(change))}, 0);
     return successor.refusal().code;
   };
   EXPECT_EQ(refusal_for({12}), errc::none) << "the only member may change the layout";

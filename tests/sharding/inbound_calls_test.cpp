@@ -58,14 +58,14 @@ protected:
   ids refusals() const {
     ids out;
     for (const auto& each : last_.refusals)
-      out.push_back(each.what.id.value);
+      out.push_back(each.message.id.value);
     return out;
   }
   /// None: there was another number of answers than one.
   errc answer() const {
-    if (last_.answers.size() != 1)
+    if (last_.replies.size() != 1)
       return errc::malformed;
-    const auto* why = std::get_if<error>(&last_.answers.front().what.content.content);
+    const auto* why = std::get_if<error>(&last_.replies.front().message.content.content);
     return why != nullptr ? why->code : errc::none;
   }
   run_id only_run() const {
@@ -111,8 +111,8 @@ TEST_F(a_holder_of_shards, begins_the_next_call_early_if_the_one_before_lets_it)
   receive(ann, 3, call_for("a"));
   look();
   const auto first = only_run();
-  calls_.let_next_begin(first);
-  calls_.let_next_begin(first); // That lets one begin, not two.
+  calls_.unblock_key(first);
+  calls_.unblock_key(first); // That lets one begin, not two.
   look();
   const auto second = only_run();
   ASSERT_TRUE(second);
@@ -194,7 +194,7 @@ TEST_F(a_holder_of_shards, tells_callers_at_once_that_a_shard_is_lost) {
   EXPECT_EQ(answer(), errc::outcome_unknown);
   calls_.handled(running, {shared_bytes{"done"}}, 6);
   look();
-  EXPECT_TRUE(last_.answers.empty());
+  EXPECT_TRUE(last_.replies.empty());
 }
 
 TEST_F(a_holder_of_shards, does_not_answer_once_its_lease_may_be_over) {
@@ -217,7 +217,7 @@ TEST_F(a_holder_of_shards, does_not_answer_by_its_next_lease_what_began_by_the_l
   EXPECT_EQ(answer(), errc::outcome_unknown);
   calls_.handled(running, {shared_bytes{"done"}}, 6);
   look();
-  EXPECT_TRUE(last_.answers.empty());
+  EXPECT_TRUE(last_.replies.empty());
 }
 
 TEST_F(a_holder_of_shards, drops_what_a_lost_caller_waited_for) {
@@ -226,10 +226,10 @@ TEST_F(a_holder_of_shards, drops_what_a_lost_caller_waited_for) {
   receive(bob, 2, call_for("a"));
   look();
   const auto running = only_run();
-  calls_.on_gone(bob);
+  calls_.on_disconnect(bob);
   calls_.handled(running, {}, 1);
   look();
-  EXPECT_TRUE(last_.answers.empty());
+  EXPECT_TRUE(last_.replies.empty());
   ASSERT_TRUE(only_run());
   EXPECT_EQ(started_.front().caller, ann);
   calls_.handled(only_run(), {}, 2);
@@ -247,8 +247,8 @@ TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
   look();
   calls_.handled(only_run(), {}, 1'000);
   look(1'000);
-  ASSERT_EQ(last_.answers.size(), 2U);
-  EXPECT_EQ(std::get<error>(last_.answers.back().what.content.content).code,
+  ASSERT_EQ(last_.replies.size(), 2U);
+  EXPECT_EQ(std::get<error>(last_.replies.back().message.content.content).code,
             errc::deadline_exceeded);
   EXPECT_TRUE(refusals().empty()) << "it would come back behind the third one";
   EXPECT_EQ(begun(), texts{"a"});
@@ -268,8 +268,8 @@ TEST_F(a_holder_of_shards, refuses_more_than_may_wait) {
 TEST_F(a_holder_of_shards, knows_the_shards_whose_calls_hang) {
   receive(ann, 1, call_for("a"), 100);
   look(100);
-  EXPECT_TRUE(calls_.hanging(149).empty());
-  EXPECT_EQ(calls_.hanging(150), texts{"a"});
+  EXPECT_TRUE(calls_.stuck_keys(149).empty());
+  EXPECT_EQ(calls_.stuck_keys(150), texts{"a"});
 }
 
 TEST_F(a_holder_of_shards, bounds_each_mailbox_and_still_serves_other_keys) {

@@ -17,7 +17,7 @@ TEST(keys_of_shared_work, are_written_as_they_were) {
   EXPECT_EQ(keys.count(), "_quorate/1/shards/feeds%2Fa%25b/count");
   EXPECT_EQ(keys.step(), "_quorate/1/shards/feeds%2Fa%25b/step");
   EXPECT_EQ(keys.member("n/1"), "_quorate/1/shards/feeds%2Fa%25b/member/n%2F1");
-  EXPECT_EQ(keys.heir("n1"), "_quorate/1/shards/feeds%2Fa%25b/heir/n1");
+  EXPECT_EQ(keys.successor("n1"), "_quorate/1/shards/feeds%2Fa%25b/heir/n1");
   EXPECT_EQ(keys.deaths("n1"), "_quorate/1/shards/feeds%2Fa%25b/deaths/n1");
   EXPECT_EQ(keys.assigned("n1", 17), "_quorate/1/shards/feeds%2Fa%25b/assigned/n1/0017");
   EXPECT_EQ(keys.held(4'095), "_quorate/1/shards/feeds%2Fa%25b/held/4095");

@@ -15,7 +15,7 @@ namespace {
 class a_reader : public ::testing::Test {
 protected:
   using numbers = std::vector<std::uint32_t>;
-  using change = client_side::range_copy::change;
+  using change = client_side::range_cache::change;
 
   static change put(std::string key, std::string value, std::uint64_t created) {
     kv::record now;
@@ -29,7 +29,7 @@ protected:
   }
 
   shard_keys keys_{"jobs"};
-  known_holders holders_{"jobs", 8};
+  known_owners holders_{"jobs", 8};
 };
 
 TEST_F(a_reader, knows_the_holder_with_its_address_value_and_token) {

@@ -17,8 +17,8 @@ namespace {
 
 class a_caller : public ::testing::Test {
 protected:
-  const holder n2_{"n2", "host2:1", revision{20}};
-  const holder n3_{"n3", "host3:1", revision{30}};
+  const owner_endpoint n2_{"n2", "host2:1", revision{20}};
+  const owner_endpoint n3_{"n3", "host3:1", revision{30}};
   const error gone_ = make_error(errc::unreachable, "The other end has closed it.");
   const error refused_ = make_error(errc::unreachable, "Another process holds it.");
 
@@ -29,22 +29,22 @@ protected:
     look();
     return out ? *out : wire::call_id{};
   }
-  void connect(const holder& to, std::uint64_t now_ms = 0) {
-    calls_.on_holder(7, to, now_ms);
+  void connect(const owner_endpoint& to, std::uint64_t now_ms = 0) {
+    calls_.set_owner(7, to, now_ms);
     calls_.on_open(to.address, now_ms);
     look();
   }
 
   void look() {
     last_ = calls_.take_effects();
-    for (const auto& each : last_.ended)
-      ends_.emplace(each.id, each.answer ? errc::none : each.answer.error().code);
+    for (const auto& each : last_.completed)
+      ends_.emplace(each.id, each.outcome ? errc::none : each.outcome.error().code);
   }
   using ids = std::vector<wire::call_id>;
   ids sent() const {
     ids out;
     for (const auto& each : last_.sent)
-      out.push_back(each.what.id);
+      out.push_back(each.message.id);
     return out;
   }
   bool has_ended(wire::call_id which) const {
@@ -59,7 +59,7 @@ protected:
 TEST_F(a_caller, connects_to_the_holder_and_sends_what_waits_in_order) {
   const auto first = start();
   const auto second = start();
-  calls_.on_holder(7, n2_, 1);
+  calls_.set_owner(7, n2_, 1);
   look();
   ASSERT_EQ(last_.connect.size(), 1U);
   EXPECT_EQ(last_.connect.front().address, n2_.address);
@@ -67,8 +67,8 @@ TEST_F(a_caller, connects_to_the_holder_and_sends_what_waits_in_order) {
   calls_.on_open(n2_.address, 2);
   look();
   EXPECT_EQ(sent(), (ids{first, second}));
-  EXPECT_EQ(last_.sent.front().what.content.token, n2_.token);
-  EXPECT_EQ(last_.sent.front().what.content.at_most_ms, 998U);
+  EXPECT_EQ(last_.sent.front().message.content.token, n2_.token);
+  EXPECT_EQ(last_.sent.front().message.content.at_most_ms, 998U);
 }
 
 TEST_F(a_caller, hears_the_answer_once) {
@@ -77,9 +77,9 @@ TEST_F(a_caller, hears_the_answer_once) {
   calls_.on_reply(call, {shared_bytes{"done"}}, 5);
   calls_.on_reply(call, {shared_bytes{"again"}}, 6);
   look();
-  ASSERT_EQ(last_.ended.size(), 1U);
-  EXPECT_EQ(last_.ended.front().answer->view(), "done");
-  EXPECT_EQ(calls_.under_way(), 0U);
+  ASSERT_EQ(last_.completed.size(), 1U);
+  EXPECT_EQ(last_.completed.front().outcome->view(), "done");
+  EXPECT_EQ(calls_.in_flight(), 0U);
 }
 
 TEST_F(a_caller, sends_nothing_again_whose_connection_has_ended) {
@@ -94,7 +94,7 @@ TEST_F(a_caller, sends_nothing_again_whose_connection_has_ended) {
 }
 
 TEST_F(a_caller, waits_for_a_holder_that_can_not_be_reached) {
-  calls_.on_holder(7, n2_, 0);
+  calls_.set_owner(7, n2_, 0);
   const auto call = start();
   calls_.on_closed(n2_.address, gone_, 1);
   look();
@@ -113,7 +113,7 @@ TEST_F(a_caller, asks_the_next_holder_when_a_shard_has_moved) {
   connect(n2_);
   const auto call = start();
   calls_.on_refused(call, refused_, 1);
-  calls_.on_holder(7, {}, 1);
+  calls_.set_owner(7, {}, 1);
   look();
   EXPECT_TRUE(sent().empty());
   connect(n3_, 2);
@@ -133,7 +133,7 @@ TEST_F(a_caller, sends_a_refused_round_again_in_order) {
   look();
   EXPECT_EQ(sent(), (ids{first, second, third}));
   for (const auto& each : last_.sent)
-    EXPECT_EQ(each.what.content.round, 2U);
+    EXPECT_EQ(each.message.content.round, 2U);
 }
 
 /// Whoever was refused first may be late, and then nobody in front waits for the others.
@@ -165,7 +165,7 @@ TEST_F(a_caller, asks_another_holder_only_when_the_one_before_has_answered) {
 TEST_F(a_caller, says_whether_a_late_call_may_have_been_handled) {
   connect(n2_);
   const auto sent_one = start(50);
-  calls_.on_holder(7, {}, 1);
+  calls_.set_owner(7, {}, 1);
   const auto waiting_one = start(60, 1);
   EXPECT_EQ(calls_.due_ms(), 50U);
   calls_.tick(60);
@@ -184,7 +184,7 @@ TEST_F(a_caller, sends_nothing_that_is_late_already) {
 }
 
 TEST_F(a_caller, fails_at_once_if_the_holder_takes_no_calls) {
-  calls_.on_holder(7, holder{"n2", "", revision{20}}, 0);
+  calls_.set_owner(7, owner_endpoint{"n2", "", revision{20}}, 0);
   EXPECT_EQ(ends_.at(start()), errc::unreachable);
 }
 
@@ -192,14 +192,14 @@ TEST_F(a_caller, gives_calls_of_an_ending_shard_a_moment) {
   const origin shard{"carts", 3};
   const auto early = start(60'000, 0, shard);
   const auto other = start(60'000, 0, origin{"carts", 4});
-  calls_.hurry_calls_from(shard, 100);
+  calls_.shorten_deadlines_from(shard, 100);
   const auto late = start(60'000, 600, shard);
   calls_.tick(1'100);
   look();
   EXPECT_TRUE(has_ended(early));
   EXPECT_TRUE(has_ended(late)) << "the moment counts from when the shard was to end";
   EXPECT_FALSE(has_ended(other));
-  calls_.forget_origin(shard);
+  calls_.remove_origin(shard);
   const auto next_time = start(60'000, 2'000, shard);
   calls_.tick(3'100);
   look();
@@ -209,7 +209,7 @@ TEST_F(a_caller, gives_calls_of_an_ending_shard_a_moment) {
 TEST_F(a_caller, ends_all_when_it_closes) {
   connect(n2_);
   const auto sent_one = start();
-  calls_.on_holder(7, {}, 1);
+  calls_.set_owner(7, {}, 1);
   const auto waiting_one = start();
   calls_.close(make_error(errc::shutting_down));
   look();
@@ -231,13 +231,13 @@ TEST_F(a_caller, has_so_many_bytes_under_way_and_no_more) {
 
 TEST_F(a_caller, keeps_a_reserve_for_other_keys_when_a_hot_key_reaches_the_limit) {
   while (calls_.start({7, "hot", {}, 1'000, {}}, 0))
-    ASSERT_LE(calls_.under_way(), limits::calls_in_flight_max + 64);
-  EXPECT_GE(calls_.under_way(), limits::calls_in_flight_max);
+    ASSERT_LE(calls_.in_flight(), limits::calls_in_flight_max + 64);
+  EXPECT_GE(calls_.in_flight(), limits::calls_in_flight_max);
   EXPECT_TRUE(calls_.start({7, "cold", {}, 1'000, {}}, 0));
 }
 
 TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
-  calls_.on_holder(7, n2_, 0);
+  calls_.set_owner(7, n2_, 0);
   start();
   std::uint64_t now_ms = 0;
   const auto fail_and_retry = [&] {
@@ -251,7 +251,7 @@ TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
   ASSERT_EQ(last_.reachable.size(), 1U);
   EXPECT_FALSE(last_.reachable.front().is_reachable);
   EXPECT_GT(now_ms, outbound_options{}.lease_ms) << "a crashed process leaves by itself";
-  calls_.on_holder(7, n3_, now_ms);
+  calls_.set_owner(7, n3_, now_ms);
   fail_and_retry();
   EXPECT_EQ(last_.connect.size(), 1U);
   calls_.on_open(n2_.address, now_ms);

@@ -29,7 +29,7 @@ public:
     picture_.members[which].weight = 0;
     for (auto& each : picture_.shards)
       if (each.assigned_to == which)
-        each.assigned_to = nobody;
+        each.assigned_to = no_member;
   }
 
   /// Follows the plan until it has nothing to change. Returns how many shards have moved.
@@ -39,10 +39,10 @@ public:
          changes = plan_shards(picture_, true))
       for (const auto& each : changes) {
         auto& shard = picture_.shards[each.number];
-        shard.assigned_to = each.to;
-        if (each.to == nobody)
+        shard.assigned_to = each.new_owner;
+        if (each.new_owner == no_member)
           continue;
-        shard.since = ++now_;
+        shard.moved_at = ++now_;
         ++moves_[each.number];
         ++out;
       }
@@ -60,12 +60,12 @@ public:
   void forget_moves() {
     std::fill(moves_.begin(), moves_.end(), 0);
   }
-  shard_picture& picture() {
+  plan_input& picture() {
     return picture_;
   }
 
 private:
-  shard_picture picture_;
+  plan_input picture_;
   std::vector<std::size_t> moves_; ///< Of each shard.
   std::uint64_t now_ = 0;
 };
@@ -144,7 +144,7 @@ TEST(a_plan, gives_a_shard_to_another_than_the_one_that_did_not_take_it) {
   service one{1};
   const auto first = one.join();
   const auto second = one.join();
-  one.picture().shards[0].avoids = second;
+  one.picture().shards[0].avoided_member = second;
   one.settle();
   EXPECT_EQ(one.has(first), 1U);
   one.leave(first);
@@ -158,7 +158,7 @@ TEST(a_plan, gives_a_newcomer_what_avoids_somebody_else) {
   const auto second = one.join();
   one.settle();
   for (auto& each : one.picture().shards)
-    each.avoids = each.assigned_to == first ? second : first;
+    each.avoided_member = each.assigned_to == first ? second : first;
   const auto newcomer = one.join();
   EXPECT_EQ(one.settle(), 1U);
   EXPECT_EQ(one.has(newcomer), 1U);

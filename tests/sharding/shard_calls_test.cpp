@@ -12,7 +12,7 @@ namespace {
 class a_process_that_asks_itself : public ::testing::Test {
 protected:
   a_process_that_asks_itself() {
-    calls_.on_holder(0, holder{"n1", "host1:1", revision{70}}, 0);
+    calls_.set_owner(0, owner_endpoint{"n1", "host1:1", revision{70}}, 0);
   }
   void hold() {
     calls_.inbound().set_valid_until(10'000);
@@ -37,17 +37,17 @@ TEST_F(a_process_that_asks_itself, needs_no_connection) {
   ASSERT_TRUE(started);
   calls_.inbound().handled(started->id, {shared_bytes{"done"}}, 1);
   news = calls_.take_effects(1);
-  EXPECT_TRUE(news.answers.empty());
-  ASSERT_EQ(news.ended.size(), 1U);
-  EXPECT_EQ(news.ended.front().id, call);
-  EXPECT_EQ(news.ended.front().answer->view(), "done");
+  EXPECT_TRUE(news.replies.empty());
+  ASSERT_EQ(news.completed.size(), 1U);
+  EXPECT_EQ(news.completed.front().id, call);
+  EXPECT_EQ(news.completed.front().outcome->view(), "done");
 }
 
 /// The log says that it holds the shard before its user has begun it.
 TEST_F(a_process_that_asks_itself, waits_until_its_user_has_begun_the_shard) {
   start("a");
   start("a");
-  EXPECT_TRUE(calls_.take_effects(0).ended.empty());
+  EXPECT_TRUE(calls_.take_effects(0).completed.empty());
   EXPECT_FALSE(calls_.inbound().next_call(0));
   hold();
   const auto next_ms = calls_.due_ms();
@@ -56,7 +56,7 @@ TEST_F(a_process_that_asks_itself, waits_until_its_user_has_begun_the_shard) {
   const auto news = calls_.take_effects(next_ms);
   EXPECT_TRUE(calls_.inbound().next_call(next_ms));
   EXPECT_FALSE(calls_.inbound().next_call(next_ms));
-  EXPECT_TRUE(news.ended.empty());
+  EXPECT_TRUE(news.completed.empty());
 }
 
 } // namespace

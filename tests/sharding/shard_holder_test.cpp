@@ -21,19 +21,19 @@ protected:
   a_holder() {
     store_.begin_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
-    holder_.on_lease(lease_id{5}, name_state::own, 0);
+    holder_.on_lease(lease_id{5}, name_state::registered, 0);
     answer_all(0); // It joins.
   }
 
   static shard_options options() {
     shard_options out;
     out.name = "jobs";
-    out.patience_ms = patience_ms;
+    out.callback_timeout_ms = patience_ms;
     return out;
   }
 
   /// The request that is sent now. Its answer may come later.
-  std::optional<answer> ask(std::uint64_t now_ms) {
+  std::optional<store_response> ask(std::uint64_t now_ms) {
     auto wanted = holder_.next_request(now_ms);
     if (!wanted)
       return std::nullopt;
@@ -41,7 +41,7 @@ protected:
   }
   void answer_all(std::uint64_t now_ms) {
     while (auto said = ask(now_ms))
-      holder_.answered(std::move(*said), now_ms);
+      holder_.on_reply(std::move(*said), now_ms);
   }
 
   void assign(std::uint32_t number, std::uint64_t now_ms) {
@@ -58,13 +58,13 @@ protected:
 
   kv::store store_;
   shard_keys keys_{"jobs"};
-  shard_holder holder_{options(), "p1"};
+  shard_owner holder_{options(), "p1"};
 };
 
 TEST_F(a_holder, gives_a_shard_back_whose_callback_hangs) {
   assign(0, 0);
   answer_all(0);
-  ASSERT_EQ(holder_.take_calls().size(), 1U);
+  ASSERT_EQ(holder_.take_events().size(), 1U);
   answer_all(patience_ms - 1);
   EXPECT_TRUE(is_held(0));
   answer_all(patience_ms);
@@ -75,19 +75,19 @@ TEST_F(a_holder, gives_a_shard_back_whose_callback_hangs) {
 TEST_F(a_holder, waits_for_the_end_also_when_the_beginning_seemed_to_hang) {
   assign(0, 0);
   answer_all(0);
-  ASSERT_EQ(holder_.take_calls().size(), 1U);
+  ASSERT_EQ(holder_.take_events().size(), 1U);
   assign(1, 1);
   auto under_way = ask(1);
   ASSERT_TRUE(under_way);
   EXPECT_FALSE(ask(patience_ms + 1));
-  holder_.returned(0, false, patience_ms + 1);
-  const auto calls = holder_.take_calls();
+  holder_.on_callback_returned(0, false, patience_ms + 1);
+  const auto calls = holder_.take_events();
   ASSERT_EQ(calls.size(), 1U);
-  EXPECT_FALSE(calls.front().begins);
-  holder_.answered(std::move(*under_way), patience_ms + 2);
+  EXPECT_FALSE(calls.front().is_start);
+  holder_.on_reply(std::move(*under_way), patience_ms + 2);
   answer_all(patience_ms + 2);
   EXPECT_TRUE(is_held(0)) << "its user is still at work";
-  holder_.returned(0, false, patience_ms + 3);
+  holder_.on_callback_returned(0, false, patience_ms + 3);
   answer_all(patience_ms + 3);
   EXPECT_FALSE(is_held(0));
 }

@@ -124,12 +124,12 @@ TEST_F(some_processes, refuse_one_that_wants_another_count) {
   shard_options how;
   how.name = "jobs";
   how.count = 8;
-  shard_holder wrong{how, "p9"};
-  wrong.on_lease(lease_id{5}, name_state::own, 0);
+  shard_owner wrong{how, "p9"};
+  wrong.on_lease(lease_id{5}, name_state::registered, 0);
   const auto wish = wrong.next_request(0);
   ASSERT_TRUE(wish);
   world_.store().execute(kv::lease_grant{lease_id{5}, 9'000});
-  wrong.answered(
+  wrong.on_reply(
     kv::store_reply{world_.store().execute(kv::change{std::get<kv::change>(wish->content)})}, 0);
   EXPECT_EQ(to_string(wrong.refusal()),
             "invalid_argument: The processes of 'jobs' share 16 shards, but this process "
@@ -161,14 +161,14 @@ TEST(a_thousand_processes, hardly_notice_one_more) {
 }
 
 /// The next request of a process without others.
-answer refused_at(process_entry& x, errc why) {
+store_response refused_at(process_entry& x, errc why) {
   EXPECT_TRUE(x.next_request(0));
   return make_error(why);
 }
 
 /// With thousands of processes, all of them take their shards while one plans.
 TEST(a_plan, is_not_made_anew_for_shards_that_are_taken) {
-  using change = client_side::range_copy::change;
+  using change = client_side::range_cache::change;
   const shard_keys keys{"jobs"};
   const auto record = [](const std::string& key, std::string_view value, revision at) {
     kv::record out;
@@ -177,14 +177,14 @@ TEST(a_plan, is_not_made_anew_for_shards_that_are_taken) {
     out.created = out.modified = at;
     return change{key, out};
   };
-  shard_planner x{"jobs", 1, "p1", revision{1}};
+  shard_coordinator x{"jobs", 1, "p1", revision{1}};
   x.on_change({record(keys.member("p1"), "1 - ", revision{1})}, revision{1}, 10);
   ASSERT_TRUE(x.next_request(10));
   kv::change_result done;
   done.at = revision{2};
   done.done.blocks.resize(1);
   done.done.blocks.front().succeeded = true;
-  x.answered(kv::store_reply{done}, 11);
+  x.on_reply(kv::store_reply{done}, 11);
   x.on_change(
     {record(keys.step(), "1", revision{2}), record(keys.assigned("p1", 0), "", revision{2})},
     revision{2}, 12);
@@ -197,10 +197,10 @@ TEST(a_plan, is_not_made_anew_for_shards_that_are_taken) {
 
 TEST(a_process, says_why_the_cluster_refuses_it) {
   process_entry late{{"p1"}, base::random{1}};
-  late.answered(refused_at(late, errc::deadline_exceeded), 0);
+  late.on_reply(refused_at(late, errc::deadline_exceeded), 0);
   EXPECT_TRUE(is_transient(late.failure().code));
   process_entry refused{{"p1"}, base::random{1}};
-  refused.answered(refused_at(refused, errc::feature_level_too_low), 0);
+  refused.on_reply(refused_at(refused, errc::feature_level_too_low), 0);
   EXPECT_EQ(refused.failure().code, errc::feature_level_too_low);
   EXPECT_FALSE(is_transient(refused.failure().code));
   refused.leave();
@@ -208,10 +208,10 @@ TEST(a_process, says_why_the_cluster_refuses_it) {
 }
 
 TEST(a_process_without_a_lease, sleeps_although_its_last_request_has_failed) {
-  shard_holder holder{{}, "p1"};
-  holder.on_lease(lease_id{5}, name_state::own, 0);
+  shard_owner holder{{}, "p1"};
+  holder.on_lease(lease_id{5}, name_state::registered, 0);
   ASSERT_TRUE(holder.next_request(0));
-  holder.answered(make_error(errc::outcome_unknown), 0);
+  holder.on_reply(make_error(errc::outcome_unknown), 0);
   holder.on_lease({}, name_state::unknown, 10);
   const auto due = holder.due_ms();
   EXPECT_FALSE(holder.next_request(due));

@@ -20,7 +20,7 @@ shard_options options_for(const world_options& how, std::uint32_t weight) {
   out.name = "jobs";
   out.count = how.shards;
   out.weight = weight;
-  out.patience_ms = patience_ms;
+  out.callback_timeout_ms = patience_ms;
   return out;
 }
 
@@ -57,7 +57,7 @@ void process::cut_off(std::uint64_t for_ms) {
 
 void process::lose_history() {
   for (const auto id : std::exchange(watches_, {}))
-    work_.on_news(id, make_error(errc::compacted), world_.now_ms());
+    work_.on_watch_event(id, make_error(errc::compacted), world_.now_ms());
   act();
 }
 
@@ -71,19 +71,19 @@ void process::wake() {
 void process::act() {
   auto todo = work_.take_effects(world_.now_ms());
   for (const auto& [id, what] : todo.requests)
-    send(what, [id = id](process& x, answer said) {
-      x.work_.answered(id, std::move(said), x.world_.now_ms());
+    send(what, [id = id](process& x, store_response said) {
+      x.work_.on_reply(id, std::move(said), x.world_.now_ms());
     });
-  for (const auto id : todo.ended)
+  for (const auto id : todo.watches_to_cancel)
     world_.watches_.end(watcher_, id);
-  for (const auto& each : todo.begun)
+  for (const auto& each : todo.watches_to_open)
     watches_.insert(each.id);
-  for (const auto& each : todo.begun)
+  for (const auto& each : todo.watches_to_open)
     world_.later(*this, 500, [each](process& x) {
       x.world_.watches_.begin(x.watcher_, each, x.world_.store_);
       x.world_.send_news();
     });
-  for (const auto& each : todo.calls)
+  for (const auto& each : todo.callbacks)
     call_user(each);
   const auto due = work_.due_ms();
   EXPECT_GT(due, world_.now_ms()) << name_ << " has done all that it can do now";
@@ -100,7 +100,7 @@ void process::act() {
 void process::send(const request& what, const taker& then) {
   ++requests_;
   ++world_.requests_;
-  const auto patience = std::min(what.until_ms, world_.now_ms() + 5'000) - world_.now_ms();
+  const auto patience = std::min(what.deadline_ms, world_.now_ms() + 5'000) - world_.now_ms();
   const bool is_cut = world_.now_ms() < cut_until_ms_;
   if (is_cut || world_.draw_.chance(world_.how_.lost_percent)) {
     if (!is_cut && world_.draw_.chance(50))
@@ -112,7 +112,7 @@ void process::send(const request& what, const taker& then) {
     return;
   }
   world_.later(*this, world_.draw_.between(100, 1'500), [then, what](process& x) {
-    auto said = std::make_shared<answer>(x.world_.execute(what));
+    auto said = std::make_shared<store_response>(x.world_.execute(what));
     x.world_.send_news();
     x.world_.later(x, x.world_.draw_.between(100, 1'500), [then, said](process& y) {
       then(y, std::move(*said));
@@ -121,15 +121,15 @@ void process::send(const request& what, const taker& then) {
   });
 }
 
-void process::call_user(const participant::user_call& x) {
+void process::call_user(const participant::user_callback& x) {
   const auto& habits = world_.how_.users;
   const bool fails = world_.draw_.chance(habits.fail_percent) || is_broken_;
   const bool hangs = world_.draw_.chance(habits.hang_percent);
-  const auto number = x.what.number;
-  if (x.what.begins) {
-    world_.check_begin(*this, number, x.what.token);
+  const auto number = x.event.number;
+  if (x.event.is_start) {
+    world_.check_begin(*this, number, x.event.token);
     const auto lease = work_.entry().lease(world_.now_ms());
-    EXPECT_TRUE(begun_.emplace(number, begun_shard{x.what.token, lease}).second)
+    EXPECT_TRUE(begun_.emplace(number, begun_shard{x.event.token, lease}).second)
       << "begins and ends alternate";
   } else {
     EXPECT_EQ(begun_.count(number), 1U) << "begins and ends alternate";
@@ -138,10 +138,10 @@ void process::call_user(const participant::user_call& x) {
   world_.later(*this, takes_ms * 1'000 + 10, [x, fails](process& y) { y.return_from(x, fails); });
 }
 
-void process::return_from(const participant::user_call& x, bool failed) {
-  if (!x.what.begins || failed)
-    begun_.erase(x.what.number);
-  work_.returned(x.set, x.what.number, failed, world_.now_ms());
+void process::return_from(const participant::user_callback& x, bool failed) {
+  if (!x.event.is_start || failed)
+    begun_.erase(x.event.number);
+  work_.on_callback_returned(x.set, x.event.number, failed, world_.now_ms());
   act();
 }
 
@@ -191,7 +191,7 @@ void world::later(const process& of, std::uint64_t about_us, std::function<void(
   });
 }
 
-answer world::execute(const request& what) {
+store_response world::execute(const request& what) {
   std::visit([this](const auto& content) { bytes_ += base::encode(content).size(); }, what.content);
   auto out = execute_now(what);
   if (out)
@@ -199,7 +199,7 @@ answer world::execute(const request& what) {
   return out;
 }
 
-answer world::execute_now(const request& what) {
+store_response world::execute_now(const request& what) {
   if (const auto* change = std::get_if<kv::change>(&what.content)) {
     const auto done = store_.execute(kv::change{*change});
     if (const auto* grant = std::get_if<kv::lease_grant>(change);
@@ -212,8 +212,9 @@ answer world::execute_now(const request& what) {
   const auto& asked = std::get<kv::store_request>(what.content);
   if (const auto* range = std::get_if<kv::range_request>(&asked)) {
     auto found = store_.range(range->what);
-    return found ? answer{kv::store_reply{kv::range_reply{std::move(*found), store_.current()}}}
-                 : answer{found.error()};
+    return found
+             ? store_response{kv::store_reply{kv::range_reply{std::move(*found), store_.current()}}}
+             : store_response{found.error()};
   }
   kv::lease_reply out;
   for (const auto id : std::get<kv::keep_alive_request>(asked).leases) {
@@ -250,11 +251,11 @@ void world::send_news() {
       {until_us, now_us_ + draw_.between(100, 1'500), found->second->cut_until_ms_ * 1'000});
     later(*found->second, until_us - now_us_, [what = std::move(each.what)](process& x) {
       if (const auto* batch = std::get_if<kv::watch_batch>(&what)) {
-        x.work_.on_news(batch->id, *batch, x.world_.now_ms());
+        x.work_.on_watch_event(batch->id, *batch, x.world_.now_ms());
         x.world_.watches_.acknowledge(x.watcher_, batch->id);
         x.world_.send_news();
       } else if (const auto* ended = std::get_if<kv::watch_ended>(&what)) {
-        x.work_.on_news(ended->id, ended->why, x.world_.now_ms());
+        x.work_.on_watch_event(ended->id, ended->why, x.world_.now_ms());
       }
       x.act();
     });
@@ -329,7 +330,7 @@ void world::check_begin(const process& by, std::uint32_t number, revision token)
     const auto had = x->begun().find(number);
     if (x.get() == &by || had == x->begun().end())
       continue;
-    const auto hanging = x->work().find(x->set())->hanging();
+    const auto hanging = x->work().find(x->set())->stuck_shards();
     const bool hangs = std::count(hanging.begin(), hanging.end(), number) != 0;
     EXPECT_TRUE(hangs || leases_.count(had->second.lease) == 0)
       << "shard " << number << " begins at " << by.name() << ", and " << name << " still has it";

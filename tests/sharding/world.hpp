@@ -89,10 +89,10 @@ private:
 
   void wake();
   void act();
-  using taker = std::function<void(process&, answer)>;
+  using taker = std::function<void(process&, store_response)>;
   void send(const request& what, const taker& then);
-  void call_user(const participant::user_call& x);
-  void return_from(const participant::user_call& x, bool failed);
+  void call_user(const participant::user_callback& x);
+  void return_from(const participant::user_callback& x, bool failed);
 
   world& world_;
   std::string name_;
@@ -168,8 +168,8 @@ private:
 
   void later(std::uint64_t about_us, std::function<void()> what);
   void later(const process& of, std::uint64_t about_us, std::function<void(process&)> what);
-  answer execute(const request& what);
-  answer execute_now(const request& what);
+  store_response execute(const request& what);
+  store_response execute_now(const request& what);
   void send_news();
   void end_leases();
   void check_begin(const process& by, std::uint32_t number, revision token);

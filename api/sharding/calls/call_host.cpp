@@ -103,7 +103,7 @@ std::vector<std::string> call_host::hanging() const {
   std::vector<std::string> out;
   for (const auto& each : all())
     each->update([&](auto& state, std::uint64_t now) {
-      for (const auto& key : state.inbound().hanging(now))
+      for (const auto& key : state.inbound().stuck_keys(now))
         out.push_back(each->options().shards + '/' + key);
     });
   return out;
@@ -238,7 +238,7 @@ void call_host::on_caller_gone(calls::caller_id by) {
   }
   if (how_.permits != nullptr)
     how_.permits->forget(by);
-  update_all([by](auto& state, std::uint64_t) { state.inbound().on_gone(by); });
+  update_all([by](auto& state, std::uint64_t) { state.inbound().on_disconnect(by); });
 }
 
 } // namespace quorate::api

@@ -82,13 +82,13 @@ bool set_calls::carry_out(calls::shard_calls::effects todo, work& rest, std::uin
     host_->transport().connect(each.address, each.process);
   for (auto& each : todo.sent)
     send(each, rest, now_ms);
-  for (const auto& each : todo.answers)
-    answer(each.to, each.what, rest);
+  for (const auto& each : todo.replies)
+    answer(each.caller, each.message, rest);
   for (const auto& each : todo.refusals)
-    answer(each.to, each.what, rest);
-  for (auto& each : todo.ended)
+    answer(each.caller, each.message, rest);
+  for (auto& each : todo.completed)
     if (const auto found = made_.find(each.id.value); found != made_.end()) {
-      rest.ended.emplace_back(std::move(found->second), std::move(each.answer));
+      rest.ended.emplace_back(std::move(found->second), std::move(each.outcome));
       made_.erase(found);
     }
   for (const auto& each : todo.drained)
@@ -101,9 +101,9 @@ bool set_calls::carry_out(calls::shard_calls::effects todo, work& rest, std::uin
 
 void set_calls::send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms) {
   auto to = host_->transport().find(x.address);
-  if (to == nullptr || !to->send(x.what))
+  if (to == nullptr || !to->send(x.message))
     return calls_.outbound().on_refused(
-      x.what.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
+      x.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
   rest.written.push_back(std::move(to));
 }
 
@@ -175,7 +175,7 @@ void set_calls::start(std::string key, std::string input, std::chrono::milliseco
     what.number = number;
     what.key = std::move(key);
     what.input = std::move(input);
-    what.until_ms = now + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
+    what.deadline_ms = now + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
     if (origin_of_thread != nullptr)
       what.from = *origin_of_thread;
     const auto id = state.outbound().start(std::move(what), now);
@@ -206,10 +206,10 @@ void set_calls::begin(shard owned) {
 void set_calls::drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then) {
   const calls::origin from{options().shards, number};
   host_->update_all(
-    [&](auto& state, std::uint64_t now) { state.outbound().hurry_calls_from(from, now); });
+    [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
   update([&](auto& state, std::uint64_t now) {
     on_drained_[number] = [this, from, then = std::move(then)](bool is_graceful) {
-      host_->update_all([&](auto& each, std::uint64_t) { each.outbound().forget_origin(from); });
+      host_->update_all([&](auto& each, std::uint64_t) { each.outbound().remove_origin(from); });
       then(is_graceful);
     };
     state.inbound().drain(number, reason, now);
@@ -261,7 +261,7 @@ void set_calls::handled(calls::run_id id, result<std::string> reply) {
 }
 
 void set_calls::let_next_begin(calls::run_id id) {
-  update([id](auto& state, std::uint64_t) { state.inbound().let_next_begin(id); });
+  update([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
 }
 
 // -- entities -------------------------------------------------------------------------------------

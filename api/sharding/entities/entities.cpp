@@ -87,7 +87,8 @@ void entities::state::end() {
   set_->end();
   // Within a callback, the awaited work may need this thread.
   const bool may_wait = !api::within_callback() && !actors::process_exit::has_begun();
-  const std::chrono::milliseconds timeout{may_wait ? transport()->options().patience_ms : 0};
+  const std::chrono::milliseconds timeout{may_wait ? transport()->options().callback_timeout_ms
+                                                   : 0};
   if (const auto host = std::exchange(host_, nullptr)) {
     api::answer_promise<void> promise;
     const auto terminated = promise.future();

@@ -31,8 +31,8 @@ kv::store_request read_range(kv::key_range keys, std::uint64_t limit) {
 }
 
 /// Job number `position` in the answer to `read_jobs`.
-std::optional<stored_job> job_in(const kv::txn_result& found, std::size_t position,
-                                 std::string_view name) {
+std::optional<stored_job> extract_job(const kv::txn_result& found, std::size_t position,
+                                      std::string_view name) {
   const auto record_at = [&](std::size_t step) -> const kv::record* {
     const auto& records = std::get<kv::range_result>(found.blocks.at(0).steps.at(step)).records;
     return records.empty() ? nullptr : &records.front();
@@ -58,7 +58,7 @@ fallback_poller::fallback_poller(std::string_view queue, zone_source zones,
   // nop
 }
 
-std::uint64_t fallback_poller::idle_pause_ms() const noexcept {
+std::uint64_t fallback_poller::idle_delay_ms() const noexcept {
   return cursor_.empty() ? 200 : 10;
 }
 
@@ -78,18 +78,18 @@ fallback_poller::step fallback_poller::request(
   return sharding::request{std::move(content), sharding::never};
 }
 
-fallback_poller::step fallback_poller::resume(sharding::answer answer) {
-  if (!answer)
-    return on_error(answer.error());
-  if (const auto* page = std::get_if<kv::range_reply>(&*answer))
+fallback_poller::step fallback_poller::resume(sharding::store_response response) {
+  if (!response)
+    return on_error(response.error());
+  if (const auto* page = std::get_if<kv::range_reply>(&*response))
     return poll_.awaited == phase::read_page ? on_page(page->found) : on_claims(page->found);
-  if (auto* read = std::get_if<kv::txn_read_reply>(&*answer)) {
+  if (auto* read = std::get_if<kv::txn_read_reply>(&*response)) {
     if (poll_.awaited == phase::fetch)
       return on_fetched(read->found);
     poll_.failed_job = std::move(read->found);
     return record();
   }
-  const auto written = sharding::change_in(std::move(answer));
+  const auto written = sharding::to_change_result(std::move(response));
   if (!written)
     return on_error(written.error());
   if (poll_.awaited == phase::grant) {
@@ -129,7 +129,7 @@ fallback_poller::step fallback_poller::record() {
   if (const auto& first = results.front(); is_failure(first)) {
     if (!poll_.failed_job)
       return request(phase::read_failed, read_jobs({first.claim}));
-    const auto job = job_in(*poll_.failed_job, 0, first.claim.name);
+    const auto job = extract_job(*poll_.failed_job, 0, first.claim.name);
     const write_context context{keys_, rng_, poll_.wall_ms,
                                 poll_.is_store_full ? 0 : limits::job_cause_bytes_max};
     batch.add(job ? fail_job(context, *job, first, poll_.poll.worker, poll_.poll.policy)
@@ -141,14 +141,15 @@ fallback_poller::step fallback_poller::record() {
                    kv::change{kv::lease_grant{kv::random_lease_id(rng_.next()),
                                               done_retention_ms_ + done_retention_ms_ / 10}});
   std::set<std::string_view> names; // A transaction may change a key only once.
-  for (const auto& each : results) {
-    if (is_failure(each) || names.size() == blocks_per_write_max
-        || !names.insert(each.claim.name).second)
+  for (const auto& attempt : results) {
+    if (is_failure(attempt) || names.size() == blocks_per_write_max
+        || !names.insert(attempt.claim.name).second)
       break;
-    batch.add(each.outcome == kv::attempt_outcome::released
-                ? release_job(keys_, each.claim)
-                : complete_job(keys_, each.claim, poll_.is_store_full ? shared_bytes{} : each.text,
-                               done_lease_, true));
+    batch.add(attempt.outcome == kv::attempt_outcome::released
+                ? release_job(keys_, attempt.claim)
+                : complete_job(keys_, attempt.claim,
+                               poll_.is_store_full ? shared_bytes{} : attempt.text, done_lease_,
+                               true));
   }
   return request(phase::record, kv::change{std::move(batch).take()});
 }
@@ -259,7 +260,7 @@ kv::store_request fallback_poller::read_jobs(const std::vector<kv::job_claim>& c
 fallback_poller::step fallback_poller::on_fetched(const kv::txn_result& found) {
   const auto& claims = poll_.new_claims;
   for (std::size_t i = 0; i < claims.size(); ++i)
-    if (const auto job = job_in(found, i, claims[i].name))
+    if (const auto job = extract_job(found, i, claims[i].name))
       poll_.reply.jobs.push_back({claims[i], shared_bytes::copy_of(job->record.value),
                                   job->record.attempts, job->details.timeout_ms});
   poll_.reply.received = claims.front().token;

@@ -30,10 +30,10 @@ public:
   /// No other poll may be in progress.
   step start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
   /// Takes the answer to the last request.
-  step resume(sharding::answer answer);
+  step resume(sharding::store_response response);
 
   /// How long to wait after a poll that brought no job.
-  std::uint64_t idle_pause_ms() const noexcept;
+  std::uint64_t idle_delay_ms() const noexcept;
 
 private:
   enum class phase { grant, read_failed, record, read_claims, read_page, fire, claim, fetch };

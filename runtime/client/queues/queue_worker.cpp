@@ -38,7 +38,7 @@ kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> re
           shared_bytes::copy_of(truncated(cause, limits::job_cause_bytes_max))};
 }
 
-bool refuses_content(errc code) noexcept {
+bool is_invalid_request(errc code) noexcept {
   return code == errc::invalid_argument || code == errc::value_too_large
          || code == errc::key_too_large || code == errc::duplicate_key;
 }
@@ -56,7 +56,7 @@ void queue_worker::set_lease(lease_id lease) {
   if (lease == std::exchange(lease_, lease))
     return;
   while (!running_.empty())
-    lose(running_.begin());
+    abandon_attempt(running_.begin());
   results_.clear();
   polls_.clear(); // Their claims end with the old lease, so their answers don't matter.
   fallback_poll_.reset();
@@ -88,12 +88,12 @@ queue_worker::attempt queue_worker::take_attempt(attempt_map::iterator running) 
 }
 
 /// The slot stays occupied until the handler returns.
-void queue_worker::lose(attempt_map::iterator running) {
+void queue_worker::abandon_attempt(attempt_map::iterator running) {
   effects_.lost.push_back(running->first);
   take_attempt(running);
 }
 
-void queue_worker::finished(attempt_id id, result<std::string> returned) {
+void queue_worker::on_handler_returned(attempt_id id, result<std::string> returned) {
   QUORATE_CHECK(handlers_ > 0, "attempt", id.value);
   --handlers_;
   if (const auto found = running_.find(id); found != running_.end())
@@ -117,12 +117,12 @@ std::size_t queue_worker::free_slots() const noexcept {
 }
 
 bool queue_worker::is_drained() const noexcept {
-  const bool is_refused = pace_.has_failed() && !sharding::is_transient(failure().code);
+  const bool is_refused = backoff_.has_failed() && !sharding::is_transient(failure().code);
   return is_draining_ && handlers_ == 0 && results_.empty() && polls_.empty()
          && (is_drain_confirmed_ || !lease_ || is_refused);
 }
 
-bool queue_worker::wants_poll() const {
+bool queue_worker::should_poll() const {
   if (!lease_ || fallback_poll_)
     return false;
   const auto latest = polls_.find(request_id{next_sequence_ - 1});
@@ -142,7 +142,7 @@ queue_worker::effects queue_worker::take_effects(std::uint64_t now_ms, std::uint
     idle_until_ms_ = 0;
   if (now_ms >= gather_until_ms_ || running_.empty())
     gather_until_ms_ = 0;
-  if (pace_.allows(now_ms) && idle_until_ms_ == 0 && gather_until_ms_ == 0 && wants_poll())
+  if (backoff_.may_send(now_ms) && idle_until_ms_ == 0 && gather_until_ms_ == 0 && should_poll())
     send_poll(now_ms, wall_ms);
   return std::exchange(effects_, {});
 }
@@ -152,7 +152,7 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   kv::poll_request poll;
   for (std::size_t bytes = 0; !results_.empty() && bytes < limits::job_batch_bytes
                               && poll.results.size() < limits::jobs_per_batch_max;) {
-    const bool is_suspect = results_.front().is_suspect;
+    const bool is_suspect = results_.front().must_send_alone;
     if (is_suspect && !poll.results.empty())
       break;
     bytes += is_suspect ? limits::job_batch_bytes : results_.front().content.text.size();
@@ -177,35 +177,39 @@ void queue_worker::send_poll(std::uint64_t now_ms, std::uint64_t wall_ms) {
   polls_.emplace(id, std::move(sent));
   if (now_ms < fallback_until_ms_) {
     fallback_poll_ = id;
-    return follow(id, fallback_.start(std::move(poll), now_ms, wall_ms), now_ms);
+    return run_fallback_step(id, fallback_.start(std::move(poll), now_ms, wall_ms), now_ms);
   }
   effects_.requests.emplace_back(
     id, sharding::request{kv::store_request{std::move(poll)}, sharding::never});
 }
 
-void queue_worker::follow(request_id id, fallback_poller::step step, std::uint64_t now_ms) {
+void queue_worker::run_fallback_step(request_id id, fallback_poller::step step,
+                                     std::uint64_t now_ms) {
   if (auto* request = std::get_if<sharding::request>(&step)) {
     effects_.requests.emplace_back(id, std::move(*request));
     return;
   }
   auto& reply = std::get<result<kv::poll_reply>>(step);
   if (reply && reply->jobs.empty())
-    idle_until_ms_ = now_ms + fallback_.idle_pause_ms();
-  on_poll_end(id, std::move(reply), now_ms);
+    idle_until_ms_ = now_ms + fallback_.idle_delay_ms();
+  on_poll_completed(id, std::move(reply), now_ms);
   fallback_poll_.reset();
 }
 
-void queue_worker::answered(request_id id, sharding::answer answer, std::uint64_t now_ms) {
+void queue_worker::on_store_reply(request_id id, sharding::store_response response,
+                                  std::uint64_t now_ms) {
   if (id == fallback_poll_)
-    return follow(id, fallback_.resume(std::move(answer)), now_ms);
-  if (!answer)
-    return on_poll_end(id, answer.error(), now_ms);
-  if (auto* reply = std::get_if<kv::poll_reply>(&*answer))
-    return on_poll_end(id, std::move(*reply), now_ms);
-  on_poll_end(id, make_error(errc::malformed, "The response has an unexpected type."), now_ms);
+    return run_fallback_step(id, fallback_.resume(std::move(response)), now_ms);
+  if (!response)
+    return on_poll_completed(id, response.error(), now_ms);
+  if (auto* reply = std::get_if<kv::poll_reply>(&*response))
+    return on_poll_completed(id, std::move(*reply), now_ms);
+  on_poll_completed(id, make_error(errc::malformed, "The response has an unexpected type."),
+                    now_ms);
 }
 
-void queue_worker::on_poll_end(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms) {
+void queue_worker::on_poll_completed(request_id id, result<kv::poll_reply> reply,
+                                     std::uint64_t now_ms) {
   auto entry = polls_.extract(id);
   if (!entry)
     return;
@@ -228,7 +232,7 @@ void queue_worker::on_poll_end(request_id id, result<kv::poll_reply> reply, std:
 /// Leaves the results that must be sent again in `poll`.
 void queue_worker::on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms) {
   has_joined_ = true;
-  pace_.succeeded();
+  backoff_.succeeded();
   auto sent = std::exchange(poll.results, {});
   for (std::size_t i = 0; i < sent.size(); ++i)
     if (reply.results[i] == kv::result_status::postponed)
@@ -258,7 +262,7 @@ void queue_worker::compare_claims(const sent_poll& poll, const std::vector<kv::j
     const auto current = next++;
     const auto& claim = current->second.claim;
     if (unknown.erase({claim.token, claim.name}) == 0 && claim.token <= poll.received)
-      lose(current);
+      abandon_attempt(current);
   }
   const auto remove_known = [&unknown](const auto& results) {
     for (const auto& each : results)
@@ -277,15 +281,15 @@ void queue_worker::on_refusal(sent_poll& poll, const error& reason, std::uint64_
     fallback_until_ms_ = now_ms + fallback_period_ms;
     return;
   }
-  if (refuses_content(reason.code) && !poll.results.empty())
+  if (is_invalid_request(reason.code) && !poll.results.empty())
     return replace_refused(poll.results, reason);
-  if (reason.code != pace_.failure().code && reason.code != errc::lease_unknown)
+  if (reason.code != backoff_.failure().code && reason.code != errc::lease_unknown)
     effects_.problems.push_back(reason);
-  pace_.failed(now_ms, reason);
+  backoff_.failed(now_ms, reason);
   if (sharding::is_transient(reason.code))
     return;
-  pace_.pause(now_ms,
-              refuses_content(reason.code) ? sharding::never - now_ms : operator_backoff_ms);
+  backoff_.delay(now_ms,
+                 is_invalid_request(reason.code) ? sharding::never - now_ms : operator_backoff_ms);
 }
 
 /// A refused batch is split. A result that is refused alone fails its job; if that failure is
@@ -294,7 +298,7 @@ void queue_worker::replace_refused(std::vector<pending_result>& results, const e
   if (mutated(mutant::refused_results_repeated))
     return;
   for (auto& each : results)
-    each.is_suspect = true;
+    each.must_send_alone = true;
   if (results.size() > 1)
     return;
   auto& refused = results.front().content;
@@ -311,7 +315,7 @@ void queue_worker::replace_refused(std::vector<pending_result>& results, const e
 
 std::uint64_t queue_worker::due_ms() const {
   auto out = deadlines_.empty() ? sharding::never : deadlines_.begin()->first;
-  for (const auto wait_ms : {pace_.not_before_ms(), idle_until_ms_, gather_until_ms_})
+  for (const auto wait_ms : {backoff_.not_before_ms(), idle_until_ms_, gather_until_ms_})
     if (wait_ms != 0)
       out = std::min(out, wait_ms);
   return out;

@@ -42,7 +42,7 @@ using attempt_id = strong<struct job_attempt_tag, std::uint64_t>;
 kv::attempt_result to_attempt_result(kv::job_claim claim, result<std::string> returned);
 
 /// Whether the cluster will never accept a request that it has refused with this code.
-bool refuses_content(errc code) noexcept;
+bool is_invalid_request(errc code) noexcept;
 
 class queue_worker {
 public:
@@ -59,8 +59,8 @@ public:
     is_draining_ = true;
   }
   /// The handler has returned. Called once for each started attempt, also for a lost attempt.
-  void finished(attempt_id id, result<std::string> returned);
-  void answered(request_id id, sharding::answer answer, std::uint64_t now_ms);
+  void on_handler_returned(attempt_id id, result<std::string> returned);
+  void on_store_reply(request_id id, sharding::store_response response, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
 
@@ -86,7 +86,7 @@ public:
   }
   /// Why the last poll failed; `none` after a success.
   const error& failure() const noexcept {
-    return pace_.failure();
+    return backoff_.failure();
   }
   std::size_t free_slots() const noexcept;
   /// No handler is running, and the worker has no claim left.
@@ -100,7 +100,7 @@ private:
   };
   struct pending_result {
     kv::attempt_result content;
-    bool is_suspect = false; ///< It was in a refused batch, so it is sent alone.
+    bool must_send_alone = false; ///< It was in a refused batch, so it is sent alone.
   };
   struct sent_poll {
     revision received{};
@@ -111,12 +111,12 @@ private:
   using attempt_map = std::map<attempt_id, attempt>;
 
   attempt take_attempt(attempt_map::iterator running);
-  void lose(attempt_map::iterator running);
+  void abandon_attempt(attempt_map::iterator running);
   void expire_attempts(std::uint64_t now_ms);
-  bool wants_poll() const;
+  bool should_poll() const;
   void send_poll(std::uint64_t now_ms, std::uint64_t wall_ms);
-  void follow(request_id id, fallback_poller::step step, std::uint64_t now_ms);
-  void on_poll_end(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms);
+  void run_fallback_step(request_id id, fallback_poller::step step, std::uint64_t now_ms);
+  void on_poll_completed(request_id id, result<kv::poll_reply> reply, std::uint64_t now_ms);
   void on_reply(sent_poll& poll, kv::poll_reply reply, std::uint64_t now_ms);
   void on_refusal(sent_poll& poll, const error& reason, std::uint64_t now_ms);
   void replace_refused(std::vector<pending_result>& results, const error& reason);
@@ -138,7 +138,7 @@ private:
   std::set<std::pair<std::uint64_t, attempt_id>> deadlines_;
   std::deque<pending_result> results_;
   std::map<request_id, sent_poll> polls_; ///< The last poll supersedes the others.
-  sharding::request_pace pace_;
+  sharding::retry_backoff backoff_;
   std::uint64_t gather_until_ms_ = 0; ///< No poll is sent before then, unless all jobs finish.
 
   fallback_poller fallback_;

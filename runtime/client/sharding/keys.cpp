@@ -16,7 +16,7 @@ namespace {
 /// All numbers have as many digits, so keys are in the order of their numbers.
 constexpr std::size_t number_digits = 4;
 
-std::string digits_of(std::uint32_t number) {
+std::string padded_number(std::uint32_t number) {
   auto text = std::to_string(number);
   return std::string(number_digits - std::min(number_digits, text.size()), '0') + text;
 }
@@ -27,13 +27,13 @@ std::optional<std::uint32_t> read_shard_number(std::string_view text) {
 }
 
 /// The text behind `prefix`, if it begins so.
-std::optional<std::string_view> rest_behind(std::string_view text, std::string_view prefix) {
+std::optional<std::string_view> without_prefix(std::string_view text, std::string_view prefix) {
   if (text.substr(0, prefix.size()) != prefix)
     return std::nullopt;
   return text.substr(prefix.size());
 }
 
-std::optional<shard_key> about_process(shard_key_kind kind, std::string_view part) {
+std::optional<shard_key> parse_process_key(shard_key_kind kind, std::string_view part) {
   auto name = unescaped(part);
   return name ? std::optional{shard_key{kind, std::move(*name), 0}} : std::nullopt;
 }
@@ -74,11 +74,11 @@ shard_keys::shard_keys(std::string_view name)
 }
 
 std::string shard_keys::assigned(std::string_view process, std::uint32_t number) const {
-  return assigned(process) + digits_of(number);
+  return assigned(process) + padded_number(number);
 }
 
 std::string shard_keys::held(std::uint32_t number) const {
-  return held() + digits_of(number);
+  return held() + padded_number(number);
 }
 
 kv::key_range shard_keys::held_and_members() const {
@@ -86,37 +86,37 @@ kv::key_range shard_keys::held_and_members() const {
 }
 
 std::optional<shard_key> shard_keys::parse(std::string_view key) const {
-  const auto rest = rest_behind(key, prefix_);
+  const auto rest = without_prefix(key, prefix_);
   if (!rest)
     return std::nullopt;
   if (*rest == "count")
     return shard_key{shard_key_kind::count, {}, 0};
   if (*rest == "step")
     return shard_key{shard_key_kind::step, {}, 0};
-  if (const auto number = rest_behind(*rest, "held/")) {
+  if (const auto number = without_prefix(*rest, "held/")) {
     const auto held = read_shard_number(*number);
     return held ? std::optional{shard_key{shard_key_kind::held, {}, *held}} : std::nullopt;
   }
-  if (const auto part = rest_behind(*rest, "assigned/")) {
+  if (const auto part = without_prefix(*rest, "assigned/")) {
     const auto slash = part->find('/');
     if (slash == std::string_view::npos)
       return std::nullopt;
-    auto out = about_process(shard_key_kind::assigned, part->substr(0, slash));
+    auto out = parse_process_key(shard_key_kind::assigned, part->substr(0, slash));
     const auto number = read_shard_number(part->substr(slash + 1));
     if (!out || !number)
       return std::nullopt;
     out->number = *number;
     return out;
   }
-  if (const auto part = rest_behind(*rest, "unreachable/"))
+  if (const auto part = without_prefix(*rest, "unreachable/"))
     return read_report(*part);
   constexpr std::array kinds{
     std::pair{"quota/", shard_key_kind::quota}, std::pair{"evicted/", shard_key_kind::evicted},
-    std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::heir},
+    std::pair{"member/", shard_key_kind::member}, std::pair{"heir/", shard_key_kind::successor},
     std::pair{"deaths/", shard_key_kind::deaths}};
   for (const auto& [folder, kind] : kinds)
-    if (const auto part = rest_behind(*rest, folder))
-      return about_process(kind, *part);
+    if (const auto part = without_prefix(*rest, folder))
+      return parse_process_key(kind, *part);
   return std::nullopt;
 }
 

@@ -31,7 +31,7 @@ enum class shard_key_kind : std::uint8_t {
   count,       ///< The `shard_layout`.
   step,        ///< How many changes the plan has had.
   member,      ///< A process that takes part. Hangs on its lease.
-  heir,        ///< A process that waits until the former one of its name is gone. On its lease.
+  successor,   ///< A process that waits until the former one of its name is gone. On its lease.
   deaths,      ///< How often a process has ended without giving back what it had.
   assigned,    ///< A shard that the plan gives to a process.
   held,        ///< A shard that a process has. Hangs on its lease.
@@ -67,7 +67,7 @@ public:
   std::string member(std::string_view process) const {
     return members() + escaped(process);
   }
-  std::string heir(std::string_view process) const {
+  std::string successor(std::string_view process) const {
     return prefix_ + "heir/" + escaped(process);
   }
   std::string deaths(std::string_view process) const {

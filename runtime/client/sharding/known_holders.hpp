@@ -16,38 +16,39 @@
 
 namespace quorate::sharding {
 
-struct known_holder {
+struct known_owner {
   std::string process;
   std::string address; ///< Where it takes calls; empty: it takes none.
   std::string value;
   revision token{};
 };
 
-class known_holders {
+class known_owners {
 public:
-  known_holders(std::string_view shards, std::uint32_t count) : keys_(shards), count_(count) {
+  known_owners(std::string_view shards, std::uint32_t count) : keys_(shards), count_(count) {
     // nop
   }
 
   /// Takes changes of `shard_keys::held_and_members`. Returns the shards with another holder than
   /// before, or one that says something else of itself.
-  std::vector<std::uint32_t> on_change(const std::vector<client_side::range_copy::change>& news);
+  std::vector<std::uint32_t> on_change(
+    const std::vector<client_side::range_cache::change>& updates);
 
-  std::optional<known_holder> find(std::uint32_t number) const;
+  std::optional<known_owner> find(std::uint32_t number) const;
   bool has_member(const std::string& process, const std::string& address) const {
     const auto found = members_.find(process);
     return found != members_.end() && found->second.address == address;
   }
 
 private:
-  struct place {
+  struct ownership {
     std::string process;
     revision token{};
   };
 
   shard_keys keys_;
   std::uint32_t count_;
-  std::map<std::uint32_t, place> held_;
+  std::map<std::uint32_t, ownership> owners_;
   std::map<std::string, member_value> members_;
 };
 

@@ -49,7 +49,7 @@ public:
     return std::move(out).take();
   }
 
-  void written(bool succeeded) {
+  void on_write_completed(bool succeeded) {
     if (!succeeded)
       unwritten_.merge(in_flight_);
     in_flight_.clear();

@@ -17,8 +17,8 @@ using txns::put;
 using txns::read_keys;
 using txns::read_values;
 
-kv::txn_step member_writes::entry(const member_value& as) const {
-  return put(keys_.member(process_), to_text(as), lease_);
+kv::txn_step member_writes::put_member(const member_value& member) const {
+  return put(keys_.member(process_), to_text(member), lease_);
 }
 
 void member_writes::erase_reports(kv::txn_block& block) const {
@@ -26,18 +26,20 @@ void member_writes::erase_reports(kv::txn_block& block) const {
   block.then.emplace_back(kv::erase_step{kv::prefixed(keys_.unreachable(process_))});
 }
 
-kv::txn member_writes::join(const shard_layout& layout, const member_value& as) const {
+kv::txn member_writes::join(const shard_layout& layout, const member_value& member) const {
   const auto put_layout = put(keys_.count(), to_text(layout));
-  const auto no_heir = erase(keys_.heir(process_));
+  const auto erase_successor = erase(keys_.successor(process_));
   const auto joined = read_keys(kv::only(keys_.member(process_)));
   const kv::erase_step no_assignments{kv::prefixed(keys_.prefix() + "assigned/")};
   const kv::comparison has_no_members{
     kv::prefixed(keys_.members()), kv::compared::created, kv::relation::equal, 0, {}};
   return txns::first_match({
-    {{key_absent(keys_.count())}, {put_layout, entry(as), no_heir, joined}, {}},
-    {{txns::value_equals(keys_.count(), to_text(layout))}, {entry(as), no_heir, joined}, {}},
+    {{key_absent(keys_.count())}, {put_layout, put_member(member), erase_successor, joined}, {}},
+    {{txns::value_equals(keys_.count(), to_text(layout))},
+     {put_member(member), erase_successor, joined},
+     {}},
     {{has_no_members},
-     {put_layout, no_assignments, entry(as), no_heir, joined},
+     {put_layout, no_assignments, put_member(member), erase_successor, joined},
      {read_values(kv::only(keys_.count()))}},
   });
 }
@@ -46,12 +48,13 @@ kv::txn member_writes::wait_for_name() const {
   auto members = read_keys(kv::prefixed(keys_.members()));
   members.limit = 2;
   kv::txn_block out;
-  out.then = {read_values(kv::only(keys_.count())), members, put(keys_.heir(process_), {}, lease_)};
+  out.then = {read_values(kv::only(keys_.count())), members,
+              put(keys_.successor(process_), {}, lease_)};
   return in_one_block(std::move(out));
 }
 
-kv::txn_block member_writes::drain(revision joined, const member_value& as) const {
-  return {{created_at(keys_.member(process_), joined)}, {entry(as)}, {}};
+kv::txn_block member_writes::drain(revision joined, const member_value& member) const {
+  return {{created_at(keys_.member(process_), joined)}, {put_member(member)}, {}};
 }
 
 kv::txn member_writes::leave() const {

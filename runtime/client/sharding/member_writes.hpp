@@ -24,12 +24,12 @@ public:
 
   /// Joins if all agree on the count. Whoever comes when nobody takes part may change it. The last
   /// step of the block that was entered last finds this member, or the count that others have.
-  kv::txn join(const shard_layout& layout, const member_value& as) const;
+  kv::txn join(const shard_layout& layout, const member_value& member) const;
   /// Tells the others that this process waits for its name. Its first steps read the layout and up
   /// to two members.
   kv::txn wait_for_name() const;
   /// From then on it is to get nothing. `as`: without weight.
-  kv::txn_block drain(revision joined, const member_value& as) const;
+  kv::txn_block drain(revision joined, const member_value& member) const;
   kv::txn leave() const;
   /// Its first steps read the member's key and the keys of all owned shards. Deletes the member's
   /// `member_reports`, which may be outdated too.
@@ -43,7 +43,7 @@ public:
   kv::txn_block release(std::uint32_t number, revision token) const;
 
 private:
-  kv::txn_step entry(const member_value& as) const;
+  kv::txn_step put_member(const member_value& member) const;
   void erase_reports(kv::txn_block& block) const;
 
   const shard_keys& keys_;

@@ -41,14 +41,14 @@ struct set_status {
   bool is_registered = false;
   /// Why the process isn't a member; `unreachable` until the cluster responds. `none`: it is a
   /// member.
-  error outside;
-  std::vector<std::uint32_t> hanging; ///< Shards whose callback has timed out or thrown.
+  error membership_error;
+  std::vector<std::uint32_t> stuck_shards; ///< Shards whose callback has timed out or thrown.
   bool is_drained = false;
 };
 
 class participant {
 public:
-  participant(entry_options how, base::random rng);
+  participant(entry_options options, base::random rng);
 
   // -- of its user --------------------------------------------------------------------------------
 
@@ -56,7 +56,7 @@ public:
   void announce(std::uint64_t id, std::string value);
   void withdraw(std::uint64_t id);
   /// The outcome of `announce`; none: it isn't known yet.
-  std::optional<result<void>> presence(std::uint64_t now_ms) const;
+  std::optional<result<void>> announce_result(std::uint64_t now_ms) const;
 
   /// A second join of one name waits while the first set drains, and is refused otherwise.
   set_id join(const shard_options& options);
@@ -67,7 +67,7 @@ public:
   /// Starts a graceful shutdown: drains all sets, and withdraws all announcements.
   void shut_down(std::uint64_t now_ms);
   /// Whether the shard callbacks since `shut_down` have succeeded; none: some are still running.
-  std::optional<result<void>> hand_off() const;
+  std::optional<result<void>> hand_off_result() const;
   /// The process keeps a lease while it has sets, announcements or queue workers.
   void set_has_queue_workers(bool has) noexcept {
     has_queue_workers_ = has;
@@ -76,36 +76,37 @@ public:
   void set_reachable(set_id id, const std::string& process, const std::string& address,
                      bool is_reachable);
   /// From now on it knows who holds each shard of that set.
-  void follow_holders(set_id which);
+  void subscribe_to_owners(set_id id);
   /// Null: nobody has asked for that, or it isn't read yet.
-  const known_holders* holders(set_id which) const;
+  const known_owners* owners(set_id id) const;
   /// The callback that `effects::calls` asked for has returned.
-  void returned(set_id which, std::uint32_t number, bool failed, std::uint64_t now_ms);
+  void on_callback_returned(set_id id, std::uint32_t number, bool failed, std::uint64_t now_ms);
 
   const process_entry& entry() const noexcept {
     return entry_;
   }
   /// Null: there is no such set.
-  const shard_holder* find(set_id which) const;
+  const shard_owner* find(set_id id) const;
 
   // -- of the cluster -----------------------------------------------------------------------------
 
-  void answered(request_id which, answer what, std::uint64_t now_ms);
-  void on_news(kv::watch_id which, client_side::watch_news what, std::uint64_t now_ms);
+  void on_reply(request_id id, store_response reply, std::uint64_t now_ms);
+  void on_watch_event(kv::watch_id id, client_side::watch_notification event, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
 
-  struct user_call {
+  struct user_callback {
     set_id set{};
-    shard_call what;
+    shard_event event;
   };
   struct effects {
     std::vector<std::pair<request_id, request>> requests;
-    std::vector<kv::watch_begin> begun; ///< With ids that are unique for this participant.
-    std::vector<kv::watch_id> ended;
-    std::vector<user_call> calls;
+    std::vector<kv::watch_begin> watches_to_open; ///< With ids that are unique for this
+                                                  ///< participant.
+    std::vector<kv::watch_id> watches_to_cancel;
+    std::vector<user_callback> callbacks;
     /// Shards with another holder than before; none: the holders of the set are known now.
-    std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved;
+    std::vector<std::pair<set_id, std::vector<std::uint32_t>>> owner_changes;
     std::vector<std::pair<set_id, set_status>> statuses; ///< Only those that have changed.
     /// Unreachable addresses whose process has left the set, and which need no more probes.
     std::vector<std::pair<set_id, std::string>> departed;
@@ -116,13 +117,13 @@ public:
   std::uint64_t due_ms() const;
 
 private:
-  enum class part { entry, holder, seniority, planner, assigned, plan, holders };
-  struct address {
+  enum class component { entry, owner, election, coordinator, assigned, plan, owners };
+  struct component_id {
     set_id set{};
-    part which = part::entry;
+    component kind = component::entry;
   };
   struct watch {
-    std::uint64_t number = 0; ///< As its part calls it; 0: there is none.
+    std::uint64_t generation = 0; ///< As its part calls it; 0: there is none.
     kv::watch_id id{};
   };
 
@@ -130,21 +131,21 @@ private:
 
   /// One set, with the copies of keys that its parts need.
   struct shard_set {
-    shard_set(const shard_options& how, const std::string& process);
+    shard_set(const shard_options& options, const std::string& process);
 
-    shard_options how;
-    shard_holder holder;
-    client_side::range_copy assigned;
-    seniority rank;
-    std::optional<shard_planner> planner;
-    std::optional<client_side::range_copy> plan;
-    watch watches_assigned;
-    std::array<watch, seniority::watched_max> watches_rank;
-    watch watches_plan;
-    std::optional<known_holders> holders;
-    std::optional<client_side::range_copy> held;
-    watch watches_held;
-    request_pace reads;
+    shard_options config;
+    shard_owner owner;
+    client_side::range_cache assignment_cache;
+    coordinator_election election;
+    std::optional<shard_coordinator> coordinator;
+    std::optional<client_side::range_cache> coordinator_cache;
+    watch assignment_watch;
+    std::array<watch, coordinator_election::watched_max> election_watches;
+    watch coordinator_watch;
+    std::optional<known_owners> owners;
+    std::optional<client_side::range_cache> owner_cache;
+    watch owner_watch;
+    retry_backoff read_backoff;
     registration registered = registration::pending;
     bool is_closed = false;
     bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off`.
@@ -156,26 +157,27 @@ private:
   void register_set(shard_set& joining, std::uint64_t now_ms);
   void report_status(set_id id, shard_set& set, effects& out) const;
   static void report_departures(set_id id, shard_set& set, effects& out);
-  error reason_outside(const error& failure) const;
+  error membership_error_for(const error& failure) const;
   void publish_announcement();
   bool needs_lease() const;
 
-  shard_holder& present_holder(shard_set& of, std::uint64_t now_ms);
-  void work_on(set_id id, shard_set& x, effects& out, std::uint64_t now_ms);
-  void follow_rank(set_id id, shard_set& x);
-  void read_copies(set_id id, shard_set& x, effects& out, std::uint64_t now_ms);
+  shard_owner& refreshed_owner(shard_set& set, std::uint64_t now_ms);
+  void step_set(set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
+  void update_role(set_id id, shard_set& set);
+  void request_cache_reads(set_id id, shard_set& set, effects& out, std::uint64_t now_ms);
   template <class Part>
-  void keep_watch(address of, watch& present, const Part* wanted, effects& out);
-  void ask(address by, std::optional<request> what, effects& out);
-  void on_read(set_id id, shard_set& x, part which, answer what, std::uint64_t now_ms);
-  void note_holders(set_id id, shard_set& x,
-                    const std::vector<client_side::range_copy::change>& news);
+  void reconcile_watch(component_id source, watch& present, const Part* wanted, effects& out);
+  void send_request(component_id source, std::optional<request> next, effects& out);
+  void on_read(set_id id, shard_set& set, component kind, store_response reply,
+               std::uint64_t now_ms);
+  void update_owners(set_id id, shard_set& x,
+                     const std::vector<client_side::range_cache::change>& updates);
 
   process_entry entry_;
   std::map<set_id, shard_set> sets_;
-  std::map<request_id, address> requests_;
-  std::map<kv::watch_id, address> watches_;
-  std::vector<std::pair<set_id, std::vector<std::uint32_t>>> moved_;
+  std::map<request_id, component_id> requests_;
+  std::map<kv::watch_id, component_id> watches_;
+  std::vector<std::pair<set_id, std::vector<std::uint32_t>>> owner_changes_;
   std::map<std::uint64_t, std::string> announcements_;
   bool has_queue_workers_ = false;
   std::uint64_t last_id_ = 0;

@@ -24,10 +24,10 @@ void participant::publish_announcement() {
                                          : std::optional{announcements_.rbegin()->second});
 }
 
-std::optional<result<void>> participant::presence(std::uint64_t now_ms) const {
+std::optional<result<void>> participant::announce_result(std::uint64_t now_ms) const {
   if (entry_.is_published(now_ms) || entry_.waits_for_name())
     return result<void>{};
-  auto reason = reason_outside({});
+  auto reason = membership_error_for({});
   if (reason.code == errc::unreachable)
     return std::nullopt;
   return result<void>{std::move(reason)};
@@ -43,17 +43,17 @@ set_id participant::join(const shard_options& options) {
 
 /// Two sets of one name would both take each shard of the process for their own.
 void participant::register_set(shard_set& joining, std::uint64_t now_ms) {
-  if (joining.registered != registration::pending || joining.holder.is_draining())
+  if (joining.registered != registration::pending || joining.owner.is_draining())
     return;
   bool waits = false;
   for (const auto& [id, earlier] : sets_) {
     if (&earlier == &joining)
       break;
-    if (earlier.how.name != joining.how.name || earlier.holder.is_drained())
+    if (earlier.config.name != joining.config.name || earlier.owner.is_drained())
       continue;
-    if (!earlier.holder.is_draining()) {
+    if (!earlier.owner.is_draining()) {
       joining.registered = registration::refused;
-      return joining.holder.drain(now_ms);
+      return joining.owner.drain(now_ms);
     }
     waits = true;
   }
@@ -63,7 +63,7 @@ void participant::register_set(shard_set& joining, std::uint64_t now_ms) {
 
 void participant::drain(set_id id, std::uint64_t now_ms) {
   if (const auto found = sets_.find(id); found != sets_.end())
-    present_holder(found->second, now_ms).drain(now_ms);
+    refreshed_owner(found->second, now_ms).drain(now_ms);
 }
 
 void participant::close(set_id id, std::uint64_t now_ms) {
@@ -76,22 +76,22 @@ void participant::shut_down(std::uint64_t now_ms) {
   announcements_.clear();
   publish_announcement();
   for (auto& [id, set] : sets_) {
-    set.is_in_shutdown = !set.holder.is_drained();
+    set.is_in_shutdown = !set.owner.is_drained();
     drain(id, now_ms);
   }
 }
 
-std::optional<result<void>> participant::hand_off() const {
+std::optional<result<void>> participant::hand_off_result() const {
   result<void> out;
   for (const auto& [id, set] : sets_) {
     if (!set.is_in_shutdown)
       continue;
-    if (set.holder.awaits_callbacks())
+    if (set.owner.awaits_callbacks())
       return std::nullopt;
-    if (set.holder.has_failed_hand_off())
+    if (set.owner.has_failed_hand_off())
       out = make_error(
         errc::deadline_exceeded,
-        "A shard of '" + set.how.name
+        "A shard of '" + set.config.name
           + "' wasn't handed off gracefully: a callback or an exit handler threw, or exceeded shards_options::patience.");
   }
   return out;
@@ -100,10 +100,10 @@ std::optional<result<void>> participant::hand_off() const {
 bool participant::needs_lease() const {
   return has_queue_workers_ || !announcements_.empty()
          || std::any_of(sets_.begin(), sets_.end(),
-                        [](const auto& x) { return !x.second.holder.is_drained(); });
+                        [](const auto& x) { return !x.second.owner.is_drained(); });
 }
 
-error participant::reason_outside(const error& failure) const {
+error participant::membership_error_for(const error& failure) const {
   for (const auto& reason : {entry_.failure(), failure})
     if (reason.code != errc::none && !is_transient(reason.code))
       return reason;
@@ -111,24 +111,24 @@ error participant::reason_outside(const error& failure) const {
 }
 
 void participant::report_status(set_id id, shard_set& set, effects& out) const {
-  const auto& holder = set.holder;
+  const auto& holder = set.owner;
   set_status now{
-    set.registered == registration::accepted, {}, holder.hanging(), holder.is_drained()};
+    set.registered == registration::accepted, {}, holder.stuck_shards(), holder.is_drained()};
   if (set.registered == registration::refused)
-    now.outside = make_error(errc::invalid_argument,
-                             "This process has already joined '" + set.how.name + "'.");
+    now.membership_error = make_error(errc::invalid_argument,
+                                      "This process has already joined '" + set.config.name + "'.");
   else if (holder.refusal().code != errc::none)
-    now.outside = holder.refusal();
+    now.membership_error = holder.refusal();
   else if (now.is_drained)
-    now.outside = make_error(errc::shutting_down);
+    now.membership_error = make_error(errc::shutting_down);
   else if (!holder.joined() && entry_.waits_for_name() && holder.is_successor())
-    now.outside = make_error(errc::name_taken,
-                             "Another process is named '" + entry_.name()
-                               + "', or the previous process's lease hasn't expired yet.");
+    now.membership_error = make_error(errc::name_taken,
+                                      "Another process is named '" + entry_.name()
+                                        + "', or the previous process's lease hasn't expired yet.");
   else if (!holder.joined())
-    now.outside = reason_outside(holder.failure());
+    now.membership_error = membership_error_for(holder.failure());
   const auto fields = [](const set_status& x) {
-    return std::tie(x.is_registered, x.outside.code, x.hanging, x.is_drained);
+    return std::tie(x.is_registered, x.membership_error.code, x.stuck_shards, x.is_drained);
   };
   if (set.reported && fields(*set.reported) == fields(now))
     return;
@@ -144,7 +144,7 @@ void participant::set_reachable(set_id id, const std::string& process, const std
   if (found == sets_.end())
     return;
   auto& set = found->second;
-  set.holder.set_reachable(process, is_reachable);
+  set.owner.set_reachable(process, is_reachable);
   if (is_reachable)
     set.unreachable.erase(address);
   else
@@ -153,13 +153,13 @@ void participant::set_reachable(set_id id, const std::string& process, const std
 
 void participant::report_departures(set_id id, shard_set& set, effects& out) {
   for (auto next = set.unreachable.begin(); next != set.unreachable.end();) {
-    const auto each = next++;
-    const auto& [address, process] = *each;
-    if (!set.holders || set.holders->has_member(process, address))
+    const auto current = next++;
+    const auto& [address, process] = *current;
+    if (!set.owners || set.owners->has_member(process, address))
       continue;
-    set.holder.set_reachable(process, true);
+    set.owner.set_reachable(process, true);
     out.departed.emplace_back(id, address);
-    set.unreachable.erase(each);
+    set.unreachable.erase(current);
   }
 }
 

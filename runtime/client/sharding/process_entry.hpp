@@ -23,7 +23,7 @@ namespace quorate::sharding {
 /// Whose the name of a process is.
 enum class name_state : std::uint8_t {
   unknown,
-  own,
+  registered,
   taken, ///< Another process has it, or had it, and its lease hasn't ended.
 };
 
@@ -34,33 +34,33 @@ struct entry_options {
 
 class process_entry {
 public:
-  process_entry(entry_options how, base::random rng);
+  process_entry(entry_options options, base::random rng);
 
   /// Sets the value that `presence` shows to other processes. None: the process isn't listed.
   void announce(std::optional<std::string> value);
   /// Whether the store has the last announcement.
   bool is_published(std::uint64_t now_ms) const noexcept {
-    return is_registered(now_ms) && !has_new_value_ && under_way_ != step::name;
+    return is_registered(now_ms) && !has_new_value_ && in_flight_ != step::register_name;
   }
   /// Revokes the lease. Unless the process leaves, it then requests a new lease.
-  void lose_lease();
+  void abandon_lease();
 
   /// What the cluster is asked next; none: nothing now. Its answer comes before the next call.
   std::optional<request> next_request(std::uint64_t now_ms);
-  void answered(answer what, std::uint64_t now_ms);
+  void on_reply(store_response reply, std::uint64_t now_ms);
   /// When to call `next_request` again, if nothing happens before.
   std::uint64_t due_ms() const;
 
   const std::string& name() const noexcept {
-    return how_.name;
+    return options_.name;
   }
   /// None: it has none, or its time is over by the process's own clock.
   lease_id lease(std::uint64_t now_ms) const noexcept {
-    return now_ms < until_ms_ ? lease_ : lease_id{};
+    return now_ms < expires_ms_ ? lease_ : lease_id{};
   }
   /// Until when the lease surely lives, unless it is renewed; 0: there is none.
   std::uint64_t valid_until_ms() const noexcept {
-    return until_ms_;
+    return expires_ms_;
   }
   /// Whether the name is its own.
   bool is_registered(std::uint64_t now_ms) const noexcept {
@@ -69,49 +69,49 @@ public:
   bool waits_for_name() const noexcept {
     return waits_for_name_;
   }
-  name_state name_now(std::uint64_t now_ms) const noexcept {
-    return is_registered(now_ms) ? name_state::own
+  name_state current_name_state(std::uint64_t now_ms) const noexcept {
+    return is_registered(now_ms) ? name_state::registered
            : waits_for_name_     ? name_state::taken
                                  : name_state::unknown;
   }
 
   /// Why the cluster has refused its last request, unless it was answered.
   const error& failure() const noexcept {
-    return pace_.failure();
+    return backoff_.failure();
   }
 
   /// Ends the lease, and all that hangs on it.
   void leave();
   /// It takes part again.
-  void come_back() noexcept {
-    leaves_ = false;
+  void rejoin() noexcept {
+    is_leaving_ = false;
   }
   bool has_left() const noexcept {
-    return leaves_ && old_leases_.empty() && under_way_ == step::none;
+    return is_leaving_ && old_leases_.empty() && in_flight_ == step::none;
   }
 
 private:
-  enum class step { none, grant, keep_alive, name, look, revoke };
+  enum class step { none, grant, keep_alive, register_name, check_entry, revoke };
 
-  request ask(step what, std::variant<kv::change, kv::store_request> content, std::uint64_t now_ms,
-              std::uint64_t until_ms);
-  std::uint64_t at_most_ms() const;
-  kv::txn naming() const;
-  std::uint64_t end_of(std::uint64_t ttl_ms) const;
-  void on_grant(answer what, std::uint64_t now_ms);
-  void on_keep_alive(const answer& what, std::uint64_t now_ms);
-  void on_naming(answer what, std::uint64_t now_ms);
-  void on_look(const answer& what, std::uint64_t now_ms);
-  void on_revocation(answer what, std::uint64_t now_ms);
+  request start_request(step kind, std::variant<kv::change, kv::store_request> content,
+                        std::uint64_t now_ms, std::uint64_t until_ms);
+  std::uint64_t request_timeout_ms() const;
+  kv::txn registration_txn() const;
+  std::uint64_t expiry_for(std::uint64_t ttl_ms) const;
+  void on_grant(store_response reply, std::uint64_t now_ms);
+  void on_keep_alive(const store_response& response, std::uint64_t now_ms);
+  void on_registration(store_response reply, std::uint64_t now_ms);
+  void on_entry_checked(const store_response& reply, std::uint64_t now_ms);
+  void on_revocation(store_response reply, std::uint64_t now_ms);
 
-  entry_options how_;
+  entry_options options_;
   base::random rng_;
-  request_pace pace_;
-  step under_way_ = step::none;
-  std::uint64_t asked_ms_ = 0; ///< When the request left that is under way.
-  lease_id asked_{};           ///< The lease that it is about.
+  retry_backoff backoff_;
+  step in_flight_ = step::none;
+  std::uint64_t sent_ms_ = 0; ///< When the request left that is under way.
+  lease_id request_lease_{};  ///< The lease that it is about.
   lease_id lease_{};
-  std::uint64_t until_ms_ = 0;
+  std::uint64_t expires_ms_ = 0;
   std::uint64_t renew_ms_ = 0;
   std::vector<lease_id> old_leases_; ///< That may still live, and keep the name.
   std::optional<std::string> value_;
@@ -121,7 +121,7 @@ private:
   std::uint64_t renewals_ = 0;
   bool is_check_due_ = false; ///< The entry is read once per TTL, after a renewal.
   bool waits_for_name_ = false;
-  bool leaves_ = false;
+  bool is_leaving_ = false;
 };
 
 } // namespace quorate::sharding

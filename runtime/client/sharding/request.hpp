@@ -25,13 +25,13 @@ inline constexpr base::backoff request_backoff{20, 1'000};
 
 struct request {
   std::variant<kv::change, kv::store_request> content;
-  std::uint64_t until_ms = never; ///< Nobody needs an answer that comes later.
+  std::uint64_t deadline_ms = never; ///< Nobody needs an answer that comes later.
 };
 
-using answer = result<kv::store_reply>;
+using store_response = result<kv::store_reply>;
 
 /// What a change did, or why nothing happened.
-inline result<kv::change_result> change_in(answer&& from) {
+inline result<kv::change_result> to_change_result(store_response&& from) {
   if (!from)
     return from.error();
   auto* done = std::get_if<kv::change_result>(&*from);
@@ -49,25 +49,25 @@ inline bool is_transient(errc refusal) noexcept {
 }
 
 /// When the next request may leave.
-class request_pace {
+class retry_backoff {
 public:
   /// To be asked whenever time has passed: a pause that is over wakes nobody any more.
-  bool allows(std::uint64_t now_ms) noexcept {
+  bool may_send(std::uint64_t now_ms) noexcept {
     if (now_ms < not_before_ms_)
       return false;
     not_before_ms_ = 0;
     return true;
   }
   void succeeded() noexcept {
-    pause_ms_ = not_before_ms_ = 0;
+    backoff_ms_ = not_before_ms_ = 0;
     failure_ = {};
   }
-  void failed(std::uint64_t now_ms, error why = {}) {
-    failure_ = std::move(why);
-    pause_ms_ = request_backoff.next(pause_ms_);
-    pause(now_ms, pause_ms_);
+  void failed(std::uint64_t now_ms, error reason = {}) {
+    failure_ = std::move(reason);
+    backoff_ms_ = request_backoff.next(backoff_ms_);
+    delay(now_ms, backoff_ms_);
   }
-  void pause(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
+  void delay(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
     not_before_ms_ = now_ms + for_ms;
   }
   /// 0: at any time.
@@ -75,7 +75,7 @@ public:
     return not_before_ms_;
   }
   bool has_failed() const noexcept {
-    return pause_ms_ != 0;
+    return backoff_ms_ != 0;
   }
   /// Why the last request failed, unless it succeeded.
   const error& failure() const noexcept {
@@ -84,7 +84,7 @@ public:
 
 private:
   error failure_;
-  std::uint64_t pause_ms_ = 0;
+  std::uint64_t backoff_ms_ = 0;
   std::uint64_t not_before_ms_ = 0;
 };
 

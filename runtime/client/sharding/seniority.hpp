@@ -17,59 +17,59 @@
 
 namespace quorate::sharding {
 
-class seniority {
+class coordinator_election {
 public:
   /// `members`: what their keys begin with.
-  seniority(std::string members, bool can_own_shards)
-    : members_(std::move(members)),
+  coordinator_election(std::string members, bool can_own_shards)
+    : members_prefix_(std::move(members)),
       can_own_shards_(can_own_shards) {
     // nop
   }
 
   /// When this process joined; zero: it isn't a member.
-  void on_joined(revision at);
+  void on_joined(revision joined);
 
   std::optional<request> next_request(std::uint64_t now_ms);
-  void answered(answer what, std::uint64_t now_ms);
+  void on_reply(store_response response, std::uint64_t now_ms);
   std::uint64_t due_ms() const;
 
   /// An older member whose departure may change this member's role. Watched like a `range_copy`.
   struct predecessor {
     std::string key;
     revision from{};
-    std::uint64_t number = 0;
+    std::uint64_t generation = 0;
 
-    std::uint64_t wanted_watch() const noexcept {
-      return number;
+    std::uint64_t watch_generation() const noexcept {
+      return generation;
     }
     kv::watch_begin watch_request() const;
   };
   static constexpr std::size_t watched_max = 2;
   /// Null: fewer members are watched.
   const predecessor* watched(std::size_t index) const noexcept {
-    return state_ == state::waits && index < watched_.size() ? &watched_[index] : nullptr;
+    return state_ == state::waiting && index < watched_.size() ? &watched_[index] : nullptr;
   }
-  void on_news(const client_side::watch_news& what);
+  void on_watch_event(const client_side::watch_notification& event);
 
-  bool is_first() const noexcept {
-    return state_ == state::first;
+  bool is_coordinator() const noexcept {
+    return state_ == state::elected;
   }
   bool is_standby() const noexcept {
     return is_standby_;
   }
 
 private:
-  enum class state { outside, unknown, waits, first };
+  enum class state { not_member, unknown, waiting, elected };
 
-  std::string members_;
+  std::string members_prefix_;
   bool can_own_shards_;
   bool is_standby_ = false;
-  request_pace pace_;
-  state state_ = state::outside;
+  retry_backoff backoff_;
+  state state_ = state::not_member;
   revision joined_{};
-  revision asked_for_{}; ///< `joined_` when the request left that is under way; zero: none is.
+  revision in_flight_for_{}; ///< `joined_` when the request left that is under way; zero: none is.
   std::vector<predecessor> watched_;
-  std::uint64_t watch_ = 0;
+  std::uint64_t last_generation_ = 0;
 };
 
 } // namespace quorate::sharding

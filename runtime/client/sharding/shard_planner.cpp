@@ -14,29 +14,29 @@ namespace {
 
 /// Joins are gathered for so long since the last one, and since the first one, before shards move
 /// for them.
-constexpr std::uint64_t gathers_ms = 250;
-constexpr std::uint64_t gathers_ms_max = 2'000;
+constexpr std::uint64_t rebalance_delay_ms = 250;
+constexpr std::uint64_t rebalance_delay_ms_max = 2'000;
 
 /// So long the shards of a process that has died wait for its next life, if that is there already.
-constexpr std::uint64_t inheritance_ms = 1'000;
+constexpr std::uint64_t successor_grace_ms = 1'000;
 
 /// A process that has died gets nothing for so long; twice as long after each further death.
 constexpr base::backoff crash_backoff{2'000, 300'000};
 /// A death is forgotten when nothing has happened for so long.
-constexpr std::uint64_t forgets_ms = 600'000;
+constexpr std::uint64_t death_retention_ms = 600'000;
 
 /// A shard that its owner hasn't taken by then goes to another one, and doesn't come back for a
 /// while.
-constexpr std::uint64_t takes_ms = 3'000;
-constexpr std::uint64_t avoids_ms = 60'000;
+constexpr std::uint64_t claim_timeout_ms = 3'000;
+constexpr std::uint64_t avoid_duration_ms = 60'000;
 
 /// How long a standby waits for the coordinator to assign a shard that has no owner.
 constexpr std::uint64_t takeover_delay_ms = 2'000;
 
 } // namespace
 
-shard_planner::shard_planner(const std::string& name, std::uint32_t count, std::string self,
-                             revision joined, bool is_standby)
+shard_coordinator::shard_coordinator(const std::string& name, std::uint32_t count, std::string self,
+                                     revision joined, bool is_standby)
   : keys_(name),
     self_(std::move(self)),
     joined_(joined),
@@ -45,51 +45,55 @@ shard_planner::shard_planner(const std::string& name, std::uint32_t count, std::
   // nop
 }
 
-kv::key_range shard_planner::keys() const {
+kv::key_range shard_coordinator::keys() const {
   return kv::prefixed(keys_.prefix());
 }
 
 // -- what there is --------------------------------------------------------------------------------
 
-void shard_planner::on_change(const std::vector<client_side::range_copy::change>& news, revision at,
-                              std::uint64_t now_ms) {
-  const bool is_first = !at_;
+void shard_coordinator::on_change(const std::vector<client_side::range_cache::change>& updates,
+                                  revision as_of, std::uint64_t now_ms) {
+  const bool is_first = !revision_;
   bool may_change_plan = is_first;
   std::vector<std::pair<shard_key, const std::optional<kv::record>*>> known_keys;
-  for (const auto& each : news)
+  for (const auto& each : updates)
     if (auto key = keys_.parse(each.key))
-      known_keys.emplace_back(std::move(*key), &each.now);
+      known_keys.emplace_back(std::move(*key), &each.current);
   // Whoever drains says so in the same write in which it gives back.
-  for (const auto& [key, now] : known_keys)
+  for (const auto& [key, current] : known_keys)
     if (key.kind == shard_key_kind::member)
-      if (const auto value = *now ? read_member_value((*now)->value.view()) : std::nullopt)
-        known(key.process, now_ms).weight = value->weight;
-  for (const auto& [key, now] : known_keys) {
-    apply(key, *now, now_ms);
-    may_change_plan = may_change_plan || !is_as_planned(key, *now);
+      if (const auto value = *current ? read_member_value((*current)->value.view()) : std::nullopt)
+        find_or_add_process(key.process, now_ms).weight = value->weight;
+  for (const auto& [key, current] : known_keys) {
+    apply(key, *current, now_ms);
+    may_change_plan = may_change_plan || !is_expected_change(key, *current);
   }
   if (is_first)
     first_join_ms_ = 0; // All that it finds were there before.
-  at_ = at;
+  revision_ = as_of;
   if (may_change_plan)
     due_ms_ = std::min(due_ms_, now_ms);
 }
 
 /// Processes take what they are to have: most news are of that.
-bool shard_planner::is_as_planned(const shard_key& key, const std::optional<kv::record>& now) {
-  return key.kind == shard_key_kind::step || (key.kind == shard_key_kind::held && now);
+bool shard_coordinator::is_expected_change(const shard_key& key,
+                                           const std::optional<kv::record>& current) {
+  return key.kind == shard_key_kind::step || (key.kind == shard_key_kind::held && current);
 }
 
-shard_planner::process& shard_planner::known(const std::string& name, std::uint64_t now_ms) {
-  const auto [place, is_new] = processes_.try_emplace(name);
+shard_coordinator::process& shard_coordinator::find_or_add_process(const std::string& name,
+                                                                   std::uint64_t now_ms) {
+  const auto [entry, is_new] = processes_.try_emplace(name);
   if (is_new)
-    place->second.changed_ms = now_ms;
-  return place->second;
+    entry->second.changed_ms = now_ms;
+  return entry->second;
 }
 
-void shard_planner::apply(const shard_key& key, const std::optional<kv::record>& now,
-                          std::uint64_t now_ms) {
-  const auto number = [&now] { return now ? read_number(now->value.view()).value_or(0) : 0; };
+void shard_coordinator::apply(const shard_key& key, const std::optional<kv::record>& current,
+                              std::uint64_t now_ms) {
+  const auto number = [&current] {
+    return current ? read_number(current->value.view()).value_or(0) : 0;
+  };
   switch (key.kind) {
   case shard_key_kind::count:
     return;
@@ -99,93 +103,95 @@ void shard_planner::apply(const shard_key& key, const std::optional<kv::record>&
       takeover_ms_ = never;
     return;
   case shard_key_kind::quota:
-    known(key.process, now_ms).quota = now ? number() : no_quota;
+    find_or_add_process(key.process, now_ms).quota = current ? number() : no_quota;
     return;
   case shard_key_kind::evicted:
-    known(key.process, now_ms).is_evicted = now.has_value();
+    find_or_add_process(key.process, now_ms).is_evicted = current.has_value();
     return;
   case shard_key_kind::unreachable:
-    if (now)
+    if (current)
       unreachable_[key.reporter].insert(key.process);
     else if (unreachable_[key.reporter].erase(key.process); unreachable_[key.reporter].empty())
       unreachable_.erase(key.reporter);
     return;
   case shard_key_kind::held:
     if (key.number < shards_.size())
-      shards_[key.number].held = now.has_value();
+      shards_[key.number].held = current.has_value();
     return;
   case shard_key_kind::assigned:
     if (key.number < shards_.size())
-      on_assigned(key, now, now_ms);
+      on_assigned(key, current, now_ms);
     return;
   case shard_key_kind::member:
-    return on_member(known(key.process, now_ms), now, now_ms);
-  case shard_key_kind::heir:
-    known(key.process, now_ms).has_heir = now.has_value();
+    return on_member(find_or_add_process(key.process, now_ms), current, now_ms);
+  case shard_key_kind::successor:
+    find_or_add_process(key.process, now_ms).has_successor = current.has_value();
     return;
   case shard_key_kind::deaths:
-    known(key.process, now_ms).deaths = number();
-    known(key.process, now_ms).has_died = false;
+    find_or_add_process(key.process, now_ms).deaths = number();
+    find_or_add_process(key.process, now_ms).has_died = false;
     return;
   }
 }
 
-void shard_planner::on_member(process& x, const std::optional<kv::record>& now,
-                              std::uint64_t now_ms) {
-  const auto value = now ? read_member_value(now->value.view()) : std::nullopt;
-  const bool has_drained = x.weight == 0;
-  x.weight = value ? value->weight : 0;
-  const auto joined = now ? now->created : revision{};
-  if (joined == x.joined)
+void shard_coordinator::on_member(process& member, const std::optional<kv::record>& current,
+                                  std::uint64_t now_ms) {
+  const auto value = current ? read_member_value(current->value.view()) : std::nullopt;
+  const bool has_drained = member.weight == 0;
+  member.weight = value ? value->weight : 0;
+  const auto joined = current ? current->created : revision{};
+  if (joined == member.joined)
     return;
-  x.joined = joined;
-  x.changed_ms = now_ms;
+  member.joined = joined;
+  member.changed_ms = now_ms;
   if (!joined) {
-    x.has_died = x.shards > 0 && !has_drained; // What it has got since isn't its fault.
+    member.has_died = member.shards > 0 && !has_drained; // What it has got since isn't its fault.
     return;
   }
   last_join_ms_ = now_ms;
   first_join_ms_ = first_join_ms_ != 0 ? first_join_ms_ : now_ms;
 }
 
-void shard_planner::on_assigned(const shard_key& key, const std::optional<kv::record>& now,
-                                std::uint64_t now_ms) {
-  auto& x = shards_[key.number];
-  if (!now) {
-    --known(key.process, now_ms).shards;
-    if (key.process != x.owner) {
-      x.other.clear();
+void shard_coordinator::on_assigned(const shard_key& key, const std::optional<kv::record>& current,
+                                    std::uint64_t now_ms) {
+  auto& entry = shards_[key.number];
+  if (!current) {
+    --find_or_add_process(key.process, now_ms).shards;
+    if (key.process != entry.owner) {
+      entry.duplicate_assignee.clear();
       return;
     }
-    if (!std::exchange(x.taken_back, false) && known(x.owner, now_ms).weight > 0) {
-      x.avoids = x.owner;
-      x.avoids_until_ms = now_ms + avoids_ms;
+    if (!std::exchange(entry.moved_by_plan, false)
+        && find_or_add_process(entry.owner, now_ms).weight > 0) {
+      entry.avoided_process = entry.owner;
+      entry.avoids_until_ms = now_ms + avoid_duration_ms;
     }
-    x.owner.clear();
+    entry.owner.clear();
     return;
   }
-  if (x.owner != key.process) {
-    ++known(key.process, now_ms).shards;
-    x.other = std::exchange(x.owner, key.process);
+  if (entry.owner != key.process) {
+    ++find_or_add_process(key.process, now_ms).shards;
+    entry.duplicate_assignee = std::exchange(entry.owner, key.process);
   }
-  x.taken_back = false;
-  x.moved = now->modified;
-  x.assigned_ms = now_ms;
+  entry.moved_by_plan = false;
+  entry.assigned_at = current->modified;
+  entry.assigned_ms = now_ms;
 }
 
 // -- what should be -------------------------------------------------------------------------------
 
-std::optional<request> shard_planner::next_request(std::uint64_t now_ms) {
-  if (asks_ || !at_ || at_ < changed_ || now_ms < due_ms_ || !pace_.allows(now_ms))
+std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
+  if (request_in_flight_ || !revision_ || revision_ < last_write_revision_ || now_ms < due_ms_
+      || !backoff_.may_send(now_ms))
     return std::nullopt;
   due_ms_ = never;
-  shard_picture picture;
-  const auto members = add_members(picture, now_ms);
+  plan_input input;
+  const auto members = add_members(input, now_ms);
   for (auto& each : shards_)
-    picture.shards.push_back(in_plan(each, members, now_ms));
-  forget_departed();
-  const auto changes = is_standby_ ? standby_changes(std::move(picture), now_ms)
-                                   : coordinator_changes(picture, now_ms);
+    input.shards.push_back(to_plan_entry(each, members, now_ms));
+  remove_departed();
+  const auto changes = is_standby_ ? standby_changes(std::move(input), now_ms)
+                                   : coordinator_changes(input, now_ms);
   if (is_standby_ && changes.empty())
     return std::nullopt;
   using namespace txns;
@@ -194,78 +200,81 @@ std::optional<request> shard_planner::next_request(std::uint64_t now_ms) {
   if (!mutated(mutant::plan_of_outdated_copy))
     write.require(step_ == 0 ? key_absent(keys_.step())
                              : value_equals(keys_.step(), std::to_string(step_)));
-  note_deaths(write, now_ms);
+  record_deaths(write, now_ms);
   for (const auto& each : changes)
-    change(write, each);
+    add_move(write, each);
   if (write.empty())
     return std::nullopt;
   own_step_ = step_ + 1;
   write.add(put(keys_.step(), std::to_string(own_step_)));
-  asks_ = true;
+  request_in_flight_ = true;
   return request{kv::change{std::move(write).take()}, never};
 }
 
 /// A draining process releases its shards by itself. An evicted or unreachable process has to be
 /// told.
-std::vector<shard_change> shard_planner::coordinator_changes(const shard_picture& picture,
-                                                             std::uint64_t now_ms) {
-  auto out = plan_shards(picture, may_rebalance(now_ms));
+std::vector<shard_change> shard_coordinator::coordinator_changes(const plan_input& input,
+                                                                 std::uint64_t now_ms) {
+  auto out = plan_shards(input, may_rebalance(now_ms));
   for (std::uint32_t number = 0; number < shards_.size(); ++number) {
-    const auto owner = picture.shards[number].assigned_to;
-    if (owner != nobody && shards_[number].held && picture.members[owner].weight == 0
+    const auto owner = input.shards[number].assigned_to;
+    if (owner != no_member && shards_[number].held && input.members[owner].weight == 0
         && processes_.at(names_[owner]).weight > 0)
-      out.push_back({number, nobody});
+      out.push_back({number, no_member});
   }
   return out;
 }
 
-std::vector<shard_change> shard_planner::standby_changes(shard_picture picture,
-                                                         std::uint64_t now_ms) {
-  auto& members = picture.members;
+std::vector<shard_change> shard_coordinator::standby_changes(plan_input input,
+                                                             std::uint64_t now_ms) {
+  auto& members = input.members;
   const auto coordinator = std::min_element(
-    members.begin(), members.end(), [](const auto& a, const auto& b) { return a.since < b.since; });
+    members.begin(), members.end(),
+    [](const auto& a, const auto& b) { return a.joined_at < b.joined_at; });
   if (coordinator != members.end())
     coordinator->weight = 0; // An unresponsive coordinator wouldn't take shards either.
-  auto out = plan_shards(picture, false);
+  auto out = plan_shards(input, false);
   takeover_ms_ = out.empty() ? never : std::min(takeover_ms_, now_ms + takeover_delay_ms);
   if (!is_due(takeover_ms_, now_ms))
     out.clear();
   return out;
 }
 
-void shard_planner::answered(answer what, std::uint64_t now_ms) {
-  asks_ = false;
+void shard_coordinator::on_reply(store_response reply, std::uint64_t now_ms) {
+  request_in_flight_ = false;
   due_ms_ = now_ms;
-  const auto done = change_in(std::move(what));
+  const auto done = to_change_result(std::move(reply));
   if (!done || done->done.blocks.empty() || !done->done.blocks.front().succeeded)
-    return pace_.failed(now_ms); // What it knows is outdated, or it isn't the first any more.
-  pace_.succeeded();
-  changed_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at;
+    return backoff_.failed(now_ms); // What it knows is outdated, or it isn't the first any more.
+  backoff_.succeeded();
+  last_write_revision_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at;
 }
 
-bool shard_planner::may_rebalance(std::uint64_t now_ms) {
+bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {
   if (mutated(mutant::newcomer_gets_nothing))
     return false;
   if (first_join_ms_ == 0)
     return true;
-  if (!is_due(std::min(last_join_ms_ + gathers_ms, first_join_ms_ + gathers_ms_max), now_ms))
+  if (!is_due(std::min(last_join_ms_ + rebalance_delay_ms, first_join_ms_ + rebalance_delay_ms_max),
+              now_ms))
     return false;
   first_join_ms_ = 0;
   return true;
 }
 
 /// Whoever has shards has rested, even if this planner hasn't seen it.
-bool shard_planner::rests(const process& x, std::uint64_t now_ms) {
+bool shard_coordinator::is_in_crash_backoff(const process& x, std::uint64_t now_ms) {
   return x.deaths > 0 && x.shards == 0
          && !is_due(x.changed_ms + crash_backoff.after(x.deaths), now_ms);
 }
 
 /// Once. A process that dies again and again would keep its shards from others each time.
-bool shard_planner::is_inherited(const process& x, std::uint64_t now_ms) {
-  return !x.joined && x.has_heir && x.deaths == 0 && !is_due(x.changed_ms + inheritance_ms, now_ms);
+bool shard_coordinator::is_reserved_for_successor(const process& x, std::uint64_t now_ms) {
+  return !x.joined && x.has_successor && x.deaths == 0
+         && !is_due(x.changed_ms + successor_grace_ms, now_ms);
 }
 
-std::set<std::string> shard_planner::unreachable_members() const {
+std::set<std::string> shard_coordinator::unreachable_members() const {
   if (unreachable_.empty())
     return {};
   std::set<std::string> owners;
@@ -277,56 +286,58 @@ std::set<std::string> shard_planner::unreachable_members() const {
 
 /// A process that is unreachable, or in its crash backoff, gets shards only if no other process
 /// can.
-std::map<std::string, member_index> shard_planner::add_members(shard_picture& to,
-                                                               std::uint64_t now_ms) {
+std::map<std::string, member_index> shard_coordinator::add_members(plan_input& input,
+                                                                   std::uint64_t now_ms) {
   std::map<std::string, member_index> out;
-  std::vector<std::uint64_t> resting;
+  std::vector<std::uint64_t> fallback_weights;
   names_.clear();
   const auto unreachable = unreachable_members();
-  bool has_some = false;
-  for (const auto& [name, x] : processes_) {
-    if (!x.joined)
+  bool has_eligible = false;
+  for (const auto& [name, member] : processes_) {
+    if (!member.joined)
       continue;
-    const bool is_resting = rests(x, now_ms) || unreachable.count(name) != 0;
-    const auto weight = x.is_evicted ? 0 : x.weight;
-    has_some = has_some || (!is_resting && weight > 0);
-    resting.push_back(is_resting ? weight : 0);
+    const bool is_excluded = is_in_crash_backoff(member, now_ms) || unreachable.count(name) != 0;
+    const auto weight = member.is_evicted ? 0 : member.weight;
+    has_eligible = has_eligible || (!is_excluded && weight > 0);
+    fallback_weights.push_back(is_excluded ? weight : 0);
     out.emplace(name, names_.size());
     names_.push_back(name);
-    to.members.push_back({is_resting ? 0 : weight, x.joined.value, x.quota});
+    input.members.push_back({is_excluded ? 0 : weight, member.joined.value, member.quota});
   }
-  for (std::size_t i = 0; !has_some && i < resting.size(); ++i)
-    to.members[i].weight = resting[i];
+  for (std::size_t i = 0; !has_eligible && i < fallback_weights.size(); ++i)
+    input.members[i].weight = fallback_weights[i];
   return out;
 }
 
-shard_in_plan shard_planner::in_plan(shard& x, const std::map<std::string, member_index>& members,
-                                     std::uint64_t now_ms) {
+shard_in_plan shard_coordinator::to_plan_entry(shard& entry,
+                                               const std::map<std::string, member_index>& members,
+                                               std::uint64_t now_ms) {
   const auto index_of = [&members](const std::string& name) {
     const auto found = members.find(name);
-    return found != members.end() ? found->second : nobody;
+    return found != members.end() ? found->second : no_member;
   };
   shard_in_plan out;
-  out.held = x.held;
-  out.since = x.moved.value;
-  out.assigned_to = index_of(x.owner);
-  if (out.assigned_to != nobody && !x.held && is_due(x.assigned_ms + takes_ms, now_ms)) {
-    x.avoids = x.owner;
-    x.avoids_until_ms = now_ms + avoids_ms;
-    out.assigned_to = nobody;
-  } else if (out.assigned_to == nobody && !x.owner.empty()) {
-    out.held = x.held || is_inherited(processes_.at(x.owner), now_ms)
+  out.held = entry.held;
+  out.moved_at = entry.assigned_at.value;
+  out.assigned_to = index_of(entry.owner);
+  if (out.assigned_to != no_member && !entry.held
+      && is_due(entry.assigned_ms + claim_timeout_ms, now_ms)) {
+    entry.avoided_process = entry.owner;
+    entry.avoids_until_ms = now_ms + avoid_duration_ms;
+    out.assigned_to = no_member;
+  } else if (out.assigned_to == no_member && !entry.owner.empty()) {
+    out.held = entry.held || is_reserved_for_successor(processes_.at(entry.owner), now_ms)
                || mutated(mutant::dead_process_keeps_shards);
   }
-  if (!x.avoids.empty() && !is_due(x.avoids_until_ms, now_ms))
-    out.avoids = index_of(x.avoids);
+  if (!entry.avoided_process.empty() && !is_due(entry.avoids_until_ms, now_ms))
+    out.avoided_member = index_of(entry.avoided_process);
   return out;
 }
 
-void shard_planner::forget_departed() {
+void shard_coordinator::remove_departed() {
   for (auto next = processes_.begin(); next != processes_.end();) {
     const auto& each = next->second;
-    const bool has_keys = each.joined || each.shards > 0 || each.has_heir || each.deaths > 0
+    const bool has_keys = each.joined || each.shards > 0 || each.has_successor || each.deaths > 0
                           || each.is_evicted || each.quota != no_quota;
     next = has_keys ? std::next(next) : processes_.erase(next);
   }
@@ -334,29 +345,29 @@ void shard_planner::forget_departed() {
 
 /// Leaves half of the transaction to assignments. The remaining changes go into the next
 /// transaction.
-void shard_planner::note_deaths(txns::txn_builder& write, std::uint64_t now_ms) {
-  for (const auto& [name, each] : processes_) {
+void shard_coordinator::record_deaths(txns::txn_builder& write, std::uint64_t now_ms) {
+  for (const auto& [name, member] : processes_) {
     if (!write.has_room_for(limits::txn_steps_max / 2))
       due_ms_ = now_ms;
-    else if (each.has_died && !is_inherited(each, now_ms))
-      write.add(txns::put(keys_.deaths(name), std::to_string(each.deaths + 1)));
-    else if (each.deaths > 0 && is_due(each.changed_ms + forgets_ms, now_ms))
+    else if (member.has_died && !is_reserved_for_successor(member, now_ms))
+      write.add(txns::put(keys_.deaths(name), std::to_string(member.deaths + 1)));
+    else if (member.deaths > 0 && is_due(member.changed_ms + death_retention_ms, now_ms))
       write.add(txns::erase(keys_.deaths(name)));
   }
 }
 
-void shard_planner::change(txns::txn_builder& write, const shard_change& move) {
+void shard_coordinator::add_move(txns::txn_builder& write, const shard_change& move) {
   constexpr std::size_t steps_max = 4; // Including the write of the step number.
   if (!write.has_room_for(steps_max))
     return;
   auto& moved = shards_[move.number];
-  moved.taken_back = true;
-  if (move.to == nobody)
+  moved.moved_by_plan = true;
+  if (move.new_owner == no_member)
     return write.add(txns::erase(keys_.assigned(moved.owner, move.number)));
-  const auto& to = names_[move.to];
+  const auto& to = names_[move.new_owner];
   write.require(txns::key_absent(keys_.held(move.number)));
   write.add(txns::put(keys_.assigned(to, move.number), {}));
-  for (const auto& former : {moved.owner, moved.other})
+  for (const auto& former : {moved.owner, moved.duplicate_assignee})
     if (!former.empty() && former != to)
       write.add(txns::erase(keys_.assigned(former, move.number)));
 }

@@ -111,7 +111,7 @@ void user::send(const client_side::outgoing_request& request) {
       work();
     });
   };
-  if (!reaches(request.to))
+  if (!reaches(request.address))
     return then(make_error(errc::unreachable));
   world_.time().after(world_.net().latency(draw_),
                       [this, request, then] { send_within_reach(request, then); });
@@ -123,7 +123,7 @@ void user::send_within_reach(const client_side::outgoing_request& request, const
                                      : std::get<kv::store_request>(request.content);
   if (!request.forward_to.empty())
     return forward(request.forward_to, what, then);
-  ask(world_.index_of(request.to), what, then);
+  ask(world_.index_of(request.address), what, then);
 }
 
 void user::ask(std::size_t node, const world::question& what, const hears& then) {
@@ -172,7 +172,7 @@ void user::finished(const client_side::finished_call& call) {
     put_finished(what, call.content);
 }
 
-void user::put_finished(const asked& what, const client_side::answer& answer) {
+void user::put_finished(const asked& what, const client_side::client_reply& answer) {
   const auto times = world_.log().times_put(what.key, what.value);
   require(times <= 1, "a put takes effect once, however often it is repeated", what.value, times);
   if (const auto* done = std::get_if<kv::write_result>(&answer)) {
@@ -189,7 +189,7 @@ void user::put_finished(const asked& what, const client_side::answer& answer) {
     world_.log().forbid_value(what.key, what.value);
 }
 
-void user::call_finished(const asked& what, const client_side::answer& answer) {
+void user::call_finished(const asked& what, const client_side::client_reply& answer) {
   if (const auto* refusal = std::get_if<error>(&answer)) {
     if (refusal->code == errc::feature_level_too_low || !may_have_happened(what, *refusal))
       world_.log().forbid_call(what.value);
@@ -217,7 +217,7 @@ bool user::may_have_happened(const asked& what, const error& refusal) const {
   return refusal.code == errc::outcome_unknown;
 }
 
-void user::read_finished(const asked& what, const client_side::answer& answer) {
+void user::read_finished(const asked& what, const client_side::client_reply& answer) {
   const auto* found = std::get_if<kv::read_result>(&answer);
   if (found == nullptr)
     return;

@@ -50,10 +50,10 @@ private:
   void ask(std::size_t node, const world::question& what, const hears& then);
   bool reaches(const std::string& address) const;
   void finished(const client_side::finished_call& call);
-  void put_finished(const asked& what, const client_side::answer& answer);
-  void call_finished(const asked& what, const client_side::answer& answer);
+  void put_finished(const asked& what, const client_side::client_reply& answer);
+  void call_finished(const asked& what, const client_side::client_reply& answer);
   bool may_have_happened(const asked& what, const error& refusal) const;
-  void read_finished(const asked& what, const client_side::answer& answer);
+  void read_finished(const asked& what, const client_side::client_reply& answer);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }

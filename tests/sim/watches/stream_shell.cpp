@@ -105,7 +105,7 @@ void stream_shell::close() {
   closed_ = true;
   queue_.clear();
   for (const auto& [id, each] : std::exchange(openings_, {}))
-    lines_.client().end(id);
+    lines_.client().cancel(id);
   lines_.work();
 }
 
@@ -155,7 +155,7 @@ void stream_shell::perform(const etcd::open_watch& action) {
                              options.puts, options.erasures};
   soon([this, what] {
     if (!closed_)
-      lines_.client().begin(what, false, lines_.now_ms());
+      lines_.client().start(what, false, lines_.now_ms());
   });
 }
 
@@ -164,7 +164,7 @@ void stream_shell::perform(const etcd::close_watch& action) {
   require(closed && closed.mapped().begun, "a stream closes what is open", action.source.id);
   if (const auto& x = closed.mapped(); !x.is_awaited && x.handed && x.failure.code == errc::none)
     closed_at_[action.source.id] = x.handed;
-  soon([this, id = closed.key()] { lines_.client().end(id); });
+  soon([this, id = closed.key()] { lines_.client().cancel(id); });
 }
 
 void stream_shell::perform(const etcd::acknowledge_batch& action) {
@@ -208,7 +208,7 @@ void stream_shell::perform(const etcd::start_timer& action) {
 
 // -- the store ----------------------------------------------------------------------------------------------------
 
-void stream_shell::hear(kv::watch_id id, const client_side::watch_news& news) {
+void stream_shell::hear(kv::watch_id id, const client_side::watch_notification& news) {
   const auto found = openings_.find(id);
   if (found == openings_.end())
     return;

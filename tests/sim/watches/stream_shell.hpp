@@ -64,7 +64,7 @@ private:
   void perform(const etcd::ask_newest_revision& action);
   void perform(const etcd::start_timer& action);
 
-  void hear(kv::watch_id id, const client_side::watch_news& news);
+  void hear(kv::watch_id id, const client_side::watch_notification& news);
   void hand_over(kv::watch_id id);
 
   world& world_;

@@ -21,7 +21,7 @@ client_side::watch_client_options watching_options_for(const world& in, base::ra
   client_side::watch_client_options out;
   out.nodes = present_addresses(in);
   if (draw.chance(50))
-    out.own = out.nodes[draw.below(out.nodes.size())];
+    out.local_node = out.nodes[draw.below(out.nodes.size())];
   out.deadline_ms = draw.between(1'000, 10'000);
   out.attempt_ms_max = draw.between(50, 1'000);
   return out;
@@ -45,13 +45,13 @@ void watch_connections::later(micros about, std::function<void()> what) {
 void watch_connections::work() {
   for (;;) {
     const auto todo = watching_.take_effects();
-    if (todo.calls.empty() && todo.news.empty())
+    if (todo.calls.empty() && todo.notifications.empty())
       break;
     for (const auto& [to, calls] : todo.calls)
       send(to, calls);
     if (!world_.watched())
       continue; // The log of what is committed ends there.
-    for (const auto& [id, news] : todo.news)
+    for (const auto& [id, news] : todo.notifications)
       told_(id, news);
   }
   const auto due = watching_.next_due_ms();
@@ -102,7 +102,7 @@ void watch_connections::connect(const std::string& to) {
       if (const auto found = connections_.find(to);
           found != connections_.end() && found->second.number == mine)
         connections_.erase(found);
-      watching_.node_gone(to, now_ms());
+      watching_.on_disconnect(to, now_ms());
       work();
     });
   if (made)
@@ -129,7 +129,7 @@ void watch_connections::hang_up() {
   world_.situations().hit(situation::watch_moved);
   world_.hang_up(broken->second.id);
   later(ms(20), [this, to = broken->first] {
-    watching_.node_gone(to, now_ms());
+    watching_.on_disconnect(to, now_ms());
     work();
   });
   for (const auto id : broken->second.attempts)

@@ -21,7 +21,7 @@ namespace quorate::sim {
 
 class watch_connections {
 public:
-  using news_handler = std::function<void(kv::watch_id, const client_side::watch_news&)>;
+  using news_handler = std::function<void(kv::watch_id, const client_side::watch_notification&)>;
 
   /// `draw` is its owner's.
   watch_connections(world& in, base::random& draw, news_handler told);

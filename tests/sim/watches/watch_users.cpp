@@ -15,7 +15,7 @@ watch_user::watch_user(world& in, base::random draw, const workload& shared)
   : world_(in),
     draw_(draw),
     shared_(shared),
-    lines_(in, draw_, [this](kv::watch_id id, const client_side::watch_news& news) {
+    lines_(in, draw_, [this](kv::watch_id id, const client_side::watch_notification& news) {
       std::visit([this, id](const auto& x) { on(id, x); }, news);
     }) {
   // nop
@@ -36,7 +36,7 @@ void watch_user::add_watch(kv::watch_begin what) {
   x.events.begin_at(what.from, world_.log().store());
   x.at_least = shared_.newest_acknowledged;
   all_.emplace(what.id, std::move(x));
-  lines_.client().begin(std::move(what), draw_.chance(50), lines_.now_ms());
+  lines_.client().start(std::move(what), draw_.chance(50), lines_.now_ms());
 }
 
 void watch_user::change_mind() {
@@ -48,7 +48,7 @@ void watch_user::change_mind() {
     } else if (!all_.empty() && draw_.chance(40)) {
       const auto old = std::next(all_.begin(),
                                  static_cast<std::ptrdiff_t>(draw_.below(all_.size())));
-      lines_.client().end(old->first);
+      lines_.client().cancel(old->first);
       all_.erase(old);
       add_watch(draw_watch(draw_, shared_));
     } else if (!all_.empty()) {
@@ -94,10 +94,10 @@ void watch_user::on(kv::watch_id id, const client_side::watch_progress& said) {
     x.asked = revision{};
 }
 
-void watch_user::on(kv::watch_id id, const client_side::watch_service& said) {
+void watch_user::on(kv::watch_id id, const client_side::watch_availability& said) {
   auto& x = all_.at(id);
-  require(x.served != said.works, "a watch is interrupted and goes on in turn", id.value);
-  x.served = said.works;
+  require(x.served != said.is_available, "a watch is interrupted and goes on in turn", id.value);
+  x.served = said.is_available;
 }
 
 /// The last word. It watches the same keys anew.

@@ -45,7 +45,7 @@ private:
   void on(kv::watch_id id, const client_side::watch_started& said);
   void on(kv::watch_id id, const kv::watch_batch& said);
   void on(kv::watch_id id, const client_side::watch_progress& said);
-  void on(kv::watch_id id, const client_side::watch_service& said);
+  void on(kv::watch_id id, const client_side::watch_availability& said);
   void on(kv::watch_id id, const error& said);
 
   world& world_;

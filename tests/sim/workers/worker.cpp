@@ -22,7 +22,7 @@ client_side::caller_options calling_options(const world& in, base::random& draw)
   out.nodes = addresses_of_nodes(in);
   out.deadline_ms = draw.between(1'000, 10'000);
   out.attempt_ms_max = draw.between(100, 500);
-  out.waits = true;
+  out.reliable_transport = true;
   return out;
 }
 
@@ -30,12 +30,12 @@ client_side::watch_client_options watching_options(const world& in, base::random
   client_side::watch_client_options out;
   out.nodes = addresses_of_nodes(in);
   if (draw.chance(50))
-    out.own = out.nodes[draw.below(out.nodes.size())];
+    out.local_node = out.nodes[draw.below(out.nodes.size())];
   out.attempt_ms_max = draw.between(100, 3'000);
   return out;
 }
 
-sharding::answer answer_of_store(client_side::answer&& from) {
+sharding::store_response answer_of_store(client_side::client_reply&& from) {
   if (auto* found = std::get_if<kv::store_reply>(&from))
     return std::move(*found);
   const auto* why = std::get_if<error>(&from);
@@ -56,13 +56,13 @@ worker::worker(world& in, base::random draw, const worker_options& how, shared_w
     sharing_(how.process, draw_.fork(3)),
     shards_(sharing_.join(how.shards)),
     calls_(in, draw_.fork(4), how.calls, common.calls, common.lines,
-           {how.process.name, number, how.shards.name, how.shards.layout(), how.shards.patience_ms,
-            how.process.ttl_ms,
+           {how.process.name, number, how.shards.name, how.shards.layout(),
+            how.shards.callback_timeout_ms, how.process.ttl_ms,
             [this](const calls::reachability& x) {
               sharing_.set_reachable(shards_, x.process, x.address, x.is_reachable);
             },
             [this](action what) { arrive(std::move(what)); }, [this] { return still_until_; }}) {
-  sharing_.follow_holders(shards_);
+  sharing_.subscribe_to_owners(shards_);
   if (how.jobs.concurrency != 0)
     jobs_.emplace(in, draw_.fork(5), how.jobs, common.jobs,
                   worker_jobs::host{how.process.name,
@@ -113,13 +113,13 @@ bool worker::work_once() {
   auto wanted = sharing_.take_effects(now_ms());
   tell_user(wanted);
   for (auto& [id, what] : wanted.requests)
-    submit(std::move(what), [this, id = id](sharding::answer said) {
-      sharing_.answered(id, std::move(said), now_ms());
+    submit(std::move(what), [this, id = id](sharding::store_response said) {
+      sharing_.on_reply(id, std::move(said), now_ms());
     });
-  for (const auto id : wanted.ended)
-    watching_.end(id);
-  for (auto& each : wanted.begun)
-    watching_.begin(std::move(each), false, now_ms());
+  for (const auto id : wanted.watches_to_cancel)
+    watching_.cancel(id);
+  for (auto& each : wanted.watches_to_open)
+    watching_.start(std::move(each), false, now_ms());
   const bool has_called = calls_.work_once();
   const bool has_worked = jobs_ && jobs_->work_once(sharing_.entry().lease(now_ms()));
   auto called = caller_.take_effects();
@@ -134,16 +134,16 @@ bool worker::work_once() {
   auto watched = watching_.take_effects();
   for (const auto& [to, calls] : watched.calls)
     watch(to, calls);
-  for (auto& [id, news] : watched.news) {
+  for (auto& [id, news] : watched.notifications) {
     const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    sharing_.on_news(id, std::move(news), now_ms());
+    sharing_.on_watch_event(id, std::move(news), now_ms());
     if (is_batch)
       watching_.acknowledge(id);
   }
   return finish_retirement() || has_called || has_worked || !wanted.requests.empty()
-         || !wanted.begun.empty() || !wanted.ended.empty() || !wanted.calls.empty()
-         || !called.requests.empty() || !called.finished.empty() || !watched.calls.empty()
-         || !watched.news.empty();
+         || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
+         || !wanted.callbacks.empty() || !called.requests.empty() || !called.finished.empty()
+         || !watched.calls.empty() || !watched.notifications.empty();
 }
 
 /// Until something is due.
@@ -170,7 +170,7 @@ void worker::sleep() {
 void worker::submit(sharding::request what, hears_store then) {
   const client_side::call_id call{++last_call_};
   requests_.emplace(call, std::move(then));
-  const auto at_most_ms = what.until_ms - std::min(what.until_ms, now_ms());
+  const auto at_most_ms = what.deadline_ms - std::min(what.deadline_ms, now_ms());
   std::visit(
     [&](auto&& content) {
       caller_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
@@ -183,55 +183,55 @@ void worker::submit(sharding::request what, hears_store then) {
 /// In the order of `api::participant_actor`: what is lost ends before the validity of a new lease
 /// is known, under which others may begin.
 void worker::tell_user(const sharding::participant::effects& news) {
-  for (const auto& each : news.calls)
-    if (each.what.is_lost())
+  for (const auto& each : news.callbacks)
+    if (each.event.is_lost())
       call(each);
   calls_.set_valid_until(sharing_.entry().valid_until_ms());
-  for (const auto& each : news.calls)
-    if (!each.what.is_lost())
+  for (const auto& each : news.callbacks)
+    if (!each.event.is_lost())
       call(each);
-  const auto* holders = sharing_.holders(shards_);
-  for (const auto& [set, moved] : news.moved)
+  const auto* holders = sharing_.owners(shards_);
+  for (const auto& [set, moved] : news.owner_changes)
     for (const auto shard : moved)
       if (auto x = holders != nullptr ? holders->find(shard) : std::nullopt)
-        calls_.on_holder(shard, calls::holder{x->process, x->address, x->token});
+        calls_.on_holder(shard, calls::owner_endpoint{x->process, x->address, x->token});
       else
         calls_.on_holder(shard, std::nullopt);
   for (const auto& [set, address] : news.departed)
     calls_.stop_probing(address);
   for (const auto& [set, status] : news.statuses)
-    for (const auto shard : status.hanging)
+    for (const auto shard : status.stuck_shards)
       calls_.lose(shard);
 }
 
-void worker::call(const sharding::participant::user_call& what) {
-  const auto shard = what.what.number;
+void worker::call(const sharding::participant::user_callback& what) {
+  const auto shard = what.event.number;
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
-                      what.what.begins ? " begins" : " ends", " shard ", shard, " token ",
-                      what.what.token.value);
-  if (what.what.begins) {
-    checks_.begins(number_, shard, what.what.token, world_.now());
-    calls_.prepare(shard, what.what.token);
+                      what.event.is_start ? " begins" : " ends", " shard ", shard, " token ",
+                      what.event.token.value);
+  if (what.event.is_start) {
+    checks_.begins(number_, shard, what.event.token, world_.now());
+    calls_.prepare(shard, what.event.token);
     return run_callback(what);
   }
   checks_.ends(number_, shard, world_.now());
-  calls_.end(shard, what.what.reason,
+  calls_.end(shard, what.event.reason,
              [this, what](bool is_graceful) { run_callback(what, is_graceful); });
 }
 
 /// The process hears a little later that it has returned, because it has threads.
-void worker::run_callback(const sharding::participant::user_call& what, bool is_graceful) {
+void worker::run_callback(const sharding::participant::user_callback& what, bool is_graceful) {
   const bool fails = draw_.chance(how_.fail_percent) || !is_graceful;
-  const auto lasts_ms = draw_.chance(how_.hang_percent) ? 3 * how_.shards.patience_ms
+  const auto lasts_ms = draw_.chance(how_.hang_percent) ? 3 * how_.shards.callback_timeout_ms
                                                         : draw_.below(how_.call_ms_max + 1);
   const auto is_heard_after = draw_.chance(10) ? draw_.below(ms(2)) : 0;
-  const auto returned = [this, set = what.set, shard = what.what.number, fails] {
+  const auto returned = [this, set = what.set, shard = what.event.number, fails] {
     checks_.returned(number_, shard, fails, world_.now());
-    sharing_.returned(set, shard, fails, now_ms());
+    sharing_.on_callback_returned(set, shard, fails, now_ms());
   };
-  world_.time().after(ms(lasts_ms), [this, what = what.what, fails, is_heard_after, returned] {
+  world_.time().after(ms(lasts_ms), [this, what = what.event, fails, is_heard_after, returned] {
     arrive([this, what, fails, is_heard_after, returned] {
-      if (what.begins && !fails)
+      if (what.is_start && !fails)
         calls_.has_begun(what.number, what.token);
       if (is_heard_after == 0)
         return returned();

@@ -105,7 +105,7 @@ public:
 private:
   using action = std::function<void()>;
   using hears = std::function<void(client_side::reply_content)>;
-  using hears_store = std::function<void(sharding::answer)>;
+  using hears_store = std::function<void(sharding::store_response)>;
   struct connection {
     kv::watcher_id id{};
     std::uint64_t number = 0; ///< Of all that it has made.
@@ -118,8 +118,8 @@ private:
   void sleep();
   void submit(sharding::request what, hears_store then);
   void tell_user(const sharding::participant::effects& news);
-  void call(const sharding::participant::user_call& what);
-  void run_callback(const sharding::participant::user_call& what, bool is_graceful = true);
+  void call(const sharding::participant::user_callback& what);
+  void run_callback(const sharding::participant::user_callback& what, bool is_graceful = true);
   bool finish_retirement();
 
   // -- connections (worker_links.cpp) ---------------------------------------------------------------------------------

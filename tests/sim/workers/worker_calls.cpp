@@ -61,7 +61,7 @@ void worker_calls::die() {
 
 void worker_calls::end(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then) {
   calls_.inbound().drain(shard, reason, now_ms());
-  calls_.outbound().hurry_calls_from({by_.shards, shard}, now_ms());
+  calls_.outbound().shorten_deadlines_from({by_.shards, shard}, now_ms());
   ending_[shard] = {world_.now(), std::move(then)};
 }
 
@@ -71,7 +71,7 @@ void worker_calls::on_drained(calls::drained_shard shard) {
   else
     require(!checks_.has_running_handler(by_.number, shard.number), "a shard ends after its calls",
             "shard", shard.number, "at", by_.number);
-  calls_.outbound().forget_origin({by_.shards, shard.number});
+  calls_.outbound().remove_origin({by_.shards, shard.number});
   ending_.extract(shard.number).mapped().then(shard.is_graceful);
 }
 
@@ -92,19 +92,19 @@ bool worker_calls::work_once() {
   for (const auto& each : todo.connect)
     lines_.connect(*this, each.address);
   for (auto& each : todo.sent)
-    if (const auto id = each.what.id; !lines_.send(*this, each.address, std::move(each.what)))
+    if (const auto id = each.message.id; !lines_.send(*this, each.address, std::move(each.message)))
       calls_.outbound().on_refused(id, make_error(errc::unreachable), now_ms());
-  for (auto& each : todo.answers)
-    lines_.answer(each.to, std::move(each.what));
+  for (auto& each : todo.replies)
+    lines_.answer(each.caller, std::move(each.message));
   for (auto& each : todo.refusals)
-    lines_.answer(each.to, std::move(each.what));
-  for (const auto& each : todo.ended)
+    lines_.answer(each.caller, std::move(each.message));
+  for (const auto& each : todo.completed)
     finish(each);
   for (const auto& each : todo.drained)
     on_drained(each);
   for (const auto& each : todo.reachable)
     by_.report(each);
-  return start_handlers() || !todo.sent.empty() || !todo.ended.empty() || !todo.drained.empty()
+  return start_handlers() || !todo.sent.empty() || !todo.completed.empty() || !todo.drained.empty()
          || !todo.reachable.empty();
 }
 
@@ -138,8 +138,8 @@ void worker_calls::call(std::uint64_t key, std::optional<calls::origin> from, th
   calls::call_to_shard what;
   what.number = by_.layout.shard_of(text);
   what.key = text;
-  what.until_ms = now_ms() + at_most_ms;
-  const auto number = checks_.makes(by_.number, text, ms(what.until_ms), world_.now());
+  what.deadline_ms = now_ms() + at_most_ms;
+  const auto number = checks_.makes(by_.number, text, ms(what.deadline_ms), world_.now());
   what.input = std::to_string(number);
   what.from = from;
   const auto target_shard = what.number;
@@ -154,22 +154,22 @@ void worker_calls::on_refused(wire::call_refused x) {
   calls_.outbound().on_refused(x.id, std::move(x.why), now_ms());
 }
 
-void worker_calls::finish(const calls::outbound_calls::finished& x) {
+void worker_calls::finish(const calls::outbound_calls::completed_call& x) {
   const auto found = made_.find(x.id);
   require(found != made_.end(), "a call ends once", "process", by_.process, "call", x.id.value);
   const auto ended = std::move(found->second);
   made_.erase(found);
   world_.lines().line(world_.now(), trace::nobody, "call", ended.number, " ends ",
-                      x.answer ? "answered" : to_string(x.answer.error()));
+                      x.outcome ? "answered" : to_string(x.outcome.error()));
   // A moving shard waits for its handlers, and accepts no call meanwhile. So a handler's call to a
   // shard that moves with it runs into the shortened timeout.
   if (ended.from && ending_.count(ended.from->number) != 0 && ending_.count(ended.shard) != 0)
     checks_.allow_failure(ended.number);
-  if (!x.answer && x.answer.error().code == errc::overloaded
+  if (!x.outcome && x.outcome.error().code == errc::overloaded
       && how_.mailbox_max < limits::calls_in_flight_max)
     checks_.allow_failure(ended.number);
   checks_.ends(ended.number,
-               x.answer ? result<std::string>{std::string{x.answer->view()}} : x.answer.error(),
+               x.outcome ? result<std::string>{std::string{x.outcome->view()}} : x.outcome.error(),
                by_.still_until(), world_.now());
   if (ended.then)
     ended.then();
@@ -204,7 +204,7 @@ void worker_calls::handle(const calls::started_call& x) {
     world_.time().after(ms(lasts_ms) / 2, [this, id = x.id, number] {
       arrive([this, id, number] {
         checks_.lets_next_begin(number);
-        calls_.inbound().let_next_begin(id);
+        calls_.inbound().unblock_key(id);
       });
     });
   // Those that ask in a circle wait for each other, so that happens only while anything may fail.

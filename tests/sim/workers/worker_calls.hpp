@@ -93,8 +93,8 @@ public:
   void set_valid_until(std::uint64_t ms) {
     calls_.inbound().set_valid_until(ms);
   }
-  void on_holder(std::uint32_t shard, std::optional<calls::holder> has) {
-    calls_.on_holder(shard, std::move(has), now_ms());
+  void on_holder(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
+    calls_.set_owner(shard, std::move(has), now_ms());
   }
 
   // -- time ---------------------------------------------------------------------------------------------------------
@@ -127,7 +127,7 @@ public:
   void on_refused(wire::call_refused x) override;
   void on_request(calls::caller_id by, wire::call<calls::request> x) override;
   void on_caller_gone(calls::caller_id by) override {
-    calls_.inbound().on_gone(by);
+    calls_.inbound().on_disconnect(by);
   }
 
 private:
@@ -147,7 +147,7 @@ private:
 
   void call_again();
   void call(std::uint64_t key, std::optional<calls::origin> from, then_go_on then);
-  void finish(const calls::outbound_calls::finished& x);
+  void finish(const calls::outbound_calls::completed_call& x);
   void on_drained(calls::drained_shard shard);
   bool start_handlers();
   void handle(const calls::started_call& x);

@@ -109,8 +109,9 @@ void worker_entities::later(const actor& self, micros delay, std::function<void(
 }
 
 micros worker_entities::draw_duration() {
-  return draw_.below(ms(draw_.chance(habits_.slow_percent) ? 2 * habits_.table.patience_ms
-                                                           : habits_.handler_ms_max));
+  return draw_.below(ms(draw_.chance(habits_.slow_percent)
+                          ? 2 * habits_.table.passivation_timeout_ms
+                          : habits_.handler_ms_max));
 }
 
 void worker_entities::run(actor& self) {
@@ -122,7 +123,7 @@ void worker_entities::run(actor& self) {
     if (const auto* message = std::get_if<entity_commands::deliver>(&next))
       handle(self, *message);
     else if (const auto* probe = std::get_if<entity_commands::probe>(&next))
-      inbound_.let_next_begin(probe->call);
+      inbound_.unblock_key(probe->call);
     else
       handle_exit(self);
   }

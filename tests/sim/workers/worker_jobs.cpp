@@ -98,7 +98,7 @@ void worker_jobs::keep_schedule() {
 
 void worker_jobs::write(kv::txn_block block) {
   host_.submit({kv::change{kv::txn{{std::move(block)}}}, sharding::never},
-               [](const sharding::answer&) {});
+               [](const sharding::store_response&) {});
 }
 
 // -- running jobs ---------------------------------------------------------------------------------
@@ -124,15 +124,15 @@ void worker_jobs::send(queues::queue_worker::request_id id, sharding::request re
             "no permanently refused request is repeated", host_.name);
     return world_.time().after(ms(1), [this, id] {
       host_.arrive(
-        [this, id] { queue_.answered(id, make_error(errc::value_too_large), now_ms()); });
+        [this, id] { queue_.on_store_reply(id, make_error(errc::value_too_large), now_ms()); });
     });
   }
-  host_.submit(std::move(request), [this, id](sharding::answer answer) {
-    require(answer || !queues::refuses_content(answer.error().code),
+  host_.submit(std::move(request), [this, id](sharding::store_response answer) {
+    require(answer || !queues::is_invalid_request(answer.error().code),
             "a worker's requests stay within the limits", host_.name);
     if (draw_.chance(habits_.unknown_percent))
       answer = make_error(errc::outcome_unknown);
-    queue_.answered(id, std::move(answer), now_ms());
+    queue_.on_store_reply(id, std::move(answer), now_ms());
   });
 }
 
@@ -160,7 +160,7 @@ void worker_jobs::run(const queues::queue_worker::started_job& started) {
                           : draw_.below(
                             draw_.chance(habits_.long_percent) ? 4'000 : habits_.work_ms_max + 1);
   world_.time().after(ms(lasts_ms), [this, id = started.id, outcome = draw_outcome(claim.token)] {
-    host_.arrive([this, id, outcome] { queue_.finished(id, outcome); });
+    host_.arrive([this, id, outcome] { queue_.on_handler_returned(id, outcome); });
   });
 }
 

@@ -41,7 +41,7 @@ public:
     std::string name;
     /// Runs the action when the process isn't paused, and never if the process has died.
     std::function<void(std::function<void()>)> arrive;
-    std::function<void(sharding::request, std::function<void(sharding::answer)>)> submit;
+    std::function<void(sharding::request, std::function<void(sharding::store_response)>)> submit;
   };
 
   worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks, host of);

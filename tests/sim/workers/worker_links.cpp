@@ -31,8 +31,8 @@ void worker::lose(const std::string& address, std::uint64_t connection) {
   const auto found = connections_.find(address);
   if (found != connections_.end() && found->second.number == connection)
     connections_.erase(found);
-  caller_.node_gone(address, now_ms());
-  watching_.node_gone(address, now_ms());
+  caller_.on_disconnect(address, now_ms());
+  watching_.on_disconnect(address, now_ms());
 }
 
 /// The connection breaks. The process hears of it a little later.
@@ -66,8 +66,8 @@ void worker::cut_off_from_others(micros lasts) {
 // -- requests -------------------------------------------------------------------------------------------------------
 
 void worker::send(const client_side::outgoing_request& what) {
-  const auto mine = connect(what.to);
-  const hears then = [this, to = what.to, mine,
+  const auto mine = connect(what.address);
+  const hears then = [this, to = what.address, mine,
                       attempt = what.attempt](client_side::reply_content said) {
     world_.time().after(
       world_.net().latency(draw_), [this, to, mine, attempt, said = std::move(said)] {
@@ -81,13 +81,13 @@ void worker::send(const client_side::outgoing_request& what) {
   };
   if (mine == 0)
     return then(make_error(errc::unreachable));
-  if (!connections_.at(what.to).is_broken)
+  if (!connections_.at(what.address).is_broken)
     world_.time().after(world_.net().latency(draw_), [this, what, then] { deliver(what, then); });
 }
 
 /// To the node itself, or to one that forwards it, as the connections there do it.
 void worker::deliver(const client_side::outgoing_request& what, const hears& then) {
-  const auto node = world_.index_of(what.to);
+  const auto node = world_.index_of(what.address);
   if (what.forward_to.empty())
     return ask(node, what.content, then);
   const auto next = world_.index_of(what.forward_to);

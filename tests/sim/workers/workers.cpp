@@ -53,7 +53,7 @@ void draw_handlers(base::random draw, worker_options& options) {
   entities.table.actors_max = draw.between(1, 5);
   entities.table.idle_timeout_ms = draw.between(1, draw.chance(50) ? 300 : 20'000);
   entities.table.drain_timeout_ms = draw.between(0, 1'000);
-  entities.table.patience_ms = options.shards.patience_ms;
+  entities.table.passivation_timeout_ms = options.shards.callback_timeout_ms;
   entities.handler_ms_max = std::min<std::uint64_t>(calls.handler_ms_max, 15);
   entities.quit_percent = percent(60);
   entities.slow_percent = percent(8);
@@ -85,14 +85,14 @@ worker_options draw_habits(base::random& draw, bool large_values) {
   out.process.ttl_ms = draw.between(1'000, 3'000);
   out.shards.name = queues::shards_of(queue_name);
   out.shards.count = static_cast<std::uint32_t>(draw.between(1, 12));
-  out.shards.patience_ms = draw.between(200, 2'000);
+  out.shards.callback_timeout_ms = draw.between(200, 2'000);
   out.call_ms_max = draw.between(1, 150);
   if (draw.chance(30))
     out.hang_percent = draw.between(1, 5);
   if (draw.chance(30))
     out.fail_percent = draw.between(1, 5);
   out.calls = draw_calling_habits(draw, out.process.ttl_ms);
-  out.calls.outwaits_inner_calls = out.shards.patience_ms >= 1'500;
+  out.calls.outwaits_inner_calls = out.shards.callback_timeout_ms >= 1'500;
   draw_handlers(draw.fork(7), out);
   out.jobs = draw_job_habits(draw.fork(6), large_values);
   return out;
@@ -106,7 +106,7 @@ workers::workers(world& in, base::random draw, std::size_t count, bool large_val
     habits_(draw_habits(draw_, large_values)),
     common_{{in.log(),
              in.situations(),
-             {habits_.shards.name, habits_.shards.count, ms(habits_.shards.patience_ms),
+             {habits_.shards.name, habits_.shards.count, ms(habits_.shards.callback_timeout_ms),
               ms(habits_.process.ttl_ms)}},
             {common_.shards, in.situations()},
             {in, draw_.fork(5)},

@@ -26,7 +26,7 @@ void inbound_calls::prepare(std::uint32_t number, revision token) {
 void inbound_calls::begin(std::uint32_t number, revision token) {
   const auto shard = owned_.find(number);
   if (shard != owned_.end() && shard->second.token == token)
-    shard->second.has_begun = true;
+    shard->second.is_active = true;
 }
 
 void inbound_calls::drain(std::uint32_t number, stop_reason reason, std::uint64_t now_ms) {
@@ -34,13 +34,13 @@ void inbound_calls::drain(std::uint32_t number, stop_reason reason, std::uint64_
     lose(number);
   else
     stop_accepting(number);
-  auto& shard = draining_[number] = {0, now_ms + (options_.patience_ms + 1) / 2,
+  auto& shard = draining_[number] = {0, now_ms + (options_.callback_timeout_ms + 1) / 2,
                                      options_.has_entities, true};
   for (const auto& [id, running] : running_)
     shard.running += running.shard == number ? 1 : 0;
   abandon_ms_ = std::min(abandon_ms_, shard.abandon_ms);
   if (options_.has_entities)
-    for_entities_.draining.emplace_back(number, reason);
+    entity_input_.draining.emplace_back(number, reason);
   complete_drain(number);
 }
 
@@ -76,35 +76,36 @@ void inbound_calls::close() {
 
 // -- running calls --------------------------------------------------------------------------------
 
-void inbound_calls::answer(run& running, reply content) {
-  if (!std::exchange(running.is_answered, true))
-    effects_.answers.push_back({running.caller, {running.id, std::move(content)}});
+void inbound_calls::send_reply(running_call& running, reply content) {
+  if (!std::exchange(running.has_replied, true))
+    effects_.replies.push_back({running.caller, {running.id, std::move(content)}});
 }
 
-void inbound_calls::fail_as_lost(run& running) {
-  if (!running.is_answered && !mutated(mutant::lost_holder_answers))
-    answer(running, {make_error(errc::outcome_unknown,
-                                "The process that handled the call has since lost the shard.")});
+void inbound_calls::fail_as_lost(running_call& running) {
+  if (!running.has_replied && !mutated(mutant::lost_holder_answers))
+    send_reply(running,
+               {make_error(errc::outcome_unknown,
+                           "The process that handled the call has since lost the shard.")});
 }
 
-void inbound_calls::unblock(run& running) {
+void inbound_calls::unblock(running_call& running) {
   if (const auto queue = std::exchange(running.blocked, std::nullopt)) {
     (*queue)->second.blocker = {};
     schedule(*queue);
   }
 }
 
-void inbound_calls::finish(runs::iterator running) {
+void inbound_calls::finish(running_map::iterator running) {
   unblock(running->second);
   if (options_.has_entities)
-    for_entities_.finished.push_back(running->first);
+    entity_input_.finished.push_back(running->first);
   const auto shard = draining_.find(running->second.shard);
   running_.erase(running);
   if (shard != draining_.end() && --shard->second.running == 0)
     complete_drain(shard->first);
 }
 
-void inbound_calls::let_next_begin(run_id id) {
+void inbound_calls::unblock_key(run_id id) {
   if (const auto running = running_.find(id); running != running_.end())
     unblock(running->second);
 }
@@ -115,7 +116,7 @@ void inbound_calls::handled(run_id id, reply content, std::uint64_t now_ms) {
     return;
   if (now_ms >= valid_until_ms_)
     fail_as_lost(running->second);
-  answer(running->second, std::move(content));
+  send_reply(running->second, std::move(content));
   finish(running);
 }
 
@@ -128,20 +129,20 @@ void inbound_calls::handler_returned(run_id id) {
 
 /// A handler that is still executing may use state that `on_end` frees, so its call isn't
 /// abandoned.
-void inbound_calls::abandon_if_overdue(runs::iterator running) {
+void inbound_calls::abandon_if_overdue(running_map::iterator running) {
   const auto shard = draining_.find(running->second.shard);
   if (shard == draining_.end() || shard->second.abandon_ms != never || running->second.is_in_handler
       || mutated(mutant::silent_call_blocks_hand_off))
     return;
-  answer(running->second,
-         {make_error(errc::outcome_unknown, "The shard moved before the handler replied.")});
+  send_reply(running->second,
+             {make_error(errc::outcome_unknown, "The shard moved before the handler replied.")});
   finish(running);
 }
 
-std::vector<std::string> inbound_calls::hanging(std::uint64_t now_ms) const {
+std::vector<std::string> inbound_calls::stuck_keys(std::uint64_t now_ms) const {
   std::set<std::string> out;
   for (const auto& [id, running] : running_)
-    if (now_ms >= running.since_ms + options_.patience_ms)
+    if (now_ms >= running.since_ms + options_.callback_timeout_ms)
       out.insert(running.key);
   return {out.begin(), out.end()};
 }
@@ -149,17 +150,17 @@ std::vector<std::string> inbound_calls::hanging(std::uint64_t now_ms) const {
 // -- entities -------------------------------------------------------------------------------------
 
 bool inbound_calls::has_entity_input(bool awaits_replies) const noexcept {
-  return has_ready_calls() || !for_entities_.contended.empty() || !for_entities_.draining.empty()
-         || (awaits_replies && !for_entities_.finished.empty());
+  return has_ready_calls() || !entity_input_.contended.empty() || !entity_input_.draining.empty()
+         || (awaits_replies && !entity_input_.finished.empty());
 }
 
 entity_input inbound_calls::take_entity_input(std::uint64_t now_ms) {
-  auto& started = for_entities_.started;
+  auto& started = entity_input_.started;
   started.reserve(std::min(ready_.size(), entity_batch_max));
   while (has_ready_calls() && started.size() < entity_batch_max)
     if (auto call = next_call(now_ms))
       started.push_back(std::move(*call));
-  return std::exchange(for_entities_, {});
+  return std::exchange(entity_input_, {});
 }
 
 void inbound_calls::apply(entity_output output, std::uint64_t now_ms) {
@@ -170,24 +171,24 @@ void inbound_calls::apply(entity_output output, std::uint64_t now_ms) {
   for (auto call = output.requeued.rbegin(); call != output.requeued.rend(); ++call)
     requeue(std::move(*call), now_ms);
   for (const auto id : output.detached)
-    let_next_begin(id);
-  for (const auto& each : output.drained) {
-    const auto found = draining_.find(each.number);
+    unblock_key(id);
+  for (const auto& drained : output.drained) {
+    const auto found = draining_.find(drained.number);
     if (found == draining_.end())
       continue;
     auto& shard = found->second;
     shard.awaits_entities = false;
-    shard.is_graceful = each.is_graceful;
+    shard.is_graceful = drained.is_graceful;
     shard.abandon_ms = std::min(shard.abandon_ms, now_ms + delegated_reply_ms);
     abandon_ms_ = std::min(abandon_ms_, shard.abandon_ms);
-    complete_drain(each.number);
+    complete_drain(drained.number);
   }
 }
 
 void inbound_calls::detach_entities() {
   close();
   options_.has_entities = false;
-  for_entities_ = {};
+  entity_input_ = {};
   for (auto next = draining_.begin(); next != draining_.end();) {
     const auto shard = next++;
     shard->second.awaits_entities = false;

@@ -43,7 +43,7 @@ using sharding::never;
 struct inbound_options {
   std::string shards; ///< The name of the set.
   sharding::shard_layout layout{};
-  std::uint64_t patience_ms = 30'000;
+  std::uint64_t callback_timeout_ms = 30'000;
   std::size_t mailbox_max = limits::calls_in_flight_max; ///< Queued calls per key.
   bool has_entities = false; ///< Calls start by `take_entity_input`, instead of `next_call`.
 };
@@ -82,7 +82,7 @@ public:
   void received(caller_id caller, wire::call_id id, request content, std::uint64_t now_ms);
   /// The caller's connection has closed: drops its queued calls, and the replies to its other
   /// calls.
-  void on_gone(caller_id caller);
+  void on_disconnect(caller_id caller);
 
   // -- handlers -------------------------------------------------------------------------------------
 
@@ -94,7 +94,7 @@ public:
   void handler_returned(run_id id);
   void handled(run_id id, reply content, std::uint64_t now_ms);
   /// Lets the next call for the same key start before this call has a reply.
-  void let_next_begin(run_id id);
+  void unblock_key(run_id id);
 
   // -- entities -------------------------------------------------------------------------------------
 
@@ -107,17 +107,17 @@ public:
 
   // -- effects --------------------------------------------------------------------------------------
 
-  struct answered {
-    caller_id to{};
-    wire::call<reply> what;
+  struct outgoing_reply {
+    caller_id caller{};
+    wire::call<reply> message;
   };
-  struct refused {
-    caller_id to{};
-    wire::call_refused what;
+  struct outgoing_refusal {
+    caller_id caller{};
+    wire::call_refused message;
   };
   struct effects {
-    std::vector<answered> answers;
-    std::vector<refused> refusals;
+    std::vector<outgoing_reply> replies;
+    std::vector<outgoing_refusal> refusals;
     std::vector<drained_shard> drained;
   };
   effects take_effects() {
@@ -127,7 +127,7 @@ public:
   std::uint64_t due_ms() const;
 
   /// The keys of the calls that have exceeded the callback timeout.
-  std::vector<std::string> hanging(std::uint64_t now_ms) const;
+  std::vector<std::string> stuck_keys(std::uint64_t now_ms) const;
   /// Queued and running calls.
   std::size_t in_flight() const noexcept {
     return running_.size() + budget_.calls();
@@ -149,7 +149,7 @@ private:
   };
   using queues = std::map<std::pair<std::uint32_t, std::string>, key_queue>;
 
-  struct run {
+  struct running_call {
     caller_id caller{};
     wire::call_id id{};
     std::uint32_t shard = 0;
@@ -157,13 +157,13 @@ private:
     std::uint64_t since_ms = 0;
     std::optional<queues::iterator> blocked; ///< The queue that waits for this call.
     bool is_in_handler = false;
-    bool is_answered = false;
+    bool has_replied = false;
   };
-  using runs = std::map<run_id, run>;
+  using running_map = std::map<run_id, running_call>;
 
   struct owned_shard {
     revision token{};
-    bool has_begun = false;
+    bool is_active = false;
   };
   struct draining_shard {
     std::size_t running = 0;
@@ -186,11 +186,11 @@ private:
   void requeue(started_call call, std::uint64_t now_ms);
   void sweep(std::uint64_t now_ms);
 
-  void answer(run& running, reply content);
-  void fail_as_lost(run& running);
-  void unblock(run& running);
-  void finish(runs::iterator running);
-  void abandon_if_overdue(runs::iterator running);
+  void send_reply(running_call& running, reply content);
+  void fail_as_lost(running_call& running);
+  void unblock(running_call& running);
+  void finish(running_map::iterator running);
+  void abandon_if_overdue(running_map::iterator running);
   void complete_drain(std::uint32_t number);
 
   inbound_options options_;
@@ -201,7 +201,7 @@ private:
   queues queues_;
   std::deque<queues::iterator> ready_; ///< Queues whose first call can start.
   call_budget budget_;
-  runs running_;
+  running_map running_;
   std::uint64_t last_run_ = 0;
   std::uint64_t sweep_ms_ = never;   ///< When expired calls are removed from the queues.
   std::uint64_t abandon_ms_ = never; ///< No later than the earliest time in `draining_`.
@@ -209,7 +209,7 @@ private:
   std::map<std::pair<caller_id, std::uint32_t>, std::uint64_t> refused_rounds_;
   std::uint64_t expired_total_ = 0;
   std::uint64_t rejected_total_ = 0;
-  entity_input for_entities_;
+  entity_input entity_input_;
   effects effects_;
 };
 

@@ -21,7 +21,7 @@ std::size_t bytes_of(const request& content) {
 
 bool inbound_calls::owns(const request& content, std::uint64_t now_ms) const {
   const auto shard = owned_.find(content.number);
-  return shard != owned_.end() && shard->second.token == content.token && shard->second.has_begun
+  return shard != owned_.end() && shard->second.token == content.token && shard->second.is_active
          && (now_ms < valid_until_ms_ || mutated(mutant::call_begins_at_a_former_holder));
 }
 
@@ -50,7 +50,7 @@ void inbound_calls::refuse(const queued_call& queued) {
 
 /// Unlike a refusal, a failure is final, and doesn't delay the caller's other keys of the shard.
 void inbound_calls::fail(const queued_call& queued, error reason) {
-  effects_.answers.push_back({queued.call.caller, {queued.id, {std::move(reason)}}});
+  effects_.replies.push_back({queued.call.caller, {queued.id, {std::move(reason)}}});
 }
 
 void inbound_calls::received(caller_id caller, wire::call_id id, request content,
@@ -75,7 +75,7 @@ void inbound_calls::received(caller_id caller, wire::call_id id, request content
                         : std::nullopt;
   if (ticket) {
     if (options_.has_entities && queue.blocker && queue.calls.empty())
-      for_entities_.contended.push_back(queue.blocker);
+      entity_input_.contended.push_back(queue.blocker);
     queued.ticket = *ticket;
     queue.calls.push_back(std::move(queued));
     sweep_ms_ = std::min(sweep_ms_, now_ms + sweep_interval_ms);
@@ -91,7 +91,7 @@ void inbound_calls::requeue(started_call call, std::uint64_t now_ms) {
   if (running == running_.end())
     return;
   queued_call queued{running->second.id, std::move(call)};
-  const bool is_answered = running->second.is_answered;
+  const bool is_answered = running->second.has_replied;
   finish(running);
   if (is_answered)
     return;
@@ -148,10 +148,11 @@ std::optional<started_call> inbound_calls::next_call(std::uint64_t now_ms) {
       queue.is_ready = false;
       queue.blocker = call.id = run_id{++last_run_};
       running_.emplace_hint(running_.end(), call.id,
-                            run{call.caller, next.id, call.content.number, call.content.key, now_ms,
-                                found, !options_.has_entities, false});
+                            running_call{call.caller, next.id, call.content.number,
+                                         call.content.key, now_ms, found, !options_.has_entities,
+                                         false});
       if (options_.has_entities && !queue.calls.empty())
-        for_entities_.contended.push_back(call.id);
+        entity_input_.contended.push_back(call.id);
       return std::move(call);
     }
   }
@@ -198,10 +199,10 @@ void inbound_calls::stop_accepting(std::uint32_t number) {
       refuse(pop(next->second));
 }
 
-void inbound_calls::on_gone(caller_id caller) {
+void inbound_calls::on_disconnect(caller_id caller) {
   remove_queued([caller](const queued_call& queued) { return queued.call.caller == caller; });
   for (auto& [id, running] : running_)
-    running.is_answered = running.is_answered || running.caller == caller;
+    running.has_replied = running.has_replied || running.caller == caller;
   refused_rounds_.erase(refused_rounds_.lower_bound({caller, 0}),
                         refused_rounds_.lower_bound({caller_id{caller.value + 1}, 0}));
 }

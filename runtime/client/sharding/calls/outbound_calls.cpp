@@ -12,7 +12,7 @@ namespace {
 /// A shard that moves has its next holder within milliseconds, as a rule.
 constexpr base::backoff refusal_backoff{2, 200};
 /// For calls of a shard that is to end: ordinary ones are done by then.
-constexpr std::uint64_t longest_hurried_ms = 1'000;
+constexpr std::uint64_t draining_call_timeout_ms = 1'000;
 constexpr base::backoff connect_backoff{20, 1'000};
 /// Added to the lease's TTL, so that a crashed process has left before it would be reported.
 constexpr std::uint64_t unreachable_margin_ms = 5'000;
@@ -21,66 +21,67 @@ std::size_t bytes_of(const call_to_shard& x) {
   return x.key.size() + x.input.size();
 }
 
-error unknown(const std::string& why) {
-  return make_error(errc::outcome_unknown, why + " It may have been handled.");
+error outcome_unknown_error(const std::string& reason) {
+  return make_error(errc::outcome_unknown, reason + " It may have been handled.");
 }
 
 } // namespace
 
 // -- of the user ----------------------------------------------------------------------------------
 
-result<wire::call_id> outbound_calls::start(call_to_shard what, std::uint64_t now_ms) {
-  const auto ticket = budget_.acquire(what.key, bytes_of(what));
+result<wire::call_id> outbound_calls::start(call_to_shard content, std::uint64_t now_ms) {
+  const auto ticket = budget_.acquire(content.key, bytes_of(content));
   if (!ticket)
     return make_error(errc::overloaded,
                       "This process has reached its limit of calls in flight to the shards of '"
-                        + how_.shards + "'.");
+                        + options_.shards + "'.");
   const wire::call_id id{next_id_++};
-  const auto number = what.number;
-  if (what.from)
-    if (const auto found = hurried_.find(*what.from); found != hurried_.end())
-      what.until_ms = std::min(what.until_ms, found->second);
-  deadlines_.emplace(what.until_ms, id);
-  calls_.emplace_hint(calls_.end(), id, pending{std::move(what), 0, {}, {}, *ticket});
-  auto& by = lanes_[number];
-  by.waiting.insert(by.waiting.end(), id);
-  advance(number, by, now_ms);
+  const auto number = content.number;
+  if (content.from)
+    if (const auto found = drain_deadlines_.find(*content.from); found != drain_deadlines_.end())
+      content.deadline_ms = std::min(content.deadline_ms, found->second);
+  deadlines_.emplace(content.deadline_ms, id);
+  calls_.emplace_hint(calls_.end(), id, pending_call{std::move(content), 0, {}, {}, *ticket});
+  auto& queue = queues_[number];
+  queue.waiting.insert(queue.waiting.end(), id);
+  send_queued(number, queue, now_ms);
   return id;
 }
 
-void outbound_calls::hurry_calls_from(const origin& from, std::uint64_t now_ms) {
-  const auto until_ms = now_ms + longest_hurried_ms;
-  hurried_.emplace(from, until_ms);
+void outbound_calls::shorten_deadlines_from(const origin& from, std::uint64_t now_ms) {
+  const auto until_ms = now_ms + draining_call_timeout_ms;
+  drain_deadlines_.emplace(from, until_ms);
   for (auto next = calls_.begin(); next != calls_.end(); ++next)
-    if (const auto& by = next->second.what.from; by && !(*by < from) && !(from < *by))
-      limit(next, until_ms);
+    if (const auto& queue = next->second.content.from;
+        queue && !(*queue < from) && !(from < *queue))
+      shorten_deadline(next, until_ms);
 }
 
-void outbound_calls::limit(calls::iterator which, std::uint64_t until_ms) {
-  auto& present = which->second.what.until_ms;
+void outbound_calls::shorten_deadline(calls::iterator entry, std::uint64_t until_ms) {
+  auto& present = entry->second.content.deadline_ms;
   if (present <= until_ms)
     return;
-  deadlines_.erase({present, which->first});
+  deadlines_.erase({present, entry->first});
   present = until_ms;
-  deadlines_.emplace(present, which->first);
+  deadlines_.emplace(present, entry->first);
 }
 
-void outbound_calls::close(const error& why) {
+void outbound_calls::close(const error& reason) {
   for (auto next = calls_.begin(); next != calls_.end();)
-    next = end_early(next, why.code, why.message);
+    next = fail_without_reply(next, reason.code, reason.message);
 }
 
 // -- what it learns -------------------------------------------------------------------------------
 
-void outbound_calls::on_holder(std::uint32_t number, std::optional<holder> has,
+void outbound_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> owner,
                                std::uint64_t now_ms) {
-  auto& x = lanes_[number];
-  if (has && (!x.has || x.has->token != has->token)) {
-    x.pause_ms = 0;
-    x.not_before_ms = 0;
+  auto& queue = queues_[number];
+  if (owner && (!queue.owner || queue.owner->token != owner->token)) {
+    queue.backoff_ms = 0;
+    queue.not_before_ms = 0;
   }
-  x.has = std::move(has);
-  advance(number, x, now_ms);
+  queue.owner = std::move(owner);
+  send_queued(number, queue, now_ms);
 }
 
 void outbound_calls::on_open(const std::string& address, std::uint64_t now_ms) {
@@ -89,36 +90,38 @@ void outbound_calls::on_open(const std::string& address, std::uint64_t now_ms) {
     effects_.reachable.push_back({x.process, address, true});
   x = {};
   x.is_open = true;
-  advance_all(address, now_ms);
+  send_queued_to(address, now_ms);
 }
 
-void outbound_calls::on_closed(const std::string& address, const error& why, std::uint64_t now_ms) {
-  auto& x = connections_[address];
-  const bool was_open = x.is_open;
-  x.is_open = x.is_wanted = false;
-  x.failure = why;
+void outbound_calls::on_closed(const std::string& address, const error& reason,
+                               std::uint64_t now_ms) {
+  auto& link = connections_[address];
+  const bool was_open = link.is_open;
+  link.is_open = link.is_connecting = false;
+  link.failure = reason;
   if (!was_open)
-    connect_failed(address, x, now_ms);
+    connect_failed(address, link, now_ms);
   for (auto next = calls_.begin(); next != calls_.end();) {
-    const auto each = next++;
-    if (each->second.sent_to != address)
+    const auto current = next++;
+    if (current->second.sent_to != address)
       continue;
     if (mutated(mutant::call_repeated))
-      wait_again(each);
+      requeue(current);
     else
-      end(each, unknown("The connection closed before the reply arrived: " + why.message));
+      complete(current, outcome_unknown_error("The connection closed before the reply arrived: "
+                                              + reason.message));
   }
-  advance_all(address, now_ms);
+  send_queued_to(address, now_ms);
 }
 
 void outbound_calls::connect_failed(const std::string& address, connection& failed,
                                     std::uint64_t now_ms) {
-  failed.pause_ms = connect_backoff.next(failed.pause_ms);
-  failed.not_before_ms = now_ms + failed.pause_ms;
+  failed.backoff_ms = connect_backoff.next(failed.backoff_ms);
+  failed.not_before_ms = now_ms + failed.backoff_ms;
   if (failed.process.empty())
     return;
   probes_.emplace(failed.not_before_ms, address);
-  failed.report_ms = std::min(failed.report_ms, now_ms + how_.lease_ms + unreachable_margin_ms);
+  failed.report_ms = std::min(failed.report_ms, now_ms + options_.lease_ms + unreachable_margin_ms);
   if (now_ms >= failed.report_ms && !std::exchange(failed.is_reported, true))
     effects_.reachable.push_back({failed.process, address, false});
 }
@@ -130,7 +133,7 @@ void outbound_calls::probe(const std::string& address, std::uint64_t now_ms) {
     return;
   auto& failed = found->second;
   if (!failed.process.empty() && now_ms >= failed.not_before_ms
-      && !std::exchange(failed.is_wanted, true))
+      && !std::exchange(failed.is_connecting, true))
     effects_.connect.push_back({failed.process, address, {}});
 }
 
@@ -142,181 +145,186 @@ void outbound_calls::stop_probing(const std::string& address) {
   found->second.report_ms = never;
 }
 
-void outbound_calls::on_reply(wire::call_id which, reply what, std::uint64_t now_ms) {
-  const auto found = calls_.find(which);
+void outbound_calls::on_reply(wire::call_id id, reply content, std::uint64_t now_ms) {
+  const auto found = calls_.find(id);
   if (found == calls_.end() || found->second.sent_to.empty())
     return;
-  const auto number = found->second.what.number;
-  if (auto* failed = std::get_if<error>(&what.content))
-    end(found, std::move(*failed));
+  const auto number = found->second.content.number;
+  if (auto* failed = std::get_if<error>(&content.content))
+    complete(found, std::move(*failed));
   else
-    end(found, std::get<shared_bytes>(std::move(what.content)));
-  advance(number, lanes_[number], now_ms);
+    complete(found, std::get<shared_bytes>(std::move(content.content)));
+  send_queued(number, queues_[number], now_ms);
 }
 
-void outbound_calls::on_refused(wire::call_id which, error why, std::uint64_t now_ms) {
-  const auto found = calls_.find(which);
+void outbound_calls::on_refused(wire::call_id id, error reason, std::uint64_t now_ms) {
+  const auto found = calls_.find(id);
   if (found == calls_.end() || found->second.sent_to.empty())
     return;
   auto& call = found->second;
-  const auto number = call.what.number;
-  auto& x = lanes_[number];
-  wait_again(found);
-  call.refusal = std::move(why);
-  if (call.round == x.round) {
-    ++x.round;
-    x.refused_first = which;
-    if (x.has && x.has->token == x.sent_to) {
-      x.pause_ms = refusal_backoff.next(x.pause_ms);
-      pause(number, x, now_ms + x.pause_ms);
+  const auto number = call.content.number;
+  auto& queue = queues_[number];
+  requeue(found);
+  call.refusal = std::move(reason);
+  if (call.round == queue.round) {
+    ++queue.round;
+    queue.refused_first = id;
+    if (queue.owner && queue.owner->token == queue.sent_token) {
+      queue.backoff_ms = refusal_backoff.next(queue.backoff_ms);
+      back_off_until(number, queue, now_ms + queue.backoff_ms);
     }
   }
-  advance(number, x, now_ms);
+  send_queued(number, queue, now_ms);
 }
 
-void outbound_calls::wait_again(calls::iterator which) {
-  auto& by = lanes_[which->second.what.number];
-  by.sent.erase(which->first);
-  by.waiting.insert(which->first);
-  which->second.sent_to.clear();
+void outbound_calls::requeue(calls::iterator entry) {
+  auto& queue = queues_[entry->second.content.number];
+  queue.sent.erase(entry->first);
+  queue.waiting.insert(entry->first);
+  entry->second.sent_to.clear();
 }
 
 // -- one shard ------------------------------------------------------------------------------------
 
 /// Sends what waits, unless something that was sent later is still under way.
-void outbound_calls::advance(std::uint32_t number, lane& x, std::uint64_t now_ms) {
-  if (x.waiting.empty() || !x.has || now_ms < x.not_before_ms)
+void outbound_calls::send_queued(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms) {
+  if (queue.waiting.empty() || !queue.owner || now_ms < queue.not_before_ms)
     return;
-  if (x.has->address.empty()) {
-    const auto why = make_error(errc::unreachable, x.has->process + " owns shard "
-                                                     + std::to_string(number) + " of '"
-                                                     + how_.shards + "', but has no call handler.");
-    while (!x.waiting.empty())
-      end(calls_.find(*x.waiting.begin()), why);
+  if (queue.owner->address.empty()) {
+    const auto reason = make_error(errc::unreachable,
+                                   queue.owner->process + " owns shard " + std::to_string(number)
+                                     + " of '" + options_.shards + "', but has no call handler.");
+    while (!queue.waiting.empty())
+      complete(calls_.find(*queue.waiting.begin()), reason);
     return;
   }
-  if ((!x.sent.empty() && x.sent_to != x.has->token) || !is_connected(number, x, now_ms))
+  if ((!queue.sent.empty() && queue.sent_token != queue.owner->token)
+      || !ensure_connected(number, queue, now_ms))
     return;
-  if (x.refused_first && x.sent.upper_bound(*x.refused_first) != x.sent.end())
+  if (queue.refused_first && queue.sent.upper_bound(*queue.refused_first) != queue.sent.end())
     return;
-  x.refused_first.reset();
-  while (!x.waiting.empty() && (x.sent.empty() || *x.sent.rbegin() < *x.waiting.begin())) {
-    const auto next = calls_.find(*x.waiting.begin());
-    if (next->second.what.until_ms <= now_ms) // And `tick` comes later.
-      end_early(next, errc::deadline_exceeded, reason_of_wait(next->second));
+  queue.refused_first.reset();
+  while (!queue.waiting.empty()
+         && (queue.sent.empty() || *queue.sent.rbegin() < *queue.waiting.begin())) {
+    const auto next = calls_.find(*queue.waiting.begin());
+    if (next->second.content.deadline_ms <= now_ms) // And `tick` comes later.
+      fail_without_reply(next, errc::deadline_exceeded, timeout_reason(next->second));
     else
-      send(number, x, now_ms);
+      send(number, queue, now_ms);
   }
 }
 
-void outbound_calls::advance_all(const std::string& address, std::uint64_t now_ms) {
+void outbound_calls::send_queued_to(const std::string& address, std::uint64_t now_ms) {
   bool is_needed = false;
-  for (auto& [number, x] : lanes_)
-    if (x.has && x.has->address == address) {
+  for (auto& [number, x] : queues_)
+    if (x.owner && x.owner->address == address) {
       is_needed = true;
-      advance(number, x, now_ms);
+      send_queued(number, x, now_ms);
     }
   if (!is_needed && !connections_[address].is_open && !connections_[address].is_reported)
     connections_.erase(address);
 }
 
-bool outbound_calls::is_connected(std::uint32_t number, lane& x, std::uint64_t now_ms) {
-  auto& to = connections_[x.has->address];
-  if (to.is_open)
+bool outbound_calls::ensure_connected(std::uint32_t number, shard_queue& queue,
+                                      std::uint64_t now_ms) {
+  auto& link = connections_[queue.owner->address];
+  if (link.is_open)
     return true;
-  to.process = x.has->process;
-  if (to.is_wanted)
+  link.process = queue.owner->process;
+  if (link.is_connecting)
     return false;
-  if (now_ms < to.not_before_ms) {
-    pause(number, x, to.not_before_ms);
+  if (now_ms < link.not_before_ms) {
+    back_off_until(number, queue, link.not_before_ms);
     return false;
   }
-  to.is_wanted = true;
-  effects_.connect.push_back(*x.has);
+  link.is_connecting = true;
+  effects_.connect.push_back(*queue.owner);
   return false;
 }
 
-void outbound_calls::pause(std::uint32_t number, lane& x, std::uint64_t until_ms) {
+void outbound_calls::back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms) {
   x.not_before_ms = until_ms;
-  pauses_.emplace(until_ms, number);
+  backoffs_.emplace(until_ms, number);
 }
 
-void outbound_calls::send(std::uint32_t number, lane& by, std::uint64_t now_ms) {
-  const auto id = *by.waiting.begin();
+void outbound_calls::send(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms) {
+  const auto id = *queue.waiting.begin();
   auto& call = calls_.at(id);
-  by.waiting.erase(by.waiting.begin());
-  by.sent.insert(by.sent.end(), id);
-  by.sent_to = by.has->token;
-  call.sent_to = by.has->address;
-  call.round = by.round;
+  queue.waiting.erase(queue.waiting.begin());
+  queue.sent.insert(queue.sent.end(), id);
+  queue.sent_token = queue.owner->token;
+  call.sent_to = queue.owner->address;
+  call.round = queue.round;
   request out;
-  out.shards = how_.shards;
+  out.shards = options_.shards;
   out.number = number;
-  out.count = how_.count;
-  out.token = by.has->token;
-  out.round = by.round;
-  out.at_most_ms = call.what.until_ms - std::min(call.what.until_ms, now_ms);
-  out.key = call.what.key;
-  out.input = call.what.input;
+  out.count = options_.count;
+  out.token = queue.owner->token;
+  out.round = queue.round;
+  out.at_most_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
+  out.key = call.content.key;
+  out.input = call.content.input;
   effects_.sent.push_back({call.sent_to, {id, std::move(out)}});
 }
 
 // -- its end --------------------------------------------------------------------------------------
 
-outbound_calls::calls::iterator outbound_calls::end(calls::iterator which,
-                                                    result<shared_bytes> answer) {
-  const auto id = which->first;
-  const auto& what = which->second.what;
-  auto& by = lanes_[what.number];
-  if (which->second.sent_to.empty())
-    by.waiting.erase(id);
+outbound_calls::calls::iterator outbound_calls::complete(calls::iterator entry,
+                                                         result<shared_bytes> answer) {
+  const auto id = entry->first;
+  const auto& content = entry->second.content;
+  auto& queue = queues_[content.number];
+  if (entry->second.sent_to.empty())
+    queue.waiting.erase(id);
   else
-    by.sent.erase(id);
-  deadlines_.erase({what.until_ms, id});
-  budget_.release(what.key, which->second.ticket);
-  effects_.ended.push_back({id, std::move(answer)});
-  return calls_.erase(which);
+    queue.sent.erase(id);
+  deadlines_.erase({content.deadline_ms, id});
+  budget_.release(content.key, entry->second.ticket);
+  effects_.completed.push_back({id, std::move(answer)});
+  return calls_.erase(entry);
 }
 
 /// Before there is an answer.
-outbound_calls::calls::iterator outbound_calls::end_early(calls::iterator which, errc unsent,
-                                                          const std::string& why) {
-  const bool is_sent = !which->second.sent_to.empty();
-  return end(which, is_sent ? unknown(why) : make_error(unsent, why));
+outbound_calls::calls::iterator outbound_calls::fail_without_reply(calls::iterator entry,
+                                                                   errc unsent,
+                                                                   const std::string& reason) {
+  const bool is_sent = !entry->second.sent_to.empty();
+  return complete(entry, is_sent ? outcome_unknown_error(reason) : make_error(unsent, reason));
 }
 
-std::string outbound_calls::reason_of_wait(const pending& x) const {
-  const auto shard = "Shard " + std::to_string(x.what.number) + " of '" + how_.shards + '\'';
-  const auto& has = lanes_.at(x.what.number).has;
-  if (!x.sent_to.empty())
+std::string outbound_calls::timeout_reason(const pending_call& call) const {
+  const auto shard = "Shard " + std::to_string(call.content.number) + " of '" + options_.shards
+                     + '\'';
+  const auto& owner = queues_.at(call.content.number).owner;
+  if (!call.sent_to.empty())
     return "No reply arrived in time.";
-  if (!has)
+  if (!owner)
     return shard + " currently has no owner.";
-  const auto to = connections_.find(has->address);
+  const auto to = connections_.find(owner->address);
   if (to != connections_.end() && !to->second.is_open && to->second.failure.code != errc::none)
-    return has->process + ", which owns it, is unreachable: " + to->second.failure.message;
-  return x.refusal.code != errc::none ? x.refusal.message : shard + " was moving.";
+    return owner->process + ", which owns it, is unreachable: " + to->second.failure.message;
+  return call.refusal.code != errc::none ? call.refusal.message : shard + " was moving.";
 }
 
 void outbound_calls::tick(std::uint64_t now_ms) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
     const auto late = calls_.find(deadlines_.begin()->second);
-    const auto number = late->second.what.number;
-    end_early(late, errc::deadline_exceeded, reason_of_wait(late->second));
-    advance(number, lanes_[number], now_ms);
+    const auto number = late->second.content.number;
+    fail_without_reply(late, errc::deadline_exceeded, timeout_reason(late->second));
+    send_queued(number, queues_[number], now_ms);
   }
   while (!probes_.empty() && probes_.begin()->first <= now_ms)
     probe(probes_.extract(probes_.begin()).value().second, now_ms);
-  while (!pauses_.empty() && pauses_.begin()->first <= now_ms) {
-    const auto number = pauses_.begin()->second;
-    pauses_.erase(pauses_.begin());
-    advance(number, lanes_[number], now_ms);
+  while (!backoffs_.empty() && backoffs_.begin()->first <= now_ms) {
+    const auto number = backoffs_.begin()->second;
+    backoffs_.erase(backoffs_.begin());
+    send_queued(number, queues_[number], now_ms);
   }
 }
 
 std::uint64_t outbound_calls::due_ms() const {
   return std::min({deadlines_.empty() ? never : deadlines_.begin()->first,
-                   pauses_.empty() ? never : pauses_.begin()->first,
+                   backoffs_.empty() ? never : backoffs_.begin()->first,
                    probes_.empty() ? never : probes_.begin()->first});
 }
 

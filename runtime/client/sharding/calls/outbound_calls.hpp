@@ -38,7 +38,7 @@ namespace quorate::calls {
 using sharding::never;
 
 /// Who has a shard, as far as this process knows.
-struct holder {
+struct owner_endpoint {
   std::string process;
   std::string address; ///< Empty: it takes no calls.
   revision token{};
@@ -73,59 +73,61 @@ struct call_to_shard {
   std::uint32_t number = 0;
   std::string key;
   shared_bytes input;
-  std::uint64_t until_ms = 0;
+  std::uint64_t deadline_ms = 0;
   std::optional<origin> from;
 };
 
 class outbound_calls {
 public:
-  explicit outbound_calls(outbound_options how) : how_(std::move(how)), next_id_(how_.first_id) {
+  explicit outbound_calls(outbound_options options)
+    : options_(std::move(options)),
+      next_id_(options_.first_id) {
     // nop
   }
 
   // -- of the user --------------------------------------------------------------------------------
 
   /// Errors: `overloaded`, if as many are under way as a process may have.
-  result<wire::call_id> start(call_to_shard what, std::uint64_t now_ms);
+  result<wire::call_id> start(call_to_shard content, std::uint64_t now_ms);
   /// That shard of this process is to end, and waits for its own calls: what they ask has a moment
   /// from now on, so that two which wait for each other don't hold up a move.
-  void hurry_calls_from(const origin& from, std::uint64_t now_ms);
+  void shorten_deadlines_from(const origin& from, std::uint64_t now_ms);
   /// It has ended.
-  void forget_origin(const origin& from) {
-    hurried_.erase(from);
+  void remove_origin(const origin& from) {
+    drain_deadlines_.erase(from);
   }
   /// Ends all of them. Those that wait are refused with `why`.
-  void close(const error& why);
+  void close(const error& reason);
 
   // -- what it learns -----------------------------------------------------------------------------
 
   /// None: nobody has it, as far as is known.
-  void on_holder(std::uint32_t number, std::optional<holder> has, std::uint64_t now_ms);
+  void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
   /// The connection that `effects::connect` asks for is there,
   void on_open(const std::string& address, std::uint64_t now_ms);
   /// or can't be made, or has ended.
-  void on_closed(const std::string& address, const error& why, std::uint64_t now_ms);
+  void on_closed(const std::string& address, const error& reason, std::uint64_t now_ms);
   /// The unreachable process at this address has left the set.
   void stop_probing(const std::string& address);
-  void on_reply(wire::call_id which, reply what, std::uint64_t now_ms);
+  void on_reply(wire::call_id id, reply content, std::uint64_t now_ms);
   /// Nobody has seen the call.
-  void on_refused(wire::call_id which, error why, std::uint64_t now_ms);
+  void on_refused(wire::call_id id, error reason, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
 
   struct outgoing {
     std::string address;
-    wire::call<request> what;
+    wire::call<request> message;
   };
-  struct finished {
+  struct completed_call {
     wire::call_id id{};
-    result<shared_bytes> answer;
+    result<shared_bytes> outcome;
   };
   struct effects {
     /// Connect there, if that isn't done yet; `process` is who has to be there.
-    std::vector<holder> connect;
+    std::vector<owner_endpoint> connect;
     std::vector<outgoing> sent; ///< In this order.
-    std::vector<finished> ended;
+    std::vector<completed_call> completed;
     std::vector<reachability> reachable;
   };
   effects take_effects() {
@@ -136,37 +138,37 @@ public:
   /// When to call that, if nothing happens before.
   std::uint64_t due_ms() const;
 
-  std::size_t under_way() const noexcept {
+  std::size_t in_flight() const noexcept {
     return calls_.size();
   }
 
 private:
-  struct pending {
-    call_to_shard what;
+  struct pending_call {
+    call_to_shard content;
     std::uint64_t round = 0;
     std::string sent_to; ///< Empty: it waits.
     error refusal;       ///< The last one.
     call_budget::ticket ticket;
   };
-  using calls = std::map<wire::call_id, pending>;
+  using calls = std::map<wire::call_id, pending_call>;
 
   /// All calls for one shard.
-  struct lane {
-    std::optional<holder> has;
+  struct shard_queue {
+    std::optional<owner_endpoint> owner;
     std::set<wire::call_id> waiting;
     std::set<wire::call_id> sent; ///< And neither answered nor refused.
-    revision sent_to{};           ///< The holder's token, when the last of them was.
+    revision sent_token{};        ///< The holder's token, when the last of them was.
     std::uint64_t round = 1;
     /// With which the round before ended: what was sent behind it is on its way back.
     std::optional<wire::call_id> refused_first;
-    std::uint64_t pause_ms = 0;
+    std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< The holder isn't asked again before.
   };
 
   struct connection {
     bool is_open = false;
-    bool is_wanted = false;
-    std::uint64_t pause_ms = 0;
+    bool is_connecting = false;
+    std::uint64_t backoff_ms = 0;
     std::uint64_t not_before_ms = 0; ///< No attempt to connect is made before.
     error failure;
     std::string process;             ///< Empty: no call of this set has needed the connection.
@@ -174,30 +176,31 @@ private:
     bool is_reported = false;
   };
 
-  void advance(std::uint32_t number, lane& x, std::uint64_t now_ms);
-  void advance_all(const std::string& address, std::uint64_t now_ms);
-  bool is_connected(std::uint32_t number, lane& x, std::uint64_t now_ms);
+  void send_queued(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
+  void send_queued_to(const std::string& address, std::uint64_t now_ms);
+  bool ensure_connected(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
   void connect_failed(const std::string& address, connection& failed, std::uint64_t now_ms);
   void probe(const std::string& address, std::uint64_t now_ms);
-  void pause(std::uint32_t number, lane& x, std::uint64_t until_ms);
-  void send(std::uint32_t number, lane& by, std::uint64_t now_ms);
-  void wait_again(calls::iterator which);
-  void limit(calls::iterator which, std::uint64_t until_ms);
-  calls::iterator end(calls::iterator which, result<shared_bytes> answer);
-  calls::iterator end_early(calls::iterator which, errc unsent, const std::string& why);
-  std::string reason_of_wait(const pending& x) const;
+  void back_off_until(std::uint32_t number, shard_queue& x, std::uint64_t until_ms);
+  void send(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms);
+  void requeue(calls::iterator entry);
+  void shorten_deadline(calls::iterator entry, std::uint64_t until_ms);
+  calls::iterator complete(calls::iterator entry, result<shared_bytes> answer);
+  calls::iterator fail_without_reply(calls::iterator entry, errc unsent, const std::string& reason);
+  std::string timeout_reason(const pending_call& call) const;
 
-  const outbound_options how_;
+  const outbound_options options_;
   std::uint64_t next_id_;
   calls calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
-  std::map<origin, std::uint64_t> hurried_; ///< Until when calls of an ending shard may take.
+  std::map<origin, std::uint64_t> drain_deadlines_; ///< Until when calls of an ending shard may
+                                                    ///< take.
   call_budget budget_;
-  std::map<std::uint32_t, lane> lanes_;
+  std::map<std::uint32_t, shard_queue> queues_;
   std::map<std::string, connection> connections_;
-  std::set<std::pair<std::uint64_t, std::uint32_t>> pauses_; ///< When a lane goes on.
-  std::set<std::pair<std::uint64_t, std::string>> probes_;   ///< When a failed address is tried
-                                                             ///< again.
+  std::set<std::pair<std::uint64_t, std::uint32_t>> backoffs_; ///< When a lane goes on.
+  std::set<std::pair<std::uint64_t, std::string>> probes_;     ///< When a failed address is tried
+                                                               ///< again.
   effects effects_;
 };
 

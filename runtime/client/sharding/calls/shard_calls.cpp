@@ -7,7 +7,7 @@ namespace quorate::calls {
 namespace {
 
 /// In place of an address; no address has that form.
-constexpr const char* here = "here";
+constexpr const char* local_address = "here";
 
 template <class T>
 void append(std::vector<T>& to, std::vector<T>&& from) {
@@ -19,59 +19,60 @@ void append(std::vector<T>& to, std::vector<T>&& from) {
 
 } // namespace
 
-void shard_calls::on_holder(std::uint32_t number, std::optional<holder> has, std::uint64_t now_ms) {
-  if (has && has->process == process_ && !has->address.empty())
-    has->address = here;
-  made_.on_holder(number, std::move(has), now_ms);
+void shard_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> owner,
+                            std::uint64_t now_ms) {
+  if (owner && owner->process == process_ && !owner->address.empty())
+    owner->address = local_address;
+  outbound_.set_owner(number, std::move(owner), now_ms);
 }
 
 shard_calls::effects shard_calls::take_effects(std::uint64_t now_ms) {
   effects out;
-  while (pass_on(out, now_ms)) {
+  while (route_effects(out, now_ms)) {
     // nop
   }
   return out;
 }
 
 /// Whether anything went from this process to itself: more may follow from that.
-bool shard_calls::pass_on(effects& to, std::uint64_t now_ms) {
+bool shard_calls::route_effects(effects& out, std::uint64_t now_ms) {
   bool any = false;
-  auto made = made_.take_effects();
+  auto made = outbound_.take_effects();
   for (auto& each : made.connect) {
-    if (each.address != here) {
-      to.connect.push_back(std::move(each));
+    if (each.address != local_address) {
+      out.connect.push_back(std::move(each));
       continue;
     }
     any = true;
-    made_.on_open(here, now_ms);
+    outbound_.on_open(local_address, now_ms);
   }
-  for (auto& each : made.sent) {
-    if (each.address != here) {
-      to.sent.push_back(std::move(each));
+  for (auto& call : made.sent) {
+    if (call.address != local_address) {
+      out.sent.push_back(std::move(call));
       continue;
     }
     any = true;
-    handled_.received({}, each.what.id, std::move(each.what.content), now_ms);
+    inbound_.received({}, call.message.id, std::move(call.message.content), now_ms);
   }
-  append(to.ended, std::move(made.ended));
-  append(to.reachable, std::move(made.reachable));
-  auto handled = handled_.take_effects();
-  append(to.drained, std::move(handled.drained));
-  for (auto& each : handled.answers) {
-    if (each.to) {
-      to.answers.push_back(std::move(each));
+  append(out.completed, std::move(made.completed));
+  append(out.reachable, std::move(made.reachable));
+  auto handled = inbound_.take_effects();
+  append(out.drained, std::move(handled.drained));
+  for (auto& response : handled.replies) {
+    if (response.caller) {
+      out.replies.push_back(std::move(response));
       continue;
     }
     any = true;
-    made_.on_reply(each.what.id, std::move(each.what.content), now_ms);
+    outbound_.on_reply(response.message.id, std::move(response.message.content), now_ms);
   }
-  for (auto& each : handled.refusals) {
-    if (each.to) {
-      to.refusals.push_back(std::move(each));
+  for (auto& refusal : handled.refusals) {
+    if (refusal.caller) {
+      out.refusals.push_back(std::move(refusal));
       continue;
     }
     any = true;
-    made_.on_refused(each.what.id, std::move(each.what.why), now_ms);
+    outbound_.on_refused(refusal.message.id, std::move(refusal.message.why), now_ms);
   }
   return any;
 }

@@ -20,47 +20,47 @@ class shard_calls {
 public:
   /// `process`: the name of this one.
   shard_calls(outbound_options outbound, inbound_options inbound, std::string process)
-    : made_(std::move(outbound)),
-      handled_(std::move(inbound)),
+    : outbound_(std::move(outbound)),
+      inbound_(std::move(inbound)),
       process_(std::move(process)) {
     // nop
   }
 
   /// Replaces `outbound_calls::on_holder`: calls to this process's own shards need no connection.
-  void on_holder(std::uint32_t number, std::optional<holder> has, std::uint64_t now_ms);
+  void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
 
   outbound_calls& outbound() noexcept {
-    return made_;
+    return outbound_;
   }
   inbound_calls& inbound() noexcept {
-    return handled_;
+    return inbound_;
   }
 
   // -- effects --------------------------------------------------------------------------------------
 
   struct effects {
-    std::vector<holder> connect;
+    std::vector<owner_endpoint> connect;
     std::vector<outbound_calls::outgoing> sent;
-    std::vector<outbound_calls::finished> ended;
+    std::vector<outbound_calls::completed_call> completed;
     std::vector<reachability> reachable;
     std::vector<drained_shard> drained;
-    std::vector<inbound_calls::answered> answers;
-    std::vector<inbound_calls::refused> refusals;
+    std::vector<inbound_calls::outgoing_reply> replies;
+    std::vector<inbound_calls::outgoing_refusal> refusals;
   };
   effects take_effects(std::uint64_t now_ms);
   void tick(std::uint64_t now_ms) {
-    handled_.tick(now_ms);
-    made_.tick(now_ms);
+    inbound_.tick(now_ms);
+    outbound_.tick(now_ms);
   }
   std::uint64_t due_ms() const {
-    return std::min(made_.due_ms(), handled_.due_ms());
+    return std::min(outbound_.due_ms(), inbound_.due_ms());
   }
 
 private:
-  bool pass_on(effects& to, std::uint64_t now_ms);
+  bool route_effects(effects& out, std::uint64_t now_ms);
 
-  outbound_calls made_;
-  inbound_calls handled_;
+  outbound_calls outbound_;
+  inbound_calls inbound_;
   const std::string process_;
 };
 

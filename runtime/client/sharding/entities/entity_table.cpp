@@ -40,21 +40,22 @@ entity_table::effects entity_table::step(calls::entity_input input, std::uint64_
   for (const auto& [shard, reason] : input.draining)
     drain(shard, reason, now_ms);
   while (is_shutting_down_ && count(phase::active) > 0)
-    passivate(*in(phase::active).front(), stop_reason::shutdown, now_ms);
+    passivate(*entities_in(phase::active).front(), stop_reason::shutdown, now_ms);
   // After the input, which may have a later call for the same key.
   while (count(phase::terminated) > 0)
-    remove_terminated(*in(phase::terminated).front());
+    remove_terminated(*entities_in(phase::terminated).front());
   passivate_idle(now_ms);
   while (!timers_.empty() && timers_.begin()->first <= now_ms)
     time_out(entities_.at(timers_.begin()->second), now_ms);
   while (is_shutting_down_ && count(phase::stuck) > 0)
-    remove(*in(phase::stuck).front());
-  make_room(now_ms);
+    remove(*entities_in(phase::stuck).front());
+  free_slots_for_waiting(now_ms);
   poll_ms_ = count(phase::waiting) > 0 ? now_ms + eviction_retry_ms
              : calls_.empty()          ? never
                                        : now_ms + collect_interval_ms;
   if (count(phase::active) > 0)
-    poll_ms_ = std::min(poll_ms_, in(phase::active).front()->since_ms + options_.idle_timeout_ms);
+    poll_ms_ = std::min(poll_ms_,
+                        entities_in(phase::active).front()->since_ms + options_.idle_timeout_ms);
   counts_.active = entities_.size() - count(phase::waiting) - count(phase::reserved);
   return std::exchange(effects_, {});
 }
@@ -70,8 +71,8 @@ bool entity_table::has_free_slot() const noexcept {
          || mutated(mutant::entity_limit_ignored);
 }
 
-void entity_table::enter(entity& target, phase next, std::uint64_t timer_ms) {
-  in(next).splice(in(next).end(), in(target.state), target.position);
+void entity_table::set_phase(entity& target, phase next, std::uint64_t timer_ms) {
+  entities_in(next).splice(entities_in(next).end(), entities_in(target.state), target.position);
   target.state = next;
   if (target.timer_ms != never)
     timers_.erase({target.timer_ms, target.id});
@@ -82,12 +83,12 @@ void entity_table::enter(entity& target, phase next, std::uint64_t timer_ms) {
 
 void entity_table::touch(entity& target, std::uint64_t now_ms) {
   target.since_ms = now_ms;
-  enter(target, phase::active);
+  set_phase(target, phase::active);
 }
 
 void entity_table::remove(entity& target) {
   requeue_buffered(target);
-  for (const auto id : target.open) {
+  for (const auto id : target.open_calls) {
     calls_.erase(id);
     effects_.output.detached.push_back(id);
   }
@@ -96,7 +97,7 @@ void entity_table::remove(entity& target) {
   const auto id = target.id;
   const auto shard = target.shard;
   timers_.erase({target.timer_ms, id});
-  in(target.state).erase(target.position);
+  entities_in(target.state).erase(target.position);
   by_key_.erase({shard, target.key});
   entities_.erase(id);
   complete_drain(shard);
@@ -115,12 +116,12 @@ entity_table::entity& entity_table::find_or_add(const calls::started_call& call,
   auto& added = entities_
                   .emplace_hint(entities_.end(), id, entity{id, content.key, content.number})
                   ->second;
-  added.position = in(phase::waiting).insert(in(phase::waiting).end(), &added);
+  added.position = entities_in(phase::waiting).insert(entities_in(phase::waiting).end(), &added);
   by_key_[{added.shard, added.key}] = &added;
   if (has_slot)
-    enter(added, phase::reserved);
+    set_phase(added, phase::reserved);
   else
-    enter(added, phase::waiting, now_ms + (std::max(call.deadline_ms, now_ms) - now_ms) / 2);
+    set_phase(added, phase::waiting, now_ms + (std::max(call.deadline_ms, now_ms) - now_ms) / 2);
   return added;
 }
 
@@ -136,14 +137,14 @@ void entity_table::route(calls::started_call call, std::uint64_t now_ms) {
     QUORATE_CHECK(target.buffered.empty());
     touch(target, now_ms);
     ++target.delivered;
-    target.awaited_until_ms = std::max(target.open.empty() ? 0 : target.awaited_until_ms,
+    target.awaited_until_ms = std::max(target.open_calls.empty() ? 0 : target.awaited_until_ms,
                                        call.deadline_ms);
-    target.open.push_back(id);
+    target.open_calls.push_back(id);
     effects_.commands.emplace_back(target.id, entity_commands::deliver{id, call.content.input});
   } else {
     target.buffered.push_back(id);
     if (target.state == phase::stopping && mutated(mutant::entity_restarts_before_termination))
-      enter(target, phase::terminated);
+      set_phase(target, phase::terminated);
   }
   calls_.emplace_hint(calls_.end(), id, tracked_call{std::move(call), &target});
 }
@@ -163,9 +164,9 @@ void entity_table::finish(calls::run_id id) {
   if (!tracked)
     return;
   auto& target = *tracked.mapped().receiver;
-  if (!erase_call(target.open, id))
+  if (!erase_call(target.open_calls, id))
     erase_call(target.buffered, id);
-  if (target.state == phase::draining && target.open.empty())
+  if (target.state == phase::draining && target.open_calls.empty())
     stop(target);
 }
 
@@ -195,19 +196,20 @@ void entity_table::passivate(entity& target, stop_reason reason, std::uint64_t n
   ++counts_.passivated_total;
   target.reason = reason;
   target.since_ms = now_ms;
-  const auto until_ms = std::min(target.awaited_until_ms,
-                                 now_ms
-                                   + std::min(options_.drain_timeout_ms, options_.patience_ms / 3));
-  if (target.open.empty() || reason == stop_reason::shard_lost || until_ms <= now_ms)
+  const auto until_ms = std::min(
+    target.awaited_until_ms,
+    now_ms + std::min(options_.drain_timeout_ms, options_.passivation_timeout_ms / 3));
+  if (target.open_calls.empty() || reason == stop_reason::shard_lost || until_ms <= now_ms)
     return stop(target);
-  enter(target, phase::draining, until_ms);
+  set_phase(target, phase::draining, until_ms);
 }
 
 /// The last tenth of the timeout is left for killing the actor and releasing the shard.
 void entity_table::stop(entity& target) {
   effects_.commands.emplace_back(target.id, entity_commands::stop{target.reason});
-  const auto kill_ms = target.since_ms + options_.patience_ms - options_.patience_ms / 10;
-  enter(target, phase::stopping, mutated(mutant::entity_never_killed) ? never : kill_ms);
+  const auto kill_ms = target.since_ms + options_.passivation_timeout_ms
+                       - options_.passivation_timeout_ms / 10;
+  set_phase(target, phase::stopping, mutated(mutant::entity_never_killed) ? never : kill_ms);
 }
 
 void entity_table::time_out(entity& target, std::uint64_t now_ms) {
@@ -227,9 +229,9 @@ void entity_table::time_out(entity& target, std::uint64_t now_ms) {
     if (hand_off != draining_.end())
       hand_off->second.is_graceful = false;
     effects_.commands.emplace_back(target.id, entity_commands::kill{});
-    return enter(target, phase::killed, now_ms + options_.patience_ms / 20);
+    return set_phase(target, phase::killed, now_ms + options_.passivation_timeout_ms / 20);
   case phase::killed:
-    return hand_off != draining_.end() ? remove(target) : enter(target, phase::stuck);
+    return hand_off != draining_.end() ? remove(target) : set_phase(target, phase::stuck);
   default:
     QUORATE_CHECK(target.state == phase::reserved);
     return remove(target);
@@ -242,11 +244,11 @@ void entity_table::terminated(activation_id id, const std::vector<calls::run_id>
     return;
   auto& target = found->second;
   for (const auto call : unhandled)
-    if (!mutated(mutant::entity_mailbox_lost) && erase_call(target.open, call)) {
+    if (!mutated(mutant::entity_mailbox_lost) && erase_call(target.open_calls, call)) {
       --target.delivered;
       target.buffered.push_back(call);
     }
-  enter(target, phase::terminated);
+  set_phase(target, phase::terminated);
 }
 
 void entity_table::remove_terminated(entity& target) {
@@ -262,9 +264,9 @@ void entity_table::remove_terminated(entity& target) {
 }
 
 void entity_table::passivate_idle(std::uint64_t now_ms) {
-  auto& active = in(phase::active);
+  auto& active = entities_in(phase::active);
   while (!active.empty() && now_ms >= active.front()->since_ms + options_.idle_timeout_ms) {
-    if (active.front()->open.empty())
+    if (active.front()->open_calls.empty())
       passivate(*active.front(), stop_reason::idle, now_ms);
     else
       touch(*active.front(), now_ms);
@@ -272,16 +274,16 @@ void entity_table::passivate_idle(std::uint64_t now_ms) {
 }
 
 /// Gives free slots to waiting keys, and passivates the least recently used entities for the rest.
-void entity_table::make_room(std::uint64_t now_ms) {
+void entity_table::free_slots_for_waiting(std::uint64_t now_ms) {
   while (count(phase::waiting) > 0 && has_free_slot()) {
-    auto& next = *in(phase::waiting).front();
+    auto& next = *entities_in(phase::waiting).front();
     requeue_buffered(next); // The call's deadline and the shard's owner are checked again.
-    enter(next, phase::reserved, now_ms + reservation_ms);
+    set_phase(next, phase::reserved, now_ms + reservation_ms);
   }
   auto skips = std::min(count(phase::active), eviction_skips_max);
   while (skips > 0 && count(phase::active) > 0 && count(phase::waiting) > count(phase::stopping)) {
-    auto& oldest = *in(phase::active).front();
-    if (oldest.open.empty() || now_ms >= oldest.awaited_until_ms) {
+    auto& oldest = *entities_in(phase::active).front();
+    if (oldest.open_calls.empty() || now_ms >= oldest.awaited_until_ms) {
       passivate(oldest, stop_reason::capacity, now_ms);
     } else {
       touch(oldest, now_ms);

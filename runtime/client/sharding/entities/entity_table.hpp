@@ -39,7 +39,7 @@ struct entity_options {
   std::size_t actors_max = 1'000'000;
   std::uint64_t idle_timeout_ms = 120'000;
   std::uint64_t drain_timeout_ms = 3'000; ///< For outstanding replies, before the exit message.
-  std::uint64_t patience_ms = 30'000;     ///< For the whole passivation.
+  std::uint64_t passivation_timeout_ms = 30'000; ///< For the whole passivation.
 };
 
 struct entity_counts {
@@ -135,9 +135,9 @@ private:
     std::uint64_t since_ms = 0;              ///< The last use, or the start of the passivation.
     std::uint64_t timer_ms = never;          ///< When the phase times out.
     std::uint64_t awaited_until_ms = 0;      ///< The latest deadline of a delivered call.
-    std::uint64_t delivered = 0;           ///< Without the calls that the actor has left unhandled.
-    std::vector<calls::run_id> open{};     ///< Delivered calls without a reply.
-    std::vector<calls::run_id> buffered{}; ///< Calls for the key's next actor.
+    std::uint64_t delivered = 0; ///< Without the calls that the actor has left unhandled.
+    std::vector<calls::run_id> open_calls{}; ///< Delivered calls without a reply.
+    std::vector<calls::run_id> buffered{};   ///< Calls for the key's next actor.
   };
   struct tracked_call {
     calls::started_call call;
@@ -145,14 +145,14 @@ private:
     bool is_probed = false;
   };
 
-  std::list<entity*>& in(phase state) noexcept {
+  std::list<entity*>& entities_in(phase state) noexcept {
     return by_phase_[static_cast<std::size_t>(state)];
   }
   std::size_t count(phase state) const noexcept {
     return by_phase_[static_cast<std::size_t>(state)].size();
   }
   bool has_free_slot() const noexcept;
-  void enter(entity& target, phase next, std::uint64_t timer_ms = never);
+  void set_phase(entity& target, phase next, std::uint64_t timer_ms = never);
   void touch(entity& target, std::uint64_t now_ms);
   void remove(entity& target);
 
@@ -168,7 +168,7 @@ private:
   void time_out(entity& target, std::uint64_t now_ms);
   void remove_terminated(entity& target);
   void passivate_idle(std::uint64_t now_ms);
-  void make_room(std::uint64_t now_ms);
+  void free_slots_for_waiting(std::uint64_t now_ms);
   void drain(std::uint32_t shard, stop_reason reason, std::uint64_t now_ms);
   void complete_drain(std::uint32_t shard);
 
