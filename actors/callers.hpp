@@ -25,7 +25,7 @@ struct waiting_caller {
   client_id client{};
   std::uint64_t attempt = 0;
   caf::response_promise promise;
-  driver::watched_request watched;
+  driver::tracked_request watched;
   driver::request_class kind = driver::request_class::other;
   caf::actor_clock::time_point arrived{};
   std::string user{};
@@ -57,11 +57,12 @@ public:
   }
 
   /// The watched request that came first; null: there is none. O(callers).
-  const driver::watched_request* longest_watched() const {
-    const driver::watched_request* out = nullptr;
+  const driver::tracked_request* longest_watched() const {
+    const driver::tracked_request* out = nullptr;
     for (const auto& each : slots_)
       if (const auto& one = each.caller.watched;
-          each.is_used && one.asked_ms != 0 && (out == nullptr || one.asked_ms < out->asked_ms))
+          each.is_used && one.arrived_ms != 0
+          && (out == nullptr || one.arrived_ms < out->arrived_ms))
         out = &one;
     return out;
   }

@@ -52,7 +52,7 @@ void node_actor::handle(client_requests& requests) {
        request.client,
        request.attempt,
        {},
-       store != nullptr ? slow_.arrived(*store, last, asked_ms) : driver::watched_request{},
+       store != nullptr ? slow_.track(*store, last, asked_ms) : driver::tracked_request{},
        kind,
        now,
        request.by.user});
@@ -107,8 +107,8 @@ void node_actor::record_latency(const waiting_caller& caller, caf::actor_clock::
 void node_actor::answer(driver::reply reply, caf::actor_clock::time_point now) {
   auto caller = callers_.take(reply.token);
   const auto outcome = outcome_of(reply.body);
-  if (caller.watched.asked_ms != 0)
-    slow_.answered(caller.watched, outcome, process_.now_ms(clock()));
+  if (caller.watched.arrived_ms != 0)
+    slow_.on_reply(caller.watched, outcome, process_.now_ms(clock()));
   // Redirects and rejections are immediate, and would make an outage look fast.
   if (outcome == errc::none || outcome == errc::outcome_unknown)
     record_latency(caller, now);
@@ -146,7 +146,7 @@ void node_actor::send_watch_replies(std::vector<kv::watcher_news> news) {
   for (auto& [watcher, replies] : out) {
     const auto found = watchers_.find(watcher);
     if (found == watchers_.end()) {
-      driver_->forget(watcher); // The watcher ended while its watch began.
+      driver_->remove_watcher(watcher); // The watcher ended while its watch began.
       continue;
     }
     replies.from = setup_.options.address;
@@ -157,7 +157,7 @@ void node_actor::send_watch_replies(std::vector<kv::watcher_news> news) {
 void node_actor::forget_watcher(caf::actor_id watcher) {
   const kv::watcher_id who{watcher};
   if (watchers_.erase(who) != 0 && driver_ != nullptr)
-    driver_->forget(who);
+    driver_->remove_watcher(who);
 }
 
 } // namespace quorate::actors

@@ -25,7 +25,7 @@ node_status node_actor::status() const {
   base::add(out.counters, base::metric::reads_total, reads_);
   if (out.has_log)
     add_replica_counters(out.counters);
-  if (slow_.watches())
+  if (slow_.is_enabled())
     base::add(out.counters, base::metric::slow_requests_total, slow_.total());
   if (setup_.network != nullptr) {
     base::add(out.counters, base::metric::storage_in_memory, setup_.in_memory ? 1U : 0U);
@@ -63,7 +63,7 @@ error node_actor::waits_for() const {
     return disk_waits_for_;
   auto links = setup_.network != nullptr ? setup_.network->links->get() : driver::connections{};
   driver::mark_unresponsive(links, contacts_.list(*driver_, setup_.options));
-  return waits_.why(*driver_, setup_.options, links);
+  return waits_.explain(*driver_, setup_.options, links);
 }
 
 node_troubles node_actor::troubles() const {
@@ -74,8 +74,8 @@ node_troubles node_actor::troubles() const {
   if (const auto& met = driver_->other_cluster(); met.code != errc::none)
     out.other_cluster = met;
   out.slow_total = slow_.total();
-  out.slow.assign(slow_.kept().begin(), slow_.kept().end());
-  out.founders = driver_->founded_with();
+  out.slow.assign(slow_.records().begin(), slow_.records().end());
+  out.founders = driver_->bootstrap_node_count();
   out.slow_procedures = driver_->slow_procedures();
   out.faulty_procedures = driver_->faulty_procedures();
   out.members = contacts_.list(*driver_, setup_.options);

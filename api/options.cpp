@@ -67,8 +67,8 @@ driver::options driver_options(const Options& from) {
   to.heartbeat_ms = in_ms(from.heartbeat);
   to.join_backoff_ms_min = to.heartbeat_ms;
   to.join_backoff_ms_max = 10 * to.heartbeat_ms;
-  to.discover_ms = 2 * election_timeout_ms(from);
-  to.observe_ms = 2 * to.tick_ms;
+  to.discovery_timeout_ms = 2 * election_timeout_ms(from);
+  to.report_interval_ms = 2 * to.tick_ms;
   to.snapshot_entries = from.snapshot_entries;
   to.snapshot_log_ratio = from.snapshot_log_ratio;
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t envelope_bytes = 96;
 constexpr std::uint64_t entry_bytes = 16;
 constexpr std::uint64_t row_bytes = 48;
-constexpr std::uint64_t small_bytes = 64;
+constexpr std::uint64_t small_message_bytes = 64;
 
 std::uint64_t bytes_of_entries(const std::vector<raft::entry>& entries) {
   std::uint64_t sum = 0;
@@ -28,7 +28,7 @@ std::uint64_t bytes_of(const node_record& row) {
   return row_bytes + row.name.size() + row.address.size();
 }
 
-struct sizes {
+struct message_size_estimator {
   std::uint64_t operator()(const raft::envelope& m) const {
     if (const auto* x = std::get_if<raft::append>(&m.content))
       return envelope_bytes + bytes_of_entries(x->entries);
@@ -37,47 +37,47 @@ struct sizes {
     return envelope_bytes;
   }
   std::uint64_t operator()(const membership::register_request& m) const {
-    return small_bytes + m.cluster_name.size() + m.name.size() + m.address.size();
+    return small_message_bytes + m.cluster_name.size() + m.name.size() + m.address.size();
   }
   std::uint64_t operator()(const membership::register_reply& m) const {
-    return small_bytes + m.refusal.message.size() + m.refusal.leader_address.size();
+    return small_message_bytes + m.refusal.message.size() + m.refusal.leader_address.size();
   }
   std::uint64_t operator()(const membership::join_request& m) const {
-    return small_bytes + m.address.size();
+    return small_message_bytes + m.address.size();
   }
   std::uint64_t operator()(const membership::join_reply& m) const {
-    auto sum = small_bytes + m.refusal.message.size() + m.refusal.leader_address.size();
+    auto sum = small_message_bytes + m.refusal.message.size() + m.refusal.leader_address.size();
     for (const auto& row : m.current.members)
       sum += bytes_of(row);
     return m.current.own ? sum + bytes_of(*m.current.own) : sum;
   }
   std::uint64_t operator()(const discover_request&) const {
-    return small_bytes;
+    return small_message_bytes;
   }
   std::uint64_t operator()(const discover_reply& m) const {
-    return small_bytes + m.cluster_name.size();
+    return small_message_bytes + m.cluster_name.size();
   }
   std::uint64_t operator()(const storage_in_use& m) const {
-    return small_bytes + m.other_address.size();
+    return small_message_bytes + m.other_address.size();
   }
   std::uint64_t operator()(const goodbye&) const {
-    return small_bytes;
+    return small_message_bytes;
   }
   std::uint64_t operator()(const procedure_list& m) const {
-    auto sum = small_bytes;
+    auto sum = small_message_bytes;
     for (const auto& name : m.names)
       sum += name.size();
     return sum;
   }
   std::uint64_t operator()(const faulty_call& m) const {
-    return small_bytes + m.procedure.size();
+    return small_message_bytes + m.procedure.size();
   }
   std::uint64_t operator()(const tls_required&) const {
-    return small_bytes;
+    return small_message_bytes;
   }
   std::uint64_t operator()(const kv::archive_message& m) const {
     const auto* reply = std::get_if<kv::chunk_reply>(&m.content);
-    return small_bytes + (reply != nullptr ? reply->content.size() : 0);
+    return small_message_bytes + (reply != nullptr ? reply->content.size() : 0);
   }
   std::uint64_t operator()(const membership::founder_word& m) const {
     auto sum = row_bytes + m.self.name.size() + m.self.address.size();
@@ -93,14 +93,14 @@ struct sizes {
 /// About how many bytes a message has on a wire: texts, payloads and images are counted exactly,
 /// what is fixed around them is a round figure. O(entries and rows in it).
 std::uint64_t bytes_of(const node_message& message) {
-  return std::visit(sizes{}, message);
+  return std::visit(message_size_estimator{}, message);
 }
 
 /// The same for a write on a disk.
 std::uint64_t bytes_of(const storage::write_batch& batch) {
   auto sum = bytes_of_entries(batch.entries);
   if (batch.identity)
-    sum += small_bytes + batch.identity->name.size();
+    sum += small_message_bytes + batch.identity->name.size();
   if (batch.image != nullptr)
     sum += batch.image->image.size();
   return sum;
@@ -126,8 +126,8 @@ void counters::count_message_dropped() {
   ++messages_dropped_;
 }
 
-void counters::count_log_retired() {
-  ++logs_retired_;
+void counters::count_log_dropped() {
+  ++logs_dropped_;
 }
 
 void counters::count_encoded(std::uint64_t bytes) {
@@ -142,12 +142,12 @@ void counters::count_sync(std::uint64_t took_us) {
   syncs_.record(took_us);
 }
 
-void counters::count_hang(bool begins) {
-  ++(begins ? hangs_ : hangs_ended_);
+void counters::count_disk_stall(bool begins) {
+  ++(begins ? disk_stalls_ : disk_stalls_ended_);
 }
 
-void counters::count_mailed(const node_message& message) {
-  bytes_mailed_ += bytes_of(message);
+void counters::count_sent(const node_message& message) {
+  bytes_sent_ += bytes_of(message);
   ++messages_sent_;
   if (std::holds_alternative<membership::register_request>(message))
     ++registrations_sent_;
@@ -161,17 +161,17 @@ std::vector<ops::counter> counters::table() const {
   using base::metric;
   std::vector<ops::counter> out;
   add(out, metric::bytes_total, bytes_encoded_, "encoded");
-  add(out, metric::bytes_total, bytes_mailed_, "mailed");
+  add(out, metric::bytes_total, bytes_sent_, "mailed");
   add(out, metric::bytes_total, bytes_stored_, "stored");
   add(out, metric::heartbeats_sent_total, heartbeats_sent_);
-  add(out, metric::logs_retired_total, logs_retired_);
+  add(out, metric::logs_retired_total, logs_dropped_);
   add(out, metric::messages_misdirected_total, messages_dropped_);
   add(out, metric::messages_sent_total, messages_sent_);
   for (const auto& [code, value] : refusals_)
     add(out, metric::refusals_total, value, std::string{to_string(code)});
   add(out, metric::registrations_sent_total, registrations_sent_);
-  add(out, metric::storage_hangs_ended_total, hangs_ended_);
-  add(out, metric::storage_hangs_total, hangs_);
+  add(out, metric::storage_hangs_ended_total, disk_stalls_ended_);
+  add(out, metric::storage_hangs_total, disk_stalls_);
   syncs_.add_to(out, metric::storage_sync_us_bucket, metric::storage_sync_us_total);
   add(out, metric::storage_syncs_total, syncs_.count());
   for (const auto& [event, value] : transitions_)
@@ -189,10 +189,10 @@ namespace {
 using base::metric;
 
 /// Zero if the node doesn't say.
-std::uint64_t value_of(const node_status& x, metric which) noexcept {
-  for (const auto& one : x.counters)
-    if (one.name == name_of(which))
-      return one.value;
+std::uint64_t value_of(const node_status& x, metric wanted) noexcept {
+  for (const auto& entry : x.counters)
+    if (entry.name == name_of(wanted))
+      return entry.value;
   return 0;
 }
 

@@ -10,38 +10,38 @@
 
 namespace quorate::driver {
 
-void disk_space::set_own(disk_room now, std::uint64_t now_ms) noexcept {
-  own_ = now;
-  handover_ms_ = now_ms;
+void disk_space::set_local(disk_room space, std::uint64_t now_ms) noexcept {
+  local_ = space;
+  next_handover_ms_ = now_ms;
   handovers_ = 0;
 }
 
 void disk_space::set_peer(const raft::configuration& active, const raft::replica& from,
-                          disk_room its) {
-  if (its == disk_room::enough)
+                          disk_room space) {
+  if (space == disk_room::enough)
     short_of_space_.erase(from.id);
   else if (raft::names(active, from))
     short_of_space_[from.id] = from;
 }
 
-void disk_space::keep_only(const raft::configuration& active) {
+void disk_space::retain_peers_in(const raft::configuration& active) {
   for (auto it = short_of_space_.begin(); it != short_of_space_.end();)
     it = raft::names(active, it->second) ? std::next(it) : short_of_space_.erase(it);
 }
 
 bool disk_space::quorum_has_enough(const raft::configuration& active, node_id self) const {
-  return raft::is_quorum(active, [&](const raft::replica& who) {
-    return who.id == self ? own_ == disk_room::enough : has_enough(who.id);
+  return raft::is_quorum(active, [&](const raft::replica& voter) {
+    return voter.id == self ? local_ == disk_room::enough : has_enough(voter.id);
   });
 }
 
-std::vector<node_id> disk_space::voters_without(const raft::configuration& active,
-                                                node_id self) const {
+std::vector<node_id> disk_space::voters_low_on_space(const raft::configuration& active,
+                                                     node_id self) const {
   std::vector<node_id> out;
   for (const auto* half : {&active.voters, &active.outgoing})
-    for (const auto& who : *half)
-      if (who.id == self ? own_ != disk_room::enough : !has_enough(who.id))
-        out.push_back(who.id);
+    for (const auto& voter : *half)
+      if (voter.id == self ? local_ != disk_room::enough : !has_enough(voter.id))
+        out.push_back(voter.id);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -50,7 +50,7 @@ std::vector<node_id> disk_space::voters_without(const raft::configuration& activ
 error disk_space::full_error(const raft::configuration& active, node_id self,
                              const membership::nodes_config& nodes) const {
   std::set<std::string> names;
-  for (auto id : voters_without(active, self)) {
+  for (auto id : voters_low_on_space(active, self)) {
     const auto* row = nodes.find(id);
     names.insert(row != nullptr ? row->name : to_string(id));
   }
@@ -61,11 +61,11 @@ error disk_space::full_error(const raft::configuration& active, node_id self,
                                           + ". Writes resume as soon as space is freed.");
 }
 
-void disk_space::handover_tried(bool found, std::uint64_t now_ms,
-                                std::uint64_t election_timeout_ms) noexcept {
+void disk_space::record_handover_attempt(bool found, std::uint64_t now_ms,
+                                         std::uint64_t election_timeout_ms) noexcept {
   constexpr std::uint32_t doublings_max = 5;
   const auto doublings = found ? std::min(handovers_++, doublings_max) : 0;
-  handover_ms_ = now_ms + (2 * election_timeout_ms << doublings);
+  next_handover_ms_ = now_ms + (2 * election_timeout_ms << doublings);
 }
 
 } // namespace quorate::driver

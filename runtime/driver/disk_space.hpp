@@ -19,15 +19,15 @@ namespace quorate::driver {
 /// replicas), and O(1) where every disk has enough.
 class disk_space {
 public:
-  disk_room own() const noexcept {
-    return own_;
+  disk_room local() const noexcept {
+    return local_;
   }
-  void set_own(disk_room now, std::uint64_t now_ms) noexcept;
+  void set_local(disk_room space, std::uint64_t now_ms) noexcept;
 
   /// A peer has sent what room its disk has. It counts if `active` names that replica.
-  void set_peer(const raft::configuration& active, const raft::replica& from, disk_room its);
+  void set_peer(const raft::configuration& active, const raft::replica& from, disk_room space);
   /// What replicas said that `active` doesn't name is forgotten.
-  void keep_only(const raft::configuration& active);
+  void retain_peers_in(const raft::configuration& active);
 
   /// Whether that peer has enough.
   bool has_enough(node_id peer) const {
@@ -38,10 +38,10 @@ public:
   bool quorum_has_enough(const raft::configuration& active, node_id self) const;
   /// Nobody is known to have less than enough.
   bool all_have_enough() const noexcept {
-    return own_ == disk_room::enough && short_of_space_.empty();
+    return local_ == disk_room::enough && short_of_space_.empty();
   }
   /// Voters of `active` that haven't enough, ascending.
-  std::vector<node_id> voters_without(const raft::configuration& active, node_id self) const;
+  std::vector<node_id> voters_low_on_space(const raft::configuration& active, node_id self) const;
   /// The same voters by name, as a client is told.
   error full_error(const raft::configuration& active, node_id self,
                    const membership::nodes_config& nodes) const;
@@ -50,16 +50,17 @@ public:
 
   /// There are many attempts, because whoever could take over may be away, or full as well.
   bool handover_due(std::uint64_t now_ms) const noexcept {
-    return own_ != disk_room::enough && now_ms >= handover_ms_;
+    return local_ != disk_room::enough && now_ms >= next_handover_ms_;
   }
   /// The next attempt is due after two election timeouts, then after twice as long, and so on: each
   /// of those that found a successor holds up changes of members for an election timeout.
-  void handover_tried(bool found, std::uint64_t now_ms, std::uint64_t election_timeout_ms) noexcept;
+  void record_handover_attempt(bool found, std::uint64_t now_ms,
+                               std::uint64_t election_timeout_ms) noexcept;
 
 private:
-  disk_room own_ = disk_room::enough;
+  disk_room local_ = disk_room::enough;
   std::map<node_id, raft::replica> short_of_space_; ///< Peers that haven't enough.
-  std::uint64_t handover_ms_ = 0;                   ///< When the next attempt is due.
+  std::uint64_t next_handover_ms_ = 0;              ///< When the next attempt is due.
   std::uint32_t handovers_ = 0; ///< Attempts that found a successor, since the space changed.
 };
 

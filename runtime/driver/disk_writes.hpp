@@ -22,46 +22,46 @@ public:
     return newest_ = storage::write_sequence{newest_.value + 1};
   }
   /// The core has numbered the next write itself.
-  void add(storage::write_sequence of_core) {
-    QUORATE_CHECK(of_core > newest_, "sequence", of_core.value);
-    newest_ = of_core;
+  void add(storage::write_sequence sequence) {
+    QUORATE_CHECK(sequence > newest_, "sequence", sequence.value);
+    newest_ = sequence;
   }
-  void confirmed(const storage::persisted& done) noexcept {
+  void on_persisted(const storage::persisted& done) noexcept {
     durable_ = std::max(durable_, done.sequence);
-    writes_snapshot_ = done.busy;
+    is_writing_snapshot_ = done.busy;
   }
 
   storage::write_sequence newest() const noexcept {
     return newest_;
   }
-  bool is_durable(storage::write_sequence which) const noexcept {
-    return durable_ >= which;
+  bool is_durable(storage::write_sequence sequence) const noexcept {
+    return durable_ >= sequence;
   }
   bool all_durable() const noexcept {
     return durable_ >= newest_;
   }
   /// By the disk's newest word, it is writing a snapshot.
-  bool writes_snapshot() const noexcept {
-    return writes_snapshot_;
+  bool is_writing_snapshot() const noexcept {
+    return is_writing_snapshot_;
   }
 
   /// The disk hangs if it is `awaited`, and has made no step for `patience_ms`. This is looked at
   /// with each tick and with each word of the disk. Returns whether `hangs` has changed.
-  bool watch(bool awaited, std::uint64_t now_ms, std::uint64_t patience_ms) noexcept {
+  bool update_stall_state(bool awaited, std::uint64_t now_ms, std::uint64_t timeout_ms) noexcept {
     progress_.update(durable_.value, awaited ? newest_.value : durable_.value, now_ms);
-    const bool hangs = progress_.elapsed(now_ms) >= patience_ms;
-    return std::exchange(hangs_, hangs) != hangs;
+    const bool stalled = progress_.elapsed(now_ms) >= timeout_ms;
+    return std::exchange(is_stalled_, stalled) != stalled;
   }
-  bool hangs() const noexcept {
-    return hangs_;
+  bool is_stalled() const noexcept {
+    return is_stalled_;
   }
 
 private:
   storage::write_sequence newest_{};
   storage::write_sequence durable_{};
-  bool writes_snapshot_ = false;
+  bool is_writing_snapshot_ = false;
   base::stall_timer progress_;
-  bool hangs_ = false;
+  bool is_stalled_ = false;
 };
 
 } // namespace quorate::driver

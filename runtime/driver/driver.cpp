@@ -18,25 +18,25 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> validate(const options& from) {
-  auto bad = [](const std::string& what) { return make_error(errc::invalid_argument, what); };
-  if (from.name.empty() || from.name.size() > limits::name_bytes_max)
+result<void> validate(const options& settings) {
+  auto bad = [](const std::string& content) { return make_error(errc::invalid_argument, content); };
+  if (settings.name.empty() || settings.name.size() > limits::name_bytes_max)
     return bad("a node name must have 1 to 255 bytes.");
-  if (from.cluster_name.empty() || from.cluster_name.size() > limits::name_bytes_max)
+  if (settings.cluster_name.empty() || settings.cluster_name.size() > limits::name_bytes_max)
     return bad("a cluster name must have 1 to 255 bytes.");
-  if (from.address.empty() || from.address.size() > limits::name_bytes_max)
+  if (settings.address.empty() || settings.address.size() > limits::name_bytes_max)
     return bad("a node address must have 1 to 255 bytes.");
-  if (from.tick_ms == 0 || from.heartbeat_ms == 0 || from.join_backoff_ms_min == 0
-      || from.observe_ms == 0)
+  if (settings.tick_ms == 0 || settings.heartbeat_ms == 0 || settings.join_backoff_ms_min == 0
+      || settings.report_interval_ms == 0)
     return bad("intervals are at least 1 ms.");
-  if (from.heartbeats_per_second_max == 0)
+  if (settings.heartbeats_per_second_max == 0)
     return bad("heartbeats_per_second_max is at least 1.");
-  if (from.consensus.election_ticks < 3 || from.consensus.heartbeat_ticks == 0
-      || from.consensus.heartbeat_ticks >= from.consensus.election_ticks)
+  if (settings.consensus.election_ticks < 3 || settings.consensus.heartbeat_ticks == 0
+      || settings.consensus.heartbeat_ticks >= settings.consensus.election_ticks)
     return bad("election_ticks is at least 3, and more than heartbeat_ticks.");
-  if (from.snapshot_entries == 0 || from.snapshot_step_bytes == 0)
+  if (settings.snapshot_entries == 0 || settings.snapshot_step_bytes == 0)
     return bad("snapshot_entries and snapshot_step_bytes are at least 1.");
-  if (from.keys_per_turn == 0 || from.archive.chunk_bytes == 0)
+  if (settings.keys_per_iteration == 0 || settings.archive.chunk_bytes == 0)
     return bad("keys_per_turn and the bytes of a chunk are at least 1.");
   return {};
 }
@@ -56,40 +56,43 @@ std::string cluster_name_in(const machine::machine& state,
 
 } // namespace
 
-result<std::unique_ptr<driver>> driver::start(options from, storage::recovered disk,
+result<std::unique_ptr<driver>> driver::start(options settings, storage::recovered disk,
                                               base::random rng, std::uint64_t now_ms,
                                               kv::archive_contents archive) {
-  if (auto valid = validate(from); !valid)
+  if (auto valid = validate(settings); !valid)
     return valid.error();
   const auto owner = disk.identity ? base::read_marker_name(disk.identity->name)
                                    : base::marker_name{};
-  if (disk.identity && disk.identity->name != from.name && owner.node_name != from.name)
+  if (disk.identity && disk.identity->name != settings.name && owner.node_name != settings.name)
     return make_error(errc::storage_id_differs,
                       "this storage belongs to node " + disk.identity->name + ", not to "
-                        + from.name + ". Start that node here, or use empty storage.");
-  if (from.versions.kind == node_kind::worker && (disk.image != nullptr || !disk.entries.empty()))
+                        + settings.name + ". Start that node here, or use empty storage.");
+  if (settings.versions.kind == node_kind::worker
+      && (disk.image != nullptr || !disk.entries.empty()))
     return make_error(
       errc::invalid_argument,
       "this node is a member or learner, so it can't start as a worker. Start it as "
       "a server and remove it, then start the worker on empty storage.");
-  std::unique_ptr<driver> out{new driver(std::move(from), disk, rng, now_ms)};
+  std::unique_ptr<driver> out{new driver(std::move(settings), disk, rng, now_ms)};
   out->archive_.open(std::move(archive));
   out->restore(std::move(disk));
   return result<std::unique_ptr<driver>>{std::move(out)};
 }
 
-driver::driver(options from, const storage::recovered& disk, base::random rng, std::uint64_t now_ms)
-  : options_(std::move(from)),
+driver::driver(options settings, const storage::recovered& disk, base::random rng,
+               std::uint64_t now_ms)
+  : options_(std::move(settings)),
     rng_(rng),
     now_ms_(now_ms),
     floor_(disk.lowest),
-    kept_state_(disk.state),
+    saved_hard_state_(disk.state),
     outsider_(options_, rng.fork(2)),
-    leader_heard_{{}, {}, now_ms},
-    seeds_asked_ms_(now_ms),
-    founders_(membership::charter{}, membership::founder{}, storage::recovered{}, rng, now_ms),
+    last_leader_contact_{{}, {}, now_ms},
+    seeds_probed_ms_(now_ms),
+    group_bootstrap_(membership::charter{}, membership::founder{}, storage::recovered{}, rng,
+                     now_ms),
     procedures_(options_.procedures, election_timeout_ms() * 1'000),
-    watches_(options_.keys_per_turn),
+    watches_(options_.keys_per_iteration),
     archive_(options_.archive) {
   if (disk.identity) {
     marker_ = *disk.identity;
@@ -101,7 +104,7 @@ driver::driver(options from, const storage::recovered& disk, base::random rng, s
     ++marker_.boots;
   boot_.counter = marker_.boots;
   boot_.nonce = rng_.next() | 1;
-  founders_ = make_founders(disk);
+  group_bootstrap_ = make_group_bootstrap(disk);
   write_identity();
 }
 
@@ -112,11 +115,13 @@ void driver::restore(storage::recovered disk) {
   }
   if (marker_.name != options_.name) {
     effects_.writes.clear();
-    const auto verdict = base::read_marker_name(std::exchange(marker_.name, options_.name))
-                           .retirement_reason;
+    const auto retirement_reason = base::read_marker_name(
+                                     std::exchange(marker_.name, options_.name))
+                                     .retirement_reason;
     return halt(make_error(
-      verdict, "before its last restart this node was told: " + std::string{sentence(verdict)}
-                 + " This storage can never vote again: start the node on empty storage."));
+      retirement_reason,
+      "before its last restart this node was told: " + std::string{sentence(retirement_reason)}
+        + " This storage can never vote again: start the node on empty storage."));
   }
   if (!marker_.id || (disk.image == nullptr && disk.entries.empty()))
     return;
@@ -138,21 +143,21 @@ void driver::restore(storage::recovered disk) {
   raft::boot_state from;
   from.image = std::move(disk.image);
   from.entries = std::move(disk.entries);
-  if (awaits_others(from, state))
+  if (defer_restored_start(from, state))
     return;
   start_replica(std::move(from), std::move(state));
-  check_own_row();
+  halt_if_excluded();
 }
 
 /// Halts the node if the table that it has applied excludes it. Only another disk or another build
 /// would change that.
-void driver::check_own_row() {
+void driver::halt_if_excluded() {
   const auto& nodes = replica_->state.nodes();
   const auto* row = nodes.find(marker_.id);
   if (row == nullptr)
     return;
   if (row->lost && !mutated(mutant::lost_storage_votes))
-    return halt_for_good(
+    return halt_permanently(
       make_error(errc::storage_lost,
                  "another node with an empty disk has taken over the name " + row->name
                    + ", so this storage can never vote again. Start on empty storage to rejoin."));
@@ -169,18 +174,18 @@ void driver::tick(std::uint64_t now_ms) {
   const auto late_ms = late_ticks_max * options_.tick_ms;
   awake_ms_ += std::min(now_ms - now_ms_,
                         late_ms + (only_awaits_disk() ? election_timeout_ms() : 0));
-  const bool stood_still = now_ms - now_ms_ > late_ms;
+  const bool was_paused = now_ms - now_ms_ > late_ms;
   now_ms_ = now_ms;
-  watch_disk();
-  if (!speaks())
+  check_disk_stall();
+  if (!is_online())
     return;
-  if (stood_still && leadership_ && !mutated(mutant::lease_ends_before_waiting_mail))
+  if (was_paused && leadership_ && !mutated(mutant::lease_ends_before_waiting_mail))
     leadership_->leases().pause_until(awake_ms_ + election_timeout_ms());
-  if (founding_ && !founding_->is_writing()) {
-    if (founding_->is_due(now_ms_))
+  if (solo_bootstrap_ && !solo_bootstrap_->is_writing()) {
+    if (solo_bootstrap_->is_due(now_ms_))
       write_first_entry();
     else
-      ask_seeds();
+      probe_seeds();
   }
   if (replica_ != nullptr) {
     replica_->tick(now_ms_);
@@ -188,74 +193,75 @@ void driver::tick(std::uint64_t now_ms) {
     tell_procedures();
     tend_archive();
   }
-  follow_restoration();
-  founders_.tick(now_ms_);
-  follow_founders();
+  advance_restoration();
+  group_bootstrap_.tick(now_ms_);
+  advance_group_bootstrap();
   contact_leader();
   if (leads()) {
     leadership_->tick();
-    leadership_->calls().ahead.applied(replica_->state.applied().index,
-                                       replica_->state.sessions().last_refused_procedure());
-    if (leadership_->observation_due(now_ms_, options_.observe_ms))
-      observe();
-    call_silent_outsiders();
-    hand_over_for_space();
-    look_for_other_clusters();
+    leadership_->calls().unapplied.applied(replica_->state.applied().index,
+                                           replica_->state.sessions().last_refused_procedure());
+    if (leadership_->is_report_due(now_ms_, options_.report_interval_ms))
+      report_to_controller();
+    send_hints_to_silent_outsiders();
+    hand_over_if_disk_full();
+    probe_for_other_clusters();
   }
-  answer_joined();
+  reply_to_join_waiters();
 }
 
-void driver::receive(node_mail mail) {
-  if (!speaks() || rejects_exposed_sender(mail) || !may_speak(mail))
+void driver::receive(node_mail incoming) {
+  if (!is_online() || rejects_exposed_sender(incoming) || !accept_sender(incoming))
     return;
-  std::visit([&](auto& m) { on(mail.from, m); }, mail.message);
-  if (!takes_part())
-    abandon_work(); // The message may have halted this node.
+  std::visit([&](auto& m) { on(incoming.from, m); }, incoming.message);
+  if (!is_active())
+    fail_all_after_halt(); // The message may have halted this node.
   // The controller acts on what it is told, so a node that has become ready for its next step
   // needn't wait for the next regular observation.
-  if (leads() && leadership_->take_early_observation())
-    observe();
-  answer_joined();
+  if (leads() && leadership_->take_early_report())
+    report_to_controller();
+  reply_to_join_waiters();
 }
 
 void driver::persisted(const storage::persisted& done) {
   if (done.failure.code != errc::none) {
-    verdict_due_ = false; // The disk will never know.
-    verdict_sequence_ = {};
+    halt_reason_unwritten_ = false; // The disk will never know.
+    halt_reason_sequence_ = {};
     halt(done.failure);
-    return abandon_work();
+    return fail_all_after_halt();
   }
   counters_.count_sync(done.sync_us);
-  writes_.confirmed(done);
-  watch_disk();
-  if (founders_sequence_ && writes_.is_durable(founders_sequence_)) {
-    if (takes_part())
-      founders_written();
-  } else if (founding_ && founding_->is_writing() && writes_.is_durable(founding_->sequence())) {
-    first_entry_written();
-  } else if (replica_ != nullptr && takes_part()) {
+  writes_.on_persisted(done);
+  check_disk_stall();
+  if (bootstrap_sequence_ && writes_.is_durable(bootstrap_sequence_)) {
+    if (is_active())
+      on_bootstrap_write_durable();
+  } else if (solo_bootstrap_ && solo_bootstrap_->is_writing()
+             && writes_.is_durable(solo_bootstrap_->sequence())) {
+    on_first_entry_durable();
+  } else if (replica_ != nullptr && is_active()) {
     replica_->core.persisted(done.sequence);
   }
-  if (replica_ == nullptr && speaks()) { // It was only waiting to be allowed to.
-    follow_restoration();
-    founders_.tick(now_ms_);
-    follow_founders();
+  if (replica_ == nullptr && is_online()) { // It was only waiting to be allowed to.
+    advance_restoration();
+    group_bootstrap_.tick(now_ms_);
+    advance_group_bootstrap();
     contact_leader();
   }
-  answer_joined();
+  reply_to_join_waiters();
 }
 
 // -- effects --------------------------------------------------------------------------------------
 
 bool driver::has_effects() const noexcept {
-  return !effects_.empty() || verdict_due_ || (stopping_ && !departed()) || has_more_to_do()
-         || archive_.has_orders()
-         || (speaks() && replica_ != nullptr
+  return !effects_.empty() || halt_reason_unwritten_ || (stopping_ && !departed())
+         || has_pending_work() || archive_.has_orders()
+         || (is_online() && replica_ != nullptr
              && (replica_->core.has_ready() || !archive_work_->search.is_idle()));
 }
 
 effects driver::take_effects() {
-  if (speaks()) {
+  if (is_online()) {
     propose_housekeeping();
     process_ready();
     resume_calls();
@@ -263,10 +269,10 @@ effects driver::take_effects() {
   }
   continue_stop();
   finish_transfer();
-  write_verdict();
-  answer_joined();
+  write_halt_reason();
+  reply_to_join_waiters();
   notify_watchers();
-  if (speaks() && replica_ != nullptr) {
+  if (is_online() && replica_ != nullptr) {
     cut_chunks();
     search_chunks();
   }
@@ -282,22 +288,22 @@ std::uint64_t driver::next_due_ms() const noexcept {
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   if (stopping_)
     return stopped() ? never : 0;
-  if (speaks() && replica_ != nullptr)
+  if (is_online() && replica_ != nullptr)
     return 0;
   const auto disk_ms = only_awaits_disk() ? now_ms_ + election_timeout_ms() : never;
-  if (!speaks())
+  if (!is_online())
     return disk_ms;
-  const auto due_ms = founding_   ? now_ms_ + options_.tick_ms
-                      : restored_ ? restored_->others.due_ms()
-                                  : outsider_.search().due_ms();
-  return std::max<std::uint64_t>(std::min({due_ms, founders_.due_ms(), disk_ms}), 1);
+  const auto due_ms = solo_bootstrap_ ? now_ms_ + options_.tick_ms
+                      : restored_     ? restored_->discovery.due_ms()
+                                      : outsider_.search().due_ms();
+  return std::max<std::uint64_t>(std::min({due_ms, group_bootstrap_.due_ms(), disk_ms}), 1);
 }
 
 /// Such a node needs ticks only to notice a disk that hangs, so it asks for few: when ten thousand
 /// nodes start at once, most of them wait for their disks, and the ticks alone would take all the
 /// time.
 bool driver::only_awaits_disk() const noexcept {
-  return disk_is_awaited() && !stopping_ && !(speaks() && replica_ != nullptr);
+  return is_waiting_for_disk() && !stopping_ && !(is_online() && replica_ != nullptr);
 }
 
 // -- writes of the driver's own, and mail ---------------------------------------------------------
@@ -316,10 +322,10 @@ void driver::write_identity() {
 }
 
 /// A node sends nothing before its id and its boot number are durable.
-bool driver::speaks() const noexcept {
+bool driver::is_online() const noexcept {
   const bool known = writes_.is_durable(identity_sequence_)
                      || mutated(mutant::speaks_before_durable);
-  return known && takes_part() && !departed();
+  return known && is_active() && !departed();
 }
 
 raft::replica driver::self() const noexcept {
@@ -331,10 +337,10 @@ std::uint64_t driver::election_timeout_ms() const noexcept {
 }
 
 void driver::send(const std::string& to, node_message message) {
-  if (to.empty() || !takes_part() || departed())
+  if (to.empty() || !is_active() || departed())
     return; // The node is silent, whatever its controller still has to say.
-  counters_.count_mailed(message);
-  effects_.mail.push_back(
+  counters_.count_sent(message);
+  effects_.messages.push_back(
     {options_.address, to, std::move(message), nullptr, options_.has_exposed_port});
 }
 
@@ -342,21 +348,21 @@ void driver::send(const std::string& to, node_message message) {
 
 /// Whether a message counts. If another process speaks for the sender's storage, the sender gets
 /// `storage_in_use`.
-bool driver::may_speak(const node_mail& mail) {
+bool driver::accept_sender(const node_mail& incoming) {
   const auto* nodes = replica_ != nullptr ? &replica_->state.nodes() : nullptr;
-  if (speaks_for_another(mail, marker_.cluster, nodes, outsider_.view())) {
+  if (is_impersonating(incoming, marker_.cluster, nodes, outsider_.view())) {
     counters_.count(errc::untrusted_peer);
     return false;
   }
   constexpr std::uint64_t missed_heartbeats_max = 3;
   const auto every_ms = leads() ? heartbeat_ms() : options_.heartbeat_ms;
   const auto silence_ms = std::max(election_timeout_ms(), missed_heartbeats_max * every_ms);
-  const auto other = processes_.contradict(
-    mail, {marker_, boot_, options_.address, leads(), now_ms_, silence_ms});
+  const auto other = peer_processes_.check_sender(
+    incoming, {marker_, boot_, options_.address, leads(), now_ms_, silence_ms});
   if (!other)
     return true;
   counters_.count(errc::storage_in_use);
-  send(mail.from, *other);
+  send(incoming.from, *other);
   return false;
 }
 
@@ -371,7 +377,7 @@ void driver::on(const std::string&, storage_in_use& m) {
   counters_.count(errc::storage_in_use);
   if (m.other.counter < boot_.counter)
     return;
-  halt_for_good(make_error(
+  halt_permanently(make_error(
     errc::storage_in_use,
     "boot " + std::to_string(m.other.counter) + " of this node's storage is running at "
       + m.other_address + ", and this is boot " + std::to_string(m.to.counter)

@@ -12,9 +12,9 @@ namespace {
 /// How often a leader is told the wish, and compacts the archive at most.
 constexpr std::uint64_t archive_upkeep_ms = 1'000;
 /// Whoever wished for it may be restarted meanwhile.
-constexpr std::uint64_t wish_kept_ms_min = 60'000;
+constexpr std::uint64_t archive_request_ttl_ms_min = 60'000;
 /// Of a range: no caller waits longer.
-constexpr std::uint64_t past_read_ms_max = 60'000;
+constexpr std::uint64_t archive_read_timeout_ms = 60'000;
 /// A chunk has what a put gave and what it replaced; the rest is to catch up.
 constexpr std::uint64_t chunk_bytes_per_log_byte = 3;
 /// Beside that, as for the values of a long erasure: the log's syncs wait behind them.
@@ -34,55 +34,56 @@ void driver::begin_archive() {
 
 /// With each tick.
 void driver::tend_archive() {
-  auto& work = *archive_work_;
-  work.spare_bytes = options_.tick_ms * chunk_bytes_per_ms;
-  if (space_.own() != disk_room::enough)
+  auto& archiving = *archive_work_;
+  archiving.spare_bytes = options_.tick_ms * chunk_bytes_per_ms;
+  if (space_.local() != disk_room::enough)
     archive_.drop_all();
   archive_.trim(replica_->state.store(), log_time_ms());
-  while (!work.reads.empty() && work.reads.front().until_ms <= now_ms_) {
-    answer(work.reads.front().token, kv::reply{make_error(errc::deadline_exceeded)});
-    work.reads.pop_front();
+  while (!archiving.reads.empty() && archiving.reads.front().until_ms <= now_ms_) {
+    respond(archiving.reads.front().token, kv::reply{make_error(errc::deadline_exceeded)});
+    archiving.reads.pop_front();
   }
-  if (!wishes_for_archive_ || !archive_.is_usable()
+  if (!archive_wanted_ || !archive_.is_usable()
       || replica_->state.nodes().feature_level() < machine::archive_feature_level)
     return;
   const auto to = replica_->core.current().leader;
   if (to == marker_.id)
-    work.wish_heard_ms = now_ms_;
-  if (work.wish_told.is_due(to, marker_.id, now_ms_, archive_upkeep_ms))
+    archiving.wish_heard_ms = now_ms_;
+  if (archiving.wish_told.is_due(to, marker_.id, now_ms_, archive_upkeep_ms))
     send(address_of(to), kv::archive_message{marker_.cluster, self(), kv::archive_wish{}});
 }
 
 void driver::propose_archiving() {
-  auto& work = *archive_work_;
+  auto& archiving = *archive_work_;
   const auto& store = replica_->state.store();
-  if (!work.wish_heard_ms || work.proposed > replica_->state.applied().index
+  if (!archiving.wish_heard_ms || archiving.proposed > replica_->state.applied().index
       || replica_->state.nodes().feature_level() < machine::archive_feature_level)
     return;
   const auto kept_ms = options_.archive.kept_ms;
   kv::archiving next;
   next.goes_on = kept_ms != 0
-                 && now_ms_ - *work.wish_heard_ms < std::max(kept_ms, wish_kept_ms_min);
-  if (store.has_archive() && now_ms_ - work.proposed_ms >= archive_upkeep_ms)
+                 && now_ms_ - *archiving.wish_heard_ms
+                      < std::max(kept_ms, archive_request_ttl_ms_min);
+  if (store.has_archive() && now_ms_ - archiving.proposed_ms >= archive_upkeep_ms)
     next.compact_to = std::min(archive_.surplus(log_time_ms()), store.readable_from());
   if (next.goes_on == store.has_archive() && next.compact_to <= store.kept_from())
     return;
-  work.proposed_ms = now_ms_;
+  archiving.proposed_ms = now_ms_;
   if (const auto at = replica_->core.propose({kv::make_archiving(next)}, log_time_ms()))
-    work.proposed = at->index;
+    archiving.proposed = at->index;
 }
 
 void driver::on(const std::string&, kv::archive_message& m) {
   if (replica_ == nullptr || m.cluster != marker_.cluster
       || replica_->state.nodes().role_of(m.from.id) == node_role::outsider)
     return;
-  auto& work = *archive_work_;
-  if (const auto* asked = std::get_if<kv::chunk_request>(&m.content))
-    work.search.on(m.from.id, *asked, now_ms_);
-  else if (auto* said = std::get_if<kv::chunk_reply>(&m.content))
-    work.search.on(m.from.id, std::move(*said));
+  auto& archiving = *archive_work_;
+  if (const auto* wanted = std::get_if<kv::chunk_request>(&m.content))
+    archiving.search.on(m.from.id, *wanted, now_ms_);
+  else if (auto* received = std::get_if<kv::chunk_reply>(&m.content))
+    archiving.search.on(m.from.id, std::move(*received));
   else if (leadership_)
-    work.wish_heard_ms = now_ms_;
+    archiving.wish_heard_ms = now_ms_;
 }
 
 // -- writing --------------------------------------------------------------------------------------
@@ -93,35 +94,36 @@ bool driver::has_chunk_to_cut() const noexcept {
 
 /// As many as the log needs that was applied, and one more with each turn while the tick allows it.
 void driver::cut_chunks() {
-  auto& work = *archive_work_;
+  auto& archiving = *archive_work_;
   const auto& store = replica_->state.store();
   const auto chunk_bytes = options_.archive.chunk_bytes;
   const auto log_bytes = std::max<std::uint64_t>(chunk_bytes / chunk_bytes_per_log_byte, 1);
-  auto count = work.log_bytes / log_bytes;
-  work.log_bytes %= log_bytes;
+  auto count = archiving.log_bytes / log_bytes;
+  archiving.log_bytes %= log_bytes;
   if (has_chunk_to_cut()) {
-    work.spare_bytes -= std::min<std::uint64_t>(work.spare_bytes, chunk_bytes);
+    archiving.spare_bytes -= std::min<std::uint64_t>(archiving.spare_bytes, chunk_bytes);
     ++count;
   }
   for (; count > 0 && archive_.is_due(store); --count) {
-    archive_.cut(store, replica_->state.log_time_ms(), space_.own() == disk_room::enough);
+    archive_.cut(store, replica_->state.log_time_ms(), space_.local() == disk_room::enough);
     replica_->state.hold_for_archive(archive_.unarchived());
   }
 }
 
 // -- reading --------------------------------------------------------------------------------------
 
-void driver::chunk_read(kv::chunk_read found) {
+void driver::on_chunk_read(kv::chunk_read found) {
   if (archive_work_)
     archive_work_->search.on(std::move(found));
 }
 
-void driver::read_past(request_token token, kv::range_query what) {
-  auto& work = *archive_work_;
-  if (work.reads.size() >= limits::archive_range_reads_max)
-    return answer(token, kv::reply{make_error(errc::overloaded)});
-  work.reads.push_back({token, kv::past_range{std::move(what)}, now_ms_ + past_read_ms_max});
-  work.search.want(work.reads.back().range.wants());
+void driver::read_past(request_token token, kv::range_query content) {
+  auto& archiving = *archive_work_;
+  if (archiving.reads.size() >= limits::archive_range_reads_max)
+    return respond(token, kv::reply{make_error(errc::overloaded)});
+  archiving.reads.push_back(
+    {token, kv::past_range{std::move(content)}, now_ms_ + archive_read_timeout_ms});
+  archiving.search.want(archiving.reads.back().range.wants());
 }
 
 /// With each turn, behind the watches.
@@ -131,45 +133,47 @@ void driver::search_chunks() {
     search.want(each);
   if (search.is_idle() || replica_->state.is_applying())
     return;
-  std::vector<node_id> others;
+  std::vector<node_id> peers;
   const auto& active = replica_->core.active_config();
   for (const auto* replicas : {&active.voters, &active.outgoing, &active.learners})
     for (const auto& each : *replicas)
       if (each.id != marker_.id)
-        others.push_back(each.id);
-  for (search.advance(others, now_ms_); search.has_results(); search.advance(others, now_ms_)) {
-    auto news = search.take_results();
-    for (auto& [to, content] : news.to_members)
+        peers.push_back(each.id);
+  for (search.advance(peers, now_ms_); search.has_results(); search.advance(peers, now_ms_)) {
+    auto results = search.take_results();
+    for (auto& [to, content] : results.to_members)
       send(address_of(to), kv::archive_message{marker_.cluster, self(), std::move(content)});
-    for (const auto& each : news.found)
+    for (const auto& each : results.found)
       watches_.offer(each);
-    for (const auto& each : news.lacking)
+    for (const auto& each : results.lacking)
       watches_.lack(each, replica_->state.store());
-    follow_past_reads(news);
+    follow_past_reads(results);
   }
 }
 
-void driver::follow_past_reads(const kv::chunk_search::results& news) {
-  auto& work = *archive_work_;
+void driver::follow_past_reads(const kv::chunk_search::results& results) {
+  auto& archiving = *archive_work_;
   const auto& store = replica_->state.store();
   const auto is_answered = [&](past_read& read) {
     auto& range = read.range;
-    const bool lacks = std::count(news.lacking.begin(), news.lacking.end(), range.wants()) != 0;
-    if (lacks || range.query().at < store.kept_from()) {
-      answer(read.token, reply_to(store.range(range.query())));
+    const bool is_missing = std::count(results.lacking.begin(), results.lacking.end(),
+                                       range.wants())
+                            != 0;
+    if (is_missing || range.query().at < store.kept_from()) {
+      respond(read.token, reply_to(store.range(range.query())));
       return true;
     }
-    for (const auto& each : news.found)
+    for (const auto& each : results.found)
       if (!range.is_complete(store) && each->name().has(range.wants()))
         range.take(*each, store);
     const bool is_complete = range.is_complete(store);
     if (is_complete)
-      answer(read.token, reply_to(range.finish(store)));
+      respond(read.token, reply_to(range.finish(store)));
     else
-      work.search.want(range.wants());
+      archiving.search.want(range.wants());
     return is_complete;
   };
-  work.reads.remove_if(is_answered);
+  archiving.reads.remove_if(is_answered);
 }
 
 } // namespace quorate::driver

@@ -14,14 +14,14 @@ namespace quorate::driver {
 namespace {
 
 /// Whether only a leader says this, which says it to replicas alone.
-bool from_a_leader(const raft::body& content) {
+bool is_leader_message(const raft::body& content) {
   return std::holds_alternative<raft::append>(content)
          || std::holds_alternative<raft::heartbeat>(content)
          || std::holds_alternative<raft::install_snapshot>(content);
 }
 
 /// Whether this decides an election.
-bool about_an_election(const raft::body& content) {
+bool is_election_message(const raft::body& content) {
   return std::holds_alternative<raft::pre_vote>(content)
          || std::holds_alternative<raft::pre_vote_reply>(content)
          || std::holds_alternative<raft::vote>(content)
@@ -46,13 +46,13 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   from.cluster = marker_.cluster;
   from.self = self();
   from.boot = boot_;
-  from.state = kept_state_;
+  from.state = saved_hard_state_;
   from.lowest = floor_;
   from.last_sequence = writes_.newest();
-  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : kept_read_requests_;
+  from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : saved_read_requests_;
   replica_ = std::make_unique<replica>(options_, std::move(from), std::move(state),
                                        rng_.fork(rng_.next()), now_ms_);
-  update_core_on_space();
+  report_disk_space_to_core();
   archive_work_.emplace(kv::chunk_search{archive_, marker_.cluster, election_timeout_ms()});
   begin_archive();
 }
@@ -67,21 +67,21 @@ void driver::on(const std::string& from, raft::envelope& m) {
   if (replica_ == nullptr) {
     // A leader took this node in: its log begins here. Whatever is older than the floor doesn't
     // count, and a log that is being dropped is dropped first.
-    if (!from_a_leader(m.content) || m.config <= floor_.version
+    if (!is_leader_message(m.content) || m.config <= floor_.version
         || !writes_.is_durable(drop_sequence_)
         || (options_.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted)))
       return;
     start_replica({}, machine::machine{});
   }
-  if (about_an_election(m.content) && is_lost(replica_->state.nodes(), m.from.id)) {
+  if (is_election_message(m.content) && is_lost(replica_->state.nodes(), m.from.id)) {
     counters_.count_message_dropped();
     return;
   }
-  if (from_a_leader(m.content))
-    leader_heard_.add(m, now_ms_);
+  if (is_leader_message(m.content))
+    last_leader_contact_.add(m, now_ms_);
   space_.set_peer(replica_->core.active_config(), m.from, m.state.room);
   if (m.state.watched && leadership_)
-    leadership_->note_watches(now_ms_);
+    leadership_->record_watch_activity(now_ms_);
   auto& addresses = replica_->addresses;
   if (addresses.size() < addresses_max || addresses.count(m.from.id) != 0)
     addresses[m.from.id] = from;
@@ -89,12 +89,12 @@ void driver::on(const std::string& from, raft::envelope& m) {
   const bool accepted = std::holds_alternative<raft::append_accepted>(m.content);
   replica_->core.step(std::move(m));
   if (accepted && leads() && !replica_->core.active_config().learners.empty())
-    check_learner(sender);
+    check_learner_caught_up(sender);
 }
 
 void driver::send_raft(raft::envelope m) {
   const auto to = address_of(m.to.id);
-  m.state = {space_.own(), has_history() && reports_watches_to(m.to.id)};
+  m.state = {space_.local(), has_history() && reports_watches_to(m.to.id)};
   send(to, std::move(m));
 }
 
@@ -108,7 +108,7 @@ std::string driver::address_of(node_id id) const {
   if (const auto* row = outsider_.find_member(id))
     return row->address;
   // Before the first entry counts, nothing else knows the members.
-  if (const auto& first = founders_.accepted())
+  if (const auto& first = group_bootstrap_.accepted())
     for (const auto& row : first->members())
       if (row.id == id)
         return row.address;
@@ -118,7 +118,7 @@ std::string driver::address_of(node_id id) const {
 void driver::peer_down(const std::string& address) {
   if (replica_ == nullptr) {
     if (const auto leader = outsider_.view().leader; leader && address_of(leader) == address)
-      outsider_.leader_gone();
+      outsider_.on_leader_disconnected();
     return;
   }
   for (const auto& [id, peer_address] : replica_->addresses)
@@ -129,107 +129,108 @@ void driver::peer_down(const std::string& address) {
       replica_->core.peer_down(id);
 }
 
-bool driver::disk_is_awaited() const noexcept {
-  const bool silent_for_good = !takes_part() && verdict_is_durable();
-  return !writes_.all_durable() && !silent_for_good;
+bool driver::is_waiting_for_disk() const noexcept {
+  const bool has_halted = !is_active() && halt_reason_is_durable();
+  return !writes_.all_durable() && !has_halted;
 }
 
 /// Only counts, for the node's status: what a disk that hangs means for consensus is decided by the
 /// core.
-void driver::watch_disk() {
-  const auto patience_ms = raft::disk_silent_timeouts_max * election_timeout_ms();
-  if (writes_.watch(disk_is_awaited(), awake_ms_, patience_ms))
-    counters_.count_hang(writes_.hangs());
+void driver::check_disk_stall() {
+  const auto timeout_ms = raft::disk_silent_timeouts_max * election_timeout_ms();
+  if (writes_.update_stall_state(is_waiting_for_disk(), awake_ms_, timeout_ms))
+    counters_.count_disk_stall(writes_.is_stalled());
   // It can't apply the entries that these reads need. The leader can, so callers get its address.
-  if (writes_.hangs() && replica_ != nullptr
+  if (writes_.is_stalled() && replica_ != nullptr
       && replica_->core.current().role != raft::role_kind::leader)
-    fail_confirmed();
+    fail_confirmed_reads();
 }
 
 // -- what the core has ready ----------------------------------------------------------------------
 
 void driver::process_ready() {
   if (replica_ != nullptr) {
-    if (replica_->state.is_applying() && takes_part())
+    if (replica_->state.is_applying() && is_active())
       resume_applying();
     counters_.count_encoded(replica_->continue_snapshot(now_ms_));
-    if (replica_->copy.is_wanted()) // Another one was under way, and there may be nothing to apply.
+    if (replica_->download.needs_new_snapshot()) // Another one was under way, and there may be
+                                                 // nothing to apply.
       replica_->begin_snapshot_if_due(now_ms_);
   }
-  while (replica_ != nullptr && replica_->core.has_ready() && takes_part()) {
-    auto r = replica_->core.take_ready();
-    handle(r);
-    follow_leadership();
+  while (replica_ != nullptr && replica_->core.has_ready() && is_active()) {
+    auto ready = replica_->core.take_ready();
+    handle_ready(ready);
+    update_leadership();
     leave_joint();
     replica_->begin_snapshot_if_due(now_ms_);
   }
   halt_if_exposed();
-  if (!takes_part())
-    abandon_work();
+  if (!is_active())
+    fail_all_after_halt();
 }
 
-bool driver::has_more_to_do() const noexcept {
+bool driver::has_pending_work() const noexcept {
   return watches_.has_work() || has_calls_due()
-         || (speaks() && replica_ != nullptr
+         || (is_online() && replica_ != nullptr
              && (replica_->snapshot_step(now_ms_) != 0 || replica_->state.is_applying()
                  || has_chunk_to_cut()
                  || (dispatcher_ != nullptr && dispatcher_->has_work(replica_->state.store()))));
 }
 
-void driver::handle(raft::ready& r) {
-  if (r.install != nullptr)
-    install(*r.install);
-  for (std::size_t i = 0; i < r.committed.size() && takes_part(); ++i) {
+void driver::handle_ready(raft::ready& ready) {
+  if (ready.install != nullptr)
+    install_snapshot(*ready.install);
+  for (std::size_t i = 0; i < ready.committed.size() && is_active(); ++i) {
     if (replica_->state.is_applying()) {
-      replica_->unapplied.push_back(std::move(r.committed[i]));
+      replica_->unapplied.push_back(std::move(ready.committed[i]));
       continue;
     }
     if (i % machine::machine::expected_max == 0)
-      replica_->state.expect(r.committed, i);
-    apply(r.committed[i]);
+      replica_->state.expect(ready.committed, i);
+    apply(ready.committed[i]);
   }
-  if (r.write) {
-    writes_.add(r.write->sequence);
-    effects_.writes.push_back(std::move(*r.write));
+  if (ready.write) {
+    writes_.add(ready.write->sequence);
+    effects_.writes.push_back(std::move(*ready.write));
   }
-  for (auto& m : r.messages)
+  for (auto& m : ready.messages)
     send_raft(std::move(m));
-  for (const auto& read : r.reads)
+  for (const auto& read : ready.reads)
     replica_->reads.confirm(read.token, read.index);
-  for (auto token : r.failed_reads)
+  for (auto token : ready.failed_reads)
     fail(replica_->reads.take(token), not_leader());
-  serve_confirmed();
-  replica_->snapshot_wanted |= r.image_wanted;
+  serve_confirmed_reads();
+  replica_->snapshot_wanted |= ready.image_wanted;
 }
 
-void driver::serve_confirmed() {
+void driver::serve_confirmed_reads() {
   if (replica_->state.is_applying())
     return;
   const auto applied = mutated(mutant::read_before_applied)
                          ? log_index{std::numeric_limits<std::uint64_t>::max()}
                          : replica_->state.applied().index;
-  constexpr auto at_once = machine::machine::expected_max;
-  for (auto due = replica_->reads.take_next(applied, at_once); !due.empty();
-       due = replica_->reads.take_next(applied, at_once))
+  constexpr auto batch_size = machine::machine::expected_max;
+  for (auto due = replica_->reads.take_ready(applied, batch_size); !due.empty();
+       due = replica_->reads.take_ready(applied, batch_size))
     serve(due);
 }
 
 /// The next step of a long erasure, and with the last one all that has waited behind it.
 void driver::resume_applying() {
   auto& state = replica_->state;
-  auto outcome = state.resume(options_.keys_per_turn);
+  auto outcome = state.resume(options_.keys_per_iteration);
   if (state.is_applying())
     return;
-  applied(outcome);
-  for (auto& waiting = replica_->unapplied;
-       !waiting.empty() && !state.is_applying() && takes_part(); waiting.pop_front())
+  on_applied(outcome);
+  for (auto& waiting = replica_->unapplied; !waiting.empty() && !state.is_applying() && is_active();
+       waiting.pop_front())
     apply(waiting.front());
-  serve_confirmed();
-  follow_leadership();
+  serve_confirmed_reads();
+  update_leadership();
   leave_joint();
 }
 
-void driver::install(const raft::snapshot& image) {
+void driver::install_snapshot(const raft::snapshot& image) {
   while (watches_.is_scanning())
     watches_.scan(replica_->state.store());
   if (auto installed = replica_->install(image); !installed)
@@ -238,36 +239,36 @@ void driver::install(const raft::snapshot& image) {
   follow_rights();
   outsider_.set_view(
     membership::make_view(replica_->state.nodes(), marker_.id, outsider_.view().leader));
-  check_own_row();
+  halt_if_excluded();
   // Writes that were proposed here and are part of the snapshot: their outcome isn't known here.
   for (auto it = replica_->writes.begin();
        it != replica_->writes.end() && it->first <= image.last.index;
        it = replica_->writes.erase(it))
-    answer(it->second.token, kv::reply{make_error(errc::outcome_unknown)});
+    respond(it->second.token, kv::reply{make_error(errc::outcome_unknown)});
 }
 
-void driver::apply(const raft::entry& e) {
-  if (!takes_part())
+void driver::apply(const raft::entry& entry) {
+  if (!is_active())
     return;
-  const auto bytes = raft::cost_of(e);
+  const auto bytes = raft::cost_of(entry);
   replica_->log_bytes += bytes;
-  replica_->tail.add(e.index, bytes);
+  replica_->tail.add(entry.index, bytes);
   archive_work_->log_bytes += bytes;
   const auto auth_revision = replica_->state.rights().revision();
-  auto outcome = replica_->state.apply(e, options_.keys_per_turn);
+  auto outcome = replica_->state.apply(entry, options_.keys_per_iteration);
   if (const auto changed = replica_->state.rights().revision(); changed != auth_revision)
-    effects_.auth_changes.push_back({e.index, changed, e.payload});
+    effects_.auth_changes.push_back({entry.index, changed, entry.payload});
   if (!replica_->state.is_applying())
-    applied(outcome);
+    on_applied(outcome);
 }
 
-void driver::applied(machine::outcome& outcome) {
+void driver::on_applied(machine::outcome& outcome) {
   const auto entry = replica_->state.applied();
   follow_rights();
   if (replica_->state.store().has_archive() != archive_work_->store_has_archive)
     begin_archive();
   if (auto* change = std::get_if<machine::config_changed>(&outcome))
-    apply_change(*change);
+    on_config_changed(*change);
   if (const auto* granted = std::get_if<kv::change_result>(&outcome);
       granted != nullptr && granted->ttl_ms != 0 && leads())
     leadership_->leases().extend(granted->lease, granted->ttl_ms, awake_ms_);
@@ -281,13 +282,13 @@ void driver::applied(machine::outcome& outcome) {
   replica_->writes.erase(waiting);
   // Another leader's entry has that index, so this one will never be committed.
   if (pending.entry_term != entry.entry_term && !mutated(mutant::answers_by_index_alone))
-    answer(pending.token, kv::reply{not_leader()});
+    respond(pending.token, kv::reply{not_leader()});
   else if (auto* opened = std::get_if<kv::session_opened>(&outcome))
-    answer(pending.token, kv::reply{*opened});
+    respond(pending.token, kv::reply{*opened});
   else if (auto* written = std::get_if<kv::write_result>(&outcome))
-    answer(pending.token, kv::reply{std::move(*written)});
+    respond(pending.token, kv::reply{std::move(*written)});
   else if (auto* changed = std::get_if<kv::change_result>(&outcome))
-    answer(pending.token, kv::store_reply{std::move(*changed)});
+    respond(pending.token, kv::store_reply{std::move(*changed)});
   else if (auto* called = std::get_if<kv::procedure_reply>(&outcome);
            called != nullptr || std::holds_alternative<machine::procedure_outdated>(outcome))
     finish_call(pending.token, entry.index, called);
@@ -295,7 +296,7 @@ void driver::applied(machine::outcome& outcome) {
     QUORATE_CHECK(false, "index", entry.index.value);
 }
 
-void driver::apply_change(const machine::config_changed& change) {
+void driver::on_config_changed(const machine::config_changed& change) {
   const auto& nodes = replica_->state.nodes();
   counters_.count(change.done.event);
   effects_.transitions.push_back(change.done);
@@ -305,16 +306,16 @@ void driver::apply_change(const machine::config_changed& change) {
   }
   if (leads())
     effects_.controller.push_back(membership::delta_applied{change.change, awake_ms_});
-  check_own_row();
-  space_.keep_only(replica_->core.active_config());
+  halt_if_excluded();
+  space_.retain_peers_in(replica_->core.active_config());
   if (change.done.event == lifecycle_event::update)
     for (auto id : change.done.nodes)
       replica_->addresses.erase(id); // Its row knows better now.
   for (const auto& m : change.moves) {
     if (m.id == marker_.id && m.from != m.to)
-      outsider_.search().ask_at_once(now_ms_); // If it is out, it asks at once whether it may go.
+      outsider_.search().request_now(now_ms_); // If it is out, it asks at once whether it may go.
     if (m.to == membership::position::removed && leadership_)
-      leadership_->forget(m.id);
+      leadership_->remove_node(m.id);
   }
 }
 
@@ -325,14 +326,15 @@ void driver::apply_change(const machine::config_changed& change) {
 /// term. In an earlier life, it would have left a later config in the log, in the answer's term or
 /// a later one. A later config of an *earlier* term is dead: a leader that answers has applied an
 /// entry of its own term, and so everything of earlier terms that there will ever be.
-bool driver::admitted_since(const membership::join_reply& confirmed) const {
+bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) const {
   const auto& core = replica_->core;
   const auto version = confirmed.current.version;
   if (mutated(mutant::outdated_answer_retires))
     return false;
-  if (version < floor_.version || confirmed.leader_term < leader_heard_.in_term)
+  if (version < floor_.version || confirmed.leader_term < last_leader_contact_.leader_term)
     return true;
-  if (confirmed.leader_term == leader_heard_.in_term && version < leader_heard_.config)
+  if (confirmed.leader_term == last_leader_contact_.leader_term
+      && version < last_leader_contact_.config)
     return true;
   return version < core.active_config().version
          && core.current().last.entry_term >= confirmed.leader_term;
@@ -342,18 +344,18 @@ bool driver::admitted_since(const membership::join_reply& confirmed) const {
 /// this life, it takes no part in consensus.
 void driver::drop_log(const membership::join_reply& confirmed) {
   QUORATE_CHECK(confirmed.confirmed && replica_ != nullptr);
-  if (admitted_since(confirmed))
+  if (may_be_readmitted_since(confirmed))
     return;
   process_ready(); // What was ready is still said.
-  if (!takes_part())
+  if (!is_active())
     return;
   const auto& core = replica_->core;
-  fail_callers(errc::outcome_unknown, errc::no_leader);
-  kept_state_ = core.hard_state();
+  fail_pending_requests(errc::outcome_unknown, errc::no_leader);
+  saved_hard_state_ = core.hard_state();
   if (mutated(mutant::vote_dropped_with_log))
-    kept_state_.voted_for = {};
-  kept_state_.commit = log_index{};
-  kept_read_requests_ = core.read_requests();
+    saved_hard_state_.voted_for = {};
+  saved_hard_state_.commit = log_index{};
+  saved_read_requests_ = core.read_requests();
   floor_ = {confirmed.current.version, confirmed.applied};
   replica_.reset();
   archive_work_.reset();
@@ -361,10 +363,10 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   watches_.end_all(make_error(errc::no_leader, "This node no longer has a log."));
   auto batch = next_write();
   batch.drop_log = floor_;
-  batch.state = kept_state_;
+  batch.state = saved_hard_state_;
   drop_sequence_ = batch.sequence;
   effects_.writes.push_back(std::move(batch));
-  counters_.count_log_retired();
+  counters_.count_log_dropped();
 }
 
 } // namespace quorate::driver

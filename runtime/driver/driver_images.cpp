@@ -6,18 +6,18 @@
 namespace quorate::driver {
 
 /// A new image has all that was acknowledged before it was asked for, whichever replica takes it.
-void driver::copy_image(request_token token, const kv::image_request& what) {
-  if (what.offset != 0 || replica_->copy.has(what.id))
-    return answer(token, part_of_image(what));
+void driver::copy_image(request_token token, const kv::image_request& content) {
+  if (content.offset != 0 || replica_->download.has(content.id))
+    return respond(token, part_of_image(content));
   const auto read = replica_->reads.next_token();
   if (replica_->core.read_index(read))
-    replica_->reads.add(read, store_read{token, what});
+    replica_->reads.add(read, store_read{token, content});
   else
-    answer(token, kv::reply{not_leader()});
+    respond(token, kv::reply{not_leader()});
 }
 
-kv::store_reply driver::part_of_image(const kv::image_request& what) {
-  auto part = replica_->copy.part(what, now_ms_);
+kv::store_reply driver::part_of_image(const kv::image_request& content) {
+  auto part = replica_->download.part(content, now_ms_);
   if (!part)
     return kv::refusal{part.error(), part.error().at};
   part->node = options_.address;

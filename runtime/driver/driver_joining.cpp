@@ -20,13 +20,13 @@ namespace quorate::driver {
 namespace {
 
 /// Election timeouts without a leader's word after which a replica asks whether it is still in.
-constexpr std::uint64_t silent_timeouts_max = 3;
+constexpr std::uint64_t leaderless_timeouts_max = 3;
 
 /// How often a leader asks those of its seeds that are no nodes of its cluster what they are.
-constexpr std::uint64_t seeds_asked_every_ms = 10'000;
+constexpr std::uint64_t seed_probe_interval_ms = 10'000;
 
 /// To a node whose cluster was recovered without it.
-constexpr const char* what_to_do =
+constexpr const char* obsolete_storage_advice =
   " was recovered from another disk. This storage is obsolete: start the node with an empty "
   "directory to rejoin (docs/recovery.md).";
 
@@ -34,68 +34,69 @@ constexpr const char* what_to_do =
 
 // -- founding -------------------------------------------------------------------------------------
 
-void driver::begin_founding(membership::provision_request what) {
-  QUORATE_CHECK(!founding_ && !marker_.id);
-  founding_.emplace(std::move(what), options_, now_ms_);
-  ask_seeds();
+void driver::start_solo_bootstrap(membership::provision_request content) {
+  QUORATE_CHECK(!solo_bootstrap_ && !marker_.id);
+  solo_bootstrap_.emplace(std::move(content), options_, now_ms_);
+  probe_seeds();
 }
 
-void driver::ask_seeds() {
-  for (const auto& seed : founding_->unanswered())
+void driver::probe_seeds() {
+  for (const auto& seed : solo_bootstrap_->pending_seeds())
     send(seed, discover_request{});
 }
 
 void driver::on(const std::string& from, discover_request&) {
-  const bool founds = founding_ && !founding_->is_writing();
+  const bool is_bootstrapping = solo_bootstrap_ && !solo_bootstrap_->is_writing();
   // A name without a fingerprint says that the cluster is being founded; a fingerprint without a
   // name, that it was restored and hasn't begun.
-  const bool has_name = founds || (marker_.id && !restored_);
+  const bool has_name = is_bootstrapping || (marker_.id && !restored_);
   send(from, discover_reply{marker_.cluster, has_name ? options_.cluster_name : ""});
   if (restored_) {
-    restored_->others.asked_by(from, now_ms_);
-    return follow_restoration();
+    restored_->discovery.on_probe(from, now_ms_);
+    return advance_restoration();
   }
-  if (founds && founding_->asked_by(from))
+  if (is_bootstrapping && solo_bootstrap_->on_probe(from))
     send(from, discover_request{});
 }
 
 void driver::on(const std::string& from, discover_reply& m) {
   if (restored_) {
-    restored_->others.on_answer(from, m, now_ms_);
-    return follow_restoration();
+    restored_->discovery.on_reply(from, m, now_ms_);
+    return advance_restoration();
   }
-  if (marker_.id && !founding_)
+  if (marker_.id && !solo_bootstrap_)
     return on_other_cluster(from, m);
-  if (!founding_ || founding_->is_writing())
+  if (!solo_bootstrap_ || solo_bootstrap_->is_writing())
     return;
-  const auto next = founding_->on_answer(from, m);
-  if (next.what == founding::decision::found)
+  const auto next = solo_bootstrap_->on_reply(from, m);
+  if (next.action == solo_bootstrap::decision::create_cluster)
     return write_first_entry();
-  if (next.what == founding::decision::give_up) {
-    counters_.count(next.why.code);
-    end_founding({next.why, false, {}});
+  if (next.action == solo_bootstrap::decision::give_up) {
+    counters_.count(next.reason.code);
+    finish_solo_bootstrap({next.reason, false, {}});
   }
 }
 
-void driver::end_founding(const ops::provision_reply& with) {
-  for (const auto token : founding_->callers())
-    answer(token, with);
-  founding_.reset();
+void driver::finish_solo_bootstrap(const ops::provision_reply& response) {
+  for (const auto token : solo_bootstrap_->callers())
+    respond(token, response);
+  solo_bootstrap_.reset();
 }
 
 void driver::write_first_entry() {
   const membership::cluster_identity identity{{rng_.next(), rng_.next() | 1},
-                                              founding_->cluster_name()};
-  auto batch = founding_->begin(identity, {options_.name, options_.address, marker_.storage, boot_,
-                                           membership::told(options_.versions)});
+                                              solo_bootstrap_->cluster_name()};
+  auto batch = solo_bootstrap_->make_first_write(
+    identity,
+    {options_.name, options_.address, marker_.storage, boot_, membership::told(options_.versions)});
   if (!batch)
-    return end_founding({batch.error(), false, {}});
+    return finish_solo_bootstrap({batch.error(), false, {}});
   marker_.cluster = identity.cluster;
   marker_.id = node_id{1};
   options_.cluster_name = identity.name;
   batch->sequence = identity_sequence_ = writes_.next();
   batch->identity = marker_;
-  founding_->written_as(batch->sequence);
+  solo_bootstrap_->set_write_sequence(batch->sequence);
   // They may have asked before this node could hear them, and take their time to ask again.
   for (const auto& seed : options_.seeds)
     if (seed != options_.address)
@@ -103,22 +104,23 @@ void driver::write_first_entry() {
   effects_.writes.push_back(std::move(*batch));
 }
 
-void driver::first_entry_written() {
-  kept_state_ = founding_->state();
+void driver::on_first_entry_durable() {
+  saved_hard_state_ = solo_bootstrap_->state();
   raft::boot_state from;
-  from.entries = {founding_->first()};
+  from.entries = {solo_bootstrap_->first_entry()};
   start_replica(std::move(from), machine::machine{});
-  end_founding({{}, true, marker_.cluster});
+  finish_solo_bootstrap({{}, true, marker_.cluster});
 }
 
 // -- registration and heartbeats ------------------------------------------------------------------
 
 void driver::contact_leader() {
-  const bool in_consensus = replica_ != nullptr && !lost_contact() && !has_news();
-  if (in_consensus || founding_ || restored_ || founders_.bound())
+  const bool in_consensus = replica_ != nullptr && !lost_contact() && !has_outdated_row();
+  if (in_consensus || solo_bootstrap_ || restored_ || group_bootstrap_.bound())
     return;
   // New labels go straight to the leader, without the backoff that is left from the bootstrap.
-  if (has_news() && !lost_contact() && membership::updated_labels(replica_->state.nodes(), news()))
+  if (has_outdated_row() && !lost_contact()
+      && membership::updated_labels(replica_->state.nodes(), local_node_info()))
     if (const auto leader = replica_->core.current().leader)
       outsider_.search().on_hint(address_of(leader), now_ms_);
   auto target = outsider_.search().next_request(now_ms_, static_cast<bool>(marker_.id));
@@ -137,19 +139,20 @@ bool driver::lost_contact() const {
     return false;
   if (!raft::names(replica_->core.active_config(), self()) && replica_->core.current().last.index)
     return true;
-  return now_ms_ - leader_heard_.at_ms > silent_timeouts_max * election_timeout_ms();
+  return now_ms_ - last_leader_contact_.received_ms
+         > leaderless_timeouts_max * election_timeout_ms();
 }
 
 /// Whether the row of this node doesn't say where it is, or which build it runs: the leader is told
 /// until it does. (A leader tells its controller.)
-bool driver::has_news() const {
+bool driver::has_outdated_row() const {
   if (replica_ == nullptr || replica_->core.current().role == raft::role_kind::leader)
     return false; // Each heartbeat of an outsider says it.
   const auto* row = replica_->state.nodes().find(marker_.id);
-  return row != nullptr && membership::differs(replica_->state.nodes(), *row, news());
+  return row != nullptr && membership::differs(replica_->state.nodes(), *row, local_node_info());
 }
 
-membership::node_news driver::news() const {
+membership::node_news driver::local_node_info() const {
   return {marker_.id,       boot_,
           options_.address, membership::told(options_.versions),
           options_.zone,    options_.client_url};
@@ -164,7 +167,7 @@ void driver::set_client_url(std::string url) {
 }
 
 void driver::on(const std::string& from, membership::register_reply& m) {
-  if (marker_.id || (founding_ && founding_->is_writing()) || founders_.bound())
+  if (marker_.id || (solo_bootstrap_ && solo_bootstrap_->is_writing()) || group_bootstrap_.bound())
     return; // This is a second answer, to a retry, or one that came too late.
   switch (m.refusal.code) {
   case errc::none:
@@ -173,10 +176,10 @@ void driver::on(const std::string& from, membership::register_reply& m) {
     outsider_.search().on_hint(m.refusal.leader_address, now_ms_);
     return contact_leader();
   case errc::transition_in_flight: // It waits at the leader, and is answered without asking again.
-    return outsider_.search().on_queue(from, now_ms_);
+    return outsider_.search().on_queued(from, now_ms_);
   case errc::overloaded: // Too many wait there for it to remember this one.
     counters_.count(m.refusal.code);
-    return outsider_.search().on_queue(from, now_ms_);
+    return outsider_.search().on_queued(from, now_ms_);
   case errc::cluster_name_differs:
   case errc::foreign_cluster:
   case errc::protocol_unsupported:
@@ -184,22 +187,22 @@ void driver::on(const std::string& from, membership::register_reply& m) {
   case errc::no_leader:
   case errc::unprovisioned:
     counters_.count(m.refusal.code);
-    return outsider_.search().on_ignorance(now_ms_);
+    return outsider_.search().on_leader_unknown(now_ms_);
   default:
     counters_.count(m.refusal.code);
-    return outsider_.search().on_silence();
+    return outsider_.search().abandon_target();
   }
   if (m.storage != marker_.storage)
     return; // It was given to a disk that stood here before, and would halt this one for good.
   if (marker_.cluster && m.cluster != marker_.cluster)
-    return outsider_.search().on_silence(); // It was forgotten by its own, and this is another.
-  outsider_.search().on_answer(from, now_ms_, 0);
+    return outsider_.search().abandon_target(); // It was forgotten by its own, and this is another.
+  outsider_.search().on_reply(from, now_ms_, 0);
   marker_.id = m.id;
   marker_.cluster = m.cluster;
-  founders_.joined(m.cluster);
-  outsider_.forget_itself();
+  group_bootstrap_.joined(m.cluster);
+  outsider_.clear_local_row();
   write_identity();
-  outsider_.search().ask_at_once(now_ms_); // It speaks once the disk knows.
+  outsider_.search().request_now(now_ms_); // It speaks once the disk knows.
 }
 
 void driver::on(const std::string& from, membership::join_reply& m) {
@@ -213,40 +216,40 @@ void driver::on(const std::string& from, membership::join_reply& m) {
   switch (m.refusal.code) {
   case errc::no_leader:
   case errc::unprovisioned:
-    return outsider_.search().on_ignorance(now_ms_);
+    return outsider_.search().on_leader_unknown(now_ms_);
   case errc::foreign_cluster: // Which of the two goes on, their fingerprints say.
     refused_by_ = from;
     return send(from, discover_request{});
   case errc::storage_id_differs: // An id has one storage for ever.
     if (replica_ == nullptr)
-      halt_for_good(m.refusal);
+      halt_permanently(m.refusal);
     return;
   case errc::storage_lost:
     if (replica_ == nullptr || m.confirmed)
-      halt_for_good(m.refusal);
+      halt_permanently(m.refusal);
     return;
   default:
     break;
   }
-  outsider_.search().on_answer(from, now_ms_, m.heartbeat_ms);
-  if (outsider_.take_view(m, now_ms_))
+  outsider_.search().on_reply(from, now_ms_, m.heartbeat_ms);
+  if (outsider_.adopt_view(m, now_ms_))
     contact_leader();
   if (m.confirmed && replica_ != nullptr && m.role == node_role::outsider)
     drop_log(m);
   if (m.refusal.code == errc::node_removed && replica_ == nullptr
       && !mutated(mutant::removed_node_goes_on))
-    halt_for_good(m.refusal);
+    halt_permanently(m.refusal);
   if (m.refusal.code == errc::node_forgotten && replica_ == nullptr)
-    join_again();
+    register_again();
 }
 
 /// Its row has gone while it was away. Under another id it is another replica; its disk still knows
 /// what it has promised, and to which cluster it belongs.
-void driver::join_again() {
+void driver::register_again() {
   marker_.id = node_id{};
-  outsider_.forget_itself();
+  outsider_.clear_local_row();
   write_identity();
-  outsider_.search().ask_at_once(now_ms_); // It speaks once the disk knows.
+  outsider_.search().request_now(now_ms_); // It speaks once the disk knows.
 }
 
 /// Another cluster says who it is. It was asked, because it had said that this node isn't one of
@@ -262,9 +265,9 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
   const auto name = "cluster " + other.cluster_name + " (" + to_string(other.cluster) + ')';
   if (base::is_recovered_from(other.cluster, marker_.cluster)) {
     if (replica_ == nullptr || lost_contact())
-      halt_for_good(
-        make_error(errc::foreign_cluster,
-                   "a majority of this node's cluster was lost, and " + name + what_to_do));
+      halt_permanently(
+        make_error(errc::foreign_cluster, "a majority of this node's cluster was lost, and " + name
+                                            + obsolete_storage_advice));
   } else if (refused && replica_ == nullptr
              && !base::is_recovered_from(marker_.cluster, other.cluster)) {
     halt(make_error(errc::foreign_cluster,
@@ -272,7 +275,7 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
                       + to_string(marker_.cluster)
                       + ". Give the node seeds of its own cluster, or empty storage."));
   } else if (refused) {
-    outsider_.search().on_silence(); // Others are asked next.
+    outsider_.search().abandon_target(); // Others are asked next.
   }
   if (other.cluster_name == options_.cluster_name
       && !base::is_recovered_from(other.cluster, marker_.cluster)
@@ -283,10 +286,10 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
 
 /// Nodes of one cluster know each other, and those of two may never meet, although somebody wanted
 /// them to: each has the others as its seeds.
-void driver::look_for_other_clusters() {
-  if (now_ms_ < seeds_asked_ms_ + seeds_asked_every_ms)
+void driver::probe_for_other_clusters() {
+  if (now_ms_ < seeds_probed_ms_ + seed_probe_interval_ms)
     return;
-  seeds_asked_ms_ = now_ms_;
+  seeds_probed_ms_ = now_ms_;
   const auto& rows = replica_->state.nodes().rows();
   for (const auto& seed : options_.seeds)
     if (seed != options_.address && std::none_of(rows.begin(), rows.end(), [&](const auto& x) {
@@ -298,26 +301,26 @@ void driver::look_for_other_clusters() {
 // -- who waits until the node has joined ----------------------------------------------------------
 
 bool driver::joined() const noexcept {
-  if (!marker_.id || !speaks())
+  if (!marker_.id || !is_online())
     return false;
   return outsider_.view().own.has_value()
          || (replica_ != nullptr && replica_->state.nodes().find(marker_.id) != nullptr);
 }
 
 void driver::request(request_token token, ops::joined_request) {
-  if (joined_callers_.size() >= limits::join_waiters_max)
-    return answer(token, ops::joined_reply{make_error(errc::overloaded), {}, {}});
-  joined_callers_.push_back(token);
-  answer_joined();
+  if (join_waiters_.size() >= limits::join_waiters_max)
+    return respond(token, ops::joined_reply{make_error(errc::overloaded), {}, {}});
+  join_waiters_.push_back(token);
+  reply_to_join_waiters();
 }
 
-void driver::answer_joined() {
-  if (joined_callers_.empty() || (halted().code == errc::none && !joined()))
+void driver::reply_to_join_waiters() {
+  if (join_waiters_.empty() || (halted().code == errc::none && !joined()))
     return;
   const auto version = replica_ != nullptr ? replica_->state.nodes().version()
                                            : outsider_.view().version;
-  for (auto token : std::exchange(joined_callers_, {}))
-    answer(token, ops::joined_reply{halted_, marker_.id, version});
+  for (auto token : std::exchange(join_waiters_, {}))
+    respond(token, ops::joined_reply{halted_, marker_.id, version});
 }
 
 } // namespace quorate::driver

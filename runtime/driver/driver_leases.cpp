@@ -8,7 +8,7 @@
 namespace quorate::driver {
 
 kv::lease_reply driver::look_up(const kv::lease_request& request) const {
-  const auto& all = replica_->state.store().leases();
+  const auto& leases = replica_->state.store().leases();
   kv::lease_reply out;
   const auto add = [&](lease_id id, const kv::leases::lease* lease) {
     auto& added = out.leases.emplace_back();
@@ -16,15 +16,16 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
     if (lease == nullptr)
       return;
     added.ttl_ms = lease->ttl_ms;
-    added.left_ms = leadership_ ? leadership_->leases().left_ms(id, lease->ttl_ms, awake_ms_) : 0;
+    added.left_ms = leadership_ ? leadership_->leases().remaining_ms(id, lease->ttl_ms, awake_ms_)
+                                : 0;
     if (request.keys && request.lease)
       for (const auto* key : lease->keys)
         added.keys.push_back(*key);
   };
   if (request.lease)
-    add(request.lease, all.find(request.lease));
+    add(request.lease, leases.find(request.lease));
   else
-    for (const auto& [id, lease] : all.all())
+    for (const auto& [id, lease] : leases.all())
       add(id, &lease);
   return out;
 }
@@ -34,43 +35,43 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
 ///
 /// A process keeps all its leases alive by one request. One that it may not keep is answered as
 /// gone, unless it may keep none.
-void driver::keep_alive(request_token token, std::vector<lease_id> which, const principal& by) {
-  const auto judge = replica_->state.judge_of(by);
-  const auto& all = replica_->state.store().leases();
-  lease_keeping keeping{token, std::move(which), {}};
-  for (const auto id : keeping.which) {
-    if (const auto may = judge.check_lease_keys(auth::mode::write, id); !may) {
-      keeping.denied.push_back(id);
-      if (keeping.denied.size() == keeping.which.size())
-        return answer(token, kv::reply{may.error()});
-    } else if (all.find(id) != nullptr) {
+void driver::keep_alive(request_token token, std::vector<lease_id> ids, const principal& caller) {
+  const auto authorizer = replica_->state.judge_of(caller);
+  const auto& leases = replica_->state.store().leases();
+  pending_keep_alive renewal{token, std::move(ids), {}};
+  for (const auto id : renewal.leases) {
+    if (const auto allowed = authorizer.check_lease_keys(auth::mode::write, id); !allowed) {
+      renewal.denied.push_back(id);
+      if (renewal.denied.size() == renewal.leases.size())
+        return respond(token, kv::reply{allowed.error()});
+    } else if (leases.find(id) != nullptr) {
       leadership_->leases().extend(id, election_timeout_ms(), awake_ms_);
     }
   }
-  std::sort(keeping.denied.begin(), keeping.denied.end());
+  std::sort(renewal.denied.begin(), renewal.denied.end());
   if (mutated(mutant::lease_kept_without_round))
-    return serve(keeping);
-  await_read(token, std::move(keeping));
+    return serve(renewal);
+  await_read(token, std::move(renewal));
 }
 
 /// If the end of one is being committed, the answer waits for that.
-void driver::serve(const lease_keeping& keeping) {
+void driver::serve(const pending_keep_alive& renewal) {
   if (!leads())
-    return answer(keeping.token, kv::reply{not_leader()});
+    return respond(renewal.token, kv::reply{not_leader()});
   auto& clock = leadership_->leases();
-  if (std::any_of(keeping.which.begin(), keeping.which.end(),
-                  [&](lease_id id) { return clock.is_ending(id); }))
-    return leadership_->keep_later(keeping);
+  if (std::any_of(renewal.leases.begin(), renewal.leases.end(),
+                  [&](lease_id id) { return clock.is_expiring(id); }))
+    return leadership_->defer_keep_alive(renewal);
   kv::lease_reply out;
-  for (const auto id : keeping.which) {
-    const bool is_denied = std::binary_search(keeping.denied.begin(), keeping.denied.end(), id);
+  for (const auto id : renewal.leases) {
+    const bool is_denied = std::binary_search(renewal.denied.begin(), renewal.denied.end(), id);
     const auto* lease = is_denied ? nullptr : replica_->state.store().leases().find(id);
     const auto ttl_ms = lease != nullptr ? lease->ttl_ms : 0;
     if (lease != nullptr)
       clock.extend(id, ttl_ms, awake_ms_);
     out.leases.push_back({id, ttl_ms, ttl_ms, {}});
   }
-  answer(keeping.token, kv::store_reply{std::move(out)});
+  respond(renewal.token, kv::store_reply{std::move(out)});
 }
 
 std::uint64_t driver::lease_now_ms() const noexcept {
@@ -79,10 +80,10 @@ std::uint64_t driver::lease_now_ms() const noexcept {
 
 /// Keep-alives that waited for the end of a lease.
 void driver::serve_late_keep_alives(log_index applied) {
-  if (!leads() || !leadership_->leases().applied(applied))
+  if (!leads() || !leadership_->leases().on_applied(applied))
     return;
-  for (const auto& keeping : leadership_->take_kept_later())
-    serve(keeping);
+  for (const auto& renewal : leadership_->take_deferred_keep_alives())
+    serve(renewal);
 }
 
 } // namespace quorate::driver

@@ -14,9 +14,9 @@ namespace quorate::driver {
 
 namespace {
 
-constexpr std::uint64_t list_every_ms = 1'000;
+constexpr std::uint64_t procedure_list_interval_ms = 1'000;
 /// Then the node is gone, or was started again without procedures.
-constexpr std::uint64_t list_kept_ms = 3 * list_every_ms;
+constexpr std::uint64_t procedure_list_ttl_ms = 3 * procedure_list_interval_ms;
 
 kv::write_name name_of_call(const kv::procedure_request& x) {
   return {x.session, x.sequence};
@@ -27,18 +27,18 @@ kv::write_name name_of_call(const kv::procedure_request& x) {
 // -- one call -------------------------------------------------------------------------------------
 
 /// Only a leader that has applied an entry of its own term knows all that was before.
-void driver::call(request_token token, kv::procedure_request what, const principal& by) {
+void driver::call(request_token token, kv::procedure_request content, const principal& caller) {
   if (!leads() || replica_->core.current().role != raft::role_kind::leader)
-    return answer(token, kv::reply{not_leader()});
+    return respond(token, kv::reply{not_leader()});
   if (replica_->state.nodes().feature_level() < kv::procedures_feature_level)
-    return answer(token, kv::reply{below_level(kv::procedures_feature_level, "procedures")});
-  if (!may_use_session(by, what.session))
-    return answer(token, kv::store_reply{kv::procedure_reply{errc::session_expired, {}, {}}});
-  if (replica_->writes.join(name_of_call(what), token))
+    return respond(token, kv::reply{below_level(kv::procedures_feature_level, "procedures")});
+  if (!may_use_session(caller, content.session))
+    return respond(token, kv::store_reply{kv::procedure_reply{errc::session_expired, {}, {}}});
+  if (replica_->writes.join(name_of_call(content), token))
     return;
   if (leadership_->calls().proposed_bytes >= limits::procedure_backlog_bytes_max)
-    return answer(token, kv::reply{make_error(errc::overloaded)});
-  take_turn({token, std::move(what), {}, {}, 0, by});
+    return respond(token, kv::reply{make_error(errc::overloaded)});
+  take_turn({token, std::move(content), {}, {}, 0, caller});
 }
 
 /// Also a call that doesn't run gets an entry. If it is a repetition, the session answers that with
@@ -51,11 +51,11 @@ void driver::take_turn(procedures::waiting_call call) {
   if (!has_started
       && !replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
-  if (const auto may = replica_->state.judge_of(call.by).require_user(); !may)
-    return refuse(call.token, name_of_call(call.request), may.error());
+  if (const auto allowed = replica_->state.judge_of(call.by).require_user(); !allowed)
+    return refuse(call.token, name_of_call(call.request), allowed.error());
   if (!procedures_.has(name)) {
-    auto said = procedures::failure_of(unknown_procedure(name));
-    return propose(std::move(call), {}, std::move(said));
+    auto outcome = procedures::failure_of(unknown_procedure(name));
+    return propose(std::move(call), {}, std::move(outcome));
   }
   if (!has_started && options_.procedures_without_retry.count(name) != 0)
     return record_start(std::move(call));
@@ -81,7 +81,7 @@ void driver::record_start(procedures::waiting_call call) {
 
 /// Entries of other kinds are read only now, so they cost nothing where nobody calls.
 void driver::follow_log() {
-  auto& ahead = leadership_->calls().ahead;
+  auto& ahead = leadership_->calls().unapplied;
   const auto& state = replica_->state;
   ahead.applied(state.applied().index, state.sessions().last_refused_procedure());
   const auto& log = replica_->core.entries();
@@ -95,67 +95,70 @@ void driver::follow_log() {
 
 void driver::run(procedures::waiting_call call) {
   const auto& calls = leadership_->calls();
-  const auto caller = replica_->state.judge_of(call.by);
-  procedures::turn turn{replica_->state.store(), calls.ahead, caller, call.request.content.input};
-  turn.fault_report = [this, &call](bool crashed) { return report_fault(call.request, crashed); };
-  auto said = procedures_.run(call.request, turn);
-  const auto writes = said.failure == errc::none ? turn.writes() : kv::txn{};
-  auto until = turn.waits_for();
+  const auto authorizer = replica_->state.judge_of(call.by);
+  procedures::turn context{replica_->state.store(), calls.unapplied, authorizer,
+                           call.request.content.input};
+  context.fault_report = [this, &call](bool crashed) {
+    return report_fault(call.request, crashed);
+  };
+  auto outcome = procedures_.run(call.request, context);
+  const auto writes = outcome.failure == errc::none ? context.writes() : kv::txn{};
+  auto until = context.waits_for();
   if (!calls.waiting.empty())
     until = std::max(until, calls.waiting.wanted_until(procedures::writes_of(writes)));
   if (until) {
     procedures_.count_wait(call.request.content.name);
-    call.reads = turn.take_reads();
+    call.reads = context.take_reads();
     return postpone(std::move(call), until);
   }
   if (writes.blocks.empty() && mutated(mutant::procedure_answers_without_entry)) {
-    replica_->writes.forget(name_of_call(call.request));
-    const kv::procedure_reply reply{errc::none, replica_->state.store().current(), said};
-    return answer(call.token, kv::store_reply{reply});
+    replica_->writes.unreserve(name_of_call(call.request));
+    const kv::procedure_reply reply{errc::none, replica_->state.store().current(), outcome};
+    return respond(call.token, kv::store_reply{reply});
   }
-  propose(std::move(call), writes, std::move(said));
+  propose(std::move(call), writes, std::move(outcome));
 }
 
 void driver::propose(procedures::waiting_call call, const kv::txn& writes,
-                     kv::procedure_answer said) {
-  const auto& asked = call.request;
-  const auto at = append(
-    call.token, name_of_call(asked),
-    kv::make_procedure_entry({asked.session, asked.sequence, asked.ack_below,
-                              replica_->state.applied().index, writes, std::move(said),
+                     kv::procedure_answer outcome) {
+  const auto& invocation = call.request;
+  const auto index = append(
+    call.token, name_of_call(invocation),
+    kv::make_procedure_entry({invocation.session, invocation.sequence, invocation.ack_below,
+                              replica_->state.applied().index, writes, std::move(outcome),
                               call.start == procedures::start_record::committed}),
     call.by);
-  if (!at)
-    return refuse(call.token, name_of_call(asked), at.error());
+  if (!index)
+    return refuse(call.token, name_of_call(invocation), index.error());
   auto& calls = leadership_->calls();
-  calls.ahead.add_known(*at, writes, replica_->state.store());
-  calls.proposed_bytes += asked.content.input.size();
+  calls.unapplied.add_known(*index, writes, replica_->state.store());
+  calls.proposed_bytes += invocation.content.input.size();
   call.reads = {};
   call.arrival = 0;
-  calls.proposed.emplace_back(*at, std::move(call));
+  calls.proposed.emplace_back(*index, std::move(call));
 }
 
 /// Its entry is applied. `reply` null: it has to run again.
 void driver::finish_call(request_token token, log_index entry, kv::procedure_reply* reply) {
-  std::optional<procedures::waiting_call> asked;
+  std::optional<procedures::waiting_call> pending;
   if (auto* calls = leadership_ ? &leadership_->calls() : nullptr;
       calls != nullptr && !calls->proposed.empty() && calls->proposed.front().first == entry) {
-    asked = std::move(calls->proposed.front().second);
-    calls->proposed_bytes -= asked->request.content.input.size();
+    pending = std::move(calls->proposed.front().second);
+    calls->proposed_bytes -= pending->request.content.input.size();
     calls->proposed.pop_front();
   }
-  if (asked && asked->start == procedures::start_record::proposed) {
-    asked->start = reply != nullptr ? procedures::start_record::committed
-                                    : procedures::start_record::none;
+  if (pending && pending->start == procedures::start_record::proposed) {
+    pending->start = reply != nullptr ? procedures::start_record::committed
+                                      : procedures::start_record::none;
     if (reply == nullptr || reply->outcome == errc::none)
-      return postpone(std::move(*asked), entry);
+      return postpone(std::move(*pending), entry);
   }
   if (reply != nullptr)
-    answer(token, kv::store_reply{std::move(*reply)});
-  else if (asked)
-    postpone(std::move(*asked), entry);
+    respond(token, kv::store_reply{std::move(*reply)});
+  else if (pending)
+    postpone(std::move(*pending), entry);
   else
-    answer(token, kv::reply{not_leader()});
+    respond(token, kv::reply{not_leader()});
 }
 
 // -- calls that crash or block their node ---------------------------------------------------------
@@ -182,37 +185,37 @@ void driver::postpone(procedures::waiting_call call, log_index until) {
   auto& waiting = leadership_->calls().waiting;
   if (waiting.is_full())
     return refuse(call.token, name_of_call(call.request), make_error(errc::overloaded));
-  replica_->writes.expect(name_of_call(call.request), call.token);
+  replica_->writes.reserve(name_of_call(call.request), call.token);
   call.until = until;
   waiting.add(std::move(call));
 }
 
 /// Whether a client's write waits for calls, or is refused because too much does.
 bool driver::hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
-                       const principal& by) {
+                       const principal& caller) {
   if (!leadership_ || leadership_->calls().waiting.empty())
     return false;
   auto& waiting = leadership_->calls().waiting;
-  procedures::held_write write{token, name, command, procedures::writes_of(command), 0, by};
+  procedures::held_write write{token, name, command, procedures::writes_of(command), 0, caller};
   if (!waiting.holds_back(write))
     return false;
   if (waiting.is_full()) {
     refuse(token, name, make_error(errc::overloaded));
   } else {
-    replica_->writes.expect(name, token);
+    replica_->writes.reserve(name, token);
     waiting.add(std::move(write));
   }
   return true;
 }
 
 /// What has no entry, and may have waited.
-void driver::refuse(request_token token, const kv::write_name& name, error why) {
-  replica_->writes.forget(name);
-  answer(token, kv::reply{std::move(why)});
+void driver::refuse(request_token token, const kv::write_name& name, error reason) {
+  replica_->writes.unreserve(name);
+  respond(token, kv::reply{std::move(reason)});
 }
 
 bool driver::has_calls_due() const noexcept {
-  return leadership_ && speaks()
+  return leadership_ && is_online()
          && leadership_->calls().waiting.is_due(replica_->state.applied().index);
 }
 
@@ -245,7 +248,7 @@ void driver::tell_procedures() {
   if (procedures_.empty() || replica_->state.nodes().feature_level() < kv::procedures_feature_level)
     return;
   const auto to = replica_->core.current().leader;
-  if (procedures_listed_.is_due(to, marker_.id, now_ms_, list_every_ms))
+  if (procedures_listed_.is_due(to, marker_.id, now_ms_, procedure_list_interval_ms))
     send(address_of(to), procedure_list{marker_.cluster, self(), procedures_.names()});
 }
 
@@ -253,24 +256,25 @@ void driver::on(const std::string&, procedure_list& m) {
   if (!leadership_ || m.cluster != marker_.cluster || m.names.size() > limits::procedures_max
       || replica_->state.nodes().role_of(m.from.id) == node_role::outsider)
     return;
-  auto& lists = leadership_->calls().lists;
+  auto& lists = leadership_->calls().peer_lists;
   for (auto next = lists.begin(); next != lists.end();)
-    next = now_ms_ - next->second.heard_ms > list_kept_ms ? lists.erase(next) : std::next(next);
+    next = now_ms_ - next->second.received_ms > procedure_list_ttl_ms ? lists.erase(next)
+                                                                      : std::next(next);
   lists[m.from.id] = {std::move(m.names), now_ms_};
 }
 
 error driver::unknown_procedure(const std::string& name) const {
-  std::string others;
-  for (const auto& [id, list] : leadership_->calls().lists) {
+  std::string names;
+  for (const auto& [id, list] : leadership_->calls().peer_lists) {
     const auto* row = replica_->state.nodes().find(id);
-    if (row != nullptr && now_ms_ - list.heard_ms <= list_kept_ms
+    if (row != nullptr && now_ms_ - list.received_ms <= procedure_list_ttl_ms
         && std::find(list.names.begin(), list.names.end(), name) != list.names.end())
-      others += (others.empty() ? "" : ", ") + row->name;
+      names += (names.empty() ? "" : ", ") + row->name;
   }
   return make_error(errc::unknown_procedure,
                     options_.name + " is the leader, and has no procedure " + name + ". "
-                      + (others.empty() ? "No other member or learner reports having it."
-                                        : "These nodes have it: " + others + '.'));
+                      + (names.empty() ? "No other member or learner reports having it."
+                                       : "These nodes have it: " + names + '.'));
 }
 
 } // namespace quorate::driver

@@ -11,20 +11,20 @@ namespace quorate::driver {
 
 namespace {
 
-result<void> authorize_queue(const auth::authorizer& caller, auth::mode mode,
+result<void> authorize_queue(const auth::authorizer& authorizer, auth::mode mode,
                              const queues::queue_keys& keys) {
   for (const auto& folder : keys.folders())
-    if (auto allowed = caller.check_range(mode, folder); !allowed)
+    if (auto allowed = authorizer.check_range(mode, folder); !allowed)
       return allowed;
   return {};
 }
 
-result<void> authorize_poll(const auth::authorizer& caller, const kv::poll_request& request) {
+result<void> authorize_poll(const auth::authorizer& authorizer, const kv::poll_request& request) {
   const queues::queue_keys keys{request.queue};
   for (const auto mode : {auth::mode::read, auth::mode::write})
-    if (auto allowed = authorize_queue(caller, mode, keys); !allowed)
+    if (auto allowed = authorize_queue(authorizer, mode, keys); !allowed)
       return allowed;
-  return caller.check_lease_keys(auth::mode::write, request.lease);
+  return authorizer.check_lease_keys(auth::mode::write, request.lease);
 }
 
 void add_queue_counters(std::vector<counter>& counters, const kv::queue_summary& queue) {
@@ -55,27 +55,28 @@ queues::leader_state driver::dispatcher_view() const {
 }
 
 void driver::request_of_queues(request_token token, kv::store_request content,
-                               const principal& by) {
+                               const principal& caller) {
   start_dispatcher();
   if (dispatcher_ == nullptr)
-    return answer(token,
-                  kv::reply{below_level(kv::dispatch_feature_level, "these queue requests")});
-  const auto caller = replica_->state.judge_of(by);
+    return respond(token,
+                   kv::reply{below_level(kv::dispatch_feature_level, "these queue requests")});
+  const auto authorizer = replica_->state.judge_of(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&content)) {
-    if (const auto allowed = is_trusted(by) ? result<void>{} : authorize_poll(caller, *poll);
+    if (const auto allowed = is_trusted(caller) ? result<void>{}
+                                                : authorize_poll(authorizer, *poll);
         !allowed)
-      return answer(token, kv::reply{allowed.error()});
+      return respond(token, kv::reply{allowed.error()});
     return dispatcher_->poll(token, std::move(*poll), dispatcher_view());
   }
-  if (const auto allowed = caller.require_user(); !allowed)
-    return answer(token, kv::reply{allowed.error()});
+  if (const auto allowed = authorizer.require_user(); !allowed)
+    return respond(token, kv::reply{allowed.error()});
   auto page = dispatcher_->list(
     std::get<kv::queue_list_request>(content).from, dispatcher_view(),
-    [&](const auto& keys) { return !!authorize_queue(caller, auth::mode::read, keys); });
+    [&](const auto& keys) { return !!authorize_queue(authorizer, auth::mode::read, keys); });
   if (page)
-    answer(token, kv::store_reply{std::move(*page)});
+    respond(token, kv::store_reply{std::move(*page)});
   else
-    answer(token, kv::reply{page.error()});
+    respond(token, kv::reply{page.error()});
 }
 
 void driver::start_dispatcher() {
@@ -92,16 +93,17 @@ void driver::dispatch_jobs() {
   bool has_proposed = false;
   // These entries ignore the memory limit, because a full store must drain.
   dispatcher_->step(dispatcher_view(), [&](kv::dispatch changes) -> result<log_index> {
-    if (auto lack = lack_of_space(); lack.code != errc::none)
-      return lack;
+    if (auto refusal = check_disk_space(); refusal.code != errc::none)
+      return refusal;
     const auto lease = changes.done_lease;
-    const auto at = replica_->core.propose({kv::make_dispatch(std::move(changes))}, log_time_ms());
-    if (!at)
-      return at.error();
+    const auto position = replica_->core.propose({kv::make_dispatch(std::move(changes))},
+                                                 log_time_ms());
+    if (!position)
+      return position.error();
     if (lease.lease)
-      granted_done_leases_.emplace_back(at->index, lease);
+      granted_done_leases_.emplace_back(position->index, lease);
     has_proposed = true;
-    return at->index;
+    return position->index;
   });
   answer_polls();
   if (has_proposed)
@@ -121,9 +123,9 @@ void driver::update_dispatcher(log_index applied) {
 void driver::answer_polls() {
   for (auto& each : dispatcher_->take_answers())
     if (each.reply)
-      answer(each.token, kv::store_reply{std::move(*each.reply)});
+      respond(each.token, kv::store_reply{std::move(*each.reply)});
     else
-      answer(each.token, kv::reply{each.reply.error()});
+      respond(each.token, kv::reply{each.reply.error()});
 }
 
 void driver::refuse_polls() {

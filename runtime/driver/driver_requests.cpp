@@ -17,198 +17,201 @@ namespace quorate::driver {
 
 // -- clients --------------------------------------------------------------------------------------
 
-void driver::request(request_token token, kv::request content, const principal& by) {
-  if (!takes_part())
-    return answer(token, kv::reply{make_error(errc::node_halted)});
-  const auto most = replica_ == nullptr || has_history() ? kv::sizes{} : kv::sizes_before_history;
-  kv::command judged; // Stays the opening of a session unless it is a user's write.
-  if (auto fits = kv::check_request(content, most, is_trusted(by) ? nullptr : &judged); !fits)
-    return answer(token, kv::reply{fits.error()});
+void driver::request(request_token token, kv::request content, const principal& caller) {
+  if (!is_active())
+    return respond(token, kv::reply{make_error(errc::node_halted)});
+  const auto size_limits = replica_ == nullptr || has_history() ? kv::sizes{}
+                                                                : kv::sizes_before_history;
+  kv::command decoded; // Stays the opening of a session unless it is a user's write.
+  if (auto fits = kv::check_request(content, size_limits, is_trusted(caller) ? nullptr : &decoded);
+      !fits)
+    return respond(token, kv::reply{fits.error()});
   if (replica_ == nullptr || departed())
-    return answer(token, kv::reply{not_leader()});
-  if (auto* asked = std::get_if<kv::read_request>(&content))
-    return read(token, std::move(*asked), by);
+    return respond(token, kv::reply{not_leader()});
+  if (auto* query = std::get_if<kv::read_request>(&content))
+    return read(token, std::move(*query), caller);
   auto* write = std::get_if<kv::write_request>(&content);
   if (write == nullptr)
-    return propose(token, std::nullopt, kv::make_open_session(), by, judged);
+    return propose(token, std::nullopt, kv::make_open_session(), caller, decoded);
   const auto name = kv::name_of(write->command);
-  propose(token, name, std::move(write->command), by, judged);
+  propose(token, name, std::move(write->command), caller, decoded);
 }
 
 /// `read` is the same command, unless `by` is trusted.
 void driver::propose(request_token token, const std::optional<kv::write_name>& name,
-                     shared_bytes command, const principal& by, const kv::command& read) {
+                     shared_bytes command, const principal& caller, const kv::command& decoded) {
   // Until it has applied an entry of its own term, a leader doesn't know whether there are rights.
-  const bool is_judged = !is_trusted(by);
-  if (replica_->core.current().role != raft::role_kind::leader || (is_judged && !leads()))
-    return answer(token, kv::reply{not_leader()});
+  const bool needs_authorization = !is_trusted(caller);
+  if (replica_->core.current().role != raft::role_kind::leader || (needs_authorization && !leads()))
+    return respond(token, kv::reply{not_leader()});
   // A write in another one's session does nothing, and waits with nobody.
-  const bool is_named = name && (!is_judged || may_use_session(by, name->session));
+  const bool is_named = name && (!needs_authorization || may_use_session(caller, name->session));
   if (is_named && replica_->writes.join(*name, token))
     return;
   bool is_final = false;
-  if (is_judged) {
-    const auto verdict = judge_write(name, read, by);
-    if (!verdict)
-      return answer(token, kv::reply{verdict.error()});
-    is_final = is_named && *verdict == allowance::for_good;
+  if (needs_authorization) {
+    const auto decision = judge_write(name, decoded, caller);
+    if (!decision)
+      return respond(token, kv::reply{decision.error()});
+    is_final = is_named && *decision == allowance::for_good;
   }
-  if (is_named && hold_back(token, *name, command, by))
+  if (is_named && hold_back(token, *name, command, caller))
     return;
-  static const principal nobody_to_judge;
+  static const principal already_authorized;
   const auto at = append(token, is_named ? name : std::nullopt, std::move(command),
-                         is_final ? nobody_to_judge : by);
+                         is_final ? already_authorized : caller);
   if (!at)
-    answer(token, kv::reply{at.error()});
+    respond(token, kv::reply{at.error()});
 }
 
 /// `token` is answered when the entry is applied, unless there is none.
 result<log_index> driver::append(request_token token, const std::optional<kv::write_name>& name,
-                                 shared_bytes command, const principal& by) {
-  auto lack = lack_of_space();
-  if (lack.code == errc::none)
-    lack = machine::lack_of_memory(replica_->state, command, options_.memory_limit_bytes);
-  if (lack.code != errc::none) {
-    counters_.count(lack.code);
-    return lack;
+                                 shared_bytes command, const principal& caller) {
+  auto refusal = check_disk_space();
+  if (refusal.code == errc::none)
+    refusal = machine::lack_of_memory(replica_->state, command, options_.memory_limit_bytes);
+  if (refusal.code != errc::none) {
+    counters_.count(refusal.code);
+    return refusal;
   }
   const bool changes_rights = kv::changes_rights(command);
-  if (!is_trusted(by) && replica_->state.rights().revision() != 0)
-    command = kv::with_principal(by, command);
-  auto at = replica_->core.propose({std::move(command)}, log_time_ms());
-  if (!at)
-    return at.error();
+  if (!is_trusted(caller) && replica_->state.rights().revision() != 0)
+    command = kv::with_principal(caller, command);
+  auto position = replica_->core.propose({std::move(command)}, log_time_ms());
+  if (!position)
+    return position.error();
   if (changes_rights)
-    replica_->last_rights_change = at->index;
-  replica_->writes.add(*at, name, token);
-  return at->index;
+    replica_->last_auth_change = position->index;
+  replica_->writes.add(*position, name, token);
+  return position->index;
 }
 
 /// Why what a client asks for isn't proposed; none: it may be.
-error driver::lack_of_space() const {
+error driver::check_disk_space() const {
   if (space_.all_have_enough() || mutated(mutant::full_leader_proposes))
     return {};
   const auto& active = replica_->core.active_config();
   const bool committable = space_.quorum_has_enough(active, marker_.id);
-  if (committable && space_.own() == disk_room::enough)
+  if (committable && space_.local() == disk_room::enough)
     return {};
   if (committable && !successors(true).empty())
     return make_error(errc::transfer_in_progress); // One of them is asked, or will be soon.
   return space_.full_error(active, marker_.id, replica_->state.nodes());
 }
 
-void driver::read(request_token token, kv::read_request what, const principal& by) {
-  if (what.level == kv::consistency::local && !can_authorize_locally(by))
-    return answer(token, kv::reply{not_leader()});
-  if (what.level == kv::consistency::local && replica_->state.is_applying())
-    return replica_->reads.postpone(client_read{token, std::move(what.key), by});
-  if (what.level == kv::consistency::local)
-    return answer(token, look_up(what.key, by));
-  if (const auto until_ms = replica_->lease_until_ms(); now_ms_ < until_ms) {
-    send_reply({token, look_up(what.key, by), until_ms});
+void driver::read(request_token token, kv::read_request content, const principal& caller) {
+  if (content.level == kv::consistency::local && !can_authorize_locally(caller))
+    return respond(token, kv::reply{not_leader()});
+  if (content.level == kv::consistency::local && replica_->state.is_applying())
+    return replica_->reads.postpone(client_read{token, std::move(content.key), caller});
+  if (content.level == kv::consistency::local)
+    return respond(token, look_up(content.key, caller));
+  if (const auto until_ms = replica_->read_lease_expiry_ms(); now_ms_ < until_ms) {
+    send_reply({token, look_up(content.key, caller), until_ms});
     return;
   }
-  await_read(token, client_read{token, std::move(what.key), by});
+  await_read(token, client_read{token, std::move(content.key), caller});
 }
 
-kv::reply driver::look_up(const std::string& key, const principal& by) const {
-  if (!is_trusted(by))
-    if (const auto may = replica_->state.judge_of(by).check_key(auth::mode::read, key); !may)
-      return may.error();
+kv::reply driver::look_up(const std::string& key, const principal& caller) const {
+  if (!is_trusted(caller))
+    if (const auto allowed = replica_->state.judge_of(caller).check_key(auth::mode::read, key);
+        !allowed)
+      return allowed.error();
   return replica_->state.store().get(key);
 }
 
 /// It is served when a quorum has confirmed how far the log goes, and that much is applied.
-void driver::await_read(request_token token, pending_read what) {
+void driver::await_read(request_token token, pending_read content) {
   if (!options_.follower_reads && replica_->core.current().role != raft::role_kind::leader)
-    return answer(token, kv::reply{not_leader()});
+    return respond(token, kv::reply{not_leader()});
   const auto read = replica_->reads.next_token();
   if (auto taken = replica_->core.read_index(read); !taken)
-    return answer(token,
-                  kv::reply{taken.error().code == errc::not_leader ? not_leader() : taken.error()});
-  replica_->reads.add(read, std::move(what));
+    return respond(
+      token, kv::reply{taken.error().code == errc::not_leader ? not_leader() : taken.error()});
+  replica_->reads.add(read, std::move(content));
 }
 
-void driver::serve(const std::vector<pending_read>& all) {
+void driver::serve(const std::vector<pending_read>& reads) {
   std::vector<std::string_view> keys;
-  for (const auto& what : all)
-    if (const auto* one_key = std::get_if<client_read>(&what))
+  for (const auto& pending : reads)
+    if (const auto* one_key = std::get_if<client_read>(&pending))
       keys.push_back(one_key->key);
   if (keys.size() > 1)
     replica_->state.store().expect(keys, true);
-  for (const auto& what : all)
-    std::visit([this](const auto& each) { serve(each); }, what);
+  for (const auto& pending : reads)
+    std::visit([this](const auto& each) { serve(each); }, pending);
 }
 
-void driver::serve(const client_read& what) {
-  answer(what.token, look_up(what.key, what.by));
+void driver::serve(const client_read& content) {
+  respond(content.token, look_up(content.key, content.caller));
 }
 
-void driver::serve(const join_confirmation& asked) {
+void driver::serve(const join_confirmation& confirmation) {
   // An admission that is under way counts on the log already, which this node may have forgotten:
   // it acknowledged the beginning, and crashed before the rest came. It asks again.
-  if (raft::names(replica_->core.active_config(), asked.request.from)
-      && replica_->state.nodes().role_of(asked.request.from.id) == node_role::outsider
+  if (raft::names(replica_->core.active_config(), confirmation.request.from)
+      && replica_->state.nodes().role_of(confirmation.request.from.id) == node_role::outsider
       && !mutated(mutant::confirms_against_admission))
     return;
-  auto reply = membership::judge_join(replica_->state.nodes(), asked.request, marker_.id);
+  auto reply = membership::judge_join(replica_->state.nodes(), confirmation.request, marker_.id);
   reply.confirmed = true;
   reply.leader_term = replica_->core.current().current_term;
   reply.applied = replica_->state.applied();
-  send(asked.reply_to, std::move(reply));
+  send(confirmation.reply_to, std::move(reply));
 }
 
 // -- answers --------------------------------------------------------------------------------------
 
-void driver::answer(request_token token, reply_body body) {
+void driver::respond(request_token token, reply_body body) {
   if (replica_ != nullptr)
-    for (const auto other : replica_->writes.take_joined(token))
+    for (const auto other : replica_->writes.take_retries(token))
       send_reply({other, body, 0});
   send_reply({token, std::move(body), 0});
 }
 
 /// Many come at once under load, and are large to move.
-void driver::send_reply(reply x) {
-  constexpr std::size_t at_once = 64;
+void driver::send_reply(reply response) {
+  constexpr std::size_t initial_capacity = 64;
   auto& all = effects_.replies;
   if (all.size() == all.capacity())
-    all.reserve(std::max(at_once, 4 * all.size()));
-  all.push_back(std::move(x));
+    all.reserve(std::max(initial_capacity, 4 * all.size()));
+  all.push_back(std::move(response));
 }
 
 /// A node that asked whether it is still a replica asks again by itself.
-void driver::fail(const pending_read& what, error why) {
-  if (const auto* watch = std::get_if<kv::awaited_watch>(&what))
-    watches_.refuse(*watch, why);
-  else if (const auto* read = std::get_if<client_read>(&what))
-    answer(read->token, kv::reply{std::move(why)});
-  else if (const auto* asked = std::get_if<store_read>(&what))
-    answer(asked->token, kv::reply{std::move(why)});
-  else if (const auto* kept = std::get_if<lease_keeping>(&what))
-    answer(kept->token, kv::reply{std::move(why)});
+void driver::fail(const pending_read& content, error reason) {
+  if (const auto* watch = std::get_if<kv::awaited_watch>(&content))
+    watches_.refuse(*watch, reason);
+  else if (const auto* read = std::get_if<client_read>(&content))
+    respond(read->token, kv::reply{std::move(reason)});
+  else if (const auto* query = std::get_if<store_read>(&content))
+    respond(query->token, kv::reply{std::move(reason)});
+  else if (const auto* kept = std::get_if<pending_keep_alive>(&content))
+    respond(kept->token, kv::reply{std::move(reason)});
 }
 
 /// Every caller is answered once. What was proposed may still be committed by the next leader;
 /// reads did nothing, and the core names those that it gives up itself (`none`).
-void driver::fail_callers(errc writes, errc reads) {
+void driver::fail_pending_requests(errc writes, errc reads) {
   if (replica_ == nullptr)
     return;
   for (const auto& [index, waiting] : replica_->writes)
-    answer(waiting.token, kv::reply{make_error(writes)});
+    respond(waiting.token, kv::reply{make_error(writes)});
   replica_->writes.clear();
-  if (const auto moving = std::exchange(replica_->transfer, {}))
-    answer(moving->token, ops::transfer_reply{not_leader(), {}});
+  if (const auto transfer = std::exchange(replica_->transfer, {}))
+    respond(transfer->token, ops::transfer_reply{not_leader(), {}});
   if (reads == errc::none)
     return;
   for (const auto& waiting : std::exchange(archive_work_->reads, {}))
-    answer(waiting.token, kv::reply{make_error(reads)});
+    respond(waiting.token, kv::reply{make_error(reads)});
   for (const auto& waiting : replica_->reads.take_unconfirmed())
     fail(waiting, make_error(reads));
   for (const auto& waiting : replica_->reads.take_confirmed())
     fail(waiting, make_error(reads));
 }
 
-void driver::fail_confirmed() {
+void driver::fail_confirmed_reads() {
   for (const auto& waiting : replica_->reads.take_confirmed())
     fail(waiting, not_leader());
 }
@@ -224,13 +227,13 @@ error driver::not_leader() const {
     return make_error(errc::no_leader);
   out.leader_address = address_of(out.leader);
   if (replica_ == nullptr)
-    outsider_.replace_gone_leader(out, marker_.id);
+    outsider_.redirect_if_leader_down(out, marker_.id);
   return out;
 }
 
 // -- for callers that reach no other node ---------------------------------------------------------
 
-error driver::refusal_to_forward(const std::string& to, wire::peer_role role) const {
+error driver::check_forwarding(const std::string& to, wire::peer_role role) const {
   if (!marker_.id)
     return make_error(errc::unprovisioned);
   const bool trusts = replica_ == nullptr && role != wire::peer_role::client;
@@ -253,48 +256,48 @@ bool driver::knows_address(const std::string& address) const {
 
 // -- operators ------------------------------------------------------------------------------------
 
-void driver::request(request_token token, membership::reconfigure_request what,
-                     const principal& by) {
-  if (!takes_part())
-    return answer(token, membership::reconfigure_reply{make_error(errc::node_halted), false, {}});
+void driver::request(request_token token, membership::reconfigure_request content,
+                     const principal& caller) {
+  if (!is_active())
+    return respond(token, membership::reconfigure_reply{make_error(errc::node_halted), false, {}});
   if (!leads())
-    return answer(token, membership::reconfigure_reply{not_leader(), false, {}});
-  if (auto refusal = check_operator(by); refusal.code != errc::none)
-    return answer(token, membership::reconfigure_reply{std::move(refusal), false, {}});
-  effects_.controller.push_back(membership::intent_received{token, std::move(what)});
+    return respond(token, membership::reconfigure_reply{not_leader(), false, {}});
+  if (auto refusal = check_operator(caller); refusal.code != errc::none)
+    return respond(token, membership::reconfigure_reply{std::move(refusal), false, {}});
+  effects_.controller.push_back(membership::intent_received{token, std::move(content)});
 }
 
 void driver::request(request_token token, ops::question question) {
-  if (!takes_part())
-    return answer(token, membership::turn_down(question, make_error(errc::node_halted)));
+  if (!is_active())
+    return respond(token, membership::turn_down(question, make_error(errc::node_halted)));
   if (!leads())
-    return answer(token, membership::turn_down(question, not_leader()));
-  membership::question_received asked{token, std::move(question), {}};
-  if (const auto* health = std::get_if<ops::health_request>(&asked.what)) {
-    auto seen = look_at_log(*health);
+    return respond(token, membership::turn_down(question, not_leader()));
+  membership::question_received received{token, std::move(question), {}};
+  if (const auto* health = std::get_if<ops::health_request>(&received.what)) {
+    auto seen = probe_replication(*health);
     if (!seen)
-      return answer(token, membership::turn_down(asked.what, seen.error()));
-    asked.log = std::move(seen).value();
+      return respond(token, membership::turn_down(received.what, seen.error()));
+    received.log = std::move(seen).value();
   }
-  effects_.controller.push_back(std::move(asked));
+  effects_.controller.push_back(std::move(received));
 }
 
 void driver::request(request_token token, membership::provision_request wanted) {
-  if (!takes_part())
-    return answer(token, ops::provision_reply{halted_, false, {}});
-  if (marker_.id && !(founding_ && founding_->is_writing()))
-    return answer(token, ops::provision_reply{{}, false, marker_.cluster});
+  if (!is_active())
+    return respond(token, ops::provision_reply{halted_, false, {}});
+  if (marker_.id && !(solo_bootstrap_ && solo_bootstrap_->is_writing()))
+    return respond(token, ops::provision_reply{{}, false, marker_.cluster});
   if (options_.versions.kind == node_kind::worker)
-    return answer(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
-  if (!founding_ && (founders_.has_list() || founders_.bound())) {
-    auto reason = founders_.waits_for();
+    return respond(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
+  if (!solo_bootstrap_ && (group_bootstrap_.has_list() || group_bootstrap_.bound())) {
+    auto reason = group_bootstrap_.waits_for();
     if (reason.code == errc::none)
       reason = make_error(errc::peer_has_cluster);
-    return answer(token, ops::provision_reply{std::move(reason), false, {}});
+    return respond(token, ops::provision_reply{std::move(reason), false, {}});
   }
-  if (!founding_)
-    begin_founding(std::move(wanted));
-  founding_->add_caller(token);
+  if (!solo_bootstrap_)
+    start_solo_bootstrap(std::move(wanted));
+  solo_bootstrap_->add_caller(token);
 }
 
 // -- observers ------------------------------------------------------------------------------------
@@ -308,7 +311,7 @@ const machine::machine* driver::state() const noexcept {
 }
 
 node_id driver::leader() const noexcept {
-  if (!takes_part())
+  if (!is_active())
     return {};
   if (replica_ != nullptr)
     return replica_->core.current().leader;
@@ -326,7 +329,7 @@ ops::node_status driver::status() const {
   out.leader = leader();
   out.version = outsider_.view().version;
   out.halted = halted();
-  out.room = space_.own();
+  out.room = space_.local();
   out.counters = counters_.table();
   procedures_.add_counters(out.counters);
   if (marker_.id)
@@ -344,7 +347,7 @@ ops::node_status driver::status() const {
   out.applied = state.applied().index;
   out.first = now.first;
   out.snapshot = now.snapshot;
-  out.snapshot_under_way = state.image_under_way() || writes_.writes_snapshot();
+  out.snapshot_under_way = state.image_under_way() || writes_.is_writing_snapshot();
   out.version = state.nodes().version();
   out.store = state.store().current();
   out.keys = state.store().size();
@@ -387,12 +390,12 @@ ops::nodes_reply driver::nodes() const {
     return out;
   }
   const auto& nodes = replica_->state.nodes();
-  out.nodes = table();
+  out.nodes = applied_nodes();
   out.nodes.history.assign(nodes.history().begin(), nodes.history().end());
   return out;
 }
 
-nodes_view driver::table() const {
+nodes_view driver::applied_nodes() const {
   nodes_view out;
   if (replica_ == nullptr)
     return out;

@@ -10,36 +10,37 @@
 
 namespace quorate::driver {
 
-void driver::change_rights(request_token token, auth::session_change what, const principal& by) {
+void driver::change_rights(request_token token, auth::session_change content,
+                           const principal& caller) {
   if (!leads())
-    return answer(token, kv::reply{not_leader()});
+    return respond(token, kv::reply{not_leader()});
   if (replica_->state.nodes().feature_level() < auth::feature_level)
-    return answer(token, kv::reply{below_level(auth::feature_level, "users and roles")});
-  const kv::write_name name{what.session, what.sequence};
-  const bool enables = what.content.what == auth::verb::enable
+    return respond(token, kv::reply{below_level(auth::feature_level, "users and roles")});
+  const kv::write_name name{content.session, content.sequence};
+  const bool enables = content.content.what == auth::verb::enable
                        && !replica_->state.rights().enabled();
-  if (auto why = enables ? refusal_to_enable() : error{}; why.code != errc::none)
-    return answer(token, kv::reply{std::move(why)});
-  kv::command judged;
-  judged.content = what;
-  propose(token, name, kv::make_rights_entry(std::move(what)), by, judged);
+  if (auto refusal = enables ? check_can_enable_auth() : error{}; refusal.code != errc::none)
+    return respond(token, kv::reply{std::move(refusal)});
+  kv::command decoded;
+  decoded.content = content;
+  propose(token, name, kv::make_rights_entry(std::move(content)), caller, decoded);
 }
 
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
-error driver::refusal_to_enable() const {
+error driver::check_can_enable_auth() const {
   if (const auto code = replica_->state.rights().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
     if (membership::known_level(row.versions) < auth::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build without auth support: upgrade or remove it.");
-  return options_.has_plain_port ? refusal_without_tls() : error{};
+  return options_.has_plain_port ? check_auth_without_tls() : error{};
 }
 
 // -- auth without TLS -----------------------------------------------------------------------------
 
 /// An exposed node that is down now, and advertises a loopback address, halts when it returns.
-error driver::refusal_without_tls() const {
+error driver::check_auth_without_tls() const {
   const auto exposed = [](const std::string& node) {
     return make_error(errc::tls_needed, "The node " + node
                                           + " is reachable from other machines without TLS. Auth "
@@ -65,20 +66,20 @@ error driver::refusal_without_tls() const {
 }
 
 /// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
-bool driver::rejects_exposed_sender(const node_mail& mail) {
+bool driver::rejects_exposed_sender(const node_mail& incoming) {
   if (!options_.has_plain_port || !leads() || !replica_->state.rights().enabled()) {
-    exposed_peers_.observe(mail, now_ms_);
+    exposed_peers_.observe(incoming, now_ms_);
     return false;
   }
-  const auto* joiner = std::get_if<membership::register_request>(&mail.message);
-  if (mail.exposed) {
-    send(mail.from, tls_required{marker_.cluster});
+  const auto* joiner = std::get_if<membership::register_request>(&incoming.message);
+  if (incoming.exposed) {
+    send(incoming.from, tls_required{marker_.cluster});
   } else if (joiner != nullptr
              && membership::known_level(joiner->versions) < auth::without_tls_feature_level) {
     membership::register_reply reply;
     reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
                                                  "level 5 on every node.");
-    send(mail.from, std::move(reply));
+    send(incoming.from, std::move(reply));
   } else {
     return false;
   }
@@ -96,7 +97,7 @@ void driver::on(const std::string&, tls_required& m) {
 void driver::halt_if_exposed() {
   if (!options_.has_exposed_port || replica_ == nullptr)
     return;
-  auto& replaying_to = replica_->replaying_to;
+  auto& replaying_to = replica_->replay_end;
   const bool has_replayed = replaying_to && *replaying_to <= replica_->state.applied().index;
   if (has_replayed)
     replaying_to.reset();
@@ -105,8 +106,8 @@ void driver::halt_if_exposed() {
 }
 
 /// Without TLS, a peer that changes the membership has no certificate to prove its role.
-error driver::check_operator(const principal& by) const {
-  if (is_trusted(by) || replica_ == nullptr || !replica_->state.rights().enabled())
+error driver::check_operator(const principal& caller) const {
+  if (is_trusted(caller) || replica_ == nullptr || !replica_->state.rights().enabled())
     return {};
   return make_error(errc::no_user, "Auth is enabled, and a client without TLS has no user. Change "
                                    "members with etcdctl as root, or disable auth first.");
@@ -117,8 +118,8 @@ error driver::check_operator(const principal& by) const {
 /// False while the applied state may allow more than the cluster did when this node last served a
 /// request: during the replay after a restart, and while a new replica catches up to its own
 /// admission, which replays the time before auth was enabled.
-bool driver::can_authorize_locally(const principal& by) const {
-  if (is_trusted(by) || leads())
+bool driver::can_authorize_locally(const principal& caller) const {
+  if (is_trusted(caller) || leads())
     return true;
   const auto& state = replica_->state;
   const auto* row = state.nodes().find(marker_.id);
@@ -132,8 +133,8 @@ bool driver::can_authorize_locally(const principal& by) const {
          || mutated(mutant::restart_forgets_auth_change);
 }
 
-bool driver::may_use_session(const principal& by, kv::session_id session) const {
-  const auto* owner = auth::required_session_owner(replica_->state.rights(), by);
+bool driver::may_use_session(const principal& caller, kv::session_id session) const {
+  const auto* owner = auth::required_session_owner(replica_->state.rights(), caller);
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 
@@ -144,33 +145,33 @@ bool driver::may_use_session(const principal& by, kv::session_id session) const 
 /// is among that, the verdict on a write of one key is already that of every replica. Others also
 /// depend on what hangs on leases by then.
 result<driver::allowance> driver::judge_write(const std::optional<kv::write_name>& name,
-                                              const kv::command& what, const principal& by) {
+                                              const kv::command& content, const principal& caller) {
   const auto& state = replica_->state;
-  const auto allowed = std::holds_alternative<kv::session_write>(what.content)
-                           && replica_->last_rights_change <= state.applied().index
+  const auto allowed = std::holds_alternative<kv::session_write>(content.content)
+                           && replica_->last_auth_change <= state.applied().index
                          ? allowance::for_good
                          : allowance::for_now;
-  const bool is_of_store = !std::holds_alternative<auth::session_change>(what.content);
-  if (!state.rights().enabled() && is_of_store && !by.needs_rights)
+  const bool is_store_write = !std::holds_alternative<auth::session_change>(content.content);
+  if (!state.rights().enabled() && is_store_write && !caller.needs_rights)
     return allowed;
-  const auto may = state.judge_of(by).check_command(what);
-  if (may)
+  const auto checked = state.judge_of(caller).check_command(content);
+  if (checked)
     return allowed;
-  if (name && state.sessions().belongs_to(name->session, auth::owner_of_new_session(by))
+  if (name && state.sessions().belongs_to(name->session, auth::owner_of_new_session(caller))
       && !state.sessions().would_execute(name->session, name->sequence))
     return allowance::for_now;
-  counters_.count(may.error().code);
-  return may.error();
+  counters_.count(checked.error().code);
+  return checked.error();
 }
 
-result<void> driver::judge_watch(const kv::watch_begin& what) const {
-  return replica_->state.judge_of(what.by).check_range(auth::mode::read, what.keys);
+result<void> driver::judge_watch(const kv::watch_begin& content) const {
+  return replica_->state.judge_of(content.by).check_range(auth::mode::read, content.keys);
 }
 
 /// Behind each entry, so that a watch gets no event from after its right was lost.
 void driver::follow_rights() {
   const auto now = replica_->state.rights().revision();
-  if (std::exchange(replica_->judged_rights, now) == now)
+  if (std::exchange(replica_->enforced_auth_revision, now) == now)
     return;
   if (!mutated(mutant::watch_outlives_permission))
     watches_.end_refused([this](const kv::watch_begin& what) { return judge_watch(what); });

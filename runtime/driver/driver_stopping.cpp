@@ -23,12 +23,12 @@ constexpr std::uint64_t flush_timeouts_max = 2;
 /// with enough space, then those with most of the log.
 std::vector<node_id> driver::successors(bool only_with_space) const {
   auto peers = replica_->core.peers();
-  const auto is_out = [&](const raft::peer_status& x) {
+  const auto is_ineligible = [&](const raft::peer_status& x) {
     return x.ticks_since_contact >= options_.consensus.election_ticks
-           || processes_.is_gone(x.peer.storage)
+           || peer_processes_.has_shut_down(x.peer.storage)
            || (only_with_space && !space_.has_enough(x.peer.id));
   };
-  peers.erase(std::remove_if(peers.begin(), peers.end(), is_out), peers.end());
+  peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
   const auto rank = [this](const raft::peer_status& x) {
     return std::tuple{!x.stands_still, space_.has_enough(x.peer.id), x.match};
   };
@@ -55,32 +55,34 @@ bool driver::hand_over_to(const std::vector<node_id>& successors) {
 
 // -- by an operator -------------------------------------------------------------------------------
 
-void driver::request(request_token token, ops::transfer_request wanted, const principal& by) {
-  if (auto refusal = check_operator(by); refusal.code != errc::none)
-    return answer(token, ops::transfer_reply{std::move(refusal), {}});
-  const auto refuse = [&](error why) { answer(token, ops::transfer_reply{std::move(why), {}}); };
-  if (!takes_part())
+void driver::request(request_token token, ops::transfer_request wanted, const principal& caller) {
+  if (auto refusal = check_operator(caller); refusal.code != errc::none)
+    return respond(token, ops::transfer_reply{std::move(refusal), {}});
+  const auto refuse = [&](error reason) {
+    respond(token, ops::transfer_reply{std::move(reason), {}});
+  };
+  if (!is_active())
     return refuse(make_error(errc::node_halted));
   if (!leads() || departed())
     return refuse(not_leader());
   if (wanted.to ? wanted.to == marker_.id : wanted.from != marker_.id)
-    return answer(token, ops::transfer_reply{{}, marker_.id}); // It is so already.
-  const auto to = successor(wanted.to);
-  if (!to)
-    return refuse(to.error());
+    return respond(token, ops::transfer_reply{{}, marker_.id}); // It is so already.
+  const auto target = choose_successor(wanted.to);
+  if (!target)
+    return refuse(target.error());
   if (wanted.dry_run)
-    return answer(token, ops::transfer_reply{{}, *to});
+    return respond(token, ops::transfer_reply{{}, *target});
   if (replica_->transfer || stopping_)
     return refuse(make_error(errc::transfer_in_progress));
-  if (auto begun = replica_->core.transfer(*to); !begun)
+  if (auto begun = replica_->core.transfer(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
                     ? make_error(errc::transition_in_flight) // It isn't a voter in both halves.
                     : begun.error());
-  replica_->transfer = pending_transfer{token, *to};
+  replica_->transfer = pending_transfer{token, *target};
 }
 
 /// The node that is asked to lead. Errors: `unknown_node`, `no_successor`.
-result<node_id> driver::successor(node_id wanted) const {
+result<node_id> driver::choose_successor(node_id wanted) const {
   const auto& nodes = replica_->state.nodes();
   const auto votes = [&](node_id id) { return nodes.members().count(id) != 0; };
   const auto* row = nodes.find(wanted);
@@ -101,32 +103,33 @@ void driver::finish_transfer() {
   if (replica_ == nullptr || !replica_->transfer || replica_->core.current().transferring)
     return;
   const auto ended = *std::exchange(replica_->transfer, {});
-  const auto* row = replica_->state.nodes().find(ended.to);
-  answer(ended.token,
-         ops::transfer_reply{
-           make_error(errc::no_successor, (row != nullptr ? row->name : to_string(ended.to))
-                                            + " didn't take over within an election timeout."),
-           {}});
+  const auto* row = replica_->state.nodes().find(ended.target);
+  respond(ended.token,
+          ops::transfer_reply{
+            make_error(errc::no_successor, (row != nullptr ? row->name : to_string(ended.target))
+                                             + " didn't take over within an election timeout."),
+            {}});
 }
 
 // -- because the disk is almost full --------------------------------------------------------------
 
-void driver::room_changed(disk_room now) {
-  if (now == disk_room::enough && mutated(mutant::room_never_returns))
+void driver::on_disk_space_changed(disk_room space) {
+  if (space == disk_room::enough && mutated(mutant::room_never_returns))
     return;
-  space_.set_own(now, awake_ms_);
-  update_core_on_space();
+  space_.set_local(space, awake_ms_);
+  report_disk_space_to_core();
 }
 
-void driver::update_core_on_space() {
+void driver::report_disk_space_to_core() {
   if (replica_ != nullptr)
-    replica_->core.take_entries(space_.own() != disk_room::none
+    replica_->core.take_entries(space_.local() != disk_room::none
                                 || mutated(mutant::full_follower_stores));
 }
 
-void driver::hand_over_for_space() {
+void driver::hand_over_if_disk_full() {
   if (!stopping_ && space_.handover_due(awake_ms_))
-    space_.handover_tried(hand_over_to(successors(true)), awake_ms_, election_timeout_ms());
+    space_.record_handover_attempt(hand_over_to(successors(true)), awake_ms_,
+                                   election_timeout_ms());
 }
 
 // -- stopping -------------------------------------------------------------------------------------
@@ -142,41 +145,41 @@ void driver::stop() {
 void driver::continue_stop() {
   if (!stopping_ || departed())
     return;
-  if (speaks() && awake_ms_ < stopping_->hand_over_until_ms && still_needed())
+  if (is_online() && awake_ms_ < stopping_->handover_deadline_ms && continue_handover())
     return;
-  say_goodbye();
+  announce_shutdown();
 }
 
 /// Whether the others still need this node: while it leads, and after that until the successor has
 /// sent its first message, because its vote and its acknowledgements may be needed.
-bool driver::still_needed() {
+bool driver::continue_handover() {
   if (replica_ == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
   const auto now = replica_->core.current();
   if (now.role == raft::role_kind::leader) {
-    stopping_->led = true;
+    stopping_->was_leader = true;
     return hand_over_to(successors(false));
   }
-  return stopping_->led && !now.leader;
+  return stopping_->was_leader && !now.leader;
 }
 
 /// Writes and sends what is ready, and answers all callers that wait with `outcome_unknown`.
-void driver::say_goodbye() {
-  if (speaks()) {
+void driver::announce_shutdown() {
+  if (is_online()) {
     process_ready();
-    fail_callers(errc::outcome_unknown, errc::no_leader);
-    std::set<std::string> to;
+    fail_pending_requests(errc::outcome_unknown, errc::no_leader);
+    std::set<std::string> recipients;
     if (replica_ != nullptr) {
       const auto& nodes = replica_->state.nodes();
       for (const auto* ids : {&nodes.members(), &nodes.learners()})
         for (auto id : *ids)
-          to.insert(address_of(id));
+          recipients.insert(address_of(id));
     }
     for (const auto& row : outsider_.view().members)
-      to.insert(row.address);
-    to.erase(options_.address);
+      recipients.insert(row.address);
+    recipients.erase(options_.address);
     if (marker_.id)
-      for (const auto& address : to)
+      for (const auto& address : recipients)
         send(address, goodbye{marker_.cluster, self(), boot_});
   }
   stopping_->departed = true;
@@ -186,7 +189,7 @@ void driver::say_goodbye() {
 
 bool driver::stopped() const noexcept {
   return departed()
-         && (writes_.all_durable() || awake_ms_ >= stopping_->until_ms
+         && (writes_.all_durable() || awake_ms_ >= stopping_->flush_deadline_ms
              || halted().code != errc::none || mutated(mutant::stops_before_durable));
 }
 
@@ -200,15 +203,15 @@ void driver::on(const std::string& from, goodbye& m) {
   const auto* row = replica_->state.nodes().find(m.from.id);
   if (row == nullptr || row->storage != m.from.storage)
     return;
-  const bool parts_now = !processes_.is_gone(m.from.storage, m.boot);
-  processes_.said_goodbye(m.from.storage, m.boot);
+  const bool is_first_notice = !peer_processes_.has_shut_down(m.from.storage, m.boot);
+  peer_processes_.on_shutdown_notice(m.from.storage, m.boot);
   if (!leads())
     return;
-  leadership_->said_goodbye(m.from.id);
+  leadership_->on_shutdown_notice(m.from.id);
   membership::nodes_seen seen;
   seen.now_ms = awake_ms_;
-  seen.gone = processes_.gone_nodes(replica_->state.nodes());
-  if (parts_now)
+  seen.gone = peer_processes_.shut_down_nodes(replica_->state.nodes());
+  if (is_first_notice)
     seen.parting.push_back(m.from.id);
   effects_.controller.push_back(std::move(seen));
 }

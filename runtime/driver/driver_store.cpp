@@ -15,13 +15,13 @@ namespace quorate::driver {
 namespace {
 
 /// Whoever lists keys may ask for the next page as of then, or watch what comes after.
-bool needs_history(const kv::store_request& what) {
-  const auto* range = std::get_if<kv::range_request>(&what);
+bool needs_history(const kv::store_request& content) {
+  const auto* range = std::get_if<kv::range_request>(&content);
   return range != nullptr && (range->what.at || !kv::is_one_key(range->what.keys));
 }
 
-kv::store_reply refusal_of(const error& why) {
-  return kv::refusal{why, why.at};
+kv::store_reply to_store_refusal(const error& reason) {
+  return kv::refusal{reason, reason.at};
 }
 
 bool needs_archive(const kv::store_request& content, const kv::store& store) {
@@ -31,50 +31,50 @@ bool needs_archive(const kv::store_request& content, const kv::store& store) {
 
 } // namespace
 
-void driver::request(request_token token, kv::store_request content, const principal& by) {
-  if (!takes_part())
-    return answer(token, kv::reply{make_error(errc::node_halted)});
-  kv::command judged;
-  if (auto fits = kv::check_request(content, is_trusted(by) ? nullptr : &judged); !fits)
-    return answer(token, refusal_of(fits.error()));
+void driver::request(request_token token, kv::store_request content, const principal& caller) {
+  if (!is_active())
+    return respond(token, kv::reply{make_error(errc::node_halted)});
+  kv::command decoded;
+  if (auto fits = kv::check_request(content, is_trusted(caller) ? nullptr : &decoded); !fits)
+    return respond(token, to_store_refusal(fits.error()));
   if (replica_ == nullptr || departed())
-    return answer(token, kv::reply{not_leader()});
+    return respond(token, kv::reply{not_leader()});
   if (auto* procedure = std::get_if<kv::procedure_request>(&content))
-    return call(token, std::move(*procedure), by);
-  if (auto* of_rights = std::get_if<auth::session_change>(&content))
-    return change_rights(token, std::move(*of_rights), by);
+    return call(token, std::move(*procedure), caller);
+  if (auto* auth_change = std::get_if<auth::session_change>(&content))
+    return change_rights(token, std::move(*auth_change), caller);
   if (std::holds_alternative<kv::poll_request>(content)
       || std::holds_alternative<kv::queue_list_request>(content))
-    return request_of_queues(token, std::move(content), by);
+    return request_of_queues(token, std::move(content), caller);
   auto* change = std::get_if<kv::change_request>(&content);
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
-    return answer(token, kv::reply{without_history()});
+    return respond(token, kv::reply{without_history()});
   if (change != nullptr) {
     const auto name = kv::name_of(change->command);
-    return propose(token, name, std::move(change->command), by, judged);
+    return propose(token, name, std::move(change->command), caller, decoded);
   }
   const auto* image = std::get_if<kv::image_request>(&content);
   const bool reads_locally = image != nullptr || kv::level_of(content) == kv::consistency::local;
-  if (reads_locally && !can_authorize_locally(by))
-    return answer(token, kv::reply{not_leader()});
+  if (reads_locally && !can_authorize_locally(caller))
+    return respond(token, kv::reply{not_leader()});
   if (image != nullptr) {
-    const auto may = replica_->state.judge_of(by).check_request(content);
-    return may ? copy_image(token, *image) : answer(token, refusal_of(may.error()));
+    const auto allowed = replica_->state.judge_of(caller).check_request(content);
+    return allowed ? copy_image(token, *image) : respond(token, to_store_refusal(allowed.error()));
   }
   history_needed_ = history_needed_ || needs_history(content);
-  const bool of_leases = std::holds_alternative<kv::keep_alive_request>(content)
-                         || std::holds_alternative<kv::lease_request>(content);
-  if (of_leases && !leads())
-    return answer(token, kv::reply{not_leader()});
-  if (auto* kept = std::get_if<kv::keep_alive_request>(&content))
-    return keep_alive(token, std::move(kept->leases), by);
+  const bool is_lease_request = std::holds_alternative<kv::keep_alive_request>(content)
+                                || std::holds_alternative<kv::lease_request>(content);
+  if (is_lease_request && !leads())
+    return respond(token, kv::reply{not_leader()});
+  if (auto* renewal = std::get_if<kv::keep_alive_request>(&content))
+    return keep_alive(token, std::move(renewal->leases), caller);
   if (kv::level_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
-    return read_store({token, std::move(content), by});
+    return read_store({token, std::move(content), caller});
   // A lease serves only what is answered at once: the clock has to confirm it as the answer leaves.
-  if (const auto until_ms = replica_->lease_until_ms();
+  if (const auto until_ms = replica_->read_lease_expiry_ms();
       now_ms_ < until_ms && !needs_archive(content, replica_->state.store()))
-    return send_reply({token, look_up(content, by), until_ms});
-  await_read(token, store_read{token, std::move(content), by});
+    return send_reply({token, look_up(content, caller), until_ms});
+  await_read(token, store_read{token, std::move(content), caller});
 }
 
 /// The replica has applied as much as the caller has to see.
@@ -82,15 +82,15 @@ void driver::read_store(const store_read& read) {
   const auto& state = replica_->state;
   if (state.is_applying())
     return replica_->reads.postpone(read);
-  if (needs_archive(read.what, state.store())
-      && (is_trusted(read.by) || state.judge_of(read.by).check_request(read.what)))
-    return read_past(read.token, std::get<kv::range_request>(read.what).what);
-  send_reply({read.token, look_up(read.what, read.by)});
+  if (needs_archive(read.request, state.store())
+      && (is_trusted(read.caller) || state.judge_of(read.caller).check_request(read.request)))
+    return read_past(read.token, std::get<kv::range_request>(read.request).what);
+  send_reply({read.token, look_up(read.request, read.caller)});
 }
 
 kv::store_reply driver::reply_to(result<kv::range_result> found) const {
   if (!found)
-    return refusal_of(found.error());
+    return to_store_refusal(found.error());
   return kv::range_reply{std::move(found).value(), replica_->state.store().current()};
 }
 
@@ -103,28 +103,28 @@ error driver::without_history() const {
 }
 
 /// A replica that lags behind may not know yet that the others have come further.
-error driver::below_level(std::uint16_t needed, const char* what) const {
+error driver::below_level(std::uint16_t needed, const char* feature) const {
   if (!leads())
     return not_leader();
   const auto& nodes = replica_->state.nodes();
-  const auto behind = membership::names_below(nodes, needed);
+  const auto outdated = membership::names_below(nodes, needed);
   return make_error(
     errc::feature_level_too_low,
-    std::string{what} + " need feature level " + std::to_string(needed)
+    std::string{feature} + " need feature level " + std::to_string(needed)
       + ", and the cluster is at level " + std::to_string(nodes.feature_level()) + ": "
-      + (behind.empty() ? "the level rises as soon as the current membership change completes."
-                        : "the level rises when these nodes run a newer build, without a lower "
-                          "--feature-level: "
-                            + behind + '.'));
+      + (outdated.empty() ? "the level rises as soon as the current membership change completes."
+                          : "the level rises when these nodes run a newer build, without a lower "
+                            "--feature-level: "
+                              + outdated + '.'));
 }
 
-kv::store_reply driver::look_up(const kv::store_request& content, const principal& by) const {
-  if (!is_trusted(by))
-    if (const auto may = replica_->state.judge_of(by).check_request(content); !may)
-      return refusal_of(may.error());
-  if (const auto* asked = std::get_if<auth::question>(&content)) {
-    auto found = replica_->state.rights().evaluate(*asked, log_time_ms());
-    return found ? kv::store_reply{std::move(found).value()} : refusal_of(found.error());
+kv::store_reply driver::look_up(const kv::store_request& content, const principal& caller) const {
+  if (!is_trusted(caller))
+    if (const auto allowed = replica_->state.judge_of(caller).check_request(content); !allowed)
+      return to_store_refusal(allowed.error());
+  if (const auto* query = std::get_if<auth::question>(&content)) {
+    auto found = replica_->state.rights().evaluate(*query, log_time_ms());
+    return found ? kv::store_reply{std::move(found).value()} : to_store_refusal(found.error());
   }
   const auto& store = replica_->state.store();
   if (const auto* range = std::get_if<kv::range_request>(&content))
@@ -132,7 +132,7 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
   if (const auto* read = std::get_if<kv::txn_read_request>(&content)) {
     auto found = store.read(read->what);
     if (!found)
-      return refusal_of(found.error());
+      return to_store_refusal(found.error());
     return kv::txn_read_reply{std::move(found).value(), store.current()};
   }
   if (const auto* leases = std::get_if<kv::lease_request>(&content))
@@ -150,12 +150,12 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
   return out;
 }
 
-void driver::serve(const store_read& what) {
-  const auto* image = std::get_if<kv::image_request>(&what.what);
+void driver::serve(const store_read& content) {
+  const auto* image = std::get_if<kv::image_request>(&content.request);
   if (image == nullptr)
-    return read_store(what);
-  const auto begun = replica_->copy.begin(image->id, now_ms_);
-  answer(what.token, begun ? part_of_image(*image) : refusal_of(begun.error()));
+    return read_store(content);
+  const auto begun = replica_->download.begin(image->id, now_ms_);
+  respond(content.token, begun ? part_of_image(*image) : to_store_refusal(begun.error()));
 }
 
 } // namespace quorate::driver

@@ -13,11 +13,11 @@ namespace {
 
 /// How often watchers get the position of their watches. Without it, a client that reconnects would
 /// have to read again from the last event of its keys.
-constexpr std::uint64_t mark_every_ms = 10'000;
+constexpr std::uint64_t watch_progress_interval_ms = 10'000;
 /// Election timeouts without a leader after which a replica ends its watches.
 constexpr std::uint64_t isolated_timeouts = 3;
 /// Events that are freed with a tick, where nothing is written.
-constexpr std::size_t tidied_per_tick = 2'000;
+constexpr std::size_t events_freed_per_tick = 2'000;
 
 } // namespace
 
@@ -26,13 +26,13 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     return watches_.acknowledge(watcher, taken->id);
   if (const auto* ended = std::get_if<kv::watch_end>(&call))
     return watches_.end(watcher, ended->id);
-  if (const auto* asked = std::get_if<kv::watch_request_progress>(&call))
-    return watches_.request_progress(watcher, asked->id, asked->reached);
+  if (const auto* wanted = std::get_if<kv::watch_request_progress>(&call))
+    return watches_.request_progress(watcher, wanted->id, wanted->reached);
   auto& begun = std::get<kv::watch_begin>(call);
-  const auto refuse = [&](const error& why) { watches_.refuse(watcher, begun.id, why); };
-  if (!takes_part())
+  const auto refuse = [&](const error& reason) { watches_.refuse(watcher, begun.id, reason); };
+  if (!is_active())
     return refuse(make_error(errc::node_halted));
-  if (replica_ == nullptr || !speaks()) // It ignores leaders until its boot number is durable.
+  if (replica_ == nullptr || !is_online()) // It ignores leaders until its boot number is durable.
     return refuse(not_leader());
   if (!has_history())
     return refuse(without_history());
@@ -62,15 +62,15 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     watches_.refuse(*awaited, not_leader());
 }
 
-void driver::serve(const kv::awaited_watch& what) {
-  const auto* asked = watches_.find_awaited(what);
-  if (const auto may = asked != nullptr ? judge_watch(*asked) : result<void>{}; !may)
-    return watches_.refuse(what, may.error());
-  watches_.begin(what, replica_->state.store());
+void driver::serve(const kv::awaited_watch& content) {
+  const auto* wanted = watches_.find_awaited(content);
+  if (const auto allowed = wanted != nullptr ? judge_watch(*wanted) : result<void>{}; !allowed)
+    return watches_.refuse(content, allowed.error());
+  watches_.begin(content, replica_->state.store());
 }
 
-void driver::forget(kv::watcher_id who) {
-  watches_.forget(who);
+void driver::remove_watcher(kv::watcher_id id) {
+  watches_.forget(id);
 }
 
 /// Sends what the last scan has found, and what is new.
@@ -80,8 +80,8 @@ void driver::notify_watchers() {
     if (!watches_.is_scanning())
       replica_->state.hold_events(watches_.size() > 0);
   }
-  auto news = watches_.take_news();
-  std::move(news.begin(), news.end(), std::back_inserter(effects_.news));
+  auto updates = watches_.take_news();
+  std::move(updates.begin(), updates.end(), std::back_inserter(effects_.watch_updates));
 }
 
 /// Ends all watches if no leader is heard: silence must not look like "no changes".
@@ -89,16 +89,16 @@ void driver::end_isolated_watches() {
   const bool elected = replica_->core.current().role == raft::role_kind::leader;
   if (elected)
     led_ms_ = now_ms_;
-  const auto silent_ms = now_ms_ - std::max(led_ms_, leader_heard_.at_ms);
+  const auto silent_ms = now_ms_ - std::max(led_ms_, last_leader_contact_.received_ms);
   if (silent_ms > isolated_timeouts * election_timeout_ms()
       && !mutated(mutant::watch_survives_isolation))
     watches_.end_all(make_error(errc::no_leader, "This node hasn't heard from a leader for "
                                                    + std::to_string(silent_ms) + " ms."));
-  if (now_ms_ - marked_ms_ >= mark_every_ms) {
+  if (now_ms_ - marked_ms_ >= watch_progress_interval_ms) {
     marked_ms_ = now_ms_;
     watches_.mark();
   }
-  replica_->state.tidy(tidied_per_tick);
+  replica_->state.tidy(events_freed_per_tick);
 }
 
 /// Whether a message to that node has to say that somebody needs history here.

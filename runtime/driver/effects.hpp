@@ -55,13 +55,13 @@ struct applied_auth_change {
 /// durable.
 struct effects {
   std::vector<storage::write_batch> writes;
-  std::vector<node_mail> mail;
+  std::vector<node_mail> messages;
   std::vector<reply> replies;
   std::vector<membership::controller_input> controller;
   /// Subscribers and the log are told what this node has applied.
   std::vector<transition> transitions;
   /// Those who watch keys.
-  std::vector<kv::watcher_news> news;
+  std::vector<kv::watcher_news> watch_updates;
   /// The log is told what the controller refuses.
   std::vector<membership::refused> refusals;
   /// For the history on its disk.
@@ -70,8 +70,8 @@ struct effects {
   std::vector<applied_auth_change> auth_changes;
 
   bool empty() const noexcept {
-    return writes.empty() && mail.empty() && replies.empty() && controller.empty()
-           && transitions.empty() && refusals.empty() && news.empty() && archive.empty()
+    return writes.empty() && messages.empty() && replies.empty() && controller.empty()
+           && transitions.empty() && refusals.empty() && watch_updates.empty() && archive.empty()
            && auth_changes.empty();
   }
 };

@@ -26,14 +26,14 @@ inline error exposed_port_error() {
 
 class exposed_peers {
 public:
-  void observe(const node_mail& mail, std::uint64_t now_ms) {
-    if (!mail.exposed) {
-      last_contact_ms_.erase(mail.from);
+  void observe(const node_mail& incoming, std::uint64_t now_ms) {
+    if (!incoming.exposed) {
+      last_contact_ms_.erase(incoming.from);
       return;
     }
-    if (last_contact_ms_.size() == tracked_max && last_contact_ms_.count(mail.from) == 0)
+    if (last_contact_ms_.size() == tracked_max && last_contact_ms_.count(incoming.from) == 0)
       last_contact_ms_.erase(last_contact_ms_.begin());
-    last_contact_ms_[mail.from] = now_ms;
+    last_contact_ms_[incoming.from] = now_ms;
   }
 
   /// The address of an exposed node that has sent a message since then; empty if there is none.

@@ -9,56 +9,60 @@
 
 namespace quorate::driver {
 
-founding::founding(membership::provision_request request, const options& from, std::uint64_t now_ms)
-  : address_(from.address),
+solo_bootstrap::solo_bootstrap(membership::provision_request request, const options& settings,
+                               std::uint64_t now_ms)
+  : address_(settings.address),
     request_(std::move(request)) {
   if (request_.cluster_name.empty())
-    request_.cluster_name = from.cluster_name;
-  for (const auto& seed : from.seeds)
+    request_.cluster_name = settings.cluster_name;
+  for (const auto& seed : settings.seeds)
     if (seed != address_)
-      unanswered_.push_back(seed);
-  decide_ms_ = now_ms + (unanswered_.empty() ? 0 : from.discover_ms);
+      pending_seeds_.push_back(seed);
+  deadline_ms_ = now_ms + (pending_seeds_.empty() ? 0 : settings.discovery_timeout_ms);
 }
 
-bool founding::asked_by(const std::string& address) {
-  if (std::find(unanswered_.begin(), unanswered_.end(), address) != unanswered_.end())
+bool solo_bootstrap::on_probe(const std::string& address) {
+  if (std::find(pending_seeds_.begin(), pending_seeds_.end(), address) != pending_seeds_.end())
     return false;
-  unanswered_.push_back(address);
+  pending_seeds_.push_back(address);
   return true;
 }
 
 /// Of several nodes that found a cluster at the same time, the one with the lowest address does. A
 /// seed that answers from another address is waited for until `is_due`.
-founding::verdict founding::on_answer(const std::string& from, const discover_reply& answer) {
-  if (answer.cluster)
+solo_bootstrap::outcome solo_bootstrap::on_reply(const std::string& from,
+                                                 const discover_reply& response) {
+  if (response.cluster)
     return {decision::give_up,
             make_error(errc::peer_has_cluster,
-                       from + " belongs to cluster " + answer.cluster_name + " ("
-                         + to_string(answer.cluster)
+                       from + " belongs to cluster " + response.cluster_name + " ("
+                         + to_string(response.cluster)
                          + "): join that cluster, or remove the node from the seeds.")};
-  if (!answer.cluster_name.empty() && from < address_)
-    return {decision::give_up, make_error(errc::peer_has_cluster,
-                                          from + " is bootstrapping cluster " + answer.cluster_name
-                                            + " right now, and this node joins it.")};
-  unanswered_.erase(std::remove(unanswered_.begin(), unanswered_.end(), from), unanswered_.end());
-  return {unanswered_.empty() ? decision::found : decision::wait, {}};
+  if (!response.cluster_name.empty() && from < address_)
+    return {decision::give_up,
+            make_error(errc::peer_has_cluster, from + " is bootstrapping cluster "
+                                                 + response.cluster_name
+                                                 + " right now, and this node joins it.")};
+  pending_seeds_.erase(std::remove(pending_seeds_.begin(), pending_seeds_.end(), from),
+                       pending_seeds_.end());
+  return {pending_seeds_.empty() ? decision::create_cluster : decision::wait, {}};
 }
 
-result<storage::write_batch> founding::begin(const membership::cluster_identity& identity,
-                                             const membership::founder& self) {
+result<storage::write_batch> solo_bootstrap::make_first_write(
+  const membership::cluster_identity& identity, const membership::founder& self) {
   auto change = membership::make_provision(identity, self, request_.policy);
   if (!change)
     return change.error();
-  first_.index = log_index{1};
-  first_.entry_term = quorate::term{1};
-  first_.kind = raft::entry_kind::membership;
-  first_.payload = shared_bytes{base::encode(*change)};
-  first_.config = std::make_shared<const raft::configuration>(change->config);
+  first_entry_.index = log_index{1};
+  first_entry_.entry_term = quorate::term{1};
+  first_entry_.kind = raft::entry_kind::membership;
+  first_entry_.payload = shared_bytes{base::encode(*change)};
+  first_entry_.config = std::make_shared<const raft::configuration>(change->config);
   state_ = {quorate::term{1}, {}, log_index{1}};
   writing_ = true;
   storage::write_batch out;
   out.state = state_;
-  out.entries = {first_};
+  out.entries = {first_entry_};
   return out;
 }
 

@@ -17,35 +17,36 @@
 
 namespace quorate::driver {
 
-class founding {
+class solo_bootstrap {
 public:
   enum class decision {
     wait,
-    found,   ///< No seed has a cluster: the first entry is to be written.
-    give_up, ///< Another node founds one or has one, says `why`.
+    create_cluster, ///< No seed has a cluster: the first entry is to be written.
+    give_up,        ///< Another node founds one or has one, says `why`.
   };
 
-  struct verdict {
-    decision what = decision::wait;
-    error why;
+  struct outcome {
+    decision action = decision::wait;
+    error reason;
   };
 
-  founding(membership::provision_request request, const options& from, std::uint64_t now_ms);
+  solo_bootstrap(membership::provision_request request, const options& settings,
+                 std::uint64_t now_ms);
 
   // -- the seeds ----------------------------------------------------------------------------------
 
   /// Those that haven't said that they have no cluster. They are asked with each tick: one that
   /// starts together with this node hears the second question.
-  const std::vector<std::string>& unanswered() const noexcept {
-    return unanswered_;
+  const std::vector<std::string>& pending_seeds() const noexcept {
+    return pending_seeds_;
   }
   /// A node there asks the same. Returns whether it has to be asked back, because it may be
   /// founding a cluster, too, or have one.
-  bool asked_by(const std::string& address);
-  verdict on_answer(const std::string& from, const discover_reply& answer);
+  bool on_probe(const std::string& address);
+  outcome on_reply(const std::string& from, const discover_reply& response);
   /// The seeds have had their time.
   bool is_due(std::uint64_t now_ms) const noexcept {
-    return now_ms >= decide_ms_;
+    return now_ms >= deadline_ms_;
   }
 
   // -- the first entry ----------------------------------------------------------------------------
@@ -54,9 +55,9 @@ public:
     return request_.cluster_name;
   }
   /// Makes the entry, for a write that the caller numbers. Errors: those of `make_provision`.
-  result<storage::write_batch> begin(const membership::cluster_identity& identity,
-                                     const membership::founder& self);
-  void written_as(storage::write_sequence sequence) noexcept {
+  result<storage::write_batch> make_first_write(const membership::cluster_identity& identity,
+                                                const membership::founder& self);
+  void set_write_sequence(storage::write_sequence sequence) noexcept {
     sequence_ = sequence;
   }
   bool is_writing() const noexcept {
@@ -66,8 +67,8 @@ public:
     return sequence_;
   }
   /// The log that begins with the entry, once that is durable.
-  const raft::entry& first() const noexcept {
-    return first_;
+  const raft::entry& first_entry() const noexcept {
+    return first_entry_;
   }
   const storage::hard_state& state() const noexcept {
     return state_;
@@ -86,11 +87,11 @@ private:
   std::string address_; ///< This node's.
   membership::provision_request request_;
   std::vector<request_token> callers_;
-  std::uint64_t decide_ms_;
-  std::vector<std::string> unanswered_;
+  std::uint64_t deadline_ms_;
+  std::vector<std::string> pending_seeds_;
   bool writing_ = false;
   storage::write_sequence sequence_{};
-  raft::entry first_;
+  raft::entry first_entry_;
   storage::hard_state state_;
 };
 

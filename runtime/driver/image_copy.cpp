@@ -11,30 +11,31 @@ constexpr std::size_t part_bytes = std::size_t{1} << 20;
 
 } // namespace
 
-result<void> image_copy::begin(kv::image_id id, std::uint64_t now_ms) {
+result<void> snapshot_download::begin(kv::image_id id, std::uint64_t now_ms) {
   if (id == id_)
     return {};
-  if (id == gone_)
+  if (id == released_id_)
     return make_error(errc::deadline_exceeded, "The snapshot download was abandoned.");
-  if (id_ && now_ms - asked_ms_ < patience_ms)
+  if (id_ && now_ms - last_request_ms_ < idle_timeout_ms)
     return make_error(errc::overloaded, "Another client is downloading this node's state.");
   release(id_);
   id_ = id;
-  asked_ms_ = now_ms;
+  last_request_ms_ = now_ms;
   return {};
 }
 
-void image_copy::release(kv::image_id which) {
+void snapshot_download::release(kv::image_id id) {
   *this = {};
-  gone_ = which;
+  released_id_ = id;
 }
 
-result<kv::image_part> image_copy::part(const kv::image_request& request, std::uint64_t now_ms) {
+result<kv::image_part> snapshot_download::part(const kv::image_request& request,
+                                               std::uint64_t now_ms) {
   if (!id_ || request.id != id_) {
-    gone_ = request.id;
+    released_id_ = request.id;
     return make_error(errc::deadline_exceeded, "This node no longer has that snapshot.");
   }
-  asked_ms_ = now_ms;
+  last_request_ms_ = now_ms;
   kv::image_part out;
   out.image_bytes = image_.size();
   if (request.offset != 0 && request.offset >= image_.size()) {
@@ -45,28 +46,28 @@ result<kv::image_part> image_copy::part(const kv::image_request& request, std::u
     return out;
   out.content = image_.share(image_.view().substr(request.offset, part_bytes));
   if (request.offset == 0)
-    out.facts = facts_;
+    out.facts = metadata_;
   return out;
 }
 
-void image_copy::tick(std::uint64_t now_ms) {
-  if (id_ && now_ms - asked_ms_ >= patience_ms)
+void snapshot_download::tick(std::uint64_t now_ms) {
+  if (id_ && now_ms - last_request_ms_ >= idle_timeout_ms)
     release(id_);
 }
 
-void image_copy::begun(const machine::machine& of) {
-  if (is_wanted())
-    facts_ = of.facts();
+void snapshot_download::on_snapshot_started(const machine::machine& state) {
+  if (needs_new_snapshot())
+    metadata_ = state.facts();
 }
 
-void image_copy::completed(log_index at, const shared_bytes& image) {
-  if (is_awaited() && facts_ && facts_->applied == at)
+void snapshot_download::on_snapshot_completed(log_index at, const shared_bytes& image) {
+  if (is_waiting_for_snapshot() && metadata_ && metadata_->applied == at)
     image_ = image;
 }
 
-void image_copy::lost() {
-  if (is_awaited())
-    facts_.reset();
+void snapshot_download::on_snapshot_aborted() {
+  if (is_waiting_for_snapshot())
+    metadata_.reset();
 }
 
 } // namespace quorate::driver

@@ -14,15 +14,15 @@
 
 namespace quorate::driver {
 
-class image_copy {
+class snapshot_download {
 public:
   /// A client that hasn't asked for so long has gone.
-  static constexpr std::uint64_t patience_ms = 30'000;
+  static constexpr std::uint64_t idle_timeout_ms = 30'000;
 
   // -- whoever copies -----------------------------------------------------------------------------
 
-  bool has(kv::image_id which) const noexcept {
-    return id_ == which;
+  bool has(kv::image_id id) const noexcept {
+    return id_ == id;
   }
   /// The next image that is begun will be that. Errors: `overloaded` while somebody else copies,
   /// because an image may be as large as the store.
@@ -35,28 +35,28 @@ public:
   // -- the replica, which takes images ------------------------------------------------------------
 
   /// One has to begin.
-  bool is_wanted() const noexcept {
-    return id_ && !facts_;
+  bool needs_new_snapshot() const noexcept {
+    return id_ && !metadata_;
   }
   /// Somebody waits for one to be complete.
-  bool is_awaited() const noexcept {
+  bool is_waiting_for_snapshot() const noexcept {
     return id_ && image_.empty();
   }
   /// An image of that state has begun, whoever wants it.
-  void begun(const machine::machine& of);
+  void on_snapshot_started(const machine::machine& state);
   /// The image is complete.
-  void completed(log_index at, const shared_bytes& image);
+  void on_snapshot_completed(log_index at, const shared_bytes& image);
   /// The image will never be complete.
-  void lost();
+  void on_snapshot_aborted();
 
 private:
-  void release(kv::image_id which);
+  void release(kv::image_id id);
 
-  kv::image_id id_{};   ///< Zero: nobody copies.
-  kv::image_id gone_{}; ///< Released last: a late request for it begins no new image.
-  std::optional<kv::image_facts> facts_;
+  kv::image_id id_{};          ///< Zero: nobody copies.
+  kv::image_id released_id_{}; ///< Released last: a late request for it begins no new image.
+  std::optional<kv::image_facts> metadata_;
   shared_bytes image_;
-  std::uint64_t asked_ms_ = 0;
+  std::uint64_t last_request_ms_ = 0;
 };
 
 } // namespace quorate::driver

@@ -13,34 +13,35 @@ namespace quorate::driver {
 /// elected, …; each elected one has a higher term than all before.
 ///
 /// Thread safety: none. Complexity: O(1).
-class leader_calls {
+class leader_callbacks {
 public:
-  struct call {
+  struct callback {
     quorate::term elected_in{}; ///< None if it was deposed.
   };
 
   /// The node leads in that term. None if it doesn't lead, or not for long any more.
   void set_leadership(quorate::term leads_in) noexcept {
-    now_ = leads_in > over_ && leads_in >= told_ ? leads_in : quorate::term{};
+    current_term_ = leads_in > deposed_term_ && leads_in >= notified_term_ ? leads_in
+                                                                           : quorate::term{};
   }
 
   /// The next call, to be made before this is asked again.
-  std::optional<call> next() noexcept {
-    if (told_ == now_)
+  std::optional<callback> next() noexcept {
+    if (notified_term_ == current_term_)
       return std::nullopt;
-    if (told_) {
-      over_ = told_;
-      told_ = quorate::term{};
-      return call{};
+    if (notified_term_) {
+      deposed_term_ = notified_term_;
+      notified_term_ = quorate::term{};
+      return callback{};
     }
-    told_ = now_;
-    return call{told_};
+    notified_term_ = current_term_;
+    return callback{notified_term_};
   }
 
 private:
-  quorate::term now_{};
-  quorate::term told_{}; ///< The user works in it.
-  quorate::term over_{}; ///< The newest that the user was deposed from.
+  quorate::term current_term_{};
+  quorate::term notified_term_{}; ///< The user works in it.
+  quorate::term deposed_term_{};  ///< The newest that the user was deposed from.
 };
 
 } // namespace quorate::driver

@@ -11,17 +11,17 @@ namespace quorate::driver {
 /// The newest message of any leader since the node started.
 struct leader_contact {
   void add(const raft::envelope& m, std::uint64_t now_ms) {
-    config = m.sender_term == in_term  ? std::max(config, m.config)
-             : m.sender_term > in_term ? m.config
-                                       : config;
-    in_term = std::max(in_term, m.sender_term);
-    at_ms = now_ms;
+    config = m.sender_term == leader_term  ? std::max(config, m.config)
+             : m.sender_term > leader_term ? m.config
+                                           : config;
+    leader_term = std::max(leader_term, m.sender_term);
+    received_ms = now_ms;
     watched = m.state.watched;
   }
 
-  quorate::term in_term{};
+  quorate::term leader_term{};
   config_version config{}; ///< The newest in messages of that term.
-  std::uint64_t at_ms = 0;
+  std::uint64_t received_ms = 0;
   bool watched = false; ///< The leader keeps history because somebody watches, at whichever node.
 };
 

@@ -13,21 +13,21 @@ namespace {
 constexpr std::uint32_t unanswered_max = 2;
 
 /// In heartbeats, how long an answer shows that there is a leader.
-constexpr std::uint64_t heartbeats_heard_for = 3;
+constexpr std::uint64_t reply_validity_heartbeats = 3;
 
 } // namespace
 
-leader_search::leader_search(const options& from, base::random rng)
-  : options_(from),
+leader_search::leader_search(const options& settings, base::random rng)
+  : options_(settings),
     rng_(rng),
-    backoff_ms_(from.join_backoff_ms_min) {
+    backoff_ms_(settings.join_backoff_ms_min) {
   // nop
 }
 
 std::optional<std::string> leader_search::next_request(std::uint64_t now_ms, bool registered) {
   if (now_ms < due_ms_)
     return std::nullopt;
-  if (const auto regular_ms = std::exchange(regular_ms_, 0); regular_ms > now_ms) {
+  if (const auto regular_ms = std::exchange(regular_due_ms_, 0); regular_ms > now_ms) {
     due_ms_ = regular_ms;
   } else if (registered) {
     due_ms_ = now_ms + jittered(options_.heartbeat_ms);
@@ -36,68 +36,68 @@ std::optional<std::string> leader_search::next_request(std::uint64_t now_ms, boo
     backoff_ms_ = base::backoff{0, options_.join_backoff_ms_max}.next(backoff_ms_);
   }
   if (unanswered_ >= unanswered_max)
-    on_silence();
+    abandon_target();
   auto target = preferred_.empty() ? next_target() : preferred_;
   if (target.empty())
     return std::nullopt;
   ++unanswered_;
-  asked_ms_ = now_ms;
+  last_request_ms_ = now_ms;
   return target;
 }
 
-void leader_search::ask_at_once(std::uint64_t now_ms) {
+void leader_search::request_now(std::uint64_t now_ms) {
   due_ms_ = std::min(due_ms_, now_ms);
 }
 
 void leader_search::on_hint(const std::string& leader_address, std::uint64_t now_ms) {
   if (leader_address.empty() || leader_address == options_.address)
-    return on_ignorance(now_ms);
+    return on_leader_unknown(now_ms);
   if (leader_address == preferred_)
     return; // It was asked already, and may not know yet that it leads: wait for the next turn.
   preferred_ = leader_address;
   unanswered_ = 0;
-  ignorant_ = 0;
-  regular_ms_ = 0;
+  leaderless_replies_ = 0;
+  regular_due_ms_ = 0;
   // A hint is followed soon, but two nodes that point at each other must not make a storm.
-  due_ms_ = std::min(due_ms_, std::max(now_ms, asked_ms_ + options_.tick_ms));
+  due_ms_ = std::min(due_ms_, std::max(now_ms, last_request_ms_ + options_.tick_ms));
 }
 
-void leader_search::on_answer(const std::string& from, std::uint64_t now_ms,
-                              std::uint64_t heartbeat_ms) {
+void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
+                             std::uint64_t heartbeat_ms) {
   preferred_ = from;
   unanswered_ = 0;
-  ignorant_ = 0;
-  regular_ms_ = 0;
+  leaderless_replies_ = 0;
+  regular_due_ms_ = 0;
   backoff_ms_ = options_.join_backoff_ms_min;
-  answered_ms_ = now_ms;
-  answer_lasts_ms_ = heartbeats_heard_for * std::max(options_.heartbeat_ms, heartbeat_ms);
+  last_reply_ms_ = now_ms;
+  reply_validity_ms_ = reply_validity_heartbeats * std::max(options_.heartbeat_ms, heartbeat_ms);
   if (heartbeat_ms > options_.heartbeat_ms) // Very many, which may have joined at one moment.
     due_ms_ = std::max(due_ms_, now_ms + heartbeat_ms / 2 + rng_.below(heartbeat_ms + 1));
 }
 
-void leader_search::on_queue(const std::string& leader, std::uint64_t now_ms) {
-  constexpr std::uint64_t longest = 16;
+void leader_search::on_queued(const std::string& leader, std::uint64_t now_ms) {
+  constexpr std::uint64_t backoff_factor_max = 16;
   const auto first_ms = options_.join_backoff_ms_max;
-  queue_ms_ = std::clamp(2 * queue_ms_, first_ms, longest * first_ms);
-  on_answer(leader, now_ms, 0);
-  due_ms_ = std::max(due_ms_, now_ms + jittered(queue_ms_));
+  queued_backoff_ms_ = std::clamp(2 * queued_backoff_ms_, first_ms, backoff_factor_max * first_ms);
+  on_reply(leader, now_ms, 0);
+  due_ms_ = std::max(due_ms_, now_ms + jittered(queued_backoff_ms_));
 }
 
-void leader_search::on_silence() {
+void leader_search::abandon_target() {
   preferred_.clear();
   unanswered_ = 0;
 }
 
-void leader_search::on_ignorance(std::uint64_t now_ms) {
-  on_silence();
-  if (++ignorant_ >= options_.seeds.size() + members_.size()) {
-    ignorant_ = 0;
+void leader_search::on_leader_unknown(std::uint64_t now_ms) {
+  abandon_target();
+  if (++leaderless_replies_ >= options_.seeds.size() + members_.size()) {
+    leaderless_replies_ = 0;
     return;
   }
-  const auto next_ms = std::max(now_ms, asked_ms_ + options_.tick_ms);
+  const auto next_ms = std::max(now_ms, last_request_ms_ + options_.tick_ms);
   if (next_ms >= due_ms_)
     return;
-  regular_ms_ = due_ms_;
+  regular_due_ms_ = due_ms_;
   due_ms_ = next_ms;
 }
 

@@ -12,15 +12,15 @@ namespace {
 
 /// Between two ticks. Each costs as much as there are peers; in a storm of joins, the regular ones
 /// have to do.
-constexpr std::uint32_t early_observations_max = 4;
+constexpr std::uint32_t early_reports_max = 4;
 
 /// Rows that are looked at in a turn: a large cluster is walked in parts.
-constexpr std::size_t looked_at_max = 256;
+constexpr std::size_t rows_scanned_max = 256;
 /// Outsiders that are called in a turn.
-constexpr std::size_t called_max = 16;
+constexpr std::size_t hints_per_round_max = 16;
 /// Nodes that are down for good are called ever more seldom: each call is an attempt to connect,
 /// and the actor for the connection takes memory.
-constexpr std::uint64_t pause_max = 10;
+constexpr std::uint64_t hint_backoff_factor_max = 10;
 
 } // namespace
 
@@ -35,35 +35,35 @@ void leadership::establish(std::uint64_t log_time_ms, std::uint64_t now_ms) {
   established_ = true;
   since_ms_ = now_ms;
   log_time_ms_ = log_time_ms;
-  observed_ms_ = now_ms;
-  called_ms_ = now_ms;
+  last_report_ms_ = now_ms;
+  last_hint_round_ms_ = now_ms;
 }
 
 std::uint64_t leadership::log_time_ms(std::uint64_t applied_ms, std::uint64_t now_ms) const {
   return std::max(applied_ms, log_time_ms_ + (now_ms - since_ms_));
 }
 
-bool leadership::take_early_observation() noexcept {
-  if (!std::exchange(has_news_, false) || early_observations_ >= early_observations_max)
+bool leadership::take_early_report() noexcept {
+  if (!std::exchange(early_report_requested_, false) || early_reports_ >= early_reports_max)
     return false;
-  ++early_observations_;
+  ++early_reports_;
   return true;
 }
 
-void leadership::add_contact(const membership::outsider_seen& who, std::uint64_t now_ms) {
-  contacts_[who.id] = who;
-  call_ms_.erase(who.id);
-  contact_ms_[who.id] = now_ms;
+void leadership::add_contact(const membership::outsider_seen& contact, std::uint64_t now_ms) {
+  contacts_[contact.id] = contact;
+  next_hint_ms_.erase(contact.id);
+  last_contact_ms_[contact.id] = now_ms;
 }
 
-void leadership::said_goodbye(node_id who) {
-  contacts_.erase(who);
+void leadership::on_shutdown_notice(node_id id) {
+  contacts_.erase(id);
 }
 
-void leadership::forget(node_id who) {
-  contacts_.erase(who);
-  contact_ms_.erase(who);
-  call_ms_.erase(who);
+void leadership::remove_node(node_id id) {
+  contacts_.erase(id);
+  last_contact_ms_.erase(id);
+  next_hint_ms_.erase(id);
 }
 
 std::vector<membership::outsider_seen> leadership::take_contacts() {
@@ -74,35 +74,35 @@ std::vector<membership::outsider_seen> leadership::take_contacts() {
   return out;
 }
 
-bool leadership::call_due(std::uint64_t now_ms, std::uint64_t every_ms) {
-  if (now_ms - called_ms_ < every_ms)
+bool leadership::take_hints_due(std::uint64_t now_ms, std::uint64_t every_ms) {
+  if (now_ms - last_hint_round_ms_ < every_ms)
     return false;
-  called_ms_ = now_ms;
+  last_hint_round_ms_ = now_ms;
   return true;
 }
 
-std::vector<const node_record*> leadership::next_silent(const membership::nodes_config& nodes,
-                                                        const raft::configuration& active,
-                                                        std::uint64_t silent_ms,
-                                                        std::uint64_t now_ms) {
+std::vector<const node_record*> leadership::next_silent_outsiders(
+  const membership::nodes_config& nodes, const raft::configuration& active, std::uint64_t silent_ms,
+  std::uint64_t now_ms) {
   const auto& rows = nodes.rows();
   std::vector<const node_record*> out;
-  auto next = rows.upper_bound(last_called_);
-  for (std::size_t i = 0; i < std::min(looked_at_max, rows.size()) && out.size() < called_max;
+  auto next = rows.upper_bound(last_scanned_);
+  for (std::size_t i = 0;
+       i < std::min(rows_scanned_max, rows.size()) && out.size() < hints_per_round_max;
        ++i, ++next) {
     if (next == rows.end())
       next = rows.begin();
     const auto& [id, row] = *next;
-    last_called_ = id;
-    const auto found = contact_ms_.find(id);
-    const auto heard_ms = found != contact_ms_.end() ? found->second : since_ms_;
-    const auto silence_ms = now_ms - heard_ms;
+    last_scanned_ = id;
+    const auto found = last_contact_ms_.find(id);
+    const auto last_contact_ms = found != last_contact_ms_.end() ? found->second : since_ms_;
+    const auto silence_ms = now_ms - last_contact_ms;
     if (silence_ms < silent_ms || row.lost || raft::names(active, {id, row.storage}))
       continue;
-    auto& next_ms = call_ms_[id];
+    auto& next_ms = next_hint_ms_[id];
     if (now_ms < next_ms)
       continue;
-    next_ms = now_ms + std::min(silence_ms, pause_max * silent_ms);
+    next_ms = now_ms + std::min(silence_ms, hint_backoff_factor_max * silent_ms);
     out.push_back(&row);
   }
   return out;

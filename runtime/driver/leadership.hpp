@@ -66,63 +66,64 @@ public:
     return true;
   }
   /// Somebody watches the store, at this member or another one, or is likely to soon.
-  void note_watches(std::uint64_t now_ms) noexcept {
+  void record_watch_activity(std::uint64_t now_ms) noexcept {
     watched_ms_ = now_ms;
   }
   /// True while somebody watches, and for a minute after: clients may reconnect.
   bool is_watched(std::uint64_t now_ms) const noexcept {
-    constexpr std::uint64_t away_ms_max = 60'000;
-    return watched_ms_ && now_ms - *watched_ms_ < away_ms_max;
+    constexpr std::uint64_t reconnect_grace_ms = 60'000;
+    return watched_ms_ && now_ms - *watched_ms_ < reconnect_grace_ms;
   }
   /// A keep-alive waits until a lease of it has ended.
-  void keep_later(lease_keeping what) {
-    kept_later_.push_back(std::move(what));
+  void defer_keep_alive(pending_keep_alive renewal) {
+    deferred_keep_alives_.push_back(std::move(renewal));
   }
-  std::vector<lease_keeping> take_kept_later() {
-    return std::exchange(kept_later_, {});
+  std::vector<pending_keep_alive> take_deferred_keep_alives() {
+    return std::exchange(deferred_keep_alives_, {});
   }
 
   // -- when the controller is told what the leader sees -------------------------------------------
 
   void tick() noexcept {
-    early_observations_ = 0;
+    early_reports_ = 0;
   }
-  bool observation_due(std::uint64_t now_ms, std::uint64_t every_ms) const noexcept {
-    return now_ms - observed_ms_ >= every_ms;
+  bool is_report_due(std::uint64_t now_ms, std::uint64_t every_ms) const noexcept {
+    return now_ms - last_report_ms_ >= every_ms;
   }
   /// The controller is told now, also of these replicas, which have caught up.
-  void observed(std::set<node_id> caught_up, std::uint64_t now_ms) noexcept {
-    observed_ms_ = now_ms;
+  void record_report(std::set<node_id> caught_up, std::uint64_t now_ms) noexcept {
+    last_report_ms_ = now_ms;
     caught_up_ = std::move(caught_up);
   }
   /// Whether it was told that this replica has caught up.
-  bool was_caught_up(node_id who) const {
-    return caught_up_.count(who) != 0;
+  bool was_caught_up(node_id id) const {
+    return caught_up_.count(id) != 0;
   }
   /// A node may have become what the controller waits for.
-  void note_news() noexcept {
-    has_news_ = true;
+  void request_early_report() noexcept {
+    early_report_requested_ = true;
   }
   /// Whether an observation is due because of that, before the next regular one.
-  bool take_early_observation() noexcept;
+  bool take_early_report() noexcept;
 
   // -- outsiders: nodes without a place in consensus, which send heartbeats -----------------------
 
-  void add_contact(const membership::outsider_seen& who, std::uint64_t now_ms);
-  void said_goodbye(node_id who);
+  void add_contact(const membership::outsider_seen& contact, std::uint64_t now_ms);
+  void on_shutdown_notice(node_id id);
   /// It was removed.
-  void forget(node_id who);
+  void remove_node(node_id id);
   /// Those that were heard since the last call.
   std::vector<membership::outsider_seen> take_contacts();
 
   /// Whether it is time to look for outsiders that are silent.
-  bool call_due(std::uint64_t now_ms, std::uint64_t every_ms);
+  bool take_hints_due(std::uint64_t now_ms, std::uint64_t every_ms);
   /// The next outsiders, in the order of their ids and around, that have said nothing for
   /// `silent_ms`. At most 16 of them, and 256 rows are looked at. Each comes again after as long as
   /// it has been silent, or ten times `silent_ms`.
-  std::vector<const node_record*> next_silent(const membership::nodes_config& nodes,
-                                              const raft::configuration& active,
-                                              std::uint64_t silent_ms, std::uint64_t now_ms);
+  std::vector<const node_record*> next_silent_outsiders(const membership::nodes_config& nodes,
+                                                        const raft::configuration& active,
+                                                        std::uint64_t silent_ms,
+                                                        std::uint64_t now_ms);
 
 private:
   quorate::term elected_in_{};
@@ -134,20 +135,20 @@ private:
   std::uint64_t housekeeping_ms_ = 0;
   std::uint64_t compacted_ms_ = 0;
   std::optional<std::uint64_t> watched_ms_; ///< When that was heard last.
-  std::vector<lease_keeping> kept_later_;
+  std::vector<pending_keep_alive> deferred_keep_alives_;
   /// Apart, because each node has room for a leadership, and few lead.
   std::unique_ptr<procedure_calls> calls_ = std::make_unique<procedure_calls>();
 
-  std::uint64_t observed_ms_ = 0;
-  std::uint32_t early_observations_ = 0; ///< Since the last tick.
-  bool has_news_ = false;
+  std::uint64_t last_report_ms_ = 0;
+  std::uint32_t early_reports_ = 0; ///< Since the last tick.
+  bool early_report_requested_ = false;
   std::set<node_id> caught_up_; ///< At the last observation.
 
   std::map<node_id, membership::outsider_seen> contacts_; ///< Since the controller was last told.
-  std::map<node_id, std::uint64_t> contact_ms_;           ///< When each was heard last.
-  std::map<node_id, std::uint64_t> call_ms_;              ///< When each silent one is called again.
-  std::uint64_t called_ms_ = 0;
-  node_id last_called_{}; ///< The last outsider that was looked at.
+  std::map<node_id, std::uint64_t> last_contact_ms_;      ///< When each was heard last.
+  std::map<node_id, std::uint64_t> next_hint_ms_;         ///< When each silent one is called again.
+  std::uint64_t last_hint_round_ms_ = 0;
+  node_id last_scanned_{}; ///< The last outsider that was looked at.
 };
 
 } // namespace quorate::driver

@@ -9,51 +9,53 @@ namespace quorate::driver {
 namespace {
 
 /// Leases that are taken in with each tick: less than a millisecond.
-constexpr std::size_t taken_in_max = 5'000;
+constexpr std::size_t leases_scheduled_per_tick = 5'000;
 /// Leases that end by one entry.
-constexpr std::size_t ends_max = 1'000;
+constexpr std::size_t expiries_per_entry_max = 1'000;
 
 } // namespace
 
-void lease_clock::take_in(const kv::leases& all) {
-  if (taken_in_)
+void lease_clock::schedule_existing(const kv::leases& leases) {
+  if (existing_scheduled_)
     return;
-  auto next = all.all().upper_bound(last_taken_in_);
-  for (std::size_t i = 0; i < taken_in_max && next != all.all().end(); ++i, ++next) {
-    last_taken_in_ = next->first;
+  auto next = leases.all().upper_bound(last_scheduled_);
+  for (std::size_t i = 0; i < leases_scheduled_per_tick && next != leases.all().end();
+       ++i, ++next) {
+    last_scheduled_ = next->first;
     const auto ttl_ms = mutated(mutant::lease_age_inherited) ? next->second.ttl_ms / 4
                                                              : next->second.ttl_ms;
-    if (due_of_.count(next->first) == 0)
-      schedule(next->first, began_ms_ + ttl_ms);
+    if (expiry_by_lease_.count(next->first) == 0)
+      schedule(next->first, started_ms_ + ttl_ms);
   }
-  taken_in_ = next == all.all().end();
+  existing_scheduled_ = next == leases.all().end();
 }
 
 void lease_clock::schedule(lease_id id, std::uint64_t due_ms) {
-  const auto [place, fresh] = due_of_.try_emplace(id, due_ms);
+  const auto [it, fresh] = expiry_by_lease_.try_emplace(id, due_ms);
   if (!fresh)
-    due_.erase({std::exchange(place->second, due_ms), id});
-  due_.emplace(due_ms, id);
+    expiry_queue_.erase({std::exchange(it->second, due_ms), id});
+  expiry_queue_.emplace(due_ms, id);
 }
 
 void lease_clock::extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) {
-  const auto known = due_of_.find(id);
-  if (ending_.count(id) == 0 && (known == due_of_.end() || known->second < now_ms + ttl_ms))
+  const auto known = expiry_by_lease_.find(id);
+  if (expiring_.count(id) == 0
+      && (known == expiry_by_lease_.end() || known->second < now_ms + ttl_ms))
     schedule(id, now_ms + ttl_ms);
 }
 
-std::vector<lease_id> lease_clock::take_due(const kv::leases& all, std::size_t keys_max,
-                                            std::uint64_t now_ms) {
+std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::size_t keys_max,
+                                                std::uint64_t now_ms) {
   std::vector<lease_id> out;
   std::size_t keys = 0;
-  while (!due_.empty() && due_.begin()->first <= now_ms && now_ms >= pause_until_ms_
-         && out.size() < ends_max) {
-    const auto id = due_.begin()->second;
-    const auto* lease = all.find(id); // Null: somebody has ended it.
+  while (!expiry_queue_.empty() && expiry_queue_.begin()->first <= now_ms
+         && now_ms >= pause_until_ms_ && out.size() < expiries_per_entry_max) {
+    const auto id = expiry_queue_.begin()->second;
+    const auto* lease = leases.find(id); // Null: somebody has ended it.
     if (lease != nullptr && !out.empty() && keys + lease->keys.size() > keys_max)
       break;
-    due_.erase(due_.begin());
-    due_of_.erase(id);
+    expiry_queue_.erase(expiry_queue_.begin());
+    expiry_by_lease_.erase(id);
     if (lease == nullptr)
       continue;
     keys += lease->keys.size();
@@ -62,31 +64,33 @@ std::vector<lease_id> lease_clock::take_due(const kv::leases& all, std::size_t k
   return out;
 }
 
-void lease_clock::proposed(std::vector<lease_id> ends, log_index at, std::uint64_t now_ms) {
-  if (!at) {
-    for (const auto id : ends)
+void lease_clock::on_expiry_proposed(std::vector<lease_id> expired, log_index index,
+                                     std::uint64_t now_ms) {
+  if (!index) {
+    for (const auto id : expired)
       schedule(id, now_ms);
     return;
   }
-  ending_.insert(ends.begin(), ends.end());
-  proposed_.push_back({at, std::move(ends)});
+  expiring_.insert(expired.begin(), expired.end());
+  proposed_.push_back({index, std::move(expired)});
 }
 
-bool lease_clock::applied(log_index up_to) {
+bool lease_clock::on_applied(log_index up_to) {
   bool ended = false;
-  while (!proposed_.empty() && proposed_.front().at <= up_to) {
-    for (const auto id : proposed_.front().ends)
-      ending_.erase(id);
+  while (!proposed_.empty() && proposed_.front().index <= up_to) {
+    for (const auto id : proposed_.front().leases)
+      expiring_.erase(id);
     proposed_.pop_front();
     ended = true;
   }
   return ended;
 }
 
-std::uint64_t lease_clock::left_ms(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) const {
-  const auto known = due_of_.find(id);
-  const auto due_ms = known != due_of_.end() ? known->second : began_ms_ + ttl_ms;
-  return is_ending(id) || due_ms < now_ms ? 0 : due_ms - now_ms;
+std::uint64_t lease_clock::remaining_ms(lease_id id, std::uint64_t ttl_ms,
+                                        std::uint64_t now_ms) const {
+  const auto known = expiry_by_lease_.find(id);
+  const auto due_ms = known != expiry_by_lease_.end() ? known->second : started_ms_ + ttl_ms;
+  return is_expiring(id) || due_ms < now_ms ? 0 : due_ms - now_ms;
 }
 
 } // namespace quorate::driver

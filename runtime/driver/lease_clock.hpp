@@ -23,12 +23,12 @@ class lease_clock {
 public:
   /// The leadership is established: leases that were there before count from `now_ms`.
   void begin(std::uint64_t now_ms) noexcept {
-    began_ms_ = now_ms;
+    started_ms_ = now_ms;
   }
 
   /// Adds some of the leases that were there before. Even 250,000 are added before the first one
   /// can end.
-  void take_in(const kv::leases& all);
+  void schedule_existing(const kv::leases& leases);
 
   /// It lives for that long from now on, if that is longer than it had.
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
@@ -39,34 +39,35 @@ public:
 
   /// Leases whose time is over, up to `keys_max` keys on them, but for the first. They are to be
   /// ended by the entry that is proposed next.
-  std::vector<lease_id> take_due(const kv::leases& all, std::size_t keys_max, std::uint64_t now_ms);
+  std::vector<lease_id> take_expired(const kv::leases& leases, std::size_t keys_max,
+                                     std::uint64_t now_ms);
   /// That entry stands at `at`; none: it was refused, and they are due again.
-  void proposed(std::vector<lease_id> ends, log_index at, std::uint64_t now_ms);
+  void on_expiry_proposed(std::vector<lease_id> expired, log_index index, std::uint64_t now_ms);
   /// The log has been applied up to there. Whether that ended some.
-  bool applied(log_index up_to);
+  bool on_applied(log_index up_to);
   /// Whether an entry that ends it is under way.
-  bool is_ending(lease_id id) const {
-    return ending_.count(id) != 0;
+  bool is_expiring(lease_id id) const {
+    return expiring_.count(id) != 0;
   }
 
-  std::uint64_t left_ms(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) const;
+  std::uint64_t remaining_ms(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms) const;
 
 private:
-  struct under_way {
-    log_index at{};
-    std::vector<lease_id> ends;
+  struct proposed_expiry {
+    log_index index{};
+    std::vector<lease_id> leases;
   };
 
   void schedule(lease_id id, std::uint64_t due_ms);
 
-  std::uint64_t began_ms_ = 0;
+  std::uint64_t started_ms_ = 0;
   std::uint64_t pause_until_ms_ = 0;
-  bool taken_in_ = false;
-  lease_id last_taken_in_{};
-  std::map<lease_id, std::uint64_t> due_of_;
-  std::set<std::pair<std::uint64_t, lease_id>> due_;
-  std::deque<under_way> proposed_;
-  std::set<lease_id> ending_; ///< All of `proposed_`.
+  bool existing_scheduled_ = false;
+  lease_id last_scheduled_{};
+  std::map<lease_id, std::uint64_t> expiry_by_lease_;
+  std::set<std::pair<std::uint64_t, lease_id>> expiry_queue_;
+  std::deque<proposed_expiry> proposed_;
+  std::set<lease_id> expiring_; ///< All of `proposed_`.
 };
 
 } // namespace quorate::driver

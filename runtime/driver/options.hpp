@@ -42,9 +42,9 @@ struct options {
   std::uint64_t join_backoff_ms_max = 5'000;
   /// How long a node that is to be provisioned waits for its seeds to say that they have no
   /// cluster.
-  std::uint64_t discover_ms = 500;
+  std::uint64_t discovery_timeout_ms = 500;
   /// How often a leader tells its controller what it sees.
-  std::uint64_t observe_ms = 100;
+  std::uint64_t report_interval_ms = 100;
   /// A snapshot is taken, and the log cut, after so many entries.
   std::uint64_t snapshot_entries = 10'000;
   /// It isn't taken before the log since the last one has so many times the bytes that it would
@@ -78,7 +78,7 @@ struct options {
   kv::archive_settings archive;
   /// Keys that are erased, and events that watches read, with one turn of the node: some
   /// milliseconds.
-  std::size_t keys_per_turn = 10'000;
+  std::size_t keys_per_iteration = 10'000;
   queues::dispatcher_options queues;
   std::string zone; ///< The node's failure domain; empty: unknown.
   /// Where etcd clients reach the node; empty: nowhere. None: not known yet.

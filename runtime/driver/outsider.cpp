@@ -7,7 +7,9 @@
 
 namespace quorate::driver {
 
-outsider::outsider(const options& from, base::random rng) : options_(from), search_(from, rng) {
+outsider::outsider(const options& settings, base::random rng)
+  : options_(settings),
+    search_(settings, rng) {
   // nop
 }
 
@@ -22,11 +24,11 @@ bool outsider::knows_address(const std::string& address) const noexcept {
                      [&](const node_record& row) { return row.address == address; });
 }
 
-void outsider::replace_gone_leader(error& hint, node_id self) const {
-  if (hint.leader != gone_leader_)
+void outsider::redirect_if_leader_down(error& hint, node_id self) const {
+  if (hint.leader != disconnected_leader_)
     return;
   for (const auto& row : view_.members)
-    if (row.id != gone_leader_ && row.id != self) {
+    if (row.id != disconnected_leader_ && row.id != self) {
       hint.leader = node_id{};
       hint.leader_address = row.address;
       return;
@@ -35,25 +37,25 @@ void outsider::replace_gone_leader(error& hint, node_id self) const {
 
 /// An older view is from a leader that was behind. One without members says that nothing which this
 /// node knows has changed up to its version.
-bool outsider::take_view(const membership::join_reply& answer, std::uint64_t now_ms) {
-  gone_leader_ = node_id{}; // Only leaders send views.
-  if (answer.current.version < view_.version)
+bool outsider::adopt_view(const membership::join_reply& response, std::uint64_t now_ms) {
+  disconnected_leader_ = node_id{}; // Only leaders send views.
+  if (response.current.version < view_.version)
     return false;
-  const bool newer = answer.current.version > view_.version;
-  if (answer.current.members.empty() || !newer) {
-    view_.version = answer.current.version;
-    view_.leader = answer.current.leader;
+  const bool newer = response.current.version > view_.version;
+  if (response.current.members.empty() || !newer) {
+    view_.version = response.current.version;
+    view_.leader = response.current.leader;
     return false;
   }
-  view_ = answer.current;
+  view_ = response.current;
   search_.on_view(view_);
-  if (answer.refusal.code != errc::stale_record)
+  if (response.refusal.code != errc::stale_record)
     return false;
-  search_.ask_at_once(now_ms);
+  search_.request_now(now_ms);
   return true;
 }
 
-void outsider::forget_itself() {
+void outsider::clear_local_row() {
   view_.own.reset();
   view_.version = config_version{};
 }

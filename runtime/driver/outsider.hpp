@@ -18,7 +18,7 @@ namespace quorate::driver {
 
 class outsider {
 public:
-  outsider(const options& from, base::random rng);
+  outsider(const options& settings, base::random rng);
 
   // -- what it knows ------------------------------------------------------------------------------
 
@@ -28,20 +28,20 @@ public:
   /// Who leads, if it has answered lately. What was known before is good for asking there again,
   /// and nothing to be told as of now.
   node_id leader(std::uint64_t now_ms) const noexcept {
-    return search_.is_answered(now_ms) ? view_.leader : node_id{};
+    return search_.has_recent_reply(now_ms) ? view_.leader : node_id{};
   }
   /// Null: it isn't a member, as far as the view says.
   const node_record* find_member(node_id id) const noexcept;
   bool knows_address(const std::string& address) const noexcept;
   /// If the hint's leader is gone, names another member instead: a node without a log hears of the
   /// next leader with its next heartbeat, and members elect it.
-  void replace_gone_leader(error& hint, node_id self) const;
+  void redirect_if_leader_down(error& hint, node_id self) const;
 
   // -- events -------------------------------------------------------------------------------------
 
   /// Takes the view of a leader's answer, if it isn't older. Returns whether the leader waits to
   /// hear that the view has arrived.
-  bool take_view(const membership::join_reply& answer, std::uint64_t now_ms);
+  bool adopt_view(const membership::join_reply& response, std::uint64_t now_ms);
   /// As a replica has applied it.
   void set_view(membership::view newest) {
     view_ = std::move(newest);
@@ -50,11 +50,11 @@ public:
     view_.leader = leader;
   }
   /// The connection to the leader has closed.
-  void leader_gone() noexcept {
-    gone_leader_ = view_.leader;
+  void on_leader_disconnected() noexcept {
+    disconnected_leader_ = view_.leader;
   }
   /// The node gets another id: nothing is known under that.
-  void forget_itself();
+  void clear_local_row();
 
   // -- what it asks of the leader -----------------------------------------------------------------
 
@@ -71,7 +71,7 @@ public:
 private:
   const options& options_;
   membership::view view_;
-  node_id gone_leader_{}; ///< Its connection has closed, and no leader has answered since.
+  node_id disconnected_leader_{}; ///< Its connection has closed, and no leader has answered since.
   leader_search search_;
 };
 

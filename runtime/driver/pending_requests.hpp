@@ -38,86 +38,87 @@ class pending_writes {
 public:
   using iterator = std::map<log_index, pending_write>::iterator;
 
-  void add(const raft::log_position& at, std::optional<kv::write_name> name, request_token who) {
+  void add(const raft::log_position& at, std::optional<kv::write_name> name, request_token token) {
     if (name)
-      named_[*name] = who;
-    const bool fresh = all_.emplace(at.index, pending_write{at.entry_term, who, name}).second;
+      by_name_[*name] = token;
+    const bool fresh = by_index_.emplace(at.index, pending_write{at.entry_term, token, name})
+                         .second;
     QUORATE_CHECK(fresh, "index", at.index.value);
   }
 
   /// The write has no entry yet, but others may join it; or it isn't to get one any more.
-  void expect(const kv::write_name& name, request_token who) {
-    named_[name] = who;
+  void reserve(const kv::write_name& name, request_token token) {
+    by_name_[name] = token;
   }
-  void forget(const kv::write_name& name) {
-    named_.erase(name);
+  void unreserve(const kv::write_name& name) {
+    by_name_.erase(name);
   }
 
   /// `who` waits, too, for the write of that name. False if none is under way.
-  bool join(const kv::write_name& name, request_token who) {
-    const auto found = named_.find(name);
-    if (found == named_.end())
+  bool join(const kv::write_name& name, request_token token) {
+    const auto found = by_name_.find(name);
+    if (found == by_name_.end())
       return false;
-    repeated_[found->second].push_back(who);
+    retries_[found->second].push_back(token);
     return true;
   }
 
   /// Those who get the same answer as `first`: they joined it.
-  std::vector<request_token> take_joined(request_token first) {
-    const auto found = repeated_.find(first);
-    if (found == repeated_.end())
+  std::vector<request_token> take_retries(request_token first) {
+    const auto found = retries_.find(first);
+    if (found == retries_.end())
       return {};
     auto out = std::move(found->second);
-    repeated_.erase(found);
+    retries_.erase(found);
     return out;
   }
 
   // -- all of them, by the index of their entries -------------------------------------------------
 
   iterator begin() noexcept {
-    return all_.begin();
+    return by_index_.begin();
   }
   iterator end() noexcept {
-    return all_.end();
+    return by_index_.end();
   }
   iterator find(log_index at) {
-    return all_.find(at);
+    return by_index_.find(at);
   }
   /// The write isn't under way any more. Whoever waits for it is yet to be answered.
-  iterator erase(iterator which) {
-    if (which->second.name)
-      named_.erase(*which->second.name);
-    return all_.erase(which);
+  iterator erase(iterator it) {
+    if (it->second.name)
+      by_name_.erase(*it->second.name);
+    return by_index_.erase(it);
   }
   void clear() {
-    all_.clear();
-    named_.clear();
+    by_index_.clear();
+    by_name_.clear();
   }
 
 private:
-  std::map<log_index, pending_write> all_;
-  std::map<kv::write_name, request_token> named_;
-  std::map<request_token, std::vector<request_token>> repeated_; ///< By who asked first.
+  std::map<log_index, pending_write> by_index_;
+  std::map<kv::write_name, request_token> by_name_;
+  std::map<request_token, std::vector<request_token>> retries_; ///< By who asked first.
 };
 
 /// A client's read.
 struct client_read {
   request_token token{};
   std::string key;
-  principal by{};
+  principal caller{};
 };
 
 /// A range, a transaction that only reads, or what is like it.
 struct store_read {
   request_token token{};
-  kv::store_request what;
-  principal by{};
+  kv::store_request request;
+  principal caller{};
 };
 
 /// These leases are to live on.
-struct lease_keeping {
+struct pending_keep_alive {
   request_token token{};
-  std::vector<lease_id> which;
+  std::vector<lease_id> leases;
   std::vector<lease_id> denied{}; ///< Of those: they are answered as gone.
 };
 
@@ -127,7 +128,7 @@ struct join_confirmation {
   membership::join_request request;
 };
 
-using pending_read = std::variant<client_read, join_confirmation, store_read, lease_keeping,
+using pending_read = std::variant<client_read, join_confirmation, store_read, pending_keep_alive,
                                   kv::awaited_watch>;
 
 /// A linearizable read waits for a quorum's word first, which says how much of the log it has to
@@ -142,28 +143,28 @@ public:
     return raft::read_token{next_token_++};
   }
   /// The core has taken the read, and owes a word about it.
-  void add(raft::read_token which, pending_read what) {
-    unconfirmed_.emplace(which, std::move(what));
+  void add(raft::read_token token, pending_read read) {
+    unconfirmed_.emplace(token, std::move(read));
   }
   /// The read has to see the log up to `needs`.
-  void confirm(raft::read_token which, log_index needs) {
-    confirmed_.emplace(needs, take(which));
+  void confirm(raft::read_token token, log_index read_index) {
+    confirmed_.emplace(read_index, take(token));
   }
   /// One that needs no quorum, but can't be served at the moment.
-  void postpone(pending_read what) {
-    confirmed_.emplace(log_index{}, std::move(what));
+  void postpone(pending_read read) {
+    confirmed_.emplace(log_index{}, std::move(read));
   }
   /// The core has given the read up.
-  pending_read take(raft::read_token which) {
-    const auto found = unconfirmed_.find(which);
-    QUORATE_CHECK(found != unconfirmed_.end(), "token", which.value);
+  pending_read take(raft::read_token token) {
+    const auto found = unconfirmed_.find(token);
+    QUORATE_CHECK(found != unconfirmed_.end(), "token", token.value);
     auto out = std::move(found->second);
     unconfirmed_.erase(found);
     return out;
   }
 
   /// The next reads that need no more than what is applied.
-  std::vector<pending_read> take_next(log_index applied, std::size_t count_max) {
+  std::vector<pending_read> take_ready(log_index applied, std::size_t count_max) {
     std::vector<pending_read> out;
     while (!confirmed_.empty() && confirmed_.begin()->first <= applied && out.size() < count_max) {
       out.push_back(std::move(confirmed_.begin()->second));
@@ -174,7 +175,7 @@ public:
   /// All that are confirmed.
   std::vector<pending_read> take_confirmed() {
     std::vector<pending_read> out;
-    for (auto& [needs, read] : confirmed_)
+    for (auto& [read_index, read] : confirmed_)
       out.push_back(std::move(read));
     confirmed_.clear();
     return out;
@@ -182,7 +183,7 @@ public:
   /// All that aren't.
   std::vector<pending_read> take_unconfirmed() {
     std::vector<pending_read> out;
-    for (auto& [which, read] : unconfirmed_)
+    for (auto& [token, read] : unconfirmed_)
       out.push_back(std::move(read));
     unconfirmed_.clear();
     return out;

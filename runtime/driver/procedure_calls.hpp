@@ -18,17 +18,17 @@ namespace quorate::driver {
 
 struct procedure_calls {
   /// What another replica has said last.
-  struct known_list {
+  struct peer_list {
     std::vector<std::string> names;
-    std::uint64_t heard_ms = 0;
+    std::uint64_t received_ms = 0;
   };
 
-  procedures::unapplied_writes ahead;
+  procedures::unapplied_writes unapplied;
   procedures::backlog waiting;
   /// Those in the log, by the index of their entries: they may have to run again.
   std::deque<std::pair<log_index, procedures::waiting_call>> proposed;
   std::size_t proposed_bytes = 0; ///< Of their inputs.
-  std::map<node_id, known_list> lists;
+  std::map<node_id, peer_list> peer_lists;
 };
 
 } // namespace quorate::driver

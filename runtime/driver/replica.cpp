@@ -14,27 +14,27 @@ namespace {
 /// grows by a quarter of the snapshot.
 constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
 /// A step is a quarter of the longest at least: to find where to go on costs, too.
-constexpr std::size_t snapshot_step_share_min = 4;
+constexpr std::size_t snapshot_min_step_divisor = 4;
 /// The log in memory is measured in steps of this part of it.
 constexpr std::uint64_t log_tail_steps = 16;
 
-raft::settings consensus_of(const options& with) {
-  auto out = with.consensus;
-  out.tick_ms = with.tick_ms;
+raft::settings raft_settings_of(const options& config) {
+  auto out = config.consensus;
+  out.tick_ms = config.tick_ms;
   return out;
 }
 
 } // namespace
 
-replica::replica(const options& with, raft::boot_state from, machine::machine initial,
+replica::replica(const options& config, raft::boot_state from, machine::machine initial,
                  base::random rng, std::uint64_t now_ms)
   : replayed_auth(from.entries),
-    core(consensus_of(with), std::move(from), rng),
+    core(raft_settings_of(config), std::move(from), rng),
     state(std::move(initial)),
-    replaying_to(core.current().commit),
-    settings(with),
-    tail(with.log_memory_bytes_min / log_tail_steps),
-    snapshot_at(state.applied().index) {
+    replay_end(core.current().commit),
+    settings(config),
+    tail(config.log_memory_bytes_min / log_tail_steps),
+    snapshot_index(state.applied().index) {
   ticks.add(0, now_ms);
 }
 
@@ -43,7 +43,7 @@ replica::replica(const options& with, raft::boot_state from, machine::machine in
 void replica::tick(std::uint64_t now_ms) {
   core.tick();
   ticks.add(core.current().now, now_ms);
-  copy.tick(now_ms);
+  download.tick(now_ms);
   if (state.image_under_way() && !mutated(mutant::log_freed_under_image))
     return; // The log continues it.
   constexpr std::uint64_t part_of_snapshot = 4;
@@ -51,7 +51,7 @@ void replica::tick(std::uint64_t now_ms) {
   core.free_memory(tail.older_than(kept));
 }
 
-std::uint64_t replica::lease_until_ms() const {
+std::uint64_t replica::read_lease_expiry_ms() const {
   const auto basis = core.lease_basis();
   if (!basis || state.applied().index != core.current().commit)
     return 0;
@@ -64,16 +64,16 @@ std::uint64_t replica::lease_until_ms() const {
 
 void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   const auto applied = state.applied().index;
-  const bool due = applied.value >= snapshot_at.value + settings.snapshot_entries
+  const bool due = applied.value >= snapshot_index.value + settings.snapshot_entries
                    && log_bytes >= settings.snapshot_log_ratio * state.image_bytes();
   if (state.image_under_way() || state.is_applying()
-      || (!due && !snapshot_wanted && !copy.is_wanted()))
+      || (!due && !snapshot_wanted && !download.needs_new_snapshot()))
     return;
-  snapshot_at = applied;
+  snapshot_index = applied;
   log_bytes = 0;
-  snapshot_began_ms = now_ms;
+  snapshot_started_ms = now_ms;
   state.begin_image();
-  copy.begun(state);
+  download.on_snapshot_started(state);
 }
 
 /// A snapshot is urgent only if a follower can't go on without it, or somebody copies it. Else it
@@ -83,15 +83,15 @@ std::size_t replica::snapshot_step(std::uint64_t now_ms) const noexcept {
   if (!image)
     return 0;
   const std::uint64_t step_max = settings.snapshot_step_bytes;
-  const auto age_ms = now_ms - snapshot_began_ms;
-  if (snapshot_wanted || copy.is_awaited() || age_ms >= settings.snapshot_ms_max)
+  const auto age_ms = now_ms - snapshot_started_ms;
+  if (snapshot_wanted || download.is_waiting_for_snapshot() || age_ms >= settings.snapshot_ms_max)
     return step_max;
   const auto by_pace = snapshot_bytes_per_log_byte * log_bytes
                        + step_max * (age_ms / settings.tick_ms);
   const auto in_time = image->bytes_max * age_ms / settings.snapshot_ms_max;
   const auto wanted = std::max(by_pace, in_time);
   const auto due = wanted - std::min<std::uint64_t>(wanted, image->bytes);
-  return due > step_max / snapshot_step_share_min ? std::min(step_max, due) : 0;
+  return due > step_max / snapshot_min_step_divisor ? std::min(step_max, due) : 0;
 }
 
 std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
@@ -104,7 +104,7 @@ std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
   shared_bytes image{std::move(done->second)};
   snapshot_bytes = image.size();
   snapshot_wanted = false;
-  copy.completed(done->first, image);
+  download.on_snapshot_completed(done->first, image);
   const auto at = done->first.value - (mutated(mutant::snapshot_labelled_early) ? 1 : 0);
   core.compact(log_index{at}, std::move(image));
   return snapshot_bytes;
@@ -116,8 +116,8 @@ result<void> replica::install(const raft::snapshot& image) {
     return loaded.error();
   state = std::move(loaded).value();
   unapplied.clear();
-  copy.lost();
-  snapshot_at = image.last.index;
+  download.on_snapshot_aborted();
+  snapshot_index = image.last.index;
   snapshot_bytes = image.image.size();
   log_bytes = 0;
   return {};

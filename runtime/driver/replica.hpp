@@ -24,7 +24,7 @@ namespace quorate::driver {
 /// An operator's handover that is under way, and who waits for its end.
 struct pending_transfer {
   request_token token{};
-  node_id to{};
+  node_id target{};
 };
 
 /// When the core's last ticks were, by this node's clock: a lease is counted in ticks and ends at a
@@ -45,10 +45,10 @@ public:
 
 private:
   /// A basis that is older than so many ticks is no lease in any sensible configuration.
-  static constexpr std::size_t remembered = 256;
+  static constexpr std::size_t capacity = 256;
 
   std::uint64_t newest_ = 0;
-  std::array<std::uint64_t, remembered> at_ms_{};
+  std::array<std::uint64_t, capacity> at_ms_{};
 };
 
 /// Where the last part of a log begins, by its bytes. It counts those of applied entries, and
@@ -66,39 +66,39 @@ public:
   /// The entry at `applied`, the next one, has so many.
   void add(log_index applied, std::size_t bytes) {
     bytes_ += bytes;
-    if (marks_.empty() || bytes_ - marks_.back().bytes >= step_bytes_)
-      marks_.push_back({applied, bytes_});
+    if (samples_.empty() || bytes_ - samples_.back().bytes >= step_bytes_)
+      samples_.push_back({applied, bytes_});
   }
 
   /// Up to here, entries are older than the last `kept_bytes`. Zero: none is. `kept_bytes` may be
   /// more than at the last call; what was older then stays so.
   log_index older_than(std::uint64_t kept_bytes) {
-    for (; !marks_.empty() && bytes_ - marks_.front().bytes >= kept_bytes; marks_.pop_front())
-      older_ = marks_.front().at;
-    return older_;
+    for (; !samples_.empty() && bytes_ - samples_.front().bytes >= kept_bytes; samples_.pop_front())
+      last_old_index_ = samples_.front().index;
+    return last_old_index_;
   }
 
 private:
-  struct mark {
-    log_index at{};
+  struct sample {
+    log_index index{};
     std::uint64_t bytes = 0; ///< Of all entries up to there.
   };
 
   std::uint64_t step_bytes_;
   std::uint64_t bytes_ = 0; ///< Of all entries.
-  std::deque<mark> marks_;
-  log_index older_{};
+  std::deque<sample> samples_;
+  log_index last_old_index_{};
 };
 
 /// Thread safety: none; owned by the driver, whose options outlive it.
 struct replica {
-  replica(const options& with, raft::boot_state from, machine::machine initial, base::random rng,
+  replica(const options& config, raft::boot_state from, machine::machine initial, base::random rng,
           std::uint64_t now_ms);
 
   void tick(std::uint64_t now_ms);
   /// Until when this leader may answer from its own state. Zero: it has no lease, or hasn't applied
   /// all that it has committed.
-  std::uint64_t lease_until_ms() const;
+  std::uint64_t read_lease_expiry_ms() const;
 
   // -- snapshots ----------------------------------------------------------------------------------
 
@@ -123,22 +123,23 @@ struct replica {
   pending_writes writes;
   pending_reads reads;
   std::optional<pending_transfer> transfer;
-  image_copy copy;
-  std::uint64_t judged_rights = 0; ///< The revision of the rights by which watches were judged.
-  log_index last_rights_change{};  ///< The last one that this node has proposed.
+  snapshot_download download;
+  std::uint64_t enforced_auth_revision = 0; ///< The revision of the rights by which watches were
+                                            ///< judged.
+  log_index last_auth_change{};             ///< The last one that this node has proposed.
   /// The commit index at the start, until the node has applied that much.
-  std::optional<log_index> replaying_to;
+  std::optional<log_index> replay_end;
 
   // -- how much there is of the log ---------------------------------------------------------------
 
   const options& settings;
   tick_times ticks;
-  log_tail tail;                       ///< Of what was applied.
-  log_index snapshot_at;               ///< Of the newest snapshot that was taken or installed.
-  bool snapshot_wanted = false;        ///< By the core, for a late follower.
-  std::uint64_t snapshot_bytes = 0;    ///< Its size.
-  std::uint64_t log_bytes = 0;         ///< Of the entries that were applied since.
-  std::uint64_t snapshot_began_ms = 0; ///< When that was, if it is still being taken.
+  log_tail tail;                         ///< Of what was applied.
+  log_index snapshot_index;              ///< Of the newest snapshot that was taken or installed.
+  bool snapshot_wanted = false;          ///< By the core, for a late follower.
+  std::uint64_t snapshot_bytes = 0;      ///< Its size.
+  std::uint64_t log_bytes = 0;           ///< Of the entries that were applied since.
+  std::uint64_t snapshot_started_ms = 0; ///< When that was, if it is still being taken.
 };
 
 } // namespace quorate::driver

@@ -17,7 +17,7 @@ struct claimed_sender {
   std::optional<boot_number> boot; ///< None: the message speaks for no process.
 };
 
-struct claim_in {
+struct sender_extractor {
   claimed_sender operator()(const raft::envelope& m) const {
     return {m.cluster, m.from, m.from_boot};
   }
@@ -52,110 +52,114 @@ struct claim_in {
 } // namespace
 
 /// An id and a storage have one name for ever, so old rows are as good as new ones.
-bool speaks_for_another(const node_mail& mail, const fingerprint& own_cluster,
-                        const membership::nodes_config* nodes, const membership::view& known) {
-  if (mail.speaker == nullptr)
+bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
+                      const membership::nodes_config* nodes, const membership::view& known) {
+  if (incoming.speaker == nullptr)
     return false;
-  const auto& name = *mail.speaker;
-  if (const auto* word = std::get_if<membership::founder_word>(&mail.message))
-    return word->self.name != name;
-  if (const auto* first = std::get_if<membership::first_entry>(&mail.message))
+  const auto& name = *incoming.speaker;
+  if (const auto* status = std::get_if<membership::founder_word>(&incoming.message))
+    return status->self.name != name;
+  if (const auto* first = std::get_if<membership::first_entry>(&incoming.message))
     return first->by.self.name != name;
-  auto said = std::visit(claim_in{}, mail.message);
-  if (said.cluster && said.cluster != own_cluster)
-    said.node.id = node_id{}; // Another cluster gives the same ids to others.
+  auto claimed = std::visit(sender_extractor{}, incoming.message);
+  if (claimed.cluster && claimed.cluster != own_cluster)
+    claimed.node.id = node_id{}; // Another cluster gives the same ids to others.
   if (nodes != nullptr) {
-    const auto* row = nodes->find(said.node.id);
-    if (row != nullptr && (row->name != name || row->storage == said.node.storage))
+    const auto* row = nodes->find(claimed.node.id);
+    if (row != nullptr && (row->name != name || row->storage == claimed.node.storage))
       return row->name != name;
-    row = nodes->find_storage(said.node.storage);
+    row = nodes->find_storage(claimed.node.storage);
     if (row != nullptr)
       return row->name != name;
   }
   return std::any_of(known.members.begin(), known.members.end(), [&](const node_record& row) {
-    return (row.id == said.node.id || row.storage == said.node.storage) && row.name != name;
+    return (row.id == claimed.node.id || row.storage == claimed.node.storage) && row.name != name;
   });
 }
 
-std::optional<storage_in_use> processes::contradict(const node_mail& mail, const listener& self) {
-  const auto sender = std::visit(claim_in{}, mail.message);
+std::optional<storage_in_use> peer_processes::check_sender(const node_mail& incoming,
+                                                           const receiver_info& self) {
+  const auto sender = std::visit(sender_extractor{}, incoming.message);
   const auto& storage = sender.node.storage;
-  const bool own = storage == self.identity.storage;
+  const bool is_local_storage = storage == self.identity.storage;
   // Heartbeats and registrations count at the leader only; others just show the way.
-  const bool counts_everywhere = std::holds_alternative<raft::envelope>(mail.message)
-                                 || std::holds_alternative<goodbye>(mail.message);
-  if (!sender.boot || (!self.leads && !counts_everywhere && !own))
+  const bool counts_everywhere = std::holds_alternative<raft::envelope>(incoming.message)
+                                 || std::holds_alternative<goodbye>(incoming.message);
+  if (!sender.boot || (!self.leads && !counts_everywhere && !is_local_storage))
     return std::nullopt;
   // The directory of which this cluster was recovered may still be there, and no word of it counts.
   if (sender.cluster && sender.cluster != self.identity.cluster)
     return std::nullopt;
-  if (own && *sender.boot == self.boot)
+  if (is_local_storage && *sender.boot == self.boot)
     return std::nullopt;
-  if (own)
+  if (is_local_storage)
     return storage_in_use{storage, *sender.boot, self.boot, self.address};
-  const auto* other = other_than(storage, *sender.boot, mail.from, self.now_ms, self.silence_ms);
+  const auto* other = find_conflicting_process(storage, *sender.boot, incoming.from, self.now_ms,
+                                               self.silence_ms);
   if (other == nullptr)
     return std::nullopt;
   return storage_in_use{storage, *sender.boot, other->boot, other->address};
 }
 
-const processes::process* processes::other_than(const storage_id& whose, const boot_number& boot,
-                                                const std::string& from, std::uint64_t now_ms,
-                                                std::uint64_t window_ms) {
-  auto found = known_.find(whose);
+const peer_processes::process* peer_processes::find_conflicting_process(const storage_id& disk,
+                                                                        const boot_number& boot,
+                                                                        const std::string& from,
+                                                                        std::uint64_t now_ms,
+                                                                        std::uint64_t window_ms) {
+  auto found = known_.find(disk);
   if (found == known_.end()) {
     sweep(now_ms, window_ms);
     if (known_.size() < processes_max)
-      known_.emplace(whose, process{boot, from, now_ms});
-    is_back(whose, boot);
+      known_.emplace(disk, process{boot, from, now_ms});
+    clear_shutdown_if_restarted(disk, boot);
     return nullptr;
   }
   auto& known = found->second;
   if (boot == known.boot) {
-    known.heard_ms = now_ms;
+    known.last_contact_ms = now_ms;
   } else {
-    const bool restarted = from == known.address || now_ms - known.heard_ms > window_ms;
+    const bool restarted = from == known.address || now_ms - known.last_contact_ms > window_ms;
     if (boot.counter <= known.boot.counter || !restarted)
       return &known;
     known = {boot, from, now_ms};
   }
-  is_back(whose, boot);
+  clear_shutdown_if_restarted(disk, boot);
   return nullptr;
 }
 
 /// At most once in a window, so that whoever is beyond the limit costs no more than a look.
-void processes::sweep(std::uint64_t now_ms, std::uint64_t window_ms) {
+void peer_processes::sweep(std::uint64_t now_ms, std::uint64_t window_ms) {
   if (known_.size() < processes_max || now_ms - swept_ms_ < window_ms)
     return;
   swept_ms_ = now_ms;
   for (auto it = known_.begin(); it != known_.end();)
-    it = now_ms - it->second.heard_ms > window_ms ? known_.erase(it) : std::next(it);
+    it = now_ms - it->second.last_contact_ms > window_ms ? known_.erase(it) : std::next(it);
 }
 
 // -- goodbyes -------------------------------------------------------------------------------------
 
-void processes::said_goodbye(const storage_id& whose, const boot_number& boot) {
-  gone_[whose] = boot;
+void peer_processes::on_shutdown_notice(const storage_id& disk, const boot_number& boot) {
+  shut_down_[disk] = boot;
 }
 
-bool processes::is_gone(const storage_id& whose, const boot_number& boot) const {
-  const auto found = gone_.find(whose);
-  return found != gone_.end() && found->second == boot;
+bool peer_processes::has_shut_down(const storage_id& disk, const boot_number& boot) const {
+  const auto found = shut_down_.find(disk);
+  return found != shut_down_.end() && found->second == boot;
 }
 
-void processes::is_back(const storage_id& whose, const boot_number& boot) {
-  const auto found = gone_.find(whose);
-  if (found != gone_.end() && !(found->second == boot)
+void peer_processes::clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot) {
+  const auto found = shut_down_.find(disk);
+  if (found != shut_down_.end() && !(found->second == boot)
       && !mutated(mutant::goodbye_trusted_for_ever))
-    gone_.erase(found);
+    shut_down_.erase(found);
 }
 
-std::vector<node_id> processes::gone_nodes(const membership::nodes_config& nodes) {
+std::vector<node_id> peer_processes::shut_down_nodes(const membership::nodes_config& nodes) {
   std::vector<node_id> out;
-  for (auto it = gone_.begin(); it != gone_.end();) {
+  for (auto it = shut_down_.begin(); it != shut_down_.end();) {
     const auto* row = nodes.find_storage(it->first);
     if (row == nullptr) {
-      it = gone_.erase(it);
+      it = shut_down_.erase(it);
       continue;
     }
     out.push_back(row->id);

@@ -25,11 +25,11 @@ namespace quorate::driver {
 /// Whether `mail` names a node of another name than the one at the other end of its connection. By
 /// `nodes`, which is null for a node without a log, and by the `known` members. A node that neither
 /// has counts as the one it says it is: this node may be behind.
-bool speaks_for_another(const node_mail& mail, const fingerprint& own_cluster,
-                        const membership::nodes_config* nodes, const membership::view& known);
+bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
+                      const membership::nodes_config* nodes, const membership::view& known);
 
 /// The node that hears a message, and when.
-struct listener {
+struct receiver_info {
   const storage::marker& identity;
   boot_number boot;
   const std::string& address;
@@ -47,17 +47,17 @@ constexpr std::size_t processes_max = 16'384;
 /// Which process speaks for each storage, and which of them have said goodbye.
 ///
 /// Thread safety: none. Complexity: O(log storages), and a sweep in each window when it is full.
-class processes {
+class peer_processes {
 public:
   struct process {
     boot_number boot;
     std::string address;
-    std::uint64_t heard_ms = 0;
+    std::uint64_t last_contact_ms = 0;
   };
 
   /// What the sender is told if another process speaks for its storage; the message doesn't count
   /// then. That does no harm to a message which is only late: the process that sent it has ended.
-  std::optional<storage_in_use> contradict(const node_mail& mail, const listener& self);
+  std::optional<storage_in_use> check_sender(const node_mail& incoming, const receiver_info& self);
 
   /// A message in the name of `whose` came from there. Returns null if that process speaks for the
   /// storage, else the one that does.
@@ -65,8 +65,9 @@ public:
   /// A later process is heard at once if it comes from the same address (it was restarted), and
   /// otherwise when the earlier one has been silent for `window_ms`: whoever starts a copy
   /// elsewhere shall not push out the node that works.
-  const process* other_than(const storage_id& whose, const boot_number& boot,
-                            const std::string& from, std::uint64_t now_ms, std::uint64_t window_ms);
+  const process* find_conflicting_process(const storage_id& disk, const boot_number& boot,
+                                          const std::string& from, std::uint64_t now_ms,
+                                          std::uint64_t window_ms);
 
   std::size_t size() const noexcept {
     return known_.size();
@@ -76,21 +77,21 @@ public:
 
   /// It counts as gone until a later process of that storage is heard; what still comes of this one
   /// was said before.
-  void said_goodbye(const storage_id& whose, const boot_number& boot);
-  bool is_gone(const storage_id& whose) const {
-    return gone_.count(whose) != 0;
+  void on_shutdown_notice(const storage_id& disk, const boot_number& boot);
+  bool has_shut_down(const storage_id& disk) const {
+    return shut_down_.count(disk) != 0;
   }
-  bool is_gone(const storage_id& whose, const boot_number& boot) const;
+  bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
   /// The nodes of the config that are gone; others are forgotten.
-  std::vector<node_id> gone_nodes(const membership::nodes_config& nodes);
+  std::vector<node_id> shut_down_nodes(const membership::nodes_config& nodes);
 
 private:
   void sweep(std::uint64_t now_ms, std::uint64_t window_ms);
-  void is_back(const storage_id& whose, const boot_number& boot);
+  void clear_shutdown_if_restarted(const storage_id& disk, const boot_number& boot);
 
   std::map<storage_id, process> known_;
   std::uint64_t swept_ms_ = 0;
-  std::map<storage_id, boot_number> gone_; ///< The process that said goodbye.
+  std::map<storage_id, boot_number> shut_down_; ///< The process that said goodbye.
 };
 
 } // namespace quorate::driver

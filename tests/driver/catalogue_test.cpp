@@ -155,7 +155,7 @@ TEST(a_node_whose_disk_fails_once, says_nothing_more_and_believes_no_later_succe
     lone.pass_time();
   todo = node.take_effects();
   EXPECT_TRUE(todo.writes.empty());
-  EXPECT_TRUE(todo.mail.empty());
+  EXPECT_TRUE(todo.messages.empty());
   EXPECT_EQ(node.state()->applied(), applied);
   ASSERT_EQ(todo.replies.size(), 1U);
   EXPECT_EQ(todo.replies.front().token, token);
@@ -202,7 +202,7 @@ membership::join_reply told_out(cluster& c, std::size_t node) {
   membership::join_reply m;
   m.to = p.identity().id;
   m.boot = p.boot();
-  m.current = p.known();
+  m.current = p.cluster_view();
   m.role = node_role::outsider;
   m.leader_term = p.consensus()->current().current_term;
   m.applied = p.consensus()->entries().last();
@@ -243,7 +243,7 @@ TEST(a_log, isnt_dropped_on_a_word_that_isnt_confirmed_or_is_outdated) {
   auto true_word = told_out(c, f);
   true_word.confirmed = true;
   hear(c, f, true_word);
-  EXPECT_FALSE(c.world.at(f).node->lowest().version == config_version{});
+  EXPECT_FALSE(c.world.at(f).node->log_floor().version == config_version{});
 }
 
 } // namespace

@@ -94,7 +94,7 @@ TEST(a_node, that_moves_to_another_address_is_heard_again) {
   c.world.run_for(sim::seconds(20));
   EXPECT_EQ(c.halted(moved), errc::none);
   EXPECT_EQ(c.id(moved), id);
-  EXPECT_GT(c.world.at(moved).node->known().version.value, 0U) << "the leader answers it";
+  EXPECT_GT(c.world.at(moved).node->cluster_view().version.value, 0U) << "the leader answers it";
 }
 
 TEST(a_rolled_back_disk, is_told_by_the_boots_that_others_have_heard) {

@@ -40,9 +40,9 @@ TEST_F(the_disks_of_three_voters, count_by_majority) {
   subject.set_peer(active, node(2), disk_room::low);
   subject.set_peer(active, node(4), disk_room::none);
   EXPECT_TRUE(committable()) << "one of three voters";
-  subject.set_own(disk_room::low, 0);
+  subject.set_local(disk_room::low, 0);
   EXPECT_FALSE(committable());
-  EXPECT_THAT(subject.voters_without(active, node_id{1}), ElementsAre(node_id{1}, node_id{2}));
+  EXPECT_THAT(subject.voters_low_on_space(active, node_id{1}), ElementsAre(node_id{1}, node_id{2}));
 }
 
 TEST_F(the_disks_of_three_voters, count_in_both_halves_of_a_joint_change) {
@@ -58,7 +58,7 @@ TEST_F(the_disks_of_three_voters, are_of_the_configuration) {
   EXPECT_TRUE(subject.all_have_enough()) << "a stranger's word";
   subject.set_peer(active, node(3), disk_room::none);
   active.voters.pop_back();
-  subject.keep_only(active);
+  subject.retain_peers_in(active);
   EXPECT_TRUE(subject.all_have_enough());
 }
 
@@ -66,17 +66,17 @@ TEST(a_leader_without_space, hands_over_again_after_twice_as_long) {
   constexpr std::uint64_t timeout_ms = 100;
   disk_space subject;
   EXPECT_FALSE(subject.handover_due(1'000)) << "it has enough";
-  subject.set_own(disk_room::low, 1'000);
+  subject.set_local(disk_room::low, 1'000);
   EXPECT_TRUE(subject.handover_due(1'000));
-  subject.handover_tried(true, 1'000, timeout_ms);
+  subject.record_handover_attempt(true, 1'000, timeout_ms);
   EXPECT_FALSE(subject.handover_due(1'199));
   EXPECT_TRUE(subject.handover_due(1'200));
-  subject.handover_tried(true, 1'200, timeout_ms);
+  subject.record_handover_attempt(true, 1'200, timeout_ms);
   EXPECT_FALSE(subject.handover_due(1'599));
   EXPECT_TRUE(subject.handover_due(1'600));
-  subject.handover_tried(false, 1'600, timeout_ms);
+  subject.record_handover_attempt(false, 1'600, timeout_ms);
   EXPECT_TRUE(subject.handover_due(1'800)) << "where nobody could take over, nothing was held up";
-  subject.set_own(disk_room::none, 1'700);
+  subject.set_local(disk_room::none, 1'700);
   EXPECT_TRUE(subject.handover_due(1'700)) << "the space has changed";
 }
 

@@ -27,25 +27,25 @@ TEST(disk_writes, are_durable_up_to_the_newest_that_was_confirmed) {
   disk_writes subject;
   const auto first = subject.next();
   const auto second = subject.next();
-  subject.confirmed(confirmed(1));
+  subject.on_persisted(confirmed(1));
   EXPECT_TRUE(subject.is_durable(first));
   EXPECT_FALSE(subject.is_durable(second));
   EXPECT_FALSE(subject.all_durable());
-  subject.confirmed(confirmed(2));
+  subject.on_persisted(confirmed(2));
   EXPECT_TRUE(subject.all_durable());
 }
 
 TEST(a_disk, hangs_if_it_makes_no_step_while_a_write_is_awaited) {
   disk_writes subject;
-  EXPECT_FALSE(subject.watch(false, 1'000, patience_ms)) << "nothing is owed";
+  EXPECT_FALSE(subject.update_stall_state(false, 1'000, patience_ms)) << "nothing is owed";
   subject.next();
-  EXPECT_FALSE(subject.watch(true, 1'099, patience_ms));
-  EXPECT_TRUE(subject.watch(true, 1'100, patience_ms));
-  EXPECT_TRUE(subject.hangs());
-  EXPECT_FALSE(subject.watch(true, 1'500, patience_ms)) << "that is known";
-  subject.confirmed(confirmed(1));
-  EXPECT_TRUE(subject.watch(false, 1'501, patience_ms));
-  EXPECT_FALSE(subject.hangs());
+  EXPECT_FALSE(subject.update_stall_state(true, 1'099, patience_ms));
+  EXPECT_TRUE(subject.update_stall_state(true, 1'100, patience_ms));
+  EXPECT_TRUE(subject.is_stalled());
+  EXPECT_FALSE(subject.update_stall_state(true, 1'500, patience_ms)) << "that is known";
+  subject.on_persisted(confirmed(1));
+  EXPECT_TRUE(subject.update_stall_state(false, 1'501, patience_ms));
+  EXPECT_FALSE(subject.is_stalled());
 }
 
 } // namespace

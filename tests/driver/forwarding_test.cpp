@@ -23,10 +23,10 @@ TEST(a_node, forwards_to_the_nodes_of_its_cluster_and_to_nobody_else) {
     for (const auto& row : c.nodes().rows()) {
       if (row.second.state != node_state::member)
         continue;
-      EXPECT_EQ(node.refusal_to_forward(row.second.address, client).code, errc::none) << i;
+      EXPECT_EQ(node.check_forwarding(row.second.address, client).code, errc::none) << i;
     }
-    EXPECT_EQ(node.refusal_to_forward("elsewhere:22", client).code, errc::unreachable) << i;
-    EXPECT_EQ(node.refusal_to_forward("elsewhere:22", operator_).code,
+    EXPECT_EQ(node.check_forwarding("elsewhere:22", client).code, errc::unreachable) << i;
+    EXPECT_EQ(node.check_forwarding("elsewhere:22", operator_).code,
               outsider ? errc::none : errc::unreachable)
       << "without a log it doesn't know all nodes, and takes an operator's word: " << i;
   }
@@ -36,7 +36,7 @@ TEST(a_node, without_a_cluster_forwards_nothing) {
   cluster c;
   const auto alone = c.add();
   c.world.run_for(sim::seconds(1));
-  EXPECT_EQ(c.world.at(alone).node->refusal_to_forward("n0", operator_).code, errc::unprovisioned);
+  EXPECT_EQ(c.world.at(alone).node->check_forwarding("n0", operator_).code, errc::unprovisioned);
 }
 
 TEST(a_node, without_a_log_names_another_member_when_its_leader_is_gone) {

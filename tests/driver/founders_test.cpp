@@ -40,7 +40,7 @@ struct equals : cluster {
     return world.at(i).node->identity().cluster;
   }
   error waits_for(std::size_t i) const {
-    return world.at(i).node->founders().waits_for();
+    return world.at(i).node->group_bootstrap().waits_for();
   }
   /// All of them are members of one cluster, which has a leader.
   bool founded(sim::micros at_most = sim::seconds(20)) {
@@ -188,10 +188,11 @@ TEST(founders, whose_disks_are_all_empty_found_a_new_cluster) {
   c.start_all();
   ASSERT_TRUE(c.comes_true([&] { return c.cluster_of(0) && c.cluster_of(1) == c.cluster_of(0); }));
   EXPECT_NE(c.cluster_of(0), before);
-  EXPECT_EQ(c.world.at(0).node->founded_with(), 3U) << "an operator has to look for the disks";
+  EXPECT_EQ(c.world.at(0).node->bootstrap_node_count(), 3U)
+    << "an operator has to look for the disks";
   c.restart(0);
   ASSERT_TRUE(c.comes_true([&] { return c.has_log(0); }));
-  EXPECT_EQ(c.world.at(0).node->founded_with(), 0U) << "it is news no more";
+  EXPECT_EQ(c.world.at(0).node->bootstrap_node_count(), 0U) << "it is news no more";
 }
 
 TEST(founders, by_force_are_those_that_answer) {

@@ -127,11 +127,11 @@ TEST(joining, a_node_of_another_cluster_name_is_told_and_halts) {
 struct patient_cluster : cluster {
   explicit patient_cluster(std::uint64_t seed = 1) : cluster{seed} {
     policy.stabilization_ms = 0;
-    defaults.discover_ms = 60'000;
+    defaults.discovery_timeout_ms = 60'000;
     defaults.join_backoff_ms_min = 60'000;
     defaults.join_backoff_ms_max = 60'000;
     defaults.heartbeat_ms = 5'000;
-    defaults.observe_ms = 60'000;
+    defaults.report_interval_ms = 60'000;
   }
 };
 

@@ -22,7 +22,7 @@ public:
   }
   void set_room(std::size_t node, disk_room now) {
     c.world.set_room(node, now);
-    ASSERT_TRUE(c.comes_true([&] { return c.world.at(node).node->room() == now; }));
+    ASSERT_TRUE(c.comes_true([&] { return c.world.at(node).node->free_space() == now; }));
   }
   /// And until the leader has heard of it.
   void set_room_of_all(disk_room now) {
@@ -69,7 +69,7 @@ TEST_F(a_crowded_disk, of_the_leader_makes_it_hand_over) {
 }
 
 TEST_F(a_crowded_disk, of_a_leader_is_told_to_callers_as_a_handover) {
-  c.world.at(c.leader()).node->room_changed(disk_room::low);
+  c.world.at(c.leader()).node->on_disk_space_changed(disk_room::low);
   EXPECT_EQ(refusal().code, errc::transfer_in_progress);
 }
 
@@ -143,7 +143,7 @@ TEST_F(a_crowded_disk, is_told_to_a_restarted_node_too) {
   const auto full = c.follower();
   set_room(full, disk_room::none);
   c.restart(full);
-  EXPECT_TRUE(c.comes_true([&] { return c.world.at(full).node->room() == disk_room::none; }));
+  EXPECT_TRUE(c.comes_true([&] { return c.world.at(full).node->free_space() == disk_room::none; }));
 }
 
 TEST_F(a_crowded_disk, is_not_where_a_leader_that_stops_hands_over_to) {

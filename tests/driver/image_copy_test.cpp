@@ -100,7 +100,7 @@ TEST(a_copy, is_for_one_at_a_time_until_it_is_not_asked_for_any_more) {
   copied(c, 0);
   EXPECT_EQ(refusal_in(ask_for(c, 0, of_another)), errc::overloaded);
   EXPECT_EQ(refusal_in(ask_for(c, 0, of_another, 5)), errc::deadline_exceeded);
-  c.world.run_for(sim::ms(image_copy::patience_ms + 100));
+  c.world.run_for(sim::ms(snapshot_download::idle_timeout_ms + 100));
   EXPECT_EQ(refusal_in(ask_for(c, 0, mine, 5)), errc::deadline_exceeded) << "it is gone";
   copied(c, 0, of_another);
 }

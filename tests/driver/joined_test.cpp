@@ -97,7 +97,7 @@ TEST(a_node, says_when_it_needs_time) {
   const auto writes = node->take_effects().writes;
   EXPECT_FALSE(node->has_effects());
   node->persisted({writes.back().sequence, {}});
-  const auto mail = node->take_effects().mail; // It registers at once.
+  const auto mail = node->take_effects().messages; // It registers at once.
   ASSERT_EQ(mail.size(), 1U);
   EXPECT_TRUE(std::holds_alternative<membership::register_request>(mail.front().message));
   const auto due_ms = node->next_due_ms();
@@ -147,7 +147,7 @@ TEST(outsiders, are_sent_a_view_only_when_it_is_news) {
   ASSERT_TRUE(c.settles());
   c.world.run_for(sim::seconds(2));
   for (std::size_t i = 0; i < 5; ++i)
-    EXPECT_EQ(c.world.at(i).node->known().version, c.nodes().version()) << i;
+    EXPECT_EQ(c.world.at(i).node->cluster_view().version, c.nodes().version()) << i;
 }
 
 TEST(outsiders, that_are_told_to_wait_find_a_new_leader_nevertheless) {

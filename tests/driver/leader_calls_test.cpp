@@ -11,7 +11,7 @@ namespace quorate::driver {
 namespace {
 
 /// All calls that are due, by their terms; 0: deposed.
-std::vector<std::uint64_t> due(leader_calls& calls) {
+std::vector<std::uint64_t> due(leader_callbacks& calls) {
   std::vector<std::uint64_t> out;
   while (auto x = calls.next())
     out.push_back(x->elected_in.value);
@@ -21,7 +21,7 @@ std::vector<std::uint64_t> due(leader_calls& calls) {
 using terms = std::vector<std::uint64_t>;
 
 TEST(leader_calls, alternate) {
-  leader_calls x;
+  leader_callbacks x;
   EXPECT_EQ(due(x), terms{});
   x.set_leadership(term{3});
   EXPECT_EQ(due(x), (terms{3}));
@@ -34,7 +34,7 @@ TEST(leader_calls, alternate) {
 }
 
 TEST(leader_calls, tell_of_the_end_before_the_next_begin) {
-  leader_calls x;
+  leader_callbacks x;
   x.set_leadership(term{3});
   due(x);
   x.set_leadership(term{7});
@@ -42,7 +42,7 @@ TEST(leader_calls, tell_of_the_end_before_the_next_begin) {
 }
 
 TEST(leader_calls, leave_out_what_is_over_before_it_was_told) {
-  leader_calls x;
+  leader_callbacks x;
   x.set_leadership(term{3});
   x.set_leadership(term{});
   EXPECT_EQ(due(x), terms{});
@@ -55,7 +55,7 @@ TEST(leader_calls, leave_out_what_is_over_before_it_was_told) {
 }
 
 TEST(leader_calls, never_begin_a_term_twice) {
-  leader_calls x;
+  leader_callbacks x;
   x.set_leadership(term{3});
   due(x);
   x.set_leadership(term{});
@@ -68,7 +68,7 @@ TEST(leader_calls, never_begin_a_term_twice) {
 
 TEST(leader_calls, have_rising_terms_whatever_is_heard) {
   base::random draw{1};
-  leader_calls x;
+  leader_callbacks x;
   std::uint64_t newest = 0;
   bool elected = false;
   for (int i = 0; i < 10'000; ++i) {

@@ -39,13 +39,13 @@ TEST_F(a_search, follows_a_hint_soon_and_keeps_to_whoever_answers) {
   EXPECT_LE(subject.due_ms(), now_ms + from.tick_ms);
   EXPECT_EQ(next(), "leader:1");
   for (int i = 0; i < 5; ++i) {
-    subject.on_answer("leader:1", now_ms, from.heartbeat_ms);
+    subject.on_reply("leader:1", now_ms, from.heartbeat_ms);
     EXPECT_EQ(next(), "leader:1");
   }
 }
 
 TEST_F(a_search, asks_others_when_the_leader_is_silent) {
-  subject.on_answer("leader:1", now_ms, from.heartbeat_ms);
+  subject.on_reply("leader:1", now_ms, from.heartbeat_ms);
   EXPECT_EQ(next(), "leader:1");
   EXPECT_EQ(next(), "leader:1") << "one message may be lost";
   EXPECT_NE(next(), "leader:1");
@@ -63,12 +63,12 @@ TEST_F(a_search, asks_less_and_less_often_for_an_id) {
 TEST_F(a_search, asks_all_at_once_where_nobody_knows_a_leader_and_then_waits) {
   EXPECT_EQ(next(false), "a:1");
   const auto regular_ms = subject.due_ms();
-  subject.on_ignorance(now_ms);
+  subject.on_leader_unknown(now_ms);
   EXPECT_LE(subject.due_ms(), now_ms + from.tick_ms);
   EXPECT_EQ(next(false), "b:1");
   subject.on_hint("", now_ms);
   EXPECT_EQ(next(false), "a:1") << "the list names this node, too";
-  subject.on_ignorance(now_ms);
+  subject.on_leader_unknown(now_ms);
   EXPECT_EQ(subject.due_ms(), regular_ms);
 }
 
@@ -76,13 +76,13 @@ TEST_F(a_search, asks_a_leader_later_and_later_that_has_others_before_it) {
   next(false);
   std::uint64_t waited_ms = 0;
   for (int i = 0; i < 4; ++i) {
-    subject.on_queue("leader:1", now_ms);
+    subject.on_queued("leader:1", now_ms);
     EXPECT_GT(subject.due_ms() - now_ms, waited_ms);
     waited_ms = subject.due_ms() - now_ms;
     EXPECT_EQ(next(false), "leader:1");
   }
   for (int i = 0; i < 9; ++i) {
-    subject.on_queue("leader:1", now_ms);
+    subject.on_queued("leader:1", now_ms);
     EXPECT_LE(subject.due_ms() - now_ms, 20 * from.join_backoff_ms_max);
     next(false);
   }

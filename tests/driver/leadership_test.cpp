@@ -46,24 +46,24 @@ TEST_F(a_leadership, stamps_entries_by_its_own_clock_from_the_newest_stamp_on) {
 }
 
 TEST_F(a_leadership, tells_its_controller_of_news_at_once_but_not_of_a_storm) {
-  EXPECT_FALSE(subject.take_early_observation()) << "there are none";
+  EXPECT_FALSE(subject.take_early_report()) << "there are none";
   for (int i = 0; i < 4; ++i) {
-    subject.note_news();
-    EXPECT_TRUE(subject.take_early_observation());
-    EXPECT_FALSE(subject.take_early_observation()) << "they were told";
+    subject.request_early_report();
+    EXPECT_TRUE(subject.take_early_report());
+    EXPECT_FALSE(subject.take_early_report()) << "they were told";
   }
-  subject.note_news();
-  EXPECT_FALSE(subject.take_early_observation());
+  subject.request_early_report();
+  EXPECT_FALSE(subject.take_early_report());
   subject.tick();
-  subject.note_news();
-  EXPECT_TRUE(subject.take_early_observation());
+  subject.request_early_report();
+  EXPECT_TRUE(subject.take_early_report());
 }
 
 TEST_F(a_leadership, remembers_who_had_caught_up_when_its_controller_was_told) {
   EXPECT_FALSE(subject.was_caught_up(node_id{4})) << "no earlier leadership's observation counts";
-  subject.observed({node_id{4}}, elected_ms + 100);
+  subject.record_report({node_id{4}}, elected_ms + 100);
   EXPECT_TRUE(subject.was_caught_up(node_id{4}));
-  subject.observed({}, elected_ms + 200);
+  subject.record_report({}, elected_ms + 200);
   EXPECT_FALSE(subject.was_caught_up(node_id{4}));
 }
 
@@ -71,7 +71,7 @@ TEST_F(a_leadership, tells_of_each_outsider_that_was_heard_since_the_last_time) 
   subject.add_contact(outsider(7), elected_ms);
   subject.add_contact(outsider(7), elected_ms + 1);
   subject.add_contact(outsider(9), elected_ms + 1);
-  subject.said_goodbye(node_id{9});
+  subject.on_shutdown_notice(node_id{9});
   const auto heard = subject.take_contacts();
   ASSERT_EQ(heard.size(), 1U);
   EXPECT_EQ(heard.front().id, node_id{7});
@@ -84,7 +84,8 @@ public:
   std::vector<std::uint32_t> called(std::uint64_t now_ms) {
     const auto nodes = cluster.config();
     std::vector<std::uint32_t> out;
-    for (const auto* row : subject.next_silent(nodes, nodes.configuration(), silent_ms, now_ms))
+    for (const auto* row :
+         subject.next_silent_outsiders(nodes, nodes.configuration(), silent_ms, now_ms))
       out.push_back(row->id.value);
     return out;
   }

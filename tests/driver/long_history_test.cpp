@@ -153,10 +153,10 @@ TEST_F(long_history, is_kept_while_one_member_wishes_for_it) {
   c_.found(3);
   const auto wishes = c_.follower();
   for (std::size_t node = 0; node < 3; ++node)
-    c_.world.at(node).node->wish_for_archive(node == wishes);
+    c_.world.at(node).node->set_archive_wanted(node == wishes);
   c_.world.run_for(sim::seconds(70));
   expect_everywhere(write_and_forget(), "1", "2");
-  c_.world.at(wishes).node->wish_for_archive(false);
+  c_.world.at(wishes).node->set_archive_wanted(false);
   c_.world.run_for(sim::seconds(70));
   const auto written = c_.world.at(wishes).archive.written;
   expect_everywhere(write_and_forget(), "compacted", "compacted");
@@ -178,7 +178,7 @@ TEST_F(long_history, makes_room_on_a_disk_that_fills_up) {
 using long_erasure = long_history;
 
 TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
-  c_.defaults.keys_per_turn = 1;
+  c_.defaults.keys_per_iteration = 1;
   c_.found(3);
   kv::txn_block fill;
   for (int i = 0; i < 120; ++i)

@@ -65,7 +65,7 @@ TEST_F(a_node_alone, tells_its_leader_once) {
 
 TEST_F(a_node_alone, tells_how_much_room_its_disk_has) {
   for (const auto room : {disk_room::low, disk_room::none, disk_room::enough}) {
-    node->room_changed(room);
+    node->on_disk_space_changed(room);
     const auto news = told.take_changes(*node);
     ASSERT_EQ(news.size(), 1U);
     EXPECT_EQ(news[0].kind, notice_kind::room);

@@ -30,12 +30,12 @@ TEST(pending_reads, are_answered_once_the_log_is_applied_that_they_have_to_see) 
   const auto second = subject.next_token();
   subject.add(first, of_key("a"));
   subject.add(second, of_key("b"));
-  EXPECT_TRUE(subject.take_next(log_index{100}, 9).empty()) << "none is confirmed";
+  EXPECT_TRUE(subject.take_ready(log_index{100}, 9).empty()) << "none is confirmed";
   subject.confirm(first, log_index{7});
   subject.confirm(second, log_index{5});
-  EXPECT_TRUE(subject.take_next(log_index{4}, 9).empty());
-  EXPECT_EQ(keys_of(subject.take_next(log_index{6}, 9)), std::vector<std::string>{"b"});
-  EXPECT_EQ(keys_of(subject.take_next(log_index{7}, 9)), std::vector<std::string>{"a"});
+  EXPECT_TRUE(subject.take_ready(log_index{4}, 9).empty());
+  EXPECT_EQ(keys_of(subject.take_ready(log_index{6}, 9)), std::vector<std::string>{"b"});
+  EXPECT_EQ(keys_of(subject.take_ready(log_index{7}, 9)), std::vector<std::string>{"a"});
 }
 
 TEST(pending_reads, are_taken_in_small_numbers_and_in_the_order_of_the_log) {
@@ -45,8 +45,8 @@ TEST(pending_reads, are_taken_in_small_numbers_and_in_the_order_of_the_log) {
   subject.confirm(raft::read_token{1}, log_index{3});
   subject.confirm(raft::read_token{2}, log_index{1});
   subject.confirm(raft::read_token{3}, log_index{2});
-  EXPECT_EQ(keys_of(subject.take_next(log_index{3}, 2)), (std::vector<std::string>{"a", "b"}));
-  EXPECT_EQ(keys_of(subject.take_next(log_index{3}, 2)), std::vector<std::string>{"c"});
+  EXPECT_EQ(keys_of(subject.take_ready(log_index{3}, 2)), (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(keys_of(subject.take_ready(log_index{3}, 2)), std::vector<std::string>{"c"});
 }
 
 TEST(pending_reads, that_the_core_gives_up_are_taken_one_by_one) {
@@ -78,7 +78,7 @@ TEST(pending_writes, that_are_repeated_get_the_answer_of_the_first) {
   subject.add({log_index{4}, term{2}}, name, request_token{1});
   EXPECT_TRUE(subject.join(name, request_token{2}));
   EXPECT_TRUE(subject.join(name, request_token{3}));
-  EXPECT_EQ(subject.take_joined(request_token{1}),
+  EXPECT_EQ(subject.take_retries(request_token{1}),
             (std::vector<request_token>{request_token{2}, request_token{3}}));
   subject.erase(subject.find(log_index{4}));
   EXPECT_FALSE(subject.join(name, request_token{4})) << "it isn't under way any more";

@@ -185,11 +185,11 @@ TEST_F(a_called_leader, lets_others_pass_the_calls_of_a_slow_procedure) {
   node.request(request_token{~std::uint64_t{0}}, request("append", "fast"));
   EXPECT_EQ(runs_, 2U) << "one of the slow ones, and the fast one";
   for (std::uint64_t turn = 1; turn < 10; ++turn) {
-    EXPECT_TRUE(node.has_more_to_do());
+    EXPECT_TRUE(node.has_pending_work());
     static_cast<void>(node.take_effects());
     EXPECT_EQ(runs_, 2 + turn);
   }
-  EXPECT_FALSE(node.has_more_to_do());
+  EXPECT_FALSE(node.has_pending_work());
 }
 
 TEST_F(a_called_leader, doesnt_run_again_what_took_longer_than_an_election) {

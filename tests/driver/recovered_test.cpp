@@ -82,11 +82,11 @@ TEST_F(a_recovered_cluster, is_not_halted_by_the_old_one) {
   c.world.run_for(sim::seconds(20));
   EXPECT_EQ(c.halted(spare), errc::none);
   c.world.start(0);
-  const auto before = node(spare).known().version;
+  const auto before = node(spare).cluster_view().version;
   c.world.run_for(sim::seconds(10));
   EXPECT_EQ(c.halted(0), errc::none);
   EXPECT_EQ(c.halted(spare), errc::none);
-  EXPECT_GE(node(spare).known().version, before);
+  EXPECT_GE(node(spare).cluster_view().version, before);
 }
 
 TEST(two_clusters_of_one_name, halt_no_member_of_each_other) {

@@ -239,7 +239,7 @@ TEST(a_member, that_registers_and_asks_for_its_turn_again_stays_one) {
   turn.boot = node.boot();
   turn.cluster = node.identity().cluster;
   turn.address = again.address;
-  turn.known = node.known().version;
+  turn.known = node.cluster_view().version;
   const auto to = c.world.at(c.leader()).options.address;
   for (int i = 0; i < 10; ++i) {
     c.world.net().send({again.address, to, again});

@@ -196,40 +196,40 @@ TEST(a_restoration, does_not_take_its_own_sleep_for_the_silence_of_others) {
   EXPECT_EQ(x.tick(1'000).size(), 1U);
   x.tick(1'200);
   x.tick(60'000); // The process stood still.
-  EXPECT_EQ(x.decide(60'000).what, restoration::decision::wait);
-  for (std::uint64_t now = 60'000; now < 60'000 + restoration::patience_ms; now += 100)
+  EXPECT_EQ(x.decide(60'000).action, restoration::decision::wait);
+  for (std::uint64_t now = 60'000; now < 60'000 + restoration::probe_timeout_ms; now += 100)
     x.tick(now);
-  EXPECT_EQ(x.decide(60'000 + restoration::patience_ms).what, restoration::decision::begin);
+  EXPECT_EQ(x.decide(60'000 + restoration::probe_timeout_ms).action, restoration::decision::start);
 }
 
 TEST(a_restoration, waits_for_whoever_asks_the_same) {
   restoration x{own, monday, {"n1"}, 0};
-  x.asked_by("n2", 9'000);
-  EXPECT_EQ(x.decide(10'000).what, restoration::decision::wait) << "it may begin, too";
-  x.on_answer("n2", {base::restored_fingerprint(monday, 51), ""}, 10'100);
-  EXPECT_EQ(x.decide(10'200).what, restoration::decision::begin) << "that one waits for this";
-  x.on_answer("n2", {base::restored_fingerprint(monday, 49), ""}, 10'300);
-  EXPECT_EQ(x.decide(10'400).what, restoration::decision::wait) << "this one waits for that";
-  x.on_answer("n2", {base::restored_fingerprint(monday, 49), "sim"}, 10'500);
+  x.on_probe("n2", 9'000);
+  EXPECT_EQ(x.decide(10'000).action, restoration::decision::wait) << "it may begin, too";
+  x.on_reply("n2", {base::restored_fingerprint(monday, 51), ""}, 10'100);
+  EXPECT_EQ(x.decide(10'200).action, restoration::decision::start) << "that one waits for this";
+  x.on_reply("n2", {base::restored_fingerprint(monday, 49), ""}, 10'300);
+  EXPECT_EQ(x.decide(10'400).action, restoration::decision::wait) << "this one waits for that";
+  x.on_reply("n2", {base::restored_fingerprint(monday, 49), "sim"}, 10'500);
   const auto next = x.decide(10'500);
-  EXPECT_EQ(next.what, restoration::decision::join);
+  EXPECT_EQ(next.action, restoration::decision::join);
   EXPECT_EQ(next.address, "n2");
 }
 
 TEST(a_restoration, hears_those_who_answer_by_another_name) {
   restoration x{own, monday, {"db2"}, 0};
-  x.on_answer("10.0.0.2", {fingerprint{1, 3}, "sim"}, 0);
-  EXPECT_EQ(x.decide(0).what, restoration::decision::refuse);
+  x.on_reply("10.0.0.2", {fingerprint{1, 3}, "sim"}, 0);
+  EXPECT_EQ(x.decide(0).action, restoration::decision::refuse);
 }
 
 TEST(a_restoration, refuses_beside_a_cluster_of_another_name) {
   restoration x{own, monday, {"n1", "n2"}, 0};
-  x.refused_by("n1", make_error(errc::unreachable));
-  EXPECT_EQ(x.decide(0).what, restoration::decision::wait);
-  x.refused_by("n2", make_error(errc::cluster_name_differs));
+  x.on_refused("n1", make_error(errc::unreachable));
+  EXPECT_EQ(x.decide(0).action, restoration::decision::wait);
+  x.on_refused("n2", make_error(errc::cluster_name_differs));
   const auto next = x.decide(0);
-  EXPECT_EQ(next.what, restoration::decision::refuse);
-  EXPECT_EQ(next.why.code, errc::restored_beside_cluster);
+  EXPECT_EQ(next.action, restoration::decision::refuse);
+  EXPECT_EQ(next.reason.code, errc::restored_beside_cluster);
 }
 
 } // namespace

@@ -34,9 +34,9 @@ TEST(a_change_of_an_earlier_leadership, isnt_proposed) {
   auto& node = *c.world.at(c.leader()).node;
   const auto now = node.consensus()->current();
   const quorate::term earlier{now.current_term.value - 1};
-  node.from_controller(decided_in(earlier, node));
+  node.on_controller_output(decided_in(earlier, node));
   EXPECT_EQ(node.consensus()->current().last, now.last);
-  node.from_controller(decided_in(now.current_term, node));
+  node.on_controller_output(decided_in(now.current_term, node));
   EXPECT_EQ(node.consensus()->current().last.index.value, now.last.index.value + 1);
 }
 
@@ -46,9 +46,9 @@ TEST(a_handover_of_an_earlier_leadership, isnt_begun) {
   auto& node = *c.world.at(c.leader()).node;
   const auto now = node.consensus()->current();
   const auto to = c.id(c.follower());
-  node.from_controller(membership::hand_over{to, quorate::term{now.current_term.value - 1}});
+  node.on_controller_output(membership::hand_over{to, quorate::term{now.current_term.value - 1}});
   EXPECT_FALSE(node.consensus()->current().transferring);
-  node.from_controller(membership::hand_over{to, now.current_term});
+  node.on_controller_output(membership::hand_over{to, now.current_term});
   EXPECT_TRUE(node.consensus()->current().transferring);
 }
 

@@ -125,14 +125,14 @@ private:
     auto todo = node_->take_effects();
     for (auto& batch : todo.writes)
       ASSERT_TRUE(store_.write(std::move(batch)));
-    for (auto& mail : todo.mail)
+    for (auto& mail : todo.messages)
       if (const auto to = all_.find(mail.to); to != all_.end())
         to->second.put(std::move(mail));
     std::vector<membership::controller_output> said;
     for (const auto& input : todo.controller)
       controller_.handle(input, said);
     for (const auto& output : said)
-      node_->from_controller(output);
+      node_->on_controller_output(output);
     for (const auto& reply : todo.replies) {
       callers_.at(reply.token)(reply.body);
       callers_.erase(reply.token);

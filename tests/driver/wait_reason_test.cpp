@@ -25,13 +25,13 @@ struct a_fresh_node : testing::Test {
   error why(const connections& links = {}) {
     storage::memory_store disk;
     const auto node = driver::start(from, disk.load().value(), base::random{1}, 0).value();
-    return waits.why(*node, from, links);
+    return waits.explain(*node, from, links);
   }
   void hears(const std::string& who, error refusal) {
     membership::register_reply reply;
     reply.refusal = std::move(refusal);
     const node_mail mail{who, "n1:1", reply};
-    ASSERT_TRUE(wait_reason::concerns(mail));
+    ASSERT_TRUE(wait_reason::is_relevant(mail));
     waits.observe(mail);
   }
 

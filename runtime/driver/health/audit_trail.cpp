@@ -188,8 +188,8 @@ void audit_trail::observe(request_class request, const std::string& requester,
     record_if_denied(request_class::membership, requester, transfer->refusal);
 }
 
-void audit_trail::observe(const kv::watch_news& news) {
-  if (const auto* ended = std::get_if<kv::watch_ended>(&news))
+void audit_trail::observe(const kv::watch_news& update) {
+  if (const auto* ended = std::get_if<kv::watch_ended>(&update))
     record_if_denied(request_class::watch, {}, ended->why); // The message names the user.
 }
 

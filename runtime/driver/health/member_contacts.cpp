@@ -6,8 +6,8 @@
 
 namespace quorate::driver {
 
-void member_contacts::sent(const driver& node, const node_mail& mail) {
-  const auto* envelope = std::get_if<raft::envelope>(&mail.message);
+void member_contacts::sent(const driver& node, const node_mail& outgoing) {
+  const auto* envelope = std::get_if<raft::envelope>(&outgoing.message);
   if (envelope == nullptr)
     return;
   if (node.consensus() == nullptr || node.leader())
@@ -18,8 +18,8 @@ void member_contacts::sent(const driver& node, const node_mail& mail) {
   since = since.value_or(node.consensus()->current().now);
 }
 
-void member_contacts::received(const node_mail& mail) {
-  if (const auto* envelope = std::get_if<raft::envelope>(&mail.message))
+void member_contacts::received(const node_mail& incoming) {
+  if (const auto* envelope = std::get_if<raft::envelope>(&incoming.message))
     if (const auto found = exchanges_.find(envelope->from.id); found != exchanges_.end())
       found->second = {std::nullopt, true};
 }
@@ -37,17 +37,17 @@ std::vector<member_contact> member_contacts::list(const driver& node,
       for (const auto& each : *group)
         add(node.state()->nodes().find(each.id), group == &config.voters);
   } else {
-    for (const auto& row : node.known().members)
+    for (const auto& row : node.cluster_view().members)
       add(&row, row.state == node_state::member);
   }
-  std::vector<member_contact> all;
-  all.reserve(members.size());
+  std::vector<member_contact> contacts;
+  contacts.reserve(members.size());
   for (auto& [id, member] : members) {
-    if (node.takes_part())
+    if (node.is_active())
       assess(member, node, settings);
-    all.push_back(std::move(member));
+    contacts.push_back(std::move(member));
   }
-  return all;
+  return contacts;
 }
 
 void member_contacts::assess(member_contact& member, const driver& node,

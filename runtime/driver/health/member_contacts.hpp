@@ -18,8 +18,8 @@ namespace quorate::driver {
 /// Thread safety: none. Complexity: O(1) per message while there is a leader.
 class member_contacts {
 public:
-  void sent(const driver& node, const node_mail& mail);
-  void received(const node_mail& mail);
+  void sent(const driver& node, const node_mail& outgoing);
+  void received(const node_mail& incoming);
 
   /// Returns the voters and learners, ascending by id.
   std::vector<member_contact> list(const driver& node, const options& settings) const;

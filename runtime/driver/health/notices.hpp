@@ -15,12 +15,12 @@ namespace quorate::driver {
 class notices {
 public:
   /// What has changed, in the order in which it is to be told.
-  std::vector<notice> take_changes(const driver& at);
+  std::vector<notice> take_changes(const driver& node);
 
 private:
   errc halted_ = errc::none;
   node_id leader_{};
-  disk_room room_ = disk_room::enough;
+  disk_room free_space_ = disk_room::enough;
   std::string other_cluster_; ///< What was said of it.
 };
 

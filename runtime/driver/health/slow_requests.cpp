@@ -10,42 +10,42 @@ namespace quorate::driver {
 
 namespace {
 
-std::string beginning_of(const std::string& key) {
+std::string truncated_key(const std::string& key) {
   return key.substr(0, slow_requests::key_bytes_max);
 }
 
-void describe(slow_request& to, const watched_request& request) {
+void describe(slow_request& record, const tracked_request& request) {
   if (request.command.empty()) {
-    to.what = request.key.empty() ? "open_session" : "get";
-    to.key = request.key;
+    record.what = request.key.empty() ? "open_session" : "get";
+    record.key = request.key;
     return;
   }
-  to.what = "write";
+  record.what = "write";
   const auto found = kv::read_write_request({request.command});
   if (!found)
     return;
-  to.what = std::holds_alternative<kv::put>(found->content) ? "put" : "erase";
-  to.key = std::visit([](const auto& each) { return beginning_of(each.key); }, found->content);
+  record.what = std::holds_alternative<kv::put>(found->content) ? "put" : "erase";
+  record.key = std::visit([](const auto& each) { return truncated_key(each.key); }, found->content);
 }
 
 } // namespace
 
-void slow_requests::ticked(const raft::status& now, std::uint64_t now_ms) {
-  kept_of_tick_ = 0;
-  constexpr std::size_t marks_max = 256;
-  marks_.resize(marks_max);
-  marks_[ticks_++ % marks_.size()] = {now_ms, std::min(handed_, now.last.index), now.durable,
-                                      now.commit};
+void slow_requests::tick(const raft::status& now, std::uint64_t now_ms) {
+  records_this_tick_ = 0;
+  constexpr std::size_t samples_max = 256;
+  samples_.resize(samples_max);
+  samples_[ticks_++ % samples_.size()] = {now_ms, std::min(submitted_, now.last.index), now.durable,
+                                          now.commit};
 }
 
-watched_request slow_requests::arrived(const kv::request& request, log_index last,
-                                       std::uint64_t now_ms) const {
-  watched_request out;
-  if (!watches())
+tracked_request slow_requests::track(const kv::request& request, log_index last,
+                                     std::uint64_t now_ms) const {
+  tracked_request out;
+  if (!is_enabled())
     return out;
-  out.asked_ms = now_ms;
+  out.arrived_ms = now_ms;
   if (const auto* read = std::get_if<kv::read_request>(&request)) {
-    out.key = beginning_of(read->key);
+    out.key = truncated_key(read->key);
     return out;
   }
   out.entry = log_index{last.value + 1};
@@ -54,51 +54,53 @@ watched_request slow_requests::arrived(const kv::request& request, log_index las
   return out;
 }
 
-void slow_requests::waits(const watched_request& oldest, std::uint64_t now_ms) {
-  if (oldest.asked_ms <= told_asked_ms_ || now_ms - oldest.asked_ms < threshold_ms_)
+void slow_requests::check_pending(const tracked_request& oldest, std::uint64_t now_ms) {
+  if (oldest.arrived_ms <= pending_reported_ms_ || now_ms - oldest.arrived_ms < threshold_ms_)
     return;
   // Those that came at the same time wait for the same.
-  told_asked_ms_ = now_ms;
+  pending_reported_ms_ = now_ms;
   add(oldest, errc::none, false, now_ms);
 }
 
-void slow_requests::add(const watched_request& request, errc outcome, bool answered,
+void slow_requests::add(const tracked_request& request, errc outcome, bool answered,
                         std::uint64_t now_ms) {
   ++total_;
-  if (kept_of_tick_++ >= kept_of_tick_max)
+  if (records_this_tick_++ >= records_per_tick_max)
     return;
   slow_request out;
   out.number = total_;
   describe(out, request);
-  out.took_ms = now_ms - request.asked_ms;
+  out.took_ms = now_ms - request.arrived_ms;
   add_stages(out, request, now_ms);
   out.answered = answered;
   out.outcome = outcome;
-  if (kept_.size() == kept_max)
-    kept_.erase(kept_.begin());
-  kept_.push_back(std::move(out));
+  if (records_.size() == records_max)
+    records_.erase(records_.begin());
+  records_.push_back(std::move(out));
 }
 
-void slow_requests::add_stages(slow_request& to, const watched_request& request,
+void slow_requests::add_stages(slow_request& record, const tracked_request& request,
                                std::uint64_t now_ms) const {
   if (!request.entry) {
-    to.quorum_ms = to.took_ms; // A read writes nothing: a majority says who leads.
+    record.quorum_ms = record.took_ms; // A read writes nothing: a majority says who leads.
     return;
   }
-  const auto handed_ms = std::max(request.asked_ms,
-                                  reached_ms(&mark::handed, request.entry, now_ms));
-  to.queue_ms = handed_ms - request.asked_ms;
-  to.disk_ms = std::max(handed_ms, reached_ms(&mark::durable, request.entry, now_ms)) - handed_ms;
-  to.quorum_ms = std::max(handed_ms, reached_ms(&mark::commit, request.entry, now_ms)) - handed_ms;
+  const auto submitted_ms = std::max(request.arrived_ms,
+                                     reached_ms(&sample::submitted, request.entry, now_ms));
+  record.queue_ms = submitted_ms - request.arrived_ms;
+  record.disk_ms = std::max(submitted_ms, reached_ms(&sample::durable, request.entry, now_ms))
+                   - submitted_ms;
+  record.quorum_ms = std::max(submitted_ms, reached_ms(&sample::commit, request.entry, now_ms))
+                     - submitted_ms;
 }
 
 /// When a tick first saw that part of the log reach the entry. 0 if that was before all ticks that
 /// are remembered.
-std::uint64_t slow_requests::reached_ms(log_index mark::*part, log_index entry,
+std::uint64_t slow_requests::reached_ms(log_index sample::*part, log_index entry,
                                         std::uint64_t now_ms) const {
-  const auto first = ticks_ - std::min(ticks_, marks_.size());
+  const auto first = ticks_ - std::min(ticks_, samples_.size());
   for (auto i = first; i < ticks_; ++i)
-    if (const auto& one = marks_[i % marks_.size()]; one.*part >= entry)
+    if (const auto& one = samples_[i % samples_.size()]; one.*part >= entry)
       return i == first && first != 0 ? 0 : one.at_ms;
   return now_ms;
 }

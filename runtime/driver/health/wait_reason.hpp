@@ -23,25 +23,28 @@ using connections = std::map<std::string, error>;
 class wait_reason {
 public:
   /// Others that are remembered: seeds, members, and those that they have pointed to.
-  static constexpr std::size_t answers_max = 128;
+  static constexpr std::size_t replies_max = 128;
   /// Addresses that a sentence names; it is read by people.
-  static constexpr std::size_t named_max = 9;
+  static constexpr std::size_t listed_addresses_max = 9;
 
   /// Whether there is something in it to be heard.
-  static bool concerns(const node_mail& mail) noexcept;
-  void observe(const node_mail& mail);
+  static bool is_relevant(const node_mail& incoming) noexcept;
+  void observe(const node_mail& incoming);
 
   /// `none` if it waits for nothing. A sentence without times and counts that only rise, so that
   /// the same situation has the same one.
-  error why(const driver& node, const options& from, const connections& links) const;
+  error explain(const driver& node, const options& settings, const connections& links) const;
 
 private:
-  error unregistered(const driver& node, const options& from, const connections& links) const;
-  error out_of_touch(const driver& node, const options& from, const connections& links) const;
-  error leaderless(const driver& node, const connections& links) const;
-  error ask_each(const std::vector<std::string>& whom, const connections& links) const;
+  error explain_unregistered(const driver& node, const options& settings,
+                             const connections& links) const;
+  error explain_unreachable_leader(const driver& node, const options& settings,
+                                   const connections& links) const;
+  error explain_no_leader(const driver& node, const connections& links) const;
+  error describe_attempts(const std::vector<std::string>& addresses,
+                          const connections& links) const;
 
-  std::map<std::string, error> answers_; ///< The newest refusal of each; `none` if it took the
+  std::map<std::string, error> replies_; ///< The newest refusal of each; `none` if it took the
                                          ///< word.
 };
 

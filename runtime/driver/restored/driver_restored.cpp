@@ -14,24 +14,24 @@ namespace quorate::driver {
 namespace {
 
 /// Which backup the cluster on that disk is restored from, if nobody has led it yet; else zero.
-std::uint64_t backup_to_begin_with(const raft::boot_state& log, const storage::hard_state& vote,
-                                   const machine::machine& state) {
+std::uint64_t unstarted_backup_id(const raft::boot_state& log, const storage::hard_state& vote,
+                                  const machine::machine& state) {
   const auto& history = state.nodes().history();
   const bool is_new = storage::is_unused(vote, log.image, log.entries) && history.size() == 1;
   return is_new ? base::backup_hash_of(history.front().op) : 0;
 }
 
 /// Without this node itself, by whatever address the others know it.
-std::vector<std::string> others_in(const options& from) {
+std::vector<std::string> other_seeds(const options& settings) {
   std::vector<std::string> out;
-  const auto is_own = [&from](const std::string& address) {
-    return address == from.address
-           || std::any_of(from.initial_nodes.begin(), from.initial_nodes.end(),
+  const auto is_own = [&settings](const std::string& address) {
+    return address == settings.address
+           || std::any_of(settings.initial_nodes.begin(), settings.initial_nodes.end(),
                           [&](const membership::initial_node& node) {
-                            return node.name == from.name && node.address == address;
+                            return node.name == settings.name && node.address == address;
                           });
   };
-  for (const auto& seed : from.seeds)
+  for (const auto& seed : settings.seeds)
     if (!is_own(seed))
       out.push_back(seed);
   return out;
@@ -40,68 +40,68 @@ std::vector<std::string> others_in(const options& from) {
 } // namespace
 
 /// Takes what was read from the disk if the cluster can't begin at once, or at all.
-bool driver::awaits_others(raft::boot_state& log, machine::machine& state) {
-  const auto backup = backup_to_begin_with(log, kept_state_, state);
+bool driver::defer_restored_start(raft::boot_state& log, machine::machine& state) {
+  const auto backup = unstarted_backup_id(log, saved_hard_state_, state);
   if (backup != 0 && state.rights().enabled() && options_.has_exposed_port) {
     halt(exposed_port_error());
     return true;
   }
-  const auto others = others_in(options_);
-  if (backup == 0 || others.empty())
+  const auto seeds = other_seeds(options_);
+  if (backup == 0 || seeds.empty())
     return false;
   restored_.emplace(
-    restored_cluster{{marker_.cluster, backup, others, now_ms_}, std::move(log), std::move(state)});
+    restored_cluster{{marker_.cluster, backup, seeds, now_ms_}, std::move(log), std::move(state)});
   return true;
 }
 
-void driver::peer_refused(const std::string& address, const error& why) {
-  if (!restored_ || !speaks())
+void driver::peer_refused(const std::string& address, const error& reason) {
+  if (!restored_ || !is_online())
     return;
-  restored_->others.refused_by(address, why);
-  follow_restoration();
+  restored_->discovery.on_refused(address, reason);
+  advance_restoration();
 }
 
-void driver::follow_restoration() {
+void driver::advance_restoration() {
   if (!restored_)
     return;
-  for (const auto& address : restored_->others.tick(now_ms_))
+  for (const auto& address : restored_->discovery.tick(now_ms_))
     send(address, discover_request{});
-  auto next = restored_->others.decide(now_ms_);
-  switch (next.what) {
+  auto next = restored_->discovery.decide(now_ms_);
+  switch (next.action) {
   case restoration::decision::wait:
     return;
-  case restoration::decision::begin: {
+  case restoration::decision::start: {
     auto begun = std::move(*restored_);
     restored_.reset();
-    leader_heard_.at_ms = now_ms_;
+    last_leader_contact_.received_ms = now_ms_;
     start_replica(std::move(begun.log), std::move(begun.state));
-    return check_own_row();
+    return halt_if_excluded();
   }
   case restoration::decision::join:
-    return join_instead(next.address);
+    return discard_restore_and_join(next.address);
   case restoration::decision::refuse:
     restored_.reset();
-    halt(std::move(next.why));
-    return abandon_work();
+    halt(std::move(next.reason));
+    return fail_all_after_halt();
   }
 }
 
 /// The cluster there has all that was restored here. So this node forgets that, and registers like
 /// one with an empty disk.
-void driver::join_instead(const std::string& address) {
+void driver::discard_restore_and_join(const std::string& address) {
   restored_.reset();
   marker_.id = {};
   marker_.cluster = {};
-  kept_state_.commit = {};
+  saved_hard_state_.commit = {};
   floor_ = {config_version{1}, {}}; // Of the cluster that won't begin.
   storage::recovered fresh;
   fresh.identity = marker_;
-  fresh.state = kept_state_;
-  founders_ = make_founders(fresh);
+  fresh.state = saved_hard_state_;
+  group_bootstrap_ = make_group_bootstrap(fresh);
   auto batch = next_write();
   batch.identity = marker_;
   batch.drop_log = floor_;
-  batch.state = kept_state_;
+  batch.state = saved_hard_state_;
   identity_sequence_ = drop_sequence_ = batch.sequence; // It is silent until its disk knows.
   effects_.writes.push_back(std::move(batch));
   outsider_.search().on_hint(address, now_ms_);

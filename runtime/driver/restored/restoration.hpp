@@ -27,78 +27,78 @@ class restoration {
 public:
   /// Who is silent for so long isn't there: a process that starts with this one has opened its
   /// storage by then.
-  static constexpr std::uint64_t patience_ms = 10'000;
+  static constexpr std::uint64_t probe_timeout_ms = 10'000;
   /// Between two questions to one address.
-  static constexpr std::uint64_t ask_every_ms = 250;
+  static constexpr std::uint64_t probe_interval_ms = 250;
   /// For so long, an answer still says how it is there: less than others wait for this node, so
   /// that they hear in time that it has begun.
-  static constexpr std::uint64_t answer_valid_ms = 3'000;
+  static constexpr std::uint64_t reply_validity_ms = 3'000;
   /// Addresses beyond the node's own options from which somebody speaks: those of a few lists.
-  static constexpr std::size_t others_max = 32;
+  static constexpr std::size_t unlisted_addresses_max = 32;
 
   enum class decision {
     wait,
-    begin,  ///< Nobody has a cluster: this one begins.
+    start,  ///< Nobody has a cluster: this one begins.
     join,   ///< A cluster lives that began with the same backup, at `address`.
     refuse, ///< Another cluster lives, says `why`.
   };
 
-  struct verdict {
-    decision what = decision::wait;
+  struct outcome {
+    decision action = decision::wait;
     std::string address;
-    error why;
+    error reason;
   };
 
   /// `own` is the cluster that would begin, `backup` what it was restored from.
-  restoration(const fingerprint& own, std::uint64_t backup,
+  restoration(const fingerprint& cluster, std::uint64_t backup,
               const std::vector<std::string>& addresses, std::uint64_t now_ms);
 
   // -- events -------------------------------------------------------------------------------------
 
   /// Returns the addresses that are to be asked now.
   std::vector<std::string> tick(std::uint64_t now_ms);
-  void on_answer(const std::string& from, const discover_reply& answer, std::uint64_t now_ms);
+  void on_reply(const std::string& from, const discover_reply& response, std::uint64_t now_ms);
   /// Somebody there asks the same, and may be about to begin, too: its answer is waited for.
-  void asked_by(const std::string& from, std::uint64_t now_ms);
+  void on_probe(const std::string& from, std::uint64_t now_ms);
   /// What answered there refuses a connection. Some reasons show that a cluster lives there.
-  void refused_by(const std::string& address, const error& why);
+  void on_refused(const std::string& address, const error& reason);
 
   // -- what comes of them -------------------------------------------------------------------------
 
-  verdict decide(std::uint64_t now_ms) const;
+  outcome decide(std::uint64_t now_ms) const;
   /// When `tick` next has something to do.
   std::uint64_t due_ms() const noexcept {
-    return ask_ms_;
+    return next_probe_ms_;
   }
   /// For people: whose answer it waits for.
-  error waits_for() const;
+  error describe_wait() const;
 
 private:
   /// What is known of one address.
   struct contact {
-    std::uint64_t until_ms = 0;    ///< If it is silent until then, nobody is there.
-    std::uint64_t answered_ms = 0; ///< Zero: never.
+    std::uint64_t deadline_ms = 0; ///< If it is silent until then, nobody is there.
+    std::uint64_t replied_ms = 0;  ///< Zero: never.
     fingerprint cluster;           ///< None: it has none.
     std::string cluster_name;      ///< None: its cluster hasn't begun.
     std::string refusal;           ///< Why it has nothing to do with this node, if it said so.
-    bool has_asked = false;
+    bool has_sent_probe = false;
   };
 
-  contact* contact_at(const std::string& address);
-  bool goes_first(const contact& x) const noexcept;
-  error refusal_for(const std::string& address, const contact& x) const;
+  contact* find_or_add_contact(const std::string& address);
+  bool has_priority(const contact& peer) const noexcept;
+  error conflict_error(const std::string& address, const contact& peer) const;
 
-  fingerprint own_;
+  fingerprint cluster_;
   std::uint64_t backup_;
   std::map<std::string, contact> contacts_; ///< By address.
-  std::size_t others_ = 0;                  ///< Addresses that aren't in the options.
-  std::uint64_t ticked_ms_;
-  std::uint64_t ask_ms_;
+  std::size_t unlisted_addresses_ = 0;      ///< Addresses that aren't in the options.
+  std::uint64_t last_tick_ms_;
+  std::uint64_t next_probe_ms_;
 };
 
 /// A restored cluster that hasn't begun, as the disk has it.
 struct restored_cluster {
-  restoration others;
+  restoration discovery;
   raft::boot_state log;
   machine::machine state;
 };

@@ -50,7 +50,7 @@ change_checks::memory& change_checks::of(const process& p) {
 
 /// What a controller knows is as old as its last report, and the way to it.
 std::uint64_t change_checks::slack_ms(const process& p) const {
-  return 2 * p.options.observe_ms + 4 * p.options.tick_ms + 100;
+  return 2 * p.options.report_interval_ms + 4 * p.options.tick_ms + 100;
 }
 
 void change_checks::ticked(const process& p) {

@@ -25,7 +25,7 @@ void consensus_checks::observe(process& p, const std::vector<std::unique_ptr<pro
     p.seen = {};
     return;
   }
-  if (!p.seen.has_log && p.node->lowest())
+  if (!p.seen.has_log && p.node->log_floor())
     situations_.hit(situation::learner_again_above_a_floor);
   observe_counts(p, *core);
   observe_role(p, *core);
@@ -33,7 +33,7 @@ void consensus_checks::observe(process& p, const std::vector<std::unique_ptr<pro
   observe_commit(p, *core, all);
   observe_applied(p, *core);
   p.seen.has_log = true;
-  p.seen.room = p.node->room();
+  p.seen.room = p.node->free_space();
 }
 
 void consensus_checks::observe_counts(process& p, const raft::core& core) {
@@ -104,7 +104,7 @@ void consensus_checks::votes(const storage_id& storage, quorate::term t,
 /// Since it was seen last it knew that: a leader proposes nothing that clients write with less than
 /// enough, anybody else takes nothing with none.
 bool consensus_checks::lacks_room(const process& p, const raft::core& core) const {
-  const auto most = std::min(p.seen.room, p.node->room());
+  const auto most = std::min(p.seen.room, p.node->free_space());
   const auto now = core.current();
   const bool leads = now.role == raft::role_kind::leader && p.seen.led_term == now.current_term;
   return p.seen.has_log && (most == disk_room::none || (leads && most != disk_room::enough));
@@ -212,7 +212,7 @@ void consensus_checks::observe_applied(process& p, const raft::core& core) {
   const auto applied = p.node->state()->applied().index;
   // Whoever reads that it has no part any more stops there.
   require(core.current().applied == applied || p.node->state()->is_applying()
-            || !p.node->takes_part(),
+            || !p.node->is_active(),
           "core and machine agree on what is applied", p.options.name);
   if (applied == p.seen.applied)
     return;
@@ -253,8 +253,8 @@ void consensus_checks::sent_by_core(const process& p, const raft::envelope& m) {
     require(term > m.sender_term || disk.state().voted_for == m.to,
             "a vote is durable before it is given", p.options.name, raft::describe(m));
   }
-  if (std::holds_alternative<raft::timeout_now>(m.content) && p.node->room() != disk_room::enough
-      && !p.node->stopping())
+  if (std::holds_alternative<raft::timeout_now>(m.content)
+      && p.node->free_space() != disk_room::enough && !p.node->stopping())
     situations_.hit(situation::hand_over_for_room);
   if (std::holds_alternative<raft::timeout_now>(m.content) && p.core() != nullptr
       && p.core()->current().disk_hangs)

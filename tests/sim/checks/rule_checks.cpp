@@ -121,7 +121,7 @@ void rule_checks::received_envelope(const process& p, memory& m, const std::stri
   const auto boot = m.boots.find({x.from.id, x.from.storage});
   met.old_life = (x.request_boot.counter != 0 && !(x.request_boot == p.node->boot()))
                  || (boot != m.boots.end() && x.from_boot.counter < boot->second);
-  met.below_floor = p.node->lowest() && x.config <= p.node->lowest().version;
+  met.below_floor = p.node->log_floor() && x.config <= p.node->log_floor().version;
   met.believes = is_one_of<raft::pre_vote, raft::vote>(x.content) && believes_in_a_leader(p, m);
   if (met.old_life)
     met.peers = core.peers();
@@ -153,7 +153,7 @@ void rule_checks::observe(const process& p) {
   check_commit(p, m, *core);
   if (!p.node->leads())
     m.asked.clear(); // Whoever asked gets no answer, or an old one.
-  if (after_tick && now.role == raft::role_kind::leader && p.node->takes_part())
+  if (after_tick && now.role == raft::role_kind::leader && p.node->is_active())
     require(hears_quorum(p), "a leader without a quorum's answers steps down", p.options.name);
   if (m.in_message && now.role == raft::role_kind::leader
       && std::holds_alternative<raft::append_accepted>(m.met.heard.content))
@@ -268,12 +268,12 @@ void rule_checks::check_timer(const process& p, memory& m, const raft::core& cor
   const bool waits = now.role == raft::role_kind::follower
                      || now.role == raft::role_kind::pre_candidate;
   const bool eligible = raft::names_voter(active, core.self()) && !now.quiet
-                        && (!p.node->lowest() || active.version > p.node->lowest().version);
+                        && (!p.node->log_floor() || active.version > p.node->log_floor().version);
   const bool heard = m.in_message
                      && (m.leader_heard_at == m.ticks
                          || (std::holds_alternative<raft::vote>(m.met.heard.content)
                              && core.hard_state().voted_for == m.met.heard.from));
-  if (!waits || !eligible || heard || p.syncing || !p.node->takes_part()
+  if (!waits || !eligible || heard || p.syncing || !p.node->is_active()
       || now.current_term != m.last.current_term || now.role != m.last.role
       || now.leader != m.last.leader || now.quiet != m.last.quiet)
     m.idle_since = m.ticks;
@@ -373,7 +373,7 @@ void rule_checks::check_campaign(const process& p, const raft::core& core) const
     if (const auto& x = core.entries().at(log_index{i}); x.config)
       voter |= raft::names_voter(*x.config, core.self());
   require(voter, "only a voter campaigns", p.options.name);
-  require(!p.node->lowest() || core.active_config().version > p.node->lowest().version,
+  require(!p.node->log_floor() || core.active_config().version > p.node->log_floor().version,
           "who was taken in again campaigns by a later config only", p.options.name);
 }
 

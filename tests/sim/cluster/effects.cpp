@@ -23,7 +23,7 @@ void world::touch(process& p) {
   perform(p, e);
   if (p.running() && p.node->stopped())
     end_in_order(p);
-  if (p.running() && p.node->has_more_to_do())
+  if (p.running() && p.node->has_pending_work())
     later(p, p.actor_draw.between(1, 100), [this](process& x) { touch(x); });
 }
 
@@ -54,7 +54,7 @@ void world::perform(process& p, driver::effects& e) {
   if (!p.departed && p.node->departed())
     p.had_successor = p.core() != nullptr && has_successor(p);
   p.departed = p.node->departed();
-  require(p.node->takes_part() || e.mail.empty(), "a halted node is silent", p.options.name);
+  require(p.node->is_active() || e.messages.empty(), "a halted node is silent", p.options.name);
   for (auto& batch : e.writes) {
     if (!spend(p))
       return;
@@ -65,7 +65,7 @@ void world::perform(process& p, driver::effects& e) {
       return;
     archive(p, order);
   }
-  for (auto& mail : e.mail) {
+  for (auto& mail : e.messages) {
     if (!spend(p))
       return;
     const bool parting = std::holds_alternative<goodbye>(mail.message);
@@ -81,7 +81,7 @@ void world::perform(process& p, driver::effects& e) {
       return;
     answer(p, std::move(said));
   }
-  for (auto& news : e.news) {
+  for (auto& news : e.watch_updates) {
     if (!spend(p))
       return;
     tell(p, std::move(news));
@@ -128,7 +128,7 @@ void world::archive(process& p, const kv::archive_order& order) {
   situations_.hit(situation::chunk_read);
   later(p, p.disk_draw.between(conditions_.disk_min, conditions_.disk_max),
         [this, found = *read](process& x) {
-          x.node->chunk_read(found);
+          x.node->on_chunk_read(found);
           touch(x);
         });
 }
@@ -171,7 +171,7 @@ void world::set_room(std::size_t i, disk_room now) {
 
 /// A little later, too. What it is told is how it is then.
 void world::tell_room(process& p) {
-  if (!p.running() || p.disk.room().value_or(disk_room::enough) == p.node->room())
+  if (!p.running() || p.disk.room().value_or(disk_room::enough) == p.node->free_space())
     return;
   later(p, p.disk_draw.below(conditions_.sync_word_max), [this](process& x) {
     const auto room = x.disk.room().value_or(disk_room::enough);
@@ -179,7 +179,7 @@ void world::tell_room(process& p) {
                     : room == disk_room::low  ? situation::room_low
                                               : situation::room_none);
     lines_.line(this->now(), x.index, "disk", "has room: ", to_string(room));
-    x.node->room_changed(room);
+    x.node->on_disk_space_changed(room);
     touch(x);
   });
 }
@@ -201,7 +201,7 @@ void world::storage_fails(process& p, const char* how) {
 void world::receive(std::size_t to, const std::shared_ptr<const node_mail>& mail) {
   run_on(to, at(to).life, [this, mail](process& p) {
     lines_.line(now(), p.index, "hears", [&] { return describe(*mail); });
-    if (!is_foreign(p) && p.node->speaks())
+    if (!is_foreign(p) && p.node->is_online())
       checks_.received(p, *mail);
     if (std::holds_alternative<goodbye>(mail->message))
       situations_.hit(situation::goodbye_heard);
@@ -255,7 +255,7 @@ void world::run_controller(process& p) {
 void world::from_controller(process& p) {
   const auto said = std::move(p.from_controller.front());
   p.from_controller.pop_front();
-  p.node->from_controller(said);
+  p.node->on_controller_output(said);
   touch(p);
 }
 

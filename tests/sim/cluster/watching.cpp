@@ -62,7 +62,7 @@ void world::hang_up(kv::watcher_id who) {
   say(who, [this, who](process& p) {
     const auto first = p.watches.lower_bound({who, {}});
     p.watches.erase(first, p.watches.lower_bound({kv::watcher_id{who.value + 1}, {}}));
-    p.node->forget(who);
+    p.node->remove_watcher(who);
     touch(p);
   });
   connections_.erase(who);

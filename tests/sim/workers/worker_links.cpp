@@ -93,8 +93,8 @@ void worker::deliver(const client_side::outgoing_request& what, const hears& the
   const auto next = world_.index_of(what.forward_to);
   if (node >= world_.size() || !world_.at(node).running())
     return;
-  const auto refusal = world_.at(node).node->refusal_to_forward(what.forward_to,
-                                                                wire::peer_role::client);
+  const auto refusal = world_.at(node).node->check_forwarding(what.forward_to,
+                                                              wire::peer_role::client);
   if (refusal.code != errc::none)
     return then(refusal);
   const auto between = next < world_.size() ? world_.connect(
