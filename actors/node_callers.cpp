@@ -137,11 +137,11 @@ void node_actor::handle(watch_requests& requests) {
   flush_soon();
 }
 
-void node_actor::send_watch_replies(std::vector<kv::watcher_news> news) {
+void node_actor::send_watch_replies(std::vector<kv::watcher_update> news) {
   std::map<kv::watcher_id, watch_replies> out;
   for (auto& each : news) {
-    audit_.observe(each.what);
-    out[each.to].report.all.push_back(std::move(each.what));
+    audit_.observe(each.update);
+    out[each.recipient].report.all.push_back(std::move(each.update));
   }
   for (auto& [watcher, replies] : out) {
     const auto found = watchers_.find(watcher);

@@ -197,9 +197,10 @@ result<erase_result> client::erase(erase_request what) {
 
 void client::run(txn what, callback<txn_result> done) {
   auto all = api::to_message(what);
-  auto call = kv::writes(all) ? client_side::client_request{kv::change{std::move(all)}}
-                              : client_side::client_request{kv::store_request{
-                                kv::txn_read_request{std::move(all), api::to_message(what.level)}}};
+  auto call = kv::has_writes(all)
+                ? client_side::client_request{kv::change{std::move(all)}}
+                : client_side::client_request{kv::store_request{
+                  kv::txn_read_request{std::move(all), api::to_message(what.level)}}};
   state_->handle().submit(std::move(call), api::answer_callback(std::move(done), to_txn_result));
 }
 

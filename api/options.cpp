@@ -78,7 +78,7 @@ driver::options driver_options(const Options& from) {
   to.procedures_without_retry = names_without_retry(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {
     to.has_plain_port = !from.tls.wanted() && from.tls_secret_file.empty();
-    to.archive.kept_ms = in_ms(from.history_on_disk);
+    to.archive.retention_ms = in_ms(from.history_on_disk);
   }
   return to;
 }

@@ -10,12 +10,12 @@
 namespace quorate {
 
 key_range prefix(std::string text) {
-  auto out = kv::prefixed(text);
+  auto out = kv::prefix_range(text);
   return {std::move(out.from), std::move(out.to)};
 }
 
 key_range only(std::string key) {
-  auto out = kv::only(key);
+  auto out = kv::single_key(key);
   return {std::move(out.from), std::move(out.to)};
 }
 

@@ -165,7 +165,7 @@ result<std::uint64_t> queue::clear(job_state state) {
     for (const auto& name : names) {
       const auto key = is_waiting ? keys.waiting(name) : keys.failed(name);
       const kv::comparison exists{
-        kv::only(key), kv::compared::version, kv::relation::greater, 0, {}};
+        kv::single_key(key), kv::compared::version, kv::relation::greater, 0, {}};
       batch.add({{exists, queues::unchanged(keys.claim(name), {})},
                  {queues::erase(key), queues::erase(keys.details(name))},
                  {}});

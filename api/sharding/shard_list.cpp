@@ -78,7 +78,7 @@ private:
 } // namespace
 
 result<std::vector<shard_set>> list_shards(client from, const std::string& name) {
-  const auto all = std::string{kv::own_keys} + "shards/";
+  const auto all = std::string{kv::internal_keys_v1_prefix} + "shards/";
   const auto found = from.range(prefix(name.empty() ? all : sharding::shard_keys{name}.prefix()));
   if (!found)
     return found.error();

@@ -41,7 +41,7 @@ void kv_txn(benchmark::State& state) {
     turn += 100;
     auto what = puts_of(turn, state.range(0));
     what.blocks[0].when.push_back(
-      {kv::only(key_of(turn)), kv::compared::version, kv::relation::greater, 0, {}});
+      {kv::single_key(key_of(turn)), kv::compared::version, kv::relation::greater, 0, {}});
     benchmark::DoNotOptimize(store.change(std::move(what)));
   }
   state.SetItemsProcessed(state.iterations());
@@ -72,7 +72,7 @@ void kv_range_all(benchmark::State& state) {
     while (more) {
       const auto page = store.content().range(what);
       QUORATE_CHECK(page && !page->records.empty());
-      what.keys.from = kv::only(page->records.back().key).to;
+      what.keys.from = kv::single_key(page->records.back().key).to;
       more = page->more;
     }
   }
@@ -121,7 +121,7 @@ void kv_compact_1000(benchmark::State& state) {
   const auto make_events = [&] {
     to = content.current();
     content.execute(kv::housekeeping{to, {}});
-    while (content.tidy(events)) {
+    while (content.free_compacted(events)) {
       // What was there before.
     }
     for (std::uint64_t i = 0; i < turns * events; ++i)
@@ -136,7 +136,7 @@ void kv_compact_1000(benchmark::State& state) {
     }
     to.value += events;
     content.execute(kv::housekeeping{to, {}});
-    benchmark::DoNotOptimize(content.tidy(events));
+    benchmark::DoNotOptimize(content.free_compacted(events));
   }
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(events));
 }

@@ -18,9 +18,9 @@ constexpr std::uint64_t watchers = 100;
 void begin(kv::watches& in, std::uint64_t number, const std::string& key, const kv::store& at) {
   kv::watch_begin what;
   what.id = kv::watch_id{number};
-  what.keys = kv::only(key);
+  what.keys = kv::single_key(key);
   what.from = revision{at.current().value + 1};
-  in.begin(kv::watcher_id{number % watchers + 1}, std::move(what), at);
+  in.start(kv::watcher_id{number % watchers + 1}, std::move(what), at);
 }
 
 /// As `kv_apply_with_history`, with so many watches of other keys.
@@ -29,11 +29,11 @@ void kv_apply_watched(benchmark::State& state) {
   kv::watches all;
   for (std::int64_t i = 1; i <= state.range(0); ++i)
     begin(all, static_cast<std::uint64_t>(i), "other-" + std::to_string(i), store.content());
-  all.take_news();
+  all.take_updates();
   for (auto _ : state) {
     benchmark::DoNotOptimize(store.put_and_compact());
     all.scan(store.content());
-    store.content().hold_events(all.size() > 0);
+    store.content().pin_events(all.size() > 0);
   }
   state.SetItemsProcessed(state.iterations());
 }
@@ -45,15 +45,15 @@ void kv_fan_out(benchmark::State& state) {
   kv::watches all;
   for (std::int64_t i = 1; i <= state.range(0); ++i)
     begin(all, static_cast<std::uint64_t>(i), "key", store);
-  all.take_news();
+  all.take_updates();
   for (auto _ : state) {
     store.apply(kv::put{"key", payload_of(), {}});
     store.execute(kv::housekeeping{store.current(), {}});
     all.scan(store);
-    store.hold_events(true);
-    for (const auto& each : all.take_news())
-      if (const auto* batch = std::get_if<kv::watch_batch>(&each.what))
-        all.acknowledge(each.to, batch->id);
+    store.pin_events(true);
+    for (const auto& each : all.take_updates())
+      if (const auto* batch = std::get_if<kv::watch_batch>(&each.update))
+        all.acknowledge(each.recipient, batch->id);
   }
   state.SetItemsProcessed(state.iterations() * state.range(0));
 }

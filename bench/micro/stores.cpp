@@ -55,14 +55,14 @@ kv::change_result busy_store::change(kv::txn what) {
 }
 
 void busy_store::fill_history() {
-  while (!store_.surplus(store_.history_bytes_kept()))
+  while (!store_.compaction_target(store_.history_limit_bytes()))
     put();
 }
 
 kv::write_result busy_store::put_and_compact() {
   constexpr std::uint64_t writes_between = 1'000;
   if (sequence_ % writes_between == 0)
-    store_.execute(kv::housekeeping{store_.surplus(store_.history_bytes_kept()), {}});
+    store_.execute(kv::housekeeping{store_.compaction_target(store_.history_limit_bytes()), {}});
   return put();
 }
 

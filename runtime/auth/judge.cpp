@@ -100,7 +100,7 @@ const kv::key_range* authorizer::find_permitted_range(mode access, std::string_v
     const auto after = std::upper_bound(
       ranges.begin(), ranges.end(), key,
       [](std::string_view a, const auto& b) { return a < b.from; });
-    if (after == ranges.begin() || !kv::in(*std::prev(after), key))
+    if (after == ranges.begin() || !kv::in_range(*std::prev(after), key))
       continue;
     const auto& found = *std::prev(after);
     if (found.to.empty())
@@ -135,7 +135,7 @@ result<void> authorizer::check_key(mode access, const std::string& name) const {
   if (user_ == nullptr)
     return require_user();
   return find_permitted_range(access, name) != nullptr ? result<void>{}
-                                                       : check_range(access, kv::only(name));
+                                                       : check_range(access, kv::single_key(name));
 }
 
 /// Passes over all keys of one permission at once. The refusal names no key.
@@ -285,7 +285,7 @@ result<void> authorizer::check_request(const kv::store_request& request) const {
 result<void> authorizer::check(const kv::lease_request& request) const {
   if (request.lease)
     return request.keys ? check_lease_keys(mode::read, request.lease) : require_user();
-  for (const auto& each : leases_.all())
+  for (const auto& each : leases_.by_id())
     if (auto allowed = check_lease_keys(mode::read, each.first); !allowed)
       return allowed;
   return {};

@@ -43,7 +43,7 @@ lock_queue_entry::lock_queue_entry(std::string_view name, lease_id lease)
 kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   kv::txn_block block;
   kv::comparison absent;
-  absent.keys = kv::only(key_);
+  absent.keys = kv::single_key(key_);
   block.when.push_back(absent);
   kv::put_step put;
   put.key = key_;
@@ -53,7 +53,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   block.then.emplace_back(put);
   block.then.emplace_back(predecessor_query());
   kv::range_query read_back;
-  read_back.keys = kv::only(key_);
+  read_back.keys = kv::single_key(key_);
   read_back.keys_only = true;
   // Whoever asks again keeps its place, and may have another value.
   block.otherwise.emplace_back(std::move(put));
@@ -66,7 +66,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
 /// The youngest first, from the own key on: before `created_` is known, that is the youngest.
 kv::range_query lock_queue_entry::predecessor_query() const {
   kv::range_query out;
-  out.keys = kv::prefixed(prefix_);
+  out.keys = kv::prefix_range(prefix_);
   out.by = kv::ordering::created;
   out.descending = true;
   out.limit = keys_per_query;

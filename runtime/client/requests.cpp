@@ -20,7 +20,7 @@ result<void> check_call(const client_request& request) {
   if (const auto* run = std::get_if<kv::invocation>(&request))
     return kv::check_invocation(*run);
   if (const auto* auth_change = std::get_if<auth::change>(&request))
-    return kv::check_rights_change(*auth_change);
+    return kv::check_auth_change(*auth_change);
   if (const auto* asked = std::get_if<kv::store_request>(&request))
     return kv::check_request(*asked);
   return {};
@@ -41,7 +41,7 @@ bool is_local(const client_request& request) {
     return false;
   if (std::holds_alternative<kv::image_request>(*store))
     return true; // Nothing older than the question: the node itself sees to that.
-  return kv::level_of(*store) == kv::consistency::local;
+  return kv::consistency_of(*store) == kv::consistency::local;
 }
 
 const std::string& required_node_of(const client_request& request) {

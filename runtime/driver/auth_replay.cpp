@@ -9,7 +9,7 @@ namespace quorate::driver {
 
 auth_replay::auth_replay(const std::vector<raft::entry>& entries) {
   for (const auto& entry : entries) {
-    if (entry.kind != raft::entry_kind::command || !kv::changes_rights(entry.payload))
+    if (entry.kind != raft::entry_kind::command || !kv::is_auth_change(entry.payload))
       continue;
     const auto command = kv::read_command(entry.payload);
     if (!command)

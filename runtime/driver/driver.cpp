@@ -255,7 +255,7 @@ void driver::persisted(const storage::persisted& done) {
 
 bool driver::has_effects() const noexcept {
   return !effects_.empty() || halt_reason_unwritten_ || (stopping_ && !departed())
-         || has_pending_work() || archive_.has_orders()
+         || has_pending_work() || archive_.has_disk_requests()
          || (is_online() && replica_ != nullptr
              && (replica_->core.has_ready() || !archive_work_->search.is_idle()));
 }
@@ -276,7 +276,7 @@ effects driver::take_effects() {
     cut_chunks();
     search_chunks();
   }
-  effects_.archive = archive_.take_orders();
+  effects_.archive = archive_.take_disk_requests();
   effects out;
   std::swap(out, effects_);
   for (const auto& batch : out.writes)

@@ -324,9 +324,9 @@ private:
   void propose(const membership::propose_change& proposal);
 
   // -- clients and operators (driver_requests.cpp) ------------------------------------------------
-  void propose(request_token token, const std::optional<kv::write_name>& name, shared_bytes command,
+  void propose(request_token token, const std::optional<kv::write_id>& name, shared_bytes command,
                const principal& caller, const kv::command& decoded);
-  result<log_index> append(request_token token, const std::optional<kv::write_name>& name,
+  result<log_index> append(request_token token, const std::optional<kv::write_id>& name,
                            shared_bytes command, const principal& caller);
   error check_disk_space() const;
   void read(request_token token, kv::read_request content, const principal& caller);
@@ -384,9 +384,9 @@ private:
   void run(procedures::waiting_call call);
   void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_answer outcome);
   void postpone(procedures::waiting_call call, log_index until);
-  bool hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
+  bool hold_back(request_token token, const kv::write_id& name, const shared_bytes& command,
                  const principal& caller);
-  void refuse(request_token token, const kv::write_name& name, error reason);
+  void refuse(request_token token, const kv::write_id& name, error reason);
   bool has_calls_due() const noexcept;
   void resume_calls();
   void finish_call(request_token token, log_index entry, kv::procedure_reply* reply);
@@ -413,8 +413,8 @@ private:
   error check_auth_without_tls() const;
   bool may_use_session(const principal& caller, kv::session_id session) const;
   enum class allowance : std::uint8_t { for_now, for_good };
-  result<allowance> judge_write(const std::optional<kv::write_name>& name,
-                                const kv::command& content, const principal& caller);
+  result<allowance> judge_write(const std::optional<kv::write_id>& name, const kv::command& content,
+                                const principal& caller);
   result<void> judge_watch(const kv::watch_begin& content) const;
   void follow_rights();
   bool can_authorize_locally(const principal& caller) const;
@@ -424,7 +424,7 @@ private:
   void on(const std::string& from, tls_required& m);
 
   // -- watches (driver_watches.cpp) ---------------------------------------------------------------
-  void serve(const kv::awaited_watch& content);
+  void serve(const kv::pending_watch& content);
   bool reports_watches_to(node_id to) noexcept;
   void notify_watchers();
   void end_isolated_watches();

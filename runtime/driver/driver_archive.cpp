@@ -28,8 +28,8 @@ constexpr std::uint64_t chunk_bytes_per_ms = 40'000;
 void driver::begin_archive() {
   const auto& store = replica_->state.store();
   archive_work_->store_has_archive = store.has_archive();
-  archive_.begin(store, marker_.cluster);
-  replica_->state.hold_for_archive(archive_.unarchived());
+  archive_.start(store, marker_.cluster);
+  replica_->state.hold_for_archive(archive_.first_unarchived());
 }
 
 /// With each tick.
@@ -59,14 +59,14 @@ void driver::propose_archiving() {
   if (!archiving.wish_heard_ms || archiving.proposed > replica_->state.applied().index
       || replica_->state.nodes().feature_level() < machine::archive_feature_level)
     return;
-  const auto kept_ms = options_.archive.kept_ms;
+  const auto kept_ms = options_.archive.retention_ms;
   kv::archiving next;
   next.goes_on = kept_ms != 0
                  && now_ms_ - *archiving.wish_heard_ms
                       < std::max(kept_ms, archive_request_ttl_ms_min);
   if (store.has_archive() && now_ms_ - archiving.proposed_ms >= archive_upkeep_ms)
-    next.compact_to = std::min(archive_.surplus(log_time_ms()), store.readable_from());
-  if (next.goes_on == store.has_archive() && next.compact_to <= store.kept_from())
+    next.compact_to = std::min(archive_.compaction_target(log_time_ms()), store.readable_from());
+  if (next.goes_on == store.has_archive() && next.compact_to <= store.retained_from())
     return;
   archiving.proposed_ms = now_ms_;
   if (const auto at = replica_->core.propose({kv::make_archiving(next)}, log_time_ms()))
@@ -89,7 +89,7 @@ void driver::on(const std::string&, kv::archive_message& m) {
 // -- writing --------------------------------------------------------------------------------------
 
 bool driver::has_chunk_to_cut() const noexcept {
-  return archive_work_->spare_bytes != 0 && archive_.is_due(replica_->state.store());
+  return archive_work_->spare_bytes != 0 && archive_.is_chunk_due(replica_->state.store());
 }
 
 /// As many as the log needs that was applied, and one more with each turn while the tick allows it.
@@ -104,9 +104,9 @@ void driver::cut_chunks() {
     archiving.spare_bytes -= std::min<std::uint64_t>(archiving.spare_bytes, chunk_bytes);
     ++count;
   }
-  for (; count > 0 && archive_.is_due(store); --count) {
-    archive_.cut(store, replica_->state.log_time_ms(), space_.local() == disk_room::enough);
-    replica_->state.hold_for_archive(archive_.unarchived());
+  for (; count > 0 && archive_.is_chunk_due(store); --count) {
+    archive_.write_chunk(store, replica_->state.log_time_ms(), space_.local() == disk_room::enough);
+    replica_->state.hold_for_archive(archive_.first_unarchived());
   }
 }
 
@@ -123,14 +123,14 @@ void driver::read_past(request_token token, kv::range_query content) {
     return respond(token, kv::reply{make_error(errc::overloaded)});
   archiving.reads.push_back(
     {token, kv::past_range{std::move(content)}, now_ms_ + archive_read_timeout_ms});
-  archiving.search.want(archiving.reads.back().range.wants());
+  archiving.search.fetch(archiving.reads.back().range.next_position());
 }
 
 /// With each turn, behind the watches.
 void driver::search_chunks() {
   auto& search = archive_work_->search;
-  for (const auto& each : watches_.take_wanted())
-    search.want(each);
+  for (const auto& each : watches_.take_chunk_requests())
+    search.fetch(each);
   if (search.is_idle() || replica_->state.is_applying())
     return;
   std::vector<node_id> peers;
@@ -141,12 +141,12 @@ void driver::search_chunks() {
         peers.push_back(each.id);
   for (search.advance(peers, now_ms_); search.has_results(); search.advance(peers, now_ms_)) {
     auto results = search.take_results();
-    for (auto& [to, content] : results.to_members)
-      send(address_of(to), kv::archive_message{marker_.cluster, self(), std::move(content)});
+    for (auto& [recipient, content] : results.to_members)
+      send(address_of(recipient), kv::archive_message{marker_.cluster, self(), std::move(content)});
     for (const auto& each : results.found)
-      watches_.offer(each);
-    for (const auto& each : results.lacking)
-      watches_.lack(each, replica_->state.store());
+      watches_.on_chunk_found(each);
+    for (const auto& each : results.missing)
+      watches_.on_chunk_missing(each, replica_->state.store());
     follow_past_reads(results);
   }
 }
@@ -156,21 +156,21 @@ void driver::follow_past_reads(const kv::chunk_search::results& results) {
   const auto& store = replica_->state.store();
   const auto is_answered = [&](past_read& read) {
     auto& range = read.range;
-    const bool is_missing = std::count(results.lacking.begin(), results.lacking.end(),
-                                       range.wants())
+    const bool is_missing = std::count(results.missing.begin(), results.missing.end(),
+                                       range.next_position())
                             != 0;
-    if (is_missing || range.query().at < store.kept_from()) {
+    if (is_missing || range.query().at < store.retained_from()) {
       respond(read.token, reply_to(store.range(range.query())));
       return true;
     }
     for (const auto& each : results.found)
-      if (!range.is_complete(store) && each->name().has(range.wants()))
-        range.take(*each, store);
+      if (!range.is_complete(store) && each->name().has(range.next_position()))
+        range.add_chunk(*each, store);
     const bool is_complete = range.is_complete(store);
     if (is_complete)
       respond(read.token, reply_to(range.finish(store)));
     else
-      archiving.search.want(range.wants());
+      archiving.search.fetch(range.next_position());
     return is_complete;
   };
   archiving.reads.remove_if(is_answered);

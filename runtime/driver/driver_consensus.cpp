@@ -359,8 +359,8 @@ void driver::drop_log(const membership::join_reply& confirmed) {
   floor_ = {confirmed.current.version, confirmed.applied};
   replica_.reset();
   archive_work_.reset();
-  archive_.end();
-  watches_.end_all(make_error(errc::no_leader, "This node no longer has a log."));
+  archive_.stop();
+  watches_.cancel_all(make_error(errc::no_leader, "This node no longer has a log."));
   auto batch = next_write();
   batch.drop_log = floor_;
   batch.state = saved_hard_state_;

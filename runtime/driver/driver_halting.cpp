@@ -60,7 +60,7 @@ void driver::fail_all_after_halt() {
   }
   reply_to_bootstrap_waiters(ops::provision_reply{make_error(errc::outcome_unknown), false, {}});
   end_leadership({});
-  watches_.end_all(halted_);
+  watches_.cancel_all(halted_);
 }
 
 } // namespace quorate::driver

@@ -48,7 +48,7 @@ void driver::propose_housekeeping() {
   const bool watched = leadership_->is_watched(now_ms_);
   const bool busy = history_waits(watched);
   if (leadership_->compaction_due(now_ms_, busy ? busy_compact_every_ms : compact_every_ms))
-    todo.compact_to = store.surplus(
+    todo.compact_to = store.compaction_target(
       machine::history_bytes_kept(replica_->state, options_.memory_limit_bytes, watched));
   if (!todo.compact_to && todo.lease_ends.empty())
     return;

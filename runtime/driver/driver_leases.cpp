@@ -25,7 +25,7 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
   if (request.lease)
     add(request.lease, leases.find(request.lease));
   else
-    for (const auto& [id, lease] : leases.all())
+    for (const auto& [id, lease] : leases.by_id())
       add(id, &lease);
   return out;
 }

@@ -18,7 +18,7 @@ constexpr std::uint64_t procedure_list_interval_ms = 1'000;
 /// Then the node is gone, or was started again without procedures.
 constexpr std::uint64_t procedure_list_ttl_ms = 3 * procedure_list_interval_ms;
 
-kv::write_name name_of_call(const kv::procedure_request& x) {
+kv::write_id name_of_call(const kv::procedure_request& x) {
   return {x.session, x.sequence};
 }
 
@@ -191,7 +191,7 @@ void driver::postpone(procedures::waiting_call call, log_index until) {
 }
 
 /// Whether a client's write waits for calls, or is refused because too much does.
-bool driver::hold_back(request_token token, const kv::write_name& name, const shared_bytes& command,
+bool driver::hold_back(request_token token, const kv::write_id& name, const shared_bytes& command,
                        const principal& caller) {
   if (!leadership_ || leadership_->calls().waiting.empty())
     return false;
@@ -209,7 +209,7 @@ bool driver::hold_back(request_token token, const kv::write_name& name, const sh
 }
 
 /// What has no entry, and may have waited.
-void driver::refuse(request_token token, const kv::write_name& name, error reason) {
+void driver::refuse(request_token token, const kv::write_id& name, error reason) {
   replica_->writes.unreserve(name);
   respond(token, kv::reply{std::move(reason)});
 }

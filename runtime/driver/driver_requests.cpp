@@ -20,8 +20,8 @@ namespace quorate::driver {
 void driver::request(request_token token, kv::request content, const principal& caller) {
   if (!is_active())
     return respond(token, kv::reply{make_error(errc::node_halted)});
-  const auto size_limits = replica_ == nullptr || has_history() ? kv::sizes{}
-                                                                : kv::sizes_before_history;
+  const auto size_limits = replica_ == nullptr || has_history() ? kv::size_limits{}
+                                                                : kv::legacy_size_limits;
   kv::command decoded; // Stays the opening of a session unless it is a user's write.
   if (auto fits = kv::check_request(content, size_limits, is_trusted(caller) ? nullptr : &decoded);
       !fits)
@@ -33,12 +33,12 @@ void driver::request(request_token token, kv::request content, const principal& 
   auto* write = std::get_if<kv::write_request>(&content);
   if (write == nullptr)
     return propose(token, std::nullopt, kv::make_open_session(), caller, decoded);
-  const auto name = kv::name_of(write->command);
+  const auto name = kv::write_id_of(write->command);
   propose(token, name, std::move(write->command), caller, decoded);
 }
 
 /// `read` is the same command, unless `by` is trusted.
-void driver::propose(request_token token, const std::optional<kv::write_name>& name,
+void driver::propose(request_token token, const std::optional<kv::write_id>& name,
                      shared_bytes command, const principal& caller, const kv::command& decoded) {
   // Until it has applied an entry of its own term, a leader doesn't know whether there are rights.
   const bool needs_authorization = !is_trusted(caller);
@@ -65,7 +65,7 @@ void driver::propose(request_token token, const std::optional<kv::write_name>& n
 }
 
 /// `token` is answered when the entry is applied, unless there is none.
-result<log_index> driver::append(request_token token, const std::optional<kv::write_name>& name,
+result<log_index> driver::append(request_token token, const std::optional<kv::write_id>& name,
                                  shared_bytes command, const principal& caller) {
   auto refusal = check_disk_space();
   if (refusal.code == errc::none)
@@ -74,7 +74,7 @@ result<log_index> driver::append(request_token token, const std::optional<kv::wr
     counters_.count(refusal.code);
     return refusal;
   }
-  const bool changes_rights = kv::changes_rights(command);
+  const bool changes_rights = kv::is_auth_change(command);
   if (!is_trusted(caller) && replica_->state.rights().revision() != 0)
     command = kv::with_principal(caller, command);
   auto position = replica_->core.propose({std::move(command)}, log_time_ms());
@@ -138,7 +138,7 @@ void driver::serve(const std::vector<pending_read>& reads) {
     if (const auto* one_key = std::get_if<client_read>(&pending))
       keys.push_back(one_key->key);
   if (keys.size() > 1)
-    replica_->state.store().expect(keys, true);
+    replica_->state.store().prefetch(keys, true);
   for (const auto& pending : reads)
     std::visit([this](const auto& each) { serve(each); }, pending);
 }
@@ -181,7 +181,7 @@ void driver::send_reply(reply response) {
 
 /// A node that asked whether it is still a replica asks again by itself.
 void driver::fail(const pending_read& content, error reason) {
-  if (const auto* watch = std::get_if<kv::awaited_watch>(&content))
+  if (const auto* watch = std::get_if<kv::pending_watch>(&content))
     watches_.refuse(*watch, reason);
   else if (const auto* read = std::get_if<client_read>(&content))
     respond(read->token, kv::reply{std::move(reason)});
@@ -364,7 +364,7 @@ ops::node_status driver::status() const {
     add(out.counters, metric::kv_history_events,
         state.store().events().end() - state.store().events().first());
     add(out.counters, metric::kv_history_limit_bytes, history_limit_bytes());
-    const auto readable = std::max<std::uint64_t>(state.store().kept_from().value, 1);
+    const auto readable = std::max<std::uint64_t>(state.store().retained_from().value, 1);
     add(out.counters, metric::kv_readable_revision, readable);
     add(out.counters, metric::kv_leases, state.store().leases().size());
     add(out.counters, metric::kv_watches, watches_.size());

@@ -16,14 +16,14 @@ void driver::change_rights(request_token token, auth::session_change content,
     return respond(token, kv::reply{not_leader()});
   if (replica_->state.nodes().feature_level() < auth::feature_level)
     return respond(token, kv::reply{below_level(auth::feature_level, "users and roles")});
-  const kv::write_name name{content.session, content.sequence};
+  const kv::write_id name{content.session, content.sequence};
   const bool enables = content.content.what == auth::verb::enable
                        && !replica_->state.rights().enabled();
   if (auto refusal = enables ? check_can_enable_auth() : error{}; refusal.code != errc::none)
     return respond(token, kv::reply{std::move(refusal)});
   kv::command decoded;
   decoded.content = content;
-  propose(token, name, kv::make_rights_entry(std::move(content)), caller, decoded);
+  propose(token, name, kv::make_auth_entry(std::move(content)), caller, decoded);
 }
 
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
@@ -144,7 +144,7 @@ bool driver::may_use_session(const principal& caller, kv::session_id session) co
 /// An entry is applied behind exactly what the log has before it now. So where no change of rights
 /// is among that, the verdict on a write of one key is already that of every replica. Others also
 /// depend on what hangs on leases by then.
-result<driver::allowance> driver::judge_write(const std::optional<kv::write_name>& name,
+result<driver::allowance> driver::judge_write(const std::optional<kv::write_id>& name,
                                               const kv::command& content, const principal& caller) {
   const auto& state = replica_->state;
   const auto allowed = std::holds_alternative<kv::session_write>(content.content)
@@ -174,7 +174,7 @@ void driver::follow_rights() {
   if (std::exchange(replica_->enforced_auth_revision, now) == now)
     return;
   if (!mutated(mutant::watch_outlives_permission))
-    watches_.end_refused([this](const kv::watch_begin& what) { return judge_watch(what); });
+    watches_.cancel_unauthorized([this](const kv::watch_begin& what) { return judge_watch(what); });
   refuse_polls(); // The workers repeat their polls, which are then authorized anew.
   // So a restart without a leader enforces the change, instead of refusing all local reads.
   if (!mutated(mutant::restart_forgets_auth_change))

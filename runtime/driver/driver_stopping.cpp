@@ -184,7 +184,7 @@ void driver::announce_shutdown() {
   }
   stopping_->departed = true;
   end_leadership({});
-  watches_.end_all(make_error(errc::shutting_down));
+  watches_.cancel_all(make_error(errc::shutting_down));
 }
 
 bool driver::stopped() const noexcept {

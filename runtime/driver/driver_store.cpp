@@ -50,11 +50,12 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (!has_history() && (change == nullptr || !mutated(mutant::changes_below_their_level)))
     return respond(token, kv::reply{without_history()});
   if (change != nullptr) {
-    const auto name = kv::name_of(change->command);
+    const auto name = kv::write_id_of(change->command);
     return propose(token, name, std::move(change->command), caller, decoded);
   }
   const auto* image = std::get_if<kv::image_request>(&content);
-  const bool reads_locally = image != nullptr || kv::level_of(content) == kv::consistency::local;
+  const bool reads_locally = image != nullptr
+                             || kv::consistency_of(content) == kv::consistency::local;
   if (reads_locally && !can_authorize_locally(caller))
     return respond(token, kv::reply{not_leader()});
   if (image != nullptr) {
@@ -68,7 +69,7 @@ void driver::request(request_token token, kv::store_request content, const princ
     return respond(token, kv::reply{not_leader()});
   if (auto* renewal = std::get_if<kv::keep_alive_request>(&content))
     return keep_alive(token, std::move(renewal->leases), caller);
-  if (kv::level_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
+  if (kv::consistency_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
     return read_store({token, std::move(content), caller});
   // A lease serves only what is answered at once: the clock has to confirm it as the answer leaves.
   if (const auto until_ms = replica_->read_lease_expiry_ms();
@@ -139,7 +140,7 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
     return look_up(*leases);
   kv::store_state out;
   out.current = store.current();
-  out.readable = store.kept_from();
+  out.readable = store.retained_from();
   out.keys = store.size();
   out.bytes = store.bytes();
   out.history_events = store.events().end() - store.events().first();

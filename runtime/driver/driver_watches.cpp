@@ -25,7 +25,7 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
   if (const auto* taken = std::get_if<kv::watch_acknowledge>(&call))
     return watches_.acknowledge(watcher, taken->id);
   if (const auto* ended = std::get_if<kv::watch_end>(&call))
-    return watches_.end(watcher, ended->id);
+    return watches_.cancel(watcher, ended->id);
   if (const auto* wanted = std::get_if<kv::watch_request_progress>(&call))
     return watches_.request_progress(watcher, wanted->id, wanted->reached);
   auto& begun = std::get<kv::watch_begin>(call);
@@ -44,11 +44,11 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
   const auto& store = replica_->state.store();
   const revision next{store.current().value + 1};
   if (begun.from >= next && judge_watch(begun)) // Else the right may be newer than this replica.
-    return watches_.begin(watcher, std::move(begun), store);
+    return watches_.start(watcher, std::move(begun), store);
   // Ask the leader first: a watch from now on then misses no write, and one from the past learns of
   // a compaction.
   const bool wants_history = static_cast<bool>(begun.from);
-  const auto awaited = watches_.await(watcher, std::move(begun));
+  const auto awaited = watches_.add_pending(watcher, std::move(begun));
   if (!awaited)
     return;
   if (mutated(mutant::watch_begins_at_what_is_applied))
@@ -62,15 +62,15 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     watches_.refuse(*awaited, not_leader());
 }
 
-void driver::serve(const kv::awaited_watch& content) {
-  const auto* wanted = watches_.find_awaited(content);
+void driver::serve(const kv::pending_watch& content) {
+  const auto* wanted = watches_.find_pending(content);
   if (const auto allowed = wanted != nullptr ? judge_watch(*wanted) : result<void>{}; !allowed)
     return watches_.refuse(content, allowed.error());
-  watches_.begin(content, replica_->state.store());
+  watches_.start(content, replica_->state.store());
 }
 
 void driver::remove_watcher(kv::watcher_id id) {
-  watches_.forget(id);
+  watches_.remove_watcher(id);
 }
 
 /// Sends what the last scan has found, and what is new.
@@ -80,7 +80,7 @@ void driver::notify_watchers() {
     if (!watches_.is_scanning())
       replica_->state.hold_events(watches_.size() > 0);
   }
-  auto updates = watches_.take_news();
+  auto updates = watches_.take_updates();
   std::move(updates.begin(), updates.end(), std::back_inserter(effects_.watch_updates));
 }
 
@@ -92,11 +92,11 @@ void driver::end_isolated_watches() {
   const auto silent_ms = now_ms_ - std::max(led_ms_, last_leader_contact_.received_ms);
   if (silent_ms > isolated_timeouts * election_timeout_ms()
       && !mutated(mutant::watch_survives_isolation))
-    watches_.end_all(make_error(errc::no_leader, "This node hasn't heard from a leader for "
-                                                   + std::to_string(silent_ms) + " ms."));
+    watches_.cancel_all(make_error(errc::no_leader, "This node hasn't heard from a leader for "
+                                                      + std::to_string(silent_ms) + " ms."));
   if (now_ms_ - marked_ms_ >= watch_progress_interval_ms) {
     marked_ms_ = now_ms_;
-    watches_.mark();
+    watches_.notify_progress();
   }
   replica_->state.tidy(events_freed_per_tick);
 }

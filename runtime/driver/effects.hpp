@@ -61,7 +61,7 @@ struct effects {
   /// Subscribers and the log are told what this node has applied.
   std::vector<transition> transitions;
   /// Those who watch keys.
-  std::vector<kv::watcher_news> watch_updates;
+  std::vector<kv::watcher_update> watch_updates;
   /// The log is told what the controller refuses.
   std::vector<membership::refused> refusals;
   /// For the history on its disk.

@@ -18,8 +18,8 @@ constexpr std::size_t expiries_per_entry_max = 1'000;
 void lease_clock::schedule_existing(const kv::leases& leases) {
   if (existing_scheduled_)
     return;
-  auto next = leases.all().upper_bound(last_scheduled_);
-  for (std::size_t i = 0; i < leases_scheduled_per_tick && next != leases.all().end();
+  auto next = leases.by_id().upper_bound(last_scheduled_);
+  for (std::size_t i = 0; i < leases_scheduled_per_tick && next != leases.by_id().end();
        ++i, ++next) {
     last_scheduled_ = next->first;
     const auto ttl_ms = mutated(mutant::lease_age_inherited) ? next->second.ttl_ms / 4
@@ -27,7 +27,7 @@ void lease_clock::schedule_existing(const kv::leases& leases) {
     if (expiry_by_lease_.count(next->first) == 0)
       schedule(next->first, started_ms_ + ttl_ms);
   }
-  existing_scheduled_ = next == leases.all().end();
+  existing_scheduled_ = next == leases.by_id().end();
 }
 
 void lease_clock::schedule(lease_id id, std::uint64_t due_ms) {

@@ -25,8 +25,8 @@ namespace quorate::driver {
 /// leader's entry at the same index is not this one.
 struct pending_write {
   quorate::term entry_term{};
-  request_token token{};              ///< Of whoever asked first.
-  std::optional<kv::write_name> name; ///< None if it opens a session.
+  request_token token{};            ///< Of whoever asked first.
+  std::optional<kv::write_id> name; ///< None if it opens a session.
 };
 
 /// A client that repeats what it asked for waits with its first request, instead of making another
@@ -38,7 +38,7 @@ class pending_writes {
 public:
   using iterator = std::map<log_index, pending_write>::iterator;
 
-  void add(const raft::log_position& at, std::optional<kv::write_name> name, request_token token) {
+  void add(const raft::log_position& at, std::optional<kv::write_id> name, request_token token) {
     if (name)
       by_name_[*name] = token;
     const bool fresh = by_index_.emplace(at.index, pending_write{at.entry_term, token, name})
@@ -47,15 +47,15 @@ public:
   }
 
   /// The write has no entry yet, but others may join it; or it isn't to get one any more.
-  void reserve(const kv::write_name& name, request_token token) {
+  void reserve(const kv::write_id& name, request_token token) {
     by_name_[name] = token;
   }
-  void unreserve(const kv::write_name& name) {
+  void unreserve(const kv::write_id& name) {
     by_name_.erase(name);
   }
 
   /// `who` waits, too, for the write of that name. False if none is under way.
-  bool join(const kv::write_name& name, request_token token) {
+  bool join(const kv::write_id& name, request_token token) {
     const auto found = by_name_.find(name);
     if (found == by_name_.end())
       return false;
@@ -97,7 +97,7 @@ public:
 
 private:
   std::map<log_index, pending_write> by_index_;
-  std::map<kv::write_name, request_token> by_name_;
+  std::map<kv::write_id, request_token> by_name_;
   std::map<request_token, std::vector<request_token>> retries_; ///< By who asked first.
 };
 
@@ -129,7 +129,7 @@ struct join_confirmation {
 };
 
 using pending_read = std::variant<client_read, join_confirmation, store_read, pending_keep_alive,
-                                  kv::awaited_watch>;
+                                  kv::pending_watch>;
 
 /// A linearizable read waits for a quorum's word first, which says how much of the log it has to
 /// see, and then until that much is applied.

@@ -7,55 +7,55 @@
 
 namespace quorate::kv {
 
-std::optional<awaited_watch> watches::await(watcher_id who, watch_begin what) {
-  auto& holder = holder_of(who);
-  if (!is_free(holder, what.id))
+std::optional<pending_watch> watches::add_pending(watcher_id owner_id, watch_begin spec) {
+  auto& owner = find_or_add_watcher(owner_id);
+  if (!check_id_unused(owner, spec.id))
     return std::nullopt;
-  const awaited_watch out{who, what.id, ++last_awaited_};
-  holder.awaited.emplace(out.id, request{std::move(what), out.number, {}});
+  const pending_watch out{owner_id, spec.id, ++last_pending_number_};
+  owner.pending.emplace(out.id, pending_request{std::move(spec), out.number, {}});
   return out;
 }
 
-const watch_begin* watches::find_awaited(const awaited_watch& which) const {
-  const auto holder = watchers_.find(which.who);
-  if (holder == watchers_.end())
+const watch_begin* watches::find_pending(const pending_watch& pending) const {
+  const auto owner = watchers_.find(pending.owner);
+  if (owner == watchers_.end())
     return nullptr;
-  const auto& awaited = holder->second.awaited;
-  const auto found = awaited.find(which.id);
-  return found != awaited.end() && found->second.number == which.number ? &found->second.what
-                                                                        : nullptr;
+  const auto& awaited = owner->second.pending;
+  const auto found = awaited.find(pending.id);
+  return found != awaited.end() && found->second.number == pending.number ? &found->second.spec
+                                                                          : nullptr;
 }
 
 /// None: the watch has ended since.
-std::optional<watches::request> watches::take_awaited(const awaited_watch& which) {
-  if (find_awaited(which) == nullptr)
+std::optional<watches::pending_request> watches::take_pending(const pending_watch& pending) {
+  if (find_pending(pending) == nullptr)
     return std::nullopt;
-  return std::move(watchers_.at(which.who).awaited.extract(which.id).mapped());
+  return std::move(watchers_.at(pending.owner).pending.extract(pending.id).mapped());
 }
 
-void watches::begin(const awaited_watch& which, const store& at) {
-  auto found = take_awaited(which);
+void watches::start(const pending_watch& pending, const store& source) {
+  auto found = take_pending(pending);
   if (!found)
     return;
-  if (!found->what.from)
-    found->what.from = revision{at.current().value + 1};
-  begin(which.who, std::move(found->what), at);
-  if (found->progress_wanted)
-    request_progress(which.who, which.id, found->progress_wanted);
+  if (!found->spec.from)
+    found->spec.from = revision{source.current().value + 1};
+  start(pending.owner, std::move(found->spec), source);
+  if (found->requested_progress)
+    request_progress(pending.owner, pending.id, found->requested_progress);
 }
 
-void watches::refuse(const awaited_watch& which, const error& why) {
-  if (take_awaited(which))
-    refuse(which.who, which.id, why);
+void watches::refuse(const pending_watch& pending, const error& reason) {
+  if (take_pending(pending))
+    refuse(pending.owner, pending.id, reason);
 }
 
 /// Answered once the watch has begun.
-void watches::request_awaited_progress(watcher_id who, watch_id which, revision reached) {
-  const auto holder = watchers_.find(who);
-  if (holder == watchers_.end())
+void watches::request_pending_progress(watcher_id owner_id, watch_id id, revision reached) {
+  const auto owner = watchers_.find(owner_id);
+  if (owner == watchers_.end())
     return;
-  if (const auto found = holder->second.awaited.find(which); found != holder->second.awaited.end())
-    found->second.progress_wanted = std::max(found->second.progress_wanted, reached);
+  if (const auto found = owner->second.pending.find(id); found != owner->second.pending.end())
+    found->second.requested_progress = std::max(found->second.requested_progress, reached);
 }
 
 } // namespace quorate::kv

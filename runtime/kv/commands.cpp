@@ -53,10 +53,10 @@ std::size_t size_of(const session_procedure& x) {
 
 /// The encoding of a client's command, without room that nobody needs: logs keep it as it is.
 template <class What>
-std::string encoded(std::uint16_t format, What what) {
+std::string encode_command(std::uint16_t format, What payload) {
   std::string out;
-  out.reserve(overhead_bytes + size_of(what));
-  base::encoder{out}.value(command{format, std::move(what)});
+  out.reserve(overhead_bytes + size_of(payload));
+  base::encoder{out}.value(command{format, std::move(payload)});
   return out;
 }
 
@@ -83,16 +83,16 @@ constexpr std::uint8_t index_in() {
 constexpr auto session_write_index = index_in<session_write, decltype(command::content)>();
 constexpr auto session_change_index = index_in<session_change, decltype(command::content)>();
 constexpr auto session_procedure_index = index_in<session_procedure, decltype(command::content)>();
-constexpr auto rights_change_index = index_in<auth::session_change, decltype(command::content)>();
+constexpr auto auth_change_index = index_in<auth::session_change, decltype(command::content)>();
 constexpr auto txn_index = index_in<txn, change>();
 constexpr auto put_step_index = index_in<put_step, txn_step>();
 
-std::uint16_t format_for(const command& x) {
-  if (x.content.index() <= session_write_index)
+std::uint16_t format_for(const command& decoded) {
+  if (decoded.content.index() <= session_write_index)
     return command{}.format;
-  if (std::holds_alternative<dispatch>(x.content))
+  if (std::holds_alternative<dispatch>(decoded.content))
     return dispatch_format;
-  return x.content.index() < session_procedure_index ? second_format : third_format;
+  return decoded.content.index() < session_procedure_index ? second_format : third_format;
 }
 
 bool has_principal(std::string_view command) {
@@ -100,9 +100,9 @@ bool has_principal(std::string_view command) {
 }
 
 /// What stands behind the principal; empty: that can't be read.
-std::string_view behind_principal(std::string_view command, principal& who) {
+std::string_view strip_principal(std::string_view command, principal& caller) {
   base::decoder in{command.substr(1)};
-  return in.value(who) ? command.substr(command.size() - in.bytes_left()) : std::string_view{};
+  return in.value(caller) ? command.substr(command.size() - in.bytes_left()) : std::string_view{};
 }
 
 /// Decoded where it is returned: to move so wide a variant twice costs a put a tenth more.
@@ -123,41 +123,41 @@ result<command> read_plain_command(const shared_bytes& from) {
 
 } // namespace
 
-write_request make_write_request(session_write what) {
-  return {encoded(command{}.format, std::move(what))};
+write_request make_write_request(session_write payload) {
+  return {encode_command(command{}.format, std::move(payload))};
 }
 
-change_request make_change_request(session_change what) {
-  return {encoded(second_format, std::move(what))};
+change_request make_change_request(session_change payload) {
+  return {encode_command(second_format, std::move(payload))};
 }
 
-shared_bytes make_housekeeping(housekeeping what) {
-  return base::encode(command{second_format, std::move(what)});
+shared_bytes make_housekeeping(housekeeping payload) {
+  return base::encode(command{second_format, std::move(payload)});
 }
 
-shared_bytes make_procedure_entry(session_procedure what) {
-  const auto format = what.replaces_answer ? replacing_format : third_format;
-  return encoded(format, std::move(what));
+shared_bytes make_procedure_entry(session_procedure payload) {
+  const auto format = payload.replaces_answer ? replacing_format : third_format;
+  return encode_command(format, std::move(payload));
 }
 
-shared_bytes make_rights_entry(auth::session_change what) {
-  return base::encode(command{third_format, std::move(what)});
+shared_bytes make_auth_entry(auth::session_change payload) {
+  return base::encode(command{third_format, std::move(payload)});
 }
 
-shared_bytes make_archiving(archiving what) {
-  return base::encode(command{third_format, what});
+shared_bytes make_archiving(archiving payload) {
+  return base::encode(command{third_format, payload});
 }
 
 shared_bytes make_dispatch(dispatch changes) {
   return base::encode(command{dispatch_format, std::move(changes)});
 }
 
-shared_bytes with_principal(const principal& who, const shared_bytes& command) {
+shared_bytes with_principal(const principal& caller, const shared_bytes& command) {
   constexpr std::size_t numbers_bytes = 16;
   std::string out;
-  out.reserve(numbers_bytes + who.user.size() + command.size());
+  out.reserve(numbers_bytes + caller.user.size() + command.size());
   out += format_with_principal;
-  base::encoder{out}.value(who);
+  base::encoder{out}.value(caller);
   out += command.view();
   return out;
 }
@@ -185,11 +185,11 @@ result<session_change> read_change_request(const change_request& from) {
 }
 
 /// The fields of `command` and of both writes up to those.
-std::optional<write_name> name_of(const shared_bytes& command) {
+std::optional<write_id> write_id_of(const shared_bytes& command) {
   base::decoder in{command.view()};
   auto format = kv::command{}.format;
   std::uint8_t index = 0;
-  write_name out;
+  write_id out;
   const bool named = in.value(format) && in.value(index)
                      && (index == session_write_index || index == session_change_index);
   if (named && in.value(out.session) && in.value(out.sequence))
@@ -197,22 +197,21 @@ std::optional<write_name> name_of(const shared_bytes& command) {
   return std::nullopt;
 }
 
-bool changes_rights(const shared_bytes& command) {
+bool is_auth_change(const shared_bytes& command) {
   auto bytes = command.view();
-  if (principal who; has_principal(bytes))
-    bytes = behind_principal(bytes, who);
-  return bytes.size() >= 2 && bytes[0] == char{third_format}
-         && bytes[1] == char{rights_change_index};
+  if (principal caller; has_principal(bytes))
+    bytes = strip_principal(bytes, caller);
+  return bytes.size() >= 2 && bytes[0] == char{third_format} && bytes[1] == char{auth_change_index};
 }
 
 std::string_view key_of(const shared_bytes& command) {
   auto plain = command.view();
-  if (principal who; has_principal(plain))
-    plain = behind_principal(plain, who);
+  if (principal caller; has_principal(plain))
+    plain = strip_principal(plain, caller);
   base::decoder in{plain};
   auto format = kv::command{}.format;
   std::uint8_t index = 0;
-  write_name name;
+  write_id name;
   std::uint64_t ack_below = 0;
   std::uint8_t kind = 0;
   std::string_view key;
@@ -233,14 +232,14 @@ std::string_view key_of(const shared_bytes& command) {
 }
 
 result<command> read_command(const shared_bytes& from) {
-  principal who;
-  return read_command(from, who);
+  principal caller;
+  return read_command(from, caller);
 }
 
-result<command> read_command(const shared_bytes& from, principal& who) {
+result<command> read_command(const shared_bytes& from, principal& caller) {
   if (!has_principal(from.view()))
     return read_plain_command(from);
-  return read_plain_command(from.share(behind_principal(from.view(), who)));
+  return read_plain_command(from.share(strip_principal(from.view(), caller)));
 }
 
 } // namespace quorate::kv

@@ -9,7 +9,7 @@
 namespace quorate::kv {
 
 template <class T>
-bool related(relation wanted, const T& a, const T& b) {
+bool relation_holds(relation wanted, const T& a, const T& b) {
   switch (wanted) {
   case relation::equal:
     return a == b;
@@ -23,18 +23,18 @@ bool related(relation wanted, const T& a, const T& b) {
   return false;
 }
 
-inline bool holds_of(const comparison& condition, const content& has) {
+inline bool comparison_holds(const comparison& condition, const content& current) {
   switch (condition.what) {
   case compared::value:
-    return has && related(condition.how, has.value.view(), condition.value.view());
+    return current && relation_holds(condition.how, current.value.view(), condition.value.view());
   case compared::version:
-    return related(condition.how, has.version, condition.number);
+    return relation_holds(condition.how, current.version, condition.number);
   case compared::created:
-    return related(condition.how, has.created.value, condition.number);
+    return relation_holds(condition.how, current.created.value, condition.number);
   case compared::modified:
-    return related(condition.how, has.modified.value, condition.number);
+    return relation_holds(condition.how, current.modified.value, condition.number);
   case compared::lease:
-    return related(condition.how, has.lease.value, condition.number);
+    return relation_holds(condition.how, current.lease.value, condition.number);
   }
   return false;
 }

@@ -20,28 +20,31 @@ std::uint64_t event_hash(std::uint64_t before, std::uint64_t now) {
 
 } // namespace
 
-const content& history::before(const keyed& key, event_number since, std::size_t& steps) const {
-  const auto* out = &key.second.now;
+const content& history::content_before(const key_entry& key, event_number since,
+                                       std::size_t& steps) const {
+  const auto* out = &key.second.current;
   std::uint32_t ahead = 0;
-  for (auto which = key.second.newest; which >= since && has(which); which = previous(which)) {
-    const auto& x = at(which);
-    x.ahead = std::exchange(ahead, x.back);
+  for (auto number = key.second.newest_event; number >= since && contains(number);
+       number = previous(number)) {
+    const auto& x = event_at(number);
+    x.next_distance = std::exchange(ahead, x.previous_distance);
     out = &x.before;
     ++steps;
   }
   return *out;
 }
 
-event_number history::from(revision at) const {
+event_number history::first_at_or_after(revision rev) const {
   auto low = end_;
   auto high = end_;
-  for (event_number step = 1; low > first_ && (low == end_ || this->at(low).at >= at); step *= 2) {
+  for (event_number step = 1; low > first_ && (low == end_ || this->event_at(low).rev >= rev);
+       step *= 2) {
     high = low;
     low -= std::min(step, low - first_);
   }
   while (low < high) {
     const auto middle = low + (high - low) / 2;
-    if (this->at(middle).at < at)
+    if (this->event_at(middle).rev < rev)
       low = middle + 1;
     else
       high = middle;
@@ -49,21 +52,21 @@ event_number history::from(revision at) const {
   return low;
 }
 
-void history::add(keyed& key, content before, revision at) {
-  const auto& now = key.second.now;
+void history::add(key_entry& key, content before, revision at) {
+  const auto& now = key.second.current;
   append(key, std::move(before), at, !now);
-  sum(end_ - 1, now);
+  compute_sums(end_ - 1, now);
 }
 
-void history::restore(keyed& key, content before, revision at, bool erased) {
+void history::restore(key_entry& key, content before, revision at, bool erased) {
   append(key, std::move(before), at, erased);
-  const auto back = get(end_ - 1).back;
+  const auto back = get(end_ - 1).previous_distance;
   if (back != 0)
-    get(end_ - 1 - back).ahead = back; // Its caller has just looked at that one.
+    get(end_ - 1 - back).next_distance = back; // Its caller has just looked at that one.
 }
 
-void history::append(keyed& key, content before, revision at, bool erased) {
-  QUORATE_CHECK(first_ == end_ || this->at(end_ - 1).at <= at, "at", at.value);
+void history::append(key_entry& key, content before, revision rev, bool erased) {
+  QUORATE_CHECK(first_ == end_ || this->event_at(end_ - 1).rev <= rev, "at", rev.value);
   if (blocks_.empty() || end_ % block_events == 0)
     blocks_.push_back(spare_ ? std::move(spare_) : std::make_unique<block>());
   held_bytes_ += key.first.size() + before.value.size();
@@ -72,30 +75,32 @@ void history::append(keyed& key, content before, revision at, bool erased) {
   auto& added = get(number);
   added.key = &key;
   added.before = std::move(before);
-  added.at = at;
+  added.rev = rev;
   added.key_bytes = static_cast<std::uint32_t>(key.first.size());
   added.erased = erased;
-  added.back = has(state.newest) ? static_cast<std::uint32_t>(number - state.newest) : 0;
-  added.ahead = 0;
-  state.newest = number;
+  added.previous_distance = contains(state.newest_event)
+                              ? static_cast<std::uint32_t>(number - state.newest_event)
+                              : 0;
+  added.next_distance = 0;
+  state.newest_event = number;
 }
 
-void history::sum_up() {
-  for (auto which = first_; which != end_; ++which)
-    sum(which, after(which));
+void history::recompute_sums() {
+  for (auto number = first_; number != end_; ++number)
+    compute_sums(number, content_after(number));
 }
 
 /// `now` is what the event made of its key.
-void history::sum(event_number which, const content& now) {
-  auto& x = get(which);
-  const auto bytes = x.key_bytes + now.value.size() + event_bytes;
-  x.hash_sum = hash_sum_before(which) + event_hash(x.before.hash, now ? now.hash : x.at.value);
-  x.byte_sum = byte_sum_before(which) + bytes;
+void history::compute_sums(event_number number, const content& now) {
+  auto& x = get(number);
+  const auto bytes = x.key_bytes + now.value.size() + event_overhead_bytes;
+  x.hash_sum = hash_sum_before(number) + event_hash(x.before.hash, now ? now.hash : x.rev.value);
+  x.byte_sum = byte_sum_before(number) + bytes;
 }
 
-void history::expect(event_number from, std::size_t count, std::size_t value_bytes_max) const {
-  for (auto which = from; count > 0 && has(which); ++which, --count) {
-    const auto value = at(which).before.value.view();
+void history::prefetch(event_number from, std::size_t count, std::size_t value_bytes_max) const {
+  for (auto number = from; count > 0 && contains(number); ++number, --count) {
+    const auto value = event_at(number).before.value.view();
     base::prefetch<base::next_use::write>(value.data(), std::min(value.size(), value_bytes_max));
   }
 }
@@ -113,12 +118,12 @@ void history::drop_first() {
   blocks_.pop_front();
 }
 
-std::uint64_t history::hash_sum_before(event_number which) const {
-  return which == first_ ? dropped_hash_sum_ : at(which - 1).hash_sum;
+std::uint64_t history::hash_sum_before(event_number number) const {
+  return number == first_ ? dropped_hash_sum_ : event_at(number - 1).hash_sum;
 }
 
-std::uint64_t history::byte_sum_before(event_number which) const {
-  return which == first_ ? dropped_byte_sum_ : at(which - 1).byte_sum;
+std::uint64_t history::byte_sum_before(event_number number) const {
+  return number == first_ ? dropped_byte_sum_ : event_at(number - 1).byte_sum;
 }
 
 } // namespace quorate::kv

@@ -13,17 +13,17 @@ inline constexpr std::uint16_t with_history = 2;
 inline constexpr std::uint16_t with_archive = 3;
 
 /// In front of each key and event from format 2 on.
-enum class part : std::uint8_t { end = 0, value = 1, erased = 2 };
+enum class record_tag : std::uint8_t { end = 0, value = 1, erased = 2 };
 
 /// Chunks of the archive have it so, too.
-inline void write_content(base::encoder& out, const content& x) {
-  out.value(x.modified);
-  if (!x)
+inline void write_content(base::encoder& out, const content& item) {
+  out.value(item.modified);
+  if (!item)
     return;
-  out.value(x.value.view());
-  out.value(x.created);
-  out.value(x.version);
-  out.value(x.lease);
+  out.value(item.value.view());
+  out.value(item.created);
+  out.value(item.version);
+  out.value(item.lease);
 }
 
 } // namespace quorate::kv::image_format

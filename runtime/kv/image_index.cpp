@@ -11,16 +11,16 @@ namespace quorate::kv {
 namespace {
 
 bool is_earlier_change(const image_index::change& a, const image_index::change& b) {
-  return std::tie(a.at.value, a.key) < std::tie(b.at.value, b.key);
+  return std::tie(a.rev.value, a.key) < std::tie(b.rev.value, b.key);
 }
 
 /// `end` after an error, too.
-image_format::part next_part(base::decoder& in) {
+image_format::record_tag read_tag(base::decoder& in) {
   std::uint8_t out = 0;
-  const bool is_one = in.value(out)
-                      && (out <= static_cast<std::uint8_t>(image_format::part::erased)
-                          || in.fail("there is no such part of a store"));
-  return is_one ? static_cast<image_format::part>(out) : image_format::part::end;
+  const bool is_valid = in.value(out)
+                        && (out <= static_cast<std::uint8_t>(image_format::record_tag::erased)
+                            || in.fail("there is no such part of a store"));
+  return is_valid ? static_cast<image_format::record_tag>(out) : image_format::record_tag::end;
 }
 
 /// What is on disks isn't part of an image.
@@ -42,8 +42,8 @@ bool image_index::load(base::decoder& in) {
       || !load_events(in))
     return false;
   std::sort(values_.begin(), values_.end(), is_earlier_change);
-  const auto is_whole = [this](const event& x) { return x.erased || value_of(x) != nullptr; };
-  return std::all_of(events_.begin(), events_.end(), is_whole)
+  const auto is_complete = [this](const event& x) { return x.erased || value_of(x) != nullptr; };
+  return std::all_of(events_.begin(), events_.end(), is_complete)
          || in.fail("a key lacks what an event gave it");
 }
 
@@ -57,7 +57,7 @@ bool image_index::load_leases(base::decoder& in) {
 
 bool image_index::load_value(base::decoder& in, std::string_view key) {
   change x{key};
-  if (!in.value(x.at) || !x.at)
+  if (!in.value(x.rev) || !x.rev)
     return !in.failed();
   if (in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease))
     values_.push_back(x);
@@ -65,7 +65,7 @@ bool image_index::load_value(base::decoder& in, std::string_view key) {
 }
 
 bool image_index::load_keys(base::decoder& in) {
-  for (std::string_view key; next_part(in) != image_format::part::end;)
+  for (std::string_view key; read_tag(in) != image_format::record_tag::end;)
     if (!in.view(key) || !load_value(in, key))
       return false;
   return !in.failed();
@@ -73,34 +73,34 @@ bool image_index::load_keys(base::decoder& in) {
 
 bool image_index::load_events(base::decoder& in) {
   auto newest = events_from_;
-  for (auto kind = next_part(in); kind != image_format::part::end; kind = next_part(in)) {
-    event x{{}, {}, kind == image_format::part::erased};
-    if (!in.view(x.key) || !in.value(x.at) || !load_value(in, x.key))
+  for (auto kind = read_tag(in); kind != image_format::record_tag::end; kind = read_tag(in)) {
+    event loaded{{}, {}, kind == image_format::record_tag::erased};
+    if (!in.view(loaded.key) || !in.value(loaded.rev) || !load_value(in, loaded.key))
       return false;
-    if (x.at < newest)
+    if (loaded.rev < newest)
       return in.fail("an event doesn't fit those before it");
-    newest = x.at;
-    events_.push_back(x);
+    newest = loaded.rev;
+    events_.push_back(loaded);
   }
   return !in.failed();
 }
 
 const image_index::change* image_index::value_of(const event& put) const {
-  const change wanted{put.key, put.at};
+  const change wanted{put.key, put.rev};
   const auto found = std::lower_bound(values_.begin(), values_.end(), wanted, is_earlier_change);
   return found != values_.end() && !is_earlier_change(wanted, *found) ? &*found : nullptr;
 }
 
 void image_index::for_each(const std::function<void(const change&)>& visit) const {
-  for (auto next = values_.begin(); next != values_.end() && next->at < events_from_; ++next)
+  for (auto next = values_.begin(); next != values_.end() && next->rev < events_from_; ++next)
     visit(*next);
   for (const auto& each : events_)
-    visit(each.erased ? change{each.key, each.at} : *value_of(each));
+    visit(each.erased ? change{each.key, each.rev} : *value_of(each));
 }
 
 revision image_index::newest_change() const noexcept {
-  return std::max(values_.empty() ? revision{} : values_.back().at,
-                  events_.empty() ? revision{} : events_.back().at);
+  return std::max(values_.empty() ? revision{} : values_.back().rev,
+                  events_.empty() ? revision{} : events_.back().rev);
 }
 
 } // namespace quorate::kv

@@ -20,7 +20,7 @@ public:
   /// What a key got at a revision.
   struct change {
     std::string_view key{};
-    revision at{};
+    revision rev{};
     revision created{}; ///< None: it was erased, and the rest is empty.
     std::uint64_t version = 0;
     std::string_view value{};
@@ -49,7 +49,7 @@ public:
 private:
   struct event {
     std::string_view key{};
-    revision at{};
+    revision rev{};
     bool erased = false;
   };
 

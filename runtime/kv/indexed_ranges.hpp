@@ -15,9 +15,9 @@ namespace quorate::kv {
 /// As `part_of(map, keys)`, but O(1) for one key: that is how transactions erase, and how clients
 /// of etcd read. An empty part may lie anywhere.
 template <class Map>
-auto part_of(Map& map, const key_index<key_map::iterator>& index, const key_range& keys) {
+auto find_range(Map& map, const key_index<key_map::iterator>& index, const key_range& keys) {
   if (!is_one_key(keys))
-    return part_of(map, keys);
+    return find_range(map, keys);
   const auto found = index.find_in(map, keys.from);
   return std::pair{found, found == map.end() ? found : std::next(found)};
 }

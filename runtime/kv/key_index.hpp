@@ -27,40 +27,41 @@ namespace quorate::kv {
 template <class Iterator>
 class key_index {
 public:
-  static constexpr std::size_t parts = 64; ///< With 10 million keys, one grows in a few ms.
-  static constexpr std::size_t steps_max = 64;
+  static constexpr std::size_t partition_count = 64; ///< With 10 million keys, one grows in a few
+                                                     ///< ms.
+  static constexpr std::size_t probes_max = 64;
 
   /// The entry of that key, if the table knows it.
   std::optional<Iterator> find(std::string_view key) const {
-    const address to{key};
-    if (parts_.empty())
+    const hashed_key to{key};
+    if (partitions_.empty())
       return std::nullopt;
-    const auto& in = parts_[to.part];
-    const auto at = seek(in, to.hash, [&](Iterator place) { return place->first == key; });
-    return at ? std::optional<Iterator>{in.places[*at]} : std::nullopt;
+    const auto& in = partitions_[to.partition_index];
+    const auto at = seek(in, to.hash, [&](Iterator entry) { return entry->first == key; });
+    return at ? std::optional<Iterator>{in.entries[*at]} : std::nullopt;
   }
 
   /// These keys are looked for next: what that reads is on its way then, for all at once. Calls
   /// `visit` with the entry of each that is likely there.
   template <class Visit>
-  void expect(const std::vector<std::string_view>& keys, Visit visit) const {
-    if (parts_.empty())
+  void prefetch(const std::vector<std::string_view>& keys, Visit visit) const {
+    if (partitions_.empty())
       return;
-    std::vector<address> all;
-    all.reserve(keys.size());
+    std::vector<hashed_key> hashed_keys;
+    hashed_keys.reserve(keys.size());
     for (const auto key : keys) {
-      const auto& to = all.emplace_back(key);
-      const auto& in = parts_[to.part];
-      if (in.hashes.empty())
+      const auto& to = hashed_keys.emplace_back(key);
+      const auto& table = partitions_[to.partition_index];
+      if (table.hashes.empty())
         continue;
-      const auto at = to.hash & (in.hashes.size() - 1);
-      __builtin_prefetch(&in.hashes[at]);
-      __builtin_prefetch(&in.places[at]);
+      const auto at = to.hash & (table.hashes.size() - 1);
+      __builtin_prefetch(&table.hashes[at]);
+      __builtin_prefetch(&table.entries[at]);
     }
-    for (const auto& to : all) {
-      const auto& in = parts_[to.part];
+    for (const auto& to : hashed_keys) {
+      const auto& in = partitions_[to.partition_index];
       if (const auto at = seek(in, to.hash, [](Iterator) { return true; }))
-        visit(*in.places[*at]);
+        visit(*in.entries[*at]);
     }
   }
 
@@ -69,119 +70,121 @@ public:
   auto find_in(Map& map, std::string_view key) const -> decltype(map.begin()) {
     if (const auto known = find(key))
       return *known;
-    return complete() ? map.end() : map.find(key);
+    return is_complete() ? map.end() : map.find(key);
   }
 
   /// Every key of the map is known. Else one that isn't found may be in the map all the same.
-  bool complete() const noexcept {
-    return unknown_ == 0;
+  bool is_complete() const noexcept {
+    return unindexed_count_ == 0;
   }
 
   /// The map has a new entry.
-  void insert(Iterator place) {
-    const address to{place->first};
-    parts_.resize(parts);
-    auto& in = parts_[to.part];
-    if ((in.used + 1) * 4 > in.hashes.size() * 3)
-      grow(in);
-    while (!put(in, to.hash, place)) {
-      if (in.used * 4 < in.hashes.size()) { // It isn't full: these keys collide.
-        ++unknown_;
+  void insert(Iterator entry) {
+    const hashed_key hashed{entry->first};
+    partitions_.resize(partition_count);
+    auto& table = partitions_[hashed.partition_index];
+    if ((table.used + 1) * 4 > table.hashes.size() * 3)
+      grow(table);
+    while (!put(table, hashed.hash, entry)) {
+      if (table.used * 4 < table.hashes.size()) { // It isn't full: these keys collide.
+        ++unindexed_count_;
         return;
       }
-      grow(in);
+      grow(table);
     }
   }
 
   /// The map is about to lose an entry.
-  void erase(Iterator place) {
-    const address to{place->first};
-    auto& in = parts_[to.part];
-    if (const auto at = seek(in, to.hash, [&](Iterator known) { return known == place; }))
-      return close(in, *at);
-    QUORATE_CHECK(unknown_ > 0, "key", place->first);
-    --unknown_;
+  void erase(Iterator entry) {
+    const hashed_key to{entry->first};
+    auto& in = partitions_[to.partition_index];
+    if (const auto at = seek(in, to.hash, [&](Iterator known) { return known == entry; }))
+      return free_slot(in, *at);
+    QUORATE_CHECK(unindexed_count_ > 0, "key", entry->first);
+    --unindexed_count_;
   }
 
 private:
-  struct address {
-    explicit address(std::string_view key) {
-      base::hasher of;
-      of.add(key);
-      part = static_cast<std::size_t>(of.value() >> 32) % parts;
-      hash = static_cast<std::uint32_t>(of.value());
+  struct hashed_key {
+    explicit hashed_key(std::string_view key) {
+      base::hasher hasher;
+      hasher.add(key);
+      partition_index = static_cast<std::size_t>(hasher.value() >> 32) % partition_count;
+      hash = static_cast<std::uint32_t>(hasher.value());
       hash += hash == 0 ? 1 : 0;
     }
 
-    std::size_t part;
+    std::size_t partition_index;
     std::uint32_t hash; ///< Never 0, which marks a free slot.
   };
 
   /// Slots by linear probing; a power of two of them, three quarters used at most.
-  struct part {
+  struct partition {
     std::vector<std::uint32_t> hashes;
-    std::vector<Iterator> places;
+    std::vector<Iterator> entries;
     std::size_t used = 0;
   };
 
   /// The slot with that hash whose place `fits`.
   template <class Predicate>
-  static std::optional<std::size_t> seek(const part& in, std::uint32_t hash, Predicate fits) {
-    const auto steps = in.hashes.empty() ? 0 : steps_max;
+  static std::optional<std::size_t> seek(const partition& table, std::uint32_t hash,
+                                         Predicate matches) {
+    const auto steps = table.hashes.empty() ? 0 : probes_max;
     for (std::size_t i = 0; i < steps; ++i) {
-      const auto at = (hash + i) & (in.hashes.size() - 1);
-      if (in.hashes[at] == 0)
+      const auto at = (hash + i) & (table.hashes.size() - 1);
+      if (table.hashes[at] == 0)
         return std::nullopt;
-      if (in.hashes[at] == hash && fits(in.places[at]))
+      if (table.hashes[at] == hash && matches(table.entries[at]))
         return at;
     }
     return std::nullopt;
   }
 
-  static bool put(part& in, std::uint32_t hash, Iterator place) {
-    const auto mask = in.hashes.size() - 1;
-    for (std::size_t i = 0; i < steps_max; ++i) {
+  static bool put(partition& table, std::uint32_t hash, Iterator entry) {
+    const auto mask = table.hashes.size() - 1;
+    for (std::size_t i = 0; i < probes_max; ++i) {
       const auto at = (hash + i) & mask;
-      if (in.hashes[at] != 0)
+      if (table.hashes[at] != 0)
         continue;
-      in.hashes[at] = hash;
-      in.places[at] = place;
-      ++in.used;
+      table.hashes[at] = hash;
+      table.entries[at] = entry;
+      ++table.used;
       return true;
     }
     return false;
   }
 
-  void grow(part& in) {
+  void grow(partition& table) {
     constexpr std::size_t slots_min = 8;
-    part next;
-    const auto slots = in.hashes.empty() ? slots_min : 2 * in.hashes.size();
+    partition next;
+    const auto slots = table.hashes.empty() ? slots_min : 2 * table.hashes.size();
     next.hashes.resize(slots);
-    next.places.resize(slots);
-    for (std::size_t at = 0; at < in.hashes.size(); ++at)
-      if (in.hashes[at] != 0 && !put(next, in.hashes[at], in.places[at]))
-        ++unknown_;
-    in = std::move(next);
+    next.entries.resize(slots);
+    for (std::size_t at = 0; at < table.hashes.size(); ++at)
+      if (table.hashes[at] != 0 && !put(next, table.hashes[at], table.entries[at]))
+        ++unindexed_count_;
+    table = std::move(next);
   }
 
   /// Frees a slot; what was moved on because of it moves back, so that no search ends too early.
-  static void close(part& in, std::size_t hole) {
-    const auto mask = in.hashes.size() - 1;
-    for (auto at = (hole + 1) & mask; in.hashes[at] != 0; at = (at + 1) & mask) {
-      const auto wanted = in.hashes[at] & mask;
-      if (((at - wanted) & mask) < ((at - hole) & mask))
+  static void free_slot(partition& table, std::size_t hole) {
+    const auto mask = table.hashes.size() - 1;
+    for (auto slot = (hole + 1) & mask; table.hashes[slot] != 0; slot = (slot + 1) & mask) {
+      const auto home = table.hashes[slot] & mask;
+      if (((slot - home) & mask) < ((slot - hole) & mask))
         continue; // It would stand before its own place.
-      in.hashes[hole] = in.hashes[at];
-      in.places[hole] = in.places[at];
-      hole = at;
+      table.hashes[hole] = table.hashes[slot];
+      table.entries[hole] = table.entries[slot];
+      hole = slot;
     }
-    in.hashes[hole] = 0;
-    in.places[hole] = Iterator{};
-    --in.used;
+    table.hashes[hole] = 0;
+    table.entries[hole] = Iterator{};
+    --table.used;
   }
 
-  std::vector<part> parts_; ///< None as long as the map is empty: very many nodes have no keys.
-  std::size_t unknown_ = 0; ///< Keys of the map that found no slot near their own.
+  std::vector<partition> partitions_; ///< None as long as the map is empty: very many nodes have no
+                                      ///< keys.
+  std::size_t unindexed_count_ = 0;   ///< Keys of the map that found no slot near their own.
 };
 
 } // namespace quorate::kv

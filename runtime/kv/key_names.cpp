@@ -6,13 +6,13 @@ namespace quorate::kv {
 
 std::string escaped(std::string_view name) {
   std::string out;
-  for (const char each : name) {
-    if (each == '%')
+  for (const char character : name) {
+    if (character == '%')
       out += "%25";
-    else if (each == '/')
+    else if (character == '/')
       out += "%2F";
     else
-      out += each;
+      out += character;
   }
   return out;
 }

@@ -13,7 +13,7 @@
 namespace quorate::kv {
 
 /// The range of `key` alone.
-inline key_range only(std::string_view key) {
+inline key_range single_key(std::string_view key) {
   return {std::string{key}, std::string{key} + '\0'};
 }
 
@@ -23,7 +23,7 @@ inline bool is_one_key(const key_range& x) {
          && x.to.compare(0, x.from.size(), x.from) == 0;
 }
 
-inline bool in(const key_range& keys, std::string_view key) {
+inline bool in_range(const key_range& keys, std::string_view key) {
   return key >= keys.from && (keys.to.empty() || key < keys.to);
 }
 
@@ -34,13 +34,13 @@ inline bool is_empty(const key_range& x) {
 
 /// The first key of a map that lies in the range, and the first behind it. O(log keys).
 template <class Map>
-auto part_of(Map& map, const key_range& keys) {
+auto find_range(Map& map, const key_range& keys) {
   const auto end = keys.to.empty() ? map.end() : map.lower_bound(keys.to);
   return std::pair{is_empty(keys) ? end : map.lower_bound(keys.from), end};
 }
 
 /// All keys that begin so.
-inline key_range prefixed(std::string_view prefix) {
+inline key_range prefix_range(std::string_view prefix) {
   key_range out{std::string{prefix}, std::string{prefix}};
   while (!out.to.empty() && out.to.back() == '\xFF')
     out.to.pop_back();
@@ -51,7 +51,7 @@ inline key_range prefixed(std::string_view prefix) {
 
 /// What all its keys begin with, if the range is all that do.
 inline std::optional<std::string_view> prefix_of(const key_range& x) {
-  return x.to == prefixed(x.from).to ? std::optional<std::string_view>{x.from} : std::nullopt;
+  return x.to == prefix_range(x.from).to ? std::optional<std::string_view>{x.from} : std::nullopt;
 }
 
 } // namespace quorate::kv

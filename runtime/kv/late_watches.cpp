@@ -11,12 +11,13 @@ namespace quorate::kv {
 namespace {
 
 /// As `event_for_watch` makes it of one in memory.
-watch_event archived_for_watch(const store& at, const archived_event& event, bool previous) {
+watch_event archived_event_for_watch(const store& source, const archived_event& event,
+                                     bool previous) {
   watch_event out;
   out.erased = !event.after;
   out.now = record_of(event.key, event.after);
   out.now.modified = event.position.at;
-  if (previous && event.before && event.position.at > at.kept_from())
+  if (previous && event.before && event.position.at > source.retained_from())
     out.before = record_of(event.key, event.before);
   return out;
 }
@@ -24,46 +25,46 @@ watch_event archived_for_watch(const store& at, const archived_event& event, boo
 } // namespace
 
 /// A snapshot has replaced the store: what happened in between is only in its history.
-void watches::turn_to_history(revision unseen) {
+void watches::mark_all_lagging(revision unseen) {
   for (auto& [id, holder] : watchers_)
-    for (auto& [which, x] : holder.all)
-      if (!x.late) {
-        fall_behind(x, {std::max(unseen, x.what.from), 0});
-        wait_for_turn(x);
+    for (auto& [which, x] : holder.active)
+      if (!x.is_lagging) {
+        mark_lagging(x, {std::max(unseen, x.spec.from), 0});
+        schedule_catch_up(x);
       }
 }
 
-void watches::wait_for_turn(watch& watched) {
-  if (!watched.busy)
-    late_.emplace_back(watched.who->id, watched.what.id);
+void watches::schedule_catch_up(watch& watched) {
+  if (!watched.awaits_ack)
+    catch_up_queue_.emplace_back(watched.owner->id, watched.spec.id);
 }
 
-void watches::catch_up(watch& watched, const store& at, std::size_t& budget) {
-  if (watched.wants_chunk)
+void watches::catch_up(watch& watched, const store& source, std::size_t& budget) {
+  if (watched.awaits_chunk)
     return;
-  if (watched.next.at < at.events_kept_from())
-    finish(watched, make_error(errc::compacted), at.events_kept_from());
-  else if (watched.next.at < at.events_from())
-    read_archive(watched, at, budget);
+  if (watched.next.at < source.events_retained_from())
+    fail_watch(watched, make_error(errc::compacted), source.events_retained_from());
+  else if (watched.next.at < source.events_from())
+    read_archive(watched, source, budget);
   else
-    read_memory(watched, at, budget);
+    read_memory(watched, source, budget);
 }
 
 /// It wants the event at `next`, and has no room for it.
-void watches::stop_full(watch& watched, history_position next) {
+void watches::suspend_when_full(watch& watched, history_position next) {
   watched.next = next;
   if (watched.batch.empty())
-    watched.who->held_back.push_back(watched.what.id); // Its watcher has too much under way.
+    watched.owner->throttled.push_back(watched.spec.id); // Its watcher has too much under way.
   else
     send(watched, next.at);
 }
 
 /// Its turn is over. A batch that ends within a revision promises more of it, so it waits until
 /// that is known.
-void watches::stop_for_now(watch& watched, history_position next) {
+void watches::yield_catch_up(watch& watched, history_position next) {
   watched.next = next;
-  if (watched.batch.empty() || watched.last == next.at)
-    wait_for_turn(watched);
+  if (watched.batch.empty() || watched.last_revision == next.at)
+    schedule_catch_up(watched);
   else
     send(watched, next.at);
 }
@@ -71,99 +72,103 @@ void watches::stop_for_now(watch& watched, history_position next) {
 // -- from memory ----------------------------------------------------------------------------------
 
 /// Events from `next` on that it may want. Those of one key are found from the newest backwards.
-std::vector<event_number> watches::candidates(const watch& watched, const store& at,
-                                              std::size_t most) {
-  const auto& events = at.events();
-  const auto first = events.from(watched.next.at) + watched.next.skip;
-  const auto end = at.events_end();
+std::vector<event_number> watches::candidates(const watch& watched, const store& source,
+                                              std::size_t count_max) {
+  const auto& events = source.events();
+  const auto first = events.first_at_or_after(watched.next.at) + watched.next.skip;
+  const auto end = source.events_end();
   std::vector<event_number> out;
-  if (is_one_key(watched.what.keys)) {
-    const auto* key = at.find_keyed(watched.what.keys.from);
-    for (auto number = key != nullptr ? key->second.newest : 0;
-         number >= first && events.has(number); number = events.previous(number))
+  if (is_one_key(watched.spec.keys)) {
+    const auto* key = source.find_entry(watched.spec.keys.from);
+    for (auto number = key != nullptr ? key->second.newest_event : 0;
+         number >= first && events.contains(number); number = events.previous(number))
       if (number < end)
         out.push_back(number);
     std::reverse(out.begin(), out.end());
     return out;
   }
-  for (auto number = first; number < end && out.size() < most; ++number)
+  for (auto number = first; number < end && out.size() < count_max; ++number)
     out.push_back(number);
   return out;
 }
 
-void watches::read_memory(watch& watched, const store& at, std::size_t& budget) {
-  watched.offered.reset();
-  const auto& events = at.events();
-  const auto all = candidates(watched, at, budget);
-  budget -= std::min(budget, all.size());
-  for (const auto number : all) {
-    const auto& event = events.at(number);
-    if (!wants(watched, event.at, event.erased) || !in(watched.what.keys, event.key->first))
+void watches::read_memory(watch& watched, const store& source, std::size_t& budget) {
+  watched.loaded_chunk.reset();
+  const auto& events = source.events();
+  const auto numbers = candidates(watched, source, budget);
+  budget -= std::min(budget, numbers.size());
+  for (const auto number : numbers) {
+    const auto& event = events.event_at(number);
+    if (!matches_filter(watched, event.rev, event.erased)
+        || !in_range(watched.spec.keys, event.key->first))
       continue;
     if (is_full(watched))
-      return stop_full(watched, position_of(at, number));
-    add(watched, at, number);
+      return suspend_when_full(watched, position_of(source, number));
+    add(watched, source, number);
   }
-  if (!is_one_key(watched.what.keys) && !all.empty() && all.back() + 1 != at.events_end())
-    return stop_for_now(watched, position_of(at, all.back() + 1));
-  watched.late = false;
-  --watched.who->late;
+  if (!is_one_key(watched.spec.keys) && !numbers.empty()
+      && numbers.back() + 1 != source.events_end())
+    return yield_catch_up(watched, position_of(source, numbers.back() + 1));
+  watched.is_lagging = false;
+  --watched.owner->lagging_count;
   if (watched.batch.empty())
     report_progress(watched);
   else
-    send(watched, revision{scanned_.value + 1});
+    send(watched, revision{scanned_revision_.value + 1});
 }
 
 // -- from the archive -----------------------------------------------------------------------------
 
-void watches::read_archive(watch& watched, const store& at, std::size_t& budget) {
-  const auto from = std::exchange(watched.offered, nullptr);
+void watches::read_archive(watch& watched, const store& source, std::size_t& budget) {
+  const auto from = std::exchange(watched.loaded_chunk, nullptr);
   if (from == nullptr) {
-    watched.wants_chunk = true;
-    waiting_.emplace(watched.next, std::pair{watched.who->id, watched.what.id});
-    return wanted_.push_back(watched.next);
+    watched.awaits_chunk = true;
+    chunk_waiters_.emplace(watched.next, std::pair{watched.owner->id, watched.spec.id});
+    return chunk_requests_.push_back(watched.next);
   }
-  const history_position memory{at.events_from(), 0};
-  for (auto each = from->from(watched.next), end = from->from(memory); each < end; ++each) {
+  const history_position memory{source.events_from(), 0};
+  for (auto archived = from->first_at_or_after(watched.next), end = from->first_at_or_after(memory);
+       archived < end; ++archived) {
     budget -= std::min<std::size_t>(budget, 1);
-    if (!wants(watched, each->position.at, !each->after) || !in(watched.what.keys, each->key))
+    if (!matches_filter(watched, archived->position.at, !archived->after)
+        || !in_range(watched.spec.keys, archived->key))
       continue;
     if (is_full(watched))
-      return stop_full(watched, each->position);
-    add(watched, archived_for_watch(at, *each, watched.what.previous));
+      return suspend_when_full(watched, archived->position);
+    add(watched, archived_event_for_watch(source, *archived, watched.spec.previous));
   }
-  stop_for_now(watched, std::min(from->name().to, memory));
+  yield_catch_up(watched, std::min(from->name().to, memory));
 }
 
-std::vector<history_position> watches::take_wanted() {
-  return std::exchange(wanted_, {});
+std::vector<history_position> watches::take_chunk_requests() {
+  return std::exchange(chunk_requests_, {});
 }
 
 /// Those that wait for an event from `from` on, and before `to`.
-std::vector<watches::watch*> watches::take_waiting(const history_position& from,
-                                                   const history_position& to) {
+std::vector<watches::watch*> watches::take_chunk_waiters(const history_position& from,
+                                                         const history_position& to) {
   std::vector<watch*> out;
-  for (auto next = waiting_.lower_bound(from); next != waiting_.end() && next->first < to;
-       next = waiting_.erase(next)) {
+  for (auto next = chunk_waiters_.lower_bound(from);
+       next != chunk_waiters_.end() && next->first < to; next = chunk_waiters_.erase(next)) {
     auto* watched = find(next->second.first, next->second.second);
     if (watched != nullptr && watched->next == next->first
-        && std::exchange(watched->wants_chunk, false))
+        && std::exchange(watched->awaits_chunk, false))
       out.push_back(watched);
   }
   return out;
 }
 
-void watches::offer(const std::shared_ptr<const chunk>& found) {
-  for (auto* watched : take_waiting(found->name().from, found->name().to)) {
-    watched->offered = found;
-    wait_for_turn(*watched);
+void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
+  for (auto* watched : take_chunk_waiters(found->name().from, found->name().to)) {
+    watched->loaded_chunk = found;
+    schedule_catch_up(*watched);
   }
 }
 
 /// The memory has all that there is for sure.
-void watches::lack(const history_position& which, const store& at) {
-  for (auto* watched : take_waiting(which, {which.at, which.skip + 1}))
-    finish(*watched, make_error(errc::compacted), at.events_from());
+void watches::on_chunk_missing(const history_position& position, const store& at) {
+  for (auto* watched : take_chunk_waiters(position, {position.at, position.skip + 1}))
+    fail_watch(*watched, make_error(errc::compacted), at.events_from());
 }
 
 } // namespace quorate::kv

@@ -17,33 +17,33 @@ std::uint64_t hash_of_lease(lease_id id, std::uint64_t ttl_ms) {
 } // namespace
 
 bool leases::add(lease_id id, std::uint64_t ttl_ms) {
-  const bool added = all_.try_emplace(id, lease{ttl_ms, {}}).second;
+  const bool added = by_id_.try_emplace(id, lease{ttl_ms, {}}).second;
   if (added)
-    sum_ += hash_of_lease(id, ttl_ms);
+    hash_sum_ += hash_of_lease(id, ttl_ms);
   return added;
 }
 
 void leases::remove(lease_id id) {
-  const auto found = all_.find(id);
-  QUORATE_CHECK(found != all_.end() && found->second.keys.empty(), "lease", id.value);
-  sum_ -= hash_of_lease(id, found->second.ttl_ms);
-  all_.erase(found);
+  const auto found = by_id_.find(id);
+  QUORATE_CHECK(found != by_id_.end() && found->second.keys.empty(), "lease", id.value);
+  hash_sum_ -= hash_of_lease(id, found->second.ttl_ms);
+  by_id_.erase(found);
 }
 
 const leases::lease* leases::find(lease_id id) const {
-  const auto found = all_.find(id);
-  return found != all_.end() ? &found->second : nullptr;
+  const auto found = by_id_.find(id);
+  return found != by_id_.end() ? &found->second : nullptr;
 }
 
 void leases::attach(lease_id id, const std::string& key) {
-  const auto found = all_.find(id);
-  QUORATE_CHECK(found != all_.end(), "lease", id.value, "key", key);
+  const auto found = by_id_.find(id);
+  QUORATE_CHECK(found != by_id_.end(), "lease", id.value, "key", key);
   found->second.keys.insert(&key);
 }
 
 void leases::detach(lease_id id, const std::string& key) {
-  const auto found = all_.find(id);
-  QUORATE_CHECK(found != all_.end(), "lease", id.value, "key", key);
+  const auto found = by_id_.find(id);
+  QUORATE_CHECK(found != by_id_.end(), "lease", id.value, "key", key);
   found->second.keys.erase(&key);
 }
 

@@ -12,7 +12,7 @@
 namespace quorate::kv {
 
 /// Compares what pointers point at.
-struct by_text {
+struct string_pointer_less {
   bool operator()(const std::string* a, const std::string* b) const {
     return *a < *b;
   }
@@ -26,7 +26,8 @@ class leases {
 public:
   struct lease {
     std::uint64_t ttl_ms = 0;
-    std::set<const std::string*, by_text> keys; ///< In the store's maps, where they stay.
+    std::set<const std::string*, string_pointer_less> keys; ///< In the store's maps, where they
+                                                            ///< stay.
   };
   using map = std::map<lease_id, lease>;
 
@@ -41,20 +42,20 @@ public:
   void attach(lease_id id, const std::string& key);
   void detach(lease_id id, const std::string& key);
 
-  const map& all() const noexcept {
-    return all_;
+  const map& by_id() const noexcept {
+    return by_id_;
   }
   std::size_t size() const noexcept {
-    return all_.size();
+    return by_id_.size();
   }
   /// Of ids and times: what hangs on them is in the hashes of the keys. O(1).
   std::uint64_t hash() const noexcept {
-    return sum_;
+    return hash_sum_;
   }
 
 private:
-  map all_;
-  std::uint64_t sum_ = 0;
+  map by_id_;
+  std::uint64_t hash_sum_ = 0;
 };
 
 } // namespace quorate::kv

@@ -6,10 +6,10 @@
 namespace quorate::kv {
 
 /// All of them begin so, in whatever format.
-inline constexpr std::string_view own_keys_prefix = "_quorate/";
+inline constexpr std::string_view internal_keys_prefix = "_quorate/";
 
 /// Those of the present format, whose number follows the prefix.
-inline constexpr std::string_view own_keys = "_quorate/1/";
+inline constexpr std::string_view internal_keys_v1_prefix = "_quorate/1/";
 
 /// What users put into queues, which is data like any other.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
@@ -33,8 +33,8 @@ constexpr bool is_process_key(std::string_view key) noexcept {
 }
 
 /// Whether the key may still be written when the data of clients takes all its memory.
-constexpr bool has_reserve(std::string_view key) noexcept {
-  return key.substr(0, own_keys_prefix.size()) == own_keys_prefix
+constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
+  return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
          && key.substr(0, job_keys.size()) != job_keys;
 }
 

@@ -26,25 +26,25 @@ inline std::size_t size_of(const record& x) {
 
 /// `Content` is whatever has a key's revisions and version.
 template <class Content>
-bool passes_filters(const range_query& query, const Content& x) {
+bool passes_filters(const range_query& query, const Content& item) {
   const auto within = [](revision at, revision min, revision max) {
     return at >= min && (!max || at <= max);
   };
-  return within(x.created, query.created_min, query.created_max)
-         && within(x.modified, query.modified_min, query.modified_max);
+  return within(item.created, query.created_min, query.created_max)
+         && within(item.modified, query.modified_min, query.modified_max);
 }
 
 /// Whether `a` stands before `b`. By anything but the key.
 template <class Content>
-bool stands_before(ordering by, const Content& a, const Content& b) {
-  const auto number_of = [by](const Content& x) {
-    return by == ordering::version ? x.version
-                                   : (by == ordering::created ? x.created : x.modified).value;
+bool sorts_before(ordering order, const Content& a, const Content& b) {
+  const auto number_of = [order](const Content& x) {
+    return order == ordering::version ? x.version
+                                      : (order == ordering::created ? x.created : x.modified).value;
   };
-  return by == ordering::value ? a.value.view() < b.value.view() : number_of(a) < number_of(b);
+  return order == ordering::value ? a.value.view() < b.value.view() : number_of(a) < number_of(b);
 }
 
-inline error too_long_to_sort() {
+inline error sorted_range_too_large_error() {
   return make_error(errc::answer_too_long,
                     "a range that isn't sorted by key must fit into one response: set a limit.");
 }

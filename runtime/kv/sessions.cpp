@@ -14,18 +14,18 @@ namespace quorate::kv {
 
 namespace {
 
-void forget_records(step_done& x) {
-  if (auto* put = std::get_if<put_done>(&x))
+void strip_records(step_done& step) {
+  if (auto* put = std::get_if<put_done>(&step))
     put->previous.reset();
-  else if (auto* erased = std::get_if<erase_done>(&x))
+  else if (auto* erased = std::get_if<erase_done>(&step))
     erased->previous.clear();
-  else if (auto* found = std::get_if<range_result>(&x))
+  else if (auto* found = std::get_if<range_result>(&step))
     found->records.clear();
 }
 
-change_result refused_change(errc why) {
+change_result refused_change(errc code) {
   change_result out;
-  out.outcome = why;
+  out.outcome = code;
   return out;
 }
 
@@ -34,151 +34,166 @@ change_result refused_change(errc why) {
 void sessions::open(session_id id, std::uint64_t log_time_ms, const std::string& owner) {
   QUORATE_CHECK(static_cast<bool>(id), "log_time_ms", log_time_ms);
   QUORATE_CHECK(!is_open(id), "id", id.value);
-  advance(log_time_ms);
+  advance_time(log_time_ms);
   if (open_.size() == limits::sessions_max)
-    end(open_.find(by_activity_.begin()->second));
+    close(open_.find(by_activity_.begin()->second));
   session fresh;
   fresh.last_active = now_;
   fresh.owner = owner;
   if (!owner.empty())
-    newest_kind_ = answer_kind::of_procedure;
+    newest_kind_ = reply_kind::procedure;
   add(id, std::move(fresh));
   QUORATE_CHECK(open_.size() <= limits::sessions_max, "size", open_.size());
 }
 
 template <class Do>
-sessions::turn sessions::take_turn(const numbered& command, std::uint64_t log_time_ms, Do now) {
-  advance(log_time_ms);
+sessions::dedup_result sessions::execute_once(const write_header& command,
+                                              std::uint64_t log_time_ms, Do action) {
+  advance_time(log_time_ms);
   auto found = open_.find(command.session);
   if (found == open_.end() || (command.owner != nullptr && *command.owner != found->second.owner))
     return {errc::session_expired, nullptr};
   auto& [id, state] = *found;
-  sum_ -= hash_of(id, state);
-  answer_bytes_ -= state.answer_bytes;
+  hash_sum_ -= hash_of(id, state);
+  reply_bytes_ -= state.reply_bytes;
   if (state.last_active != now_ && !mutated(mutant::session_ends_in_use)) {
     by_activity_.erase({state.last_active, id});
     state.last_active = now_;
     by_activity_.insert({now_, id});
   }
-  const auto out = take_turn_in(state, command, std::move(now));
-  sum_ += hash_of(id, state);
-  answer_bytes_ += state.answer_bytes;
+  const auto out = execute_once_in_session(state, command, std::move(action));
+  hash_sum_ += hash_of(id, state);
+  reply_bytes_ += state.reply_bytes;
   QUORATE_CHECK(by_activity_.size() == open_.size(), "listed", by_activity_.size(), "open",
                 open_.size());
   return out;
 }
 
 template <class Do>
-sessions::turn sessions::take_turn_in(session& state, numbered command, Do now) {
-  if (mutated(mutant::retry_forgets_answer) && state.answers.count(command.ack_below) != 0)
+sessions::dedup_result sessions::execute_once_in_session(session& state, write_header command,
+                                                         Do action) {
+  if (mutated(mutant::retry_forgets_answer) && state.replies.count(command.ack_below) != 0)
     ++command.ack_below;
   acknowledge(state, command.ack_below);
   if (command.sequence < state.low_water)
     return {errc::outcome_unknown, nullptr};
-  const auto known = state.answers.find(command.sequence);
-  if (known != state.answers.end() && !command.replaces_answer
+  const auto known = state.replies.find(command.sequence);
+  if (known != state.replies.end() && !command.replaces_answer
       && !mutated(mutant::session_executes_again))
     return {errc::none, &known->second};
-  if (std::optional<answer> made = now()) {
-    remember(state, command.sequence, std::move(*made));
-    keep_bounds(state);
+  if (std::optional<cached_reply> made = action()) {
+    cache_reply(state, command.sequence, std::move(*made));
+    enforce_cache_limits(state);
   }
   return {};
 }
 
-write_result sessions::execute(session_write what, std::uint64_t log_time_ms, store& target,
-                               const admission& as) {
+write_result sessions::execute(session_write session_request, std::uint64_t log_time_ms,
+                               store& target, const write_authorization& authorization) {
   write_result out;
-  const auto taken = take_turn({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms,
-                               [&] {
-                                 if (as.refusal == errc::none)
-                                   out = target.apply(std::move(what.content));
-                                 else
-                                   out.outcome = as.refusal;
-                                 return answer_of(out);
-                               });
-  if (taken.refused != errc::none)
-    out.outcome = taken.refused;
-  return taken.known != nullptr ? repeat(*taken.known) : out;
+  const auto dedup = execute_once({session_request.session, session_request.sequence,
+                                   session_request.ack_below, authorization.owner},
+                                  log_time_ms, [&] {
+                                    if (authorization.refusal == errc::none)
+                                      out = target.apply(std::move(session_request.content));
+                                    else
+                                      out.outcome = authorization.refusal;
+                                    return to_cached_reply(out);
+                                  });
+  if (dedup.refused != errc::none)
+    out.outcome = dedup.refused;
+  return dedup.cached != nullptr ? to_write_result(*dedup.cached) : out;
 }
 
 template <class Do>
-change_result sessions::execute_change(const numbered& command, std::uint64_t log_time_ms, Do now) {
+change_result sessions::execute_change(const write_header& command, std::uint64_t log_time_ms,
+                                       Do action) {
   change_result out;
-  newest_kind_ = std::max(newest_kind_, answer_kind::of_change);
-  const auto taken = take_turn(command, log_time_ms, [&] {
-    out = now();
-    return answer_of(out);
+  newest_kind_ = std::max(newest_kind_, reply_kind::change_reply);
+  const auto dedup = execute_once(command, log_time_ms, [&] {
+    out = action();
+    return to_cached_reply(out);
   });
-  if (taken.refused != errc::none)
-    out.outcome = taken.refused;
-  if (taken.known == nullptr)
+  if (dedup.refused != errc::none)
+    out.outcome = dedup.refused;
+  if (dedup.cached == nullptr)
     return out;
-  auto again = base::decode<change_result>(taken.known->current.view());
+  auto again = base::decode<change_result>(dedup.cached->payload.view());
   return again ? std::move(again).value() : out;
 }
 
-change_result sessions::execute(session_change what, std::uint64_t log_time_ms, store& target,
-                                const admission& as, std::size_t erased_at_once) {
-  return execute_change({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms, [&] {
-    return as.refusal == errc::none ? target.execute(std::move(what.content), erased_at_once)
-                                    : refused_change(as.refusal);
-  });
+change_result sessions::execute(session_change session_request, std::uint64_t log_time_ms,
+                                store& target, const write_authorization& authorization,
+                                std::size_t erase_batch_size) {
+  return execute_change({session_request.session, session_request.sequence,
+                         session_request.ack_below, authorization.owner},
+                        log_time_ms, [&] {
+                          return authorization.refusal == errc::none
+                                   ? target.execute(std::move(session_request.content),
+                                                    erase_batch_size)
+                                   : refused_change(authorization.refusal);
+                        });
 }
 
 /// The true answer is no shorter, so the same ones are forgotten as if it had been known at once.
-void sessions::complete(session_id id, std::uint64_t sequence, const change_result& with) {
+void sessions::complete(session_id id, std::uint64_t sequence, const change_result& final_result) {
   auto& state = open_.at(id);
-  sum_ -= hash_of(id, state);
-  answer_bytes_ -= state.answer_bytes;
-  remember(state, sequence, answer_of(with));
-  keep_bounds(state);
-  sum_ += hash_of(id, state);
-  answer_bytes_ += state.answer_bytes;
+  hash_sum_ -= hash_of(id, state);
+  reply_bytes_ -= state.reply_bytes;
+  cache_reply(state, sequence, to_cached_reply(final_result));
+  enforce_cache_limits(state);
+  hash_sum_ += hash_of(id, state);
+  reply_bytes_ += state.reply_bytes;
 }
 
-change_result sessions::execute(const auth::session_change& what, std::uint64_t log_time_ms,
-                                const std::function<change_result()>& change, const admission& as) {
-  return execute_change({what.session, what.sequence, what.ack_below, as.owner}, log_time_ms, [&] {
-    return as.refusal == errc::none ? change() : refused_change(as.refusal);
-  });
+change_result sessions::execute(const auth::session_change& session_request,
+                                std::uint64_t log_time_ms,
+                                const std::function<change_result()>& change,
+                                const write_authorization& authorization) {
+  return execute_change({session_request.session, session_request.sequence,
+                         session_request.ack_below, authorization.owner},
+                        log_time_ms, [&] {
+                          return authorization.refusal == errc::none
+                                   ? change()
+                                   : refused_change(authorization.refusal);
+                        });
 }
 
 std::optional<procedure_reply> sessions::execute(session_procedure call, log_index index,
                                                  std::uint64_t log_time_ms, store& target,
-                                                 const admission& as) {
-  newest_kind_ = answer_kind::of_procedure;
+                                                 const write_authorization& authorization) {
+  newest_kind_ = reply_kind::procedure;
   const bool is_outdated = call.computed_at < last_refused_procedure_
                            && !mutated(mutant::procedure_builds_on_refused_writes);
-  bool lacks_writes = !call.writes.blocks.empty();
+  bool has_unapplied_writes = !call.writes.blocks.empty();
   std::optional<procedure_reply> out;
-  const auto now = [&]() -> std::optional<answer> {
+  const auto action = [&]() -> std::optional<cached_reply> {
     if (is_outdated)
       return std::nullopt;
-    auto refused = as.refusal;
-    if (refused == errc::none && lacks_writes)
+    auto refused = authorization.refusal;
+    if (refused == errc::none && has_unapplied_writes)
       refused = target.execute(std::move(call.writes)).outcome;
-    lacks_writes = lacks_writes && refused != errc::none;
+    has_unapplied_writes = has_unapplied_writes && refused != errc::none;
     if (refused != errc::none)
       call.answer = {refused, std::string{sentence(refused)}};
     out = procedure_reply{errc::none, target.current(), std::move(call.answer)};
     if (mutated(mutant::procedure_answer_not_kept))
       return std::nullopt;
-    return answer_of(*out);
+    return to_cached_reply(*out);
   };
-  const auto taken = take_turn(
-    {call.session, call.sequence, call.ack_below, as.owner, call.replaces_answer}, log_time_ms,
-    now);
+  const auto dedup = execute_once(
+    {call.session, call.sequence, call.ack_below, authorization.owner, call.replaces_answer},
+    log_time_ms, action);
   // Whoever has seen the writes of an outdated entry is outdated already.
-  if (lacks_writes && !is_outdated)
+  if (has_unapplied_writes && !is_outdated)
     last_refused_procedure_ = index;
-  if (taken.refused != errc::none)
-    return procedure_reply{taken.refused, {}, {}};
-  if (taken.known == nullptr)
+  if (dedup.refused != errc::none)
+    return procedure_reply{dedup.refused, {}, {}};
+  if (dedup.cached == nullptr)
     return out;
-  if (taken.known->kind != answer_kind::of_procedure) // Its client has used one number twice.
+  if (dedup.cached->kind != reply_kind::procedure) // Its client has used one number twice.
     return procedure_reply{errc::outcome_unknown, {}, {}};
-  return base::decode<procedure_reply>(taken.known->current.view()).value();
+  return base::decode<procedure_reply>(dedup.cached->payload.view()).value();
 }
 
 bool sessions::belongs_to(session_id id, const std::string& owner) const {
@@ -189,114 +204,113 @@ bool sessions::belongs_to(session_id id, const std::string& owner) const {
 bool sessions::would_execute(session_id id, std::uint64_t sequence) const {
   const auto found = open_.find(id);
   return found != open_.end() && sequence >= found->second.low_water
-         && found->second.answers.count(sequence) == 0;
+         && found->second.replies.count(sequence) == 0;
 }
 
-sessions::answer sessions::answer_of(const write_result& x) {
-  answer out;
-  out.outcome = x.outcome;
-  out.at = x.at;
-  out.has_current = x.current.has_value();
-  if (out.has_current)
-    out.current = *x.current;
+sessions::cached_reply sessions::to_cached_reply(const write_result& item) {
+  cached_reply out;
+  out.outcome = item.outcome;
+  out.rev = item.at;
+  out.has_payload = item.current.has_value();
+  if (out.has_payload)
+    out.payload = *item.current;
   return out;
 }
 
 /// What it has read is left out if that is too much: whoever repeats it reads at its revision.
-sessions::answer sessions::answer_of(change_result change) {
-  answer out;
-  out.kind = answer_kind::of_change;
+sessions::cached_reply sessions::to_cached_reply(change_result change) {
+  cached_reply out;
+  out.kind = reply_kind::change_reply;
   out.outcome = change.outcome;
-  out.at = change.at;
-  out.has_current = true;
+  out.rev = change.at;
+  out.has_payload = true;
   auto bytes = base::encode(change);
   if (bytes.size() > limits::cached_reply_bytes_max) {
     change.outcome = errc::answer_forgotten;
     for (auto& block : change.done.blocks)
       for (auto& step : block.steps)
-        forget_records(step);
+        strip_records(step);
     bytes = base::encode(change);
   }
-  out.current = std::move(bytes);
+  out.payload = std::move(bytes);
   return out;
 }
 
-sessions::answer sessions::answer_of(const procedure_reply& x) {
-  answer out;
-  out.kind = answer_kind::of_procedure;
-  out.at = x.at;
-  out.has_current = true;
-  out.current = base::encode(x);
+sessions::cached_reply sessions::to_cached_reply(const procedure_reply& item) {
+  cached_reply out;
+  out.kind = reply_kind::procedure;
+  out.rev = item.at;
+  out.has_payload = true;
+  out.payload = base::encode(item);
   return out;
 }
 
-write_result sessions::repeat(const answer& x) {
+write_result sessions::to_write_result(const cached_reply& cached) {
   write_result result;
-  result.outcome = x.outcome;
-  result.at = x.at;
-  if (x.has_current)
-    result.current = x.current;
+  result.outcome = cached.outcome;
+  result.at = cached.rev;
+  if (cached.has_payload)
+    result.current = cached.payload;
   return result;
 }
 
 // -- the answers of one session -------------------------------------------------------------------
 
-void sessions::remember(session& where, std::uint64_t sequence, answer what) {
-  what.hash = hash_of(sequence, what);
-  where.answer_bytes += what.current.size();
-  where.answers_sum += what.hash;
-  auto [place, added] = where.answers.try_emplace(sequence);
+void sessions::cache_reply(session& state, std::uint64_t sequence, cached_reply cached) {
+  cached.hash = hash_of(sequence, cached);
+  state.reply_bytes += cached.payload.size();
+  state.reply_hash_sum += cached.hash;
+  auto [it, added] = state.replies.try_emplace(sequence);
   if (!added) {
-    where.answer_bytes -= place->second.current.size();
-    where.answers_sum -= place->second.hash;
+    state.reply_bytes -= it->second.payload.size();
+    state.reply_hash_sum -= it->second.hash;
   }
-  place->second = std::move(what);
+  it->second = std::move(cached);
 }
 
-void sessions::forget_first(session& where) {
-  QUORATE_CHECK(!where.answers.empty(), "low_water", where.low_water);
-  auto first = where.answers.begin();
-  where.answer_bytes -= first->second.current.size();
-  where.answers_sum -= first->second.hash;
-  where.low_water = std::max(where.low_water, first->first + 1);
-  where.answers.erase(first);
+void sessions::evict_oldest_reply(session& state) {
+  QUORATE_CHECK(!state.replies.empty(), "low_water", state.low_water);
+  auto first = state.replies.begin();
+  state.reply_bytes -= first->second.payload.size();
+  state.reply_hash_sum -= first->second.hash;
+  state.low_water = std::max(state.low_water, first->first + 1);
+  state.replies.erase(first);
 }
 
-void sessions::acknowledge(session& where, std::uint64_t ack_below) {
-  while (!where.answers.empty() && where.answers.begin()->first < ack_below)
-    forget_first(where);
-  where.low_water = std::max(where.low_water, ack_below);
+void sessions::acknowledge(session& state, std::uint64_t ack_below) {
+  while (!state.replies.empty() && state.replies.begin()->first < ack_below)
+    evict_oldest_reply(state);
+  state.low_water = std::max(state.low_water, ack_below);
 }
 
-void sessions::keep_bounds(session& where) {
+void sessions::enforce_cache_limits(session& state) {
   // The newest answer always fits: a value is smaller than `answer_bytes_max`.
-  while (where.answers.size() > limits::session_replies_max
-         || where.answer_bytes > answer_bytes_max)
-    forget_first(where);
-  QUORATE_CHECK(!where.answers.empty(), "low_water", where.low_water);
-  QUORATE_CHECK(where.answers.begin()->first >= where.low_water, "low_water", where.low_water);
+  while (state.replies.size() > limits::session_replies_max || state.reply_bytes > reply_bytes_max)
+    evict_oldest_reply(state);
+  QUORATE_CHECK(!state.replies.empty(), "low_water", state.low_water);
+  QUORATE_CHECK(state.replies.begin()->first >= state.low_water, "low_water", state.low_water);
 }
 
 // -- all sessions ---------------------------------------------------------------------------------
 
-void sessions::advance(std::uint64_t log_time_ms) {
+void sessions::advance_time(std::uint64_t log_time_ms) {
   now_ = std::max(now_, log_time_ms);
   while (!by_activity_.empty() && now_ - by_activity_.begin()->first >= limits::session_idle_ms_max)
-    end(open_.find(by_activity_.begin()->second));
+    close(open_.find(by_activity_.begin()->second));
 }
 
-void sessions::end(map::iterator which) {
-  QUORATE_CHECK(which != open_.end(), "open", open_.size());
-  sum_ -= hash_of(which->first, which->second);
-  answer_bytes_ -= which->second.answer_bytes;
-  auto listed = by_activity_.erase({which->second.last_active, which->first});
-  QUORATE_CHECK(listed == 1, "id", which->first.value);
-  open_.erase(which);
+void sessions::close(map::iterator it) {
+  QUORATE_CHECK(it != open_.end(), "open", open_.size());
+  hash_sum_ -= hash_of(it->first, it->second);
+  reply_bytes_ -= it->second.reply_bytes;
+  auto listed = by_activity_.erase({it->second.last_active, it->first});
+  QUORATE_CHECK(listed == 1, "id", it->first.value);
+  open_.erase(it);
 }
 
 void sessions::add(session_id id, session&& content) {
-  sum_ += hash_of(id, content);
-  answer_bytes_ += content.answer_bytes;
+  hash_sum_ += hash_of(id, content);
+  reply_bytes_ += content.reply_bytes;
   by_activity_.insert({content.last_active, id});
   bool added = open_.try_emplace(id, std::move(content)).second;
   QUORATE_CHECK(added, "id", id.value);
@@ -304,33 +318,33 @@ void sessions::add(session_id id, session&& content) {
 
 // -- hashes ---------------------------------------------------------------------------------------
 
-std::uint64_t sessions::hash_of(std::uint64_t sequence, const answer& x) {
+std::uint64_t sessions::hash_of(std::uint64_t sequence, const cached_reply& cached) {
   base::hasher result;
   result.add(sequence);
-  result.add(static_cast<std::uint64_t>(x.outcome));
-  result.add(x.at.value);
-  result.add(std::uint64_t{x.has_current});
-  result.add(x.current.view());
-  if (x.kind != answer_kind::of_write) // Else it is the hash of 0.1.0.
-    result.add(static_cast<std::uint64_t>(x.kind));
+  result.add(static_cast<std::uint64_t>(cached.outcome));
+  result.add(cached.rev.value);
+  result.add(std::uint64_t{cached.has_payload});
+  result.add(cached.payload.view());
+  if (cached.kind != reply_kind::write_reply) // Else it is the hash of 0.1.0.
+    result.add(static_cast<std::uint64_t>(cached.kind));
   return result.value();
 }
 
-std::uint64_t sessions::hash_of(session_id id, const session& x) {
+std::uint64_t sessions::hash_of(session_id id, const session& state) {
   base::hasher result;
   result.add(id.value);
-  result.add(x.last_active);
-  result.add(x.low_water);
-  result.add(x.answers.size());
-  result.add(x.answers_sum);
-  if (!x.owner.empty()) // Else it is the hash of 0.2.0.
-    result.add(x.owner);
+  result.add(state.last_active);
+  result.add(state.low_water);
+  result.add(state.replies.size());
+  result.add(state.reply_hash_sum);
+  if (!state.owner.empty()) // Else it is the hash of 0.2.0.
+    result.add(state.owner);
   return result.value();
 }
 
 std::uint64_t sessions::state_hash() const {
   base::hasher result;
-  result.add(sum_);
+  result.add(hash_sum_);
   result.add(open_.size());
   result.add(now_);
   if (last_refused_procedure_) // Else it is the hash of 0.2.0.

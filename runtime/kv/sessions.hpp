@@ -21,7 +21,7 @@
 namespace quorate::kv {
 
 /// What the rights of whoever asks say of a write.
-struct admission {
+struct write_authorization {
   /// The session has to be theirs: else it counts as expired, so nobody gets another one's answers,
   /// or uses up their numbers. Null: it may be anybody's.
   const std::string* owner = nullptr;
@@ -43,7 +43,7 @@ class sessions {
 public:
   /// Answers to failed preconditions carry a value, those of transactions what they have read, up
   /// to `limits::kept_answer_bytes_max`: a session keeps two of the longest.
-  static constexpr std::size_t answer_bytes_max = std::size_t{4} << 20;
+  static constexpr std::size_t reply_bytes_max = std::size_t{4} << 20;
 
   /// Opens a session named by the index of its entry, which no other entry has. O(log n), and the
   /// same for each session that ends by it.
@@ -58,27 +58,29 @@ public:
   ///   unless the client breaks the bounds above.
   ///
   /// O(log n + size of the write), and O(log n) for each session that ends by it.
-  write_result execute(session_write what, std::uint64_t log_time_ms, store& target,
-                       const admission& as = {});
+  write_result execute(session_write session_request, std::uint64_t log_time_ms, store& target,
+                       const write_authorization& authorization = {});
   /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
   /// `erased_at_once` is that of `store::execute`.
-  change_result execute(session_change what, std::uint64_t log_time_ms, store& target,
-                        const admission& as = {}, std::size_t erased_at_once = 0);
+  change_result execute(session_change session_request, std::uint64_t log_time_ms, store& target,
+                        const write_authorization& authorization = {},
+                        std::size_t erase_batch_size = 0);
   /// The change that was executed last was only begun, and this is its true answer. O(log n).
-  void complete(session_id id, std::uint64_t sequence, const change_result& with);
+  void complete(session_id id, std::uint64_t sequence, const change_result& final_result);
   /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused,
   /// so it has done nothing and left no answer, and the call has to run again.
   std::optional<procedure_reply> execute(session_procedure call, log_index index,
                                          std::uint64_t log_time_ms, store& target,
-                                         const admission& as = {});
+                                         const write_authorization& authorization = {});
 
   /// Likewise, for what `change` does beside the store.
-  change_result execute(const auth::session_change& what, std::uint64_t log_time_ms,
-                        const std::function<change_result()>& change, const admission& as);
+  change_result execute(const auth::session_change& session_request, std::uint64_t log_time_ms,
+                        const std::function<change_result()>& change,
+                        const write_authorization& authorization);
   /// Runs of procedures that came before that entry was applied don't count.
-  void outdate_procedures(log_index by) noexcept {
-    newest_kind_ = answer_kind::of_procedure;
-    last_refused_procedure_ = by;
+  void invalidate_procedure_runs(log_index index) noexcept {
+    newest_kind_ = reply_kind::procedure;
+    last_refused_procedure_ = index;
   }
 
   /// Whether it is open, and was opened by them. O(log n).
@@ -103,7 +105,7 @@ public:
 
   /// What they take in memory, about: an answer may be the only one that still has a value. O(1).
   std::uint64_t memory_bytes() const noexcept {
-    return answer_bytes_ + open_.size() * session_bytes;
+    return reply_bytes_ + open_.size() * session_bytes;
   }
   /// Places in two maps, and some answers without a value.
   static constexpr std::uint64_t session_bytes = 1'000;
@@ -129,46 +131,46 @@ public:
 
   /// Procedures or rights have left something here that release 0.2.0 doesn't read.
   bool has_third_format() const noexcept {
-    return newest_kind_ == answer_kind::of_procedure;
+    return newest_kind_ == reply_kind::procedure;
   }
 
 private:
   /// What an answer answers. Snapshots have these numbers.
-  enum class answer_kind : std::uint8_t { of_write = 0, of_change = 1, of_procedure = 2 };
+  enum class reply_kind : std::uint8_t { write_reply = 0, change_reply = 1, procedure = 2 };
 
   /// `current` of a write shares a long value with the store, and has a copy of a short one.
-  struct answer {
+  struct cached_reply {
     errc outcome = errc::none;
-    revision at{};
-    bool has_current = false;
-    shared_bytes current; ///< Of a change or a procedure: its encoded result.
-    answer_kind kind = answer_kind::of_write;
+    revision rev{};
+    bool has_payload = false;
+    shared_bytes payload; ///< Of a change or a procedure: its encoded result.
+    reply_kind kind = reply_kind::write_reply;
     std::uint64_t hash = 0; ///< What it adds to `session::answers_sum`.
   };
 
   struct session {
     std::uint64_t last_active = 0;
-    std::uint64_t low_water = 1;             ///< Lower sequence numbers are done with.
-    std::map<std::uint64_t, answer> answers; ///< By sequence number.
-    std::size_t answer_bytes = 0;            ///< Of all `answer::current`.
-    std::uint64_t answers_sum = 0;           ///< Of all `answer::hash`, modulo 2^64.
+    std::uint64_t low_water = 1;                   ///< Lower sequence numbers are done with.
+    std::map<std::uint64_t, cached_reply> replies; ///< By sequence number.
+    std::size_t reply_bytes = 0;                   ///< Of all `answer::current`.
+    std::uint64_t reply_hash_sum = 0;              ///< Of all `answer::hash`, modulo 2^64.
     std::string owner; ///< The client that has opened it, once there are users; else empty.
   };
   using map = std::map<session_id, session>;
 
-  static write_result repeat(const answer& x);
-  static answer answer_of(const write_result& x);
-  static answer answer_of(change_result change);
-  static answer answer_of(const procedure_reply& x);
-  static std::uint64_t hash_of(std::uint64_t sequence, const answer& x);
-  static std::uint64_t hash_of(session_id id, const session& x);
-  static void remember(session& where, std::uint64_t sequence, answer what);
-  static void forget_first(session& where);
-  static void acknowledge(session& where, std::uint64_t ack_below);
-  static void keep_bounds(session& where);
+  static write_result to_write_result(const cached_reply& cached);
+  static cached_reply to_cached_reply(const write_result& item);
+  static cached_reply to_cached_reply(change_result change);
+  static cached_reply to_cached_reply(const procedure_reply& item);
+  static std::uint64_t hash_of(std::uint64_t sequence, const cached_reply& cached);
+  static std::uint64_t hash_of(session_id id, const session& state);
+  static void cache_reply(session& state, std::uint64_t sequence, cached_reply cached);
+  static void evict_oldest_reply(session& state);
+  static void acknowledge(session& state, std::uint64_t ack_below);
+  static void enforce_cache_limits(session& state);
 
   /// What a write of any kind is known by.
-  struct numbered {
+  struct write_header {
     session_id session{};
     std::uint64_t sequence = 0;
     std::uint64_t ack_below = 0;
@@ -176,30 +178,30 @@ private:
     bool replaces_answer = false;
   };
   /// What is answered without doing anything: why, or the first answer. Neither: it was done now.
-  struct turn {
+  struct dedup_result {
     errc refused = errc::none;
-    const answer* known = nullptr;
+    const cached_reply* cached = nullptr;
   };
   template <class Do>
-  turn take_turn(const numbered& command, std::uint64_t log_time_ms, Do now);
+  dedup_result execute_once(const write_header& command, std::uint64_t log_time_ms, Do action);
   template <class Do>
-  turn take_turn_in(session& state, numbered command, Do now);
+  dedup_result execute_once_in_session(session& state, write_header command, Do action);
   template <class Do>
-  change_result execute_change(const numbered& command, std::uint64_t log_time_ms, Do now);
-  void advance(std::uint64_t log_time_ms);
-  void end(map::iterator which);
+  change_result execute_change(const write_header& command, std::uint64_t log_time_ms, Do action);
+  void advance_time(std::uint64_t log_time_ms);
+  void close(map::iterator it);
   void add(session_id id, session&& content);
 
-  static bool load_session(base::decoder& in, session& into, answer_kind newest);
-  static bool load_answer(base::decoder& in, session& into, answer_kind newest);
+  static bool load_session(base::decoder& in, session& into, reply_kind newest);
+  static bool load_reply(base::decoder& in, session& into, reply_kind newest);
 
   map open_;
   std::set<std::pair<std::uint64_t, session_id>> by_activity_; ///< Longest idle first.
   std::uint64_t now_ = 0;
-  std::uint64_t sum_ = 0;          ///< Of the hashes of all sessions, modulo 2^64.
-  std::uint64_t answer_bytes_ = 0; ///< Of all `session::answer_bytes`.
+  std::uint64_t hash_sum_ = 0;    ///< Of the hashes of all sessions, modulo 2^64.
+  std::uint64_t reply_bytes_ = 0; ///< Of all `session::answer_bytes`.
   /// The newest kind of write that there ever was: older builds read snapshots until then.
-  answer_kind newest_kind_ = answer_kind::of_write;
+  reply_kind newest_kind_ = reply_kind::write_reply;
   log_index last_refused_procedure_{};
 };
 

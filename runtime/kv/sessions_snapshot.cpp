@@ -21,25 +21,25 @@ constexpr std::uint16_t last_sessions_format = 3;
 void sessions::save(base::encoder& out) const {
   out.value(static_cast<std::uint16_t>(first_sessions_format + static_cast<int>(newest_kind_)));
   out.value(now_);
-  if (newest_kind_ == answer_kind::of_procedure)
+  if (newest_kind_ == reply_kind::procedure)
     out.value(mutated(mutant::refused_procedure_not_in_snapshot) ? log_index{}
                                                                  : last_refused_procedure_);
   out.value(static_cast<std::uint64_t>(open_.size()));
   for (auto& [id, content] : open_) {
     out.value(id);
-    if (newest_kind_ == answer_kind::of_procedure)
+    if (newest_kind_ == reply_kind::procedure)
       out.value(content.owner);
     out.value(content.last_active);
     out.value(mutated(mutant::low_water_not_in_snapshot) ? std::uint64_t{1} : content.low_water);
-    out.value(static_cast<std::uint64_t>(content.answers.size()));
-    for (auto& [sequence, kept] : content.answers) {
+    out.value(static_cast<std::uint64_t>(content.replies.size()));
+    for (auto& [sequence, cached] : content.replies) {
       out.value(sequence);
-      out.value(kept.outcome);
-      out.value(kept.at);
-      out.value(kept.has_current);
-      out.value(kept.current);
-      if (newest_kind_ != answer_kind::of_write)
-        out.value(static_cast<std::uint8_t>(kept.kind));
+      out.value(cached.outcome);
+      out.value(cached.rev);
+      out.value(cached.has_payload);
+      out.value(cached.payload);
+      if (newest_kind_ != reply_kind::write_reply)
+        out.value(static_cast<std::uint8_t>(cached.kind));
     }
   }
 }
@@ -52,10 +52,9 @@ bool sessions::load(base::decoder& in) {
     return false;
   if (format < first_sessions_format || format > last_sessions_format)
     return in.fail("sessions of the unknown format " + std::to_string(format));
-  loaded.newest_kind_ = static_cast<answer_kind>(format - first_sessions_format);
+  loaded.newest_kind_ = static_cast<reply_kind>(format - first_sessions_format);
   if (!in.value(loaded.now_)
-      || (loaded.newest_kind_ == answer_kind::of_procedure
-          && !in.value(loaded.last_refused_procedure_))
+      || (loaded.newest_kind_ == reply_kind::procedure && !in.value(loaded.last_refused_procedure_))
       || !in.value(count))
     return false;
   if (count > limits::sessions_max)
@@ -76,9 +75,9 @@ bool sessions::load(base::decoder& in) {
   return true;
 }
 
-bool sessions::load_session(base::decoder& in, session& into, answer_kind newest) {
+bool sessions::load_session(base::decoder& in, session& into, reply_kind newest) {
   std::uint64_t count = 0;
-  if (newest == answer_kind::of_procedure && !in.value(into.owner))
+  if (newest == reply_kind::procedure && !in.value(into.owner))
     return false;
   if (!in.value(into.last_active) || !in.value(into.low_water) || !in.value(count))
     return false;
@@ -87,33 +86,34 @@ bool sessions::load_session(base::decoder& in, session& into, answer_kind newest
   if (count > limits::session_replies_max)
     return in.fail("a session has more answers than allowed");
   for (std::uint64_t i = 0; i < count; ++i)
-    if (!load_answer(in, into, newest))
+    if (!load_reply(in, into, newest))
       return false;
   return true;
 }
 
-bool sessions::load_answer(base::decoder& in, session& into, answer_kind newest) {
+bool sessions::load_reply(base::decoder& in, session& into, reply_kind newest) {
   std::uint64_t sequence = 0;
   std::uint8_t kind = 0;
-  answer kept;
-  if (!in.value(sequence) || !in.value(kept.outcome) || !in.value(kept.at)
-      || !in.value(kept.has_current) || !in.value(kept.current)
-      || (newest != answer_kind::of_write && !in.value(kind)))
+  cached_reply cached;
+  if (!in.value(sequence) || !in.value(cached.outcome) || !in.value(cached.rev)
+      || !in.value(cached.has_payload) || !in.value(cached.payload)
+      || (newest != reply_kind::write_reply && !in.value(kind)))
     return false;
-  kept.kind = static_cast<answer_kind>(kind);
-  if (kept.kind > newest)
+  cached.kind = static_cast<reply_kind>(kind);
+  if (cached.kind > newest)
     return in.fail("an answer is of a kind that its format doesn't have");
-  bool ascends = into.answers.empty() || sequence > into.answers.rbegin()->first;
+  bool ascends = into.replies.empty() || sequence > into.replies.rbegin()->first;
   if (sequence < into.low_water || !ascends)
     return in.fail("the answers don't ascend from the low-water mark");
-  if (!kept.has_current && !kept.current.empty())
+  if (!cached.has_payload && !cached.payload.empty())
     return in.fail("an answer has a value that it says it hasn't");
-  if (kept.kind == answer_kind::of_change && !base::decode<change_result>(kept.current.view()))
+  if (cached.kind == reply_kind::change_reply
+      && !base::decode<change_result>(cached.payload.view()))
     return in.fail("the answer to a change can't be read");
-  if (kept.kind == answer_kind::of_procedure && !base::decode<procedure_reply>(kept.current.view()))
+  if (cached.kind == reply_kind::procedure && !base::decode<procedure_reply>(cached.payload.view()))
     return in.fail("the answer of a procedure can't be read");
-  remember(into, sequence, std::move(kept));
-  if (into.answer_bytes > answer_bytes_max)
+  cache_reply(into, sequence, std::move(cached));
+  if (into.reply_bytes > reply_bytes_max)
     return in.fail("a session has larger answers than allowed");
   return true;
 }

@@ -23,11 +23,11 @@ write_result store::apply(write request) {
   std::visit(
     [&](auto& content) {
       const auto found = find(content.key);
-      const auto at = found == live_.end() ? revision{} : found->second.now.modified;
-      if (!holds(content.pre, at)) {
+      const auto at = found == live_.end() ? revision{} : found->second.current.modified;
+      if (!precondition_holds(content.pre, at)) {
         if (mutated(mutant::refusal_takes_revision))
           ++current_.value;
-        out = refuse(found);
+        out = precondition_failure(found);
         return;
       }
       if constexpr (std::is_same_v<std::decay_t<decltype(content)>, put>) {
@@ -43,11 +43,11 @@ write_result store::apply(write request) {
     request);
   QUORATE_CHECK(current_.value - before.value <= 1, "before", before.value, "now", current_.value);
   QUORATE_CHECK(out.at <= current_, "at", out.at.value, "current", current_.value);
-  tidy_since(newest);
+  free_compacted_after_write(newest);
   return out;
 }
 
-bool store::holds(const precondition& pre, revision found) {
+bool store::precondition_holds(const precondition& pre, revision found) {
   switch (pre.kind) {
   case condition::none:
     return true;
@@ -60,12 +60,12 @@ bool store::holds(const precondition& pre, revision found) {
   return false;
 }
 
-write_result store::refuse(key_map::const_iterator found) const {
+write_result store::precondition_failure(key_map::const_iterator found) const {
   write_result result;
   result.outcome = errc::precondition_failed;
   if (found != live_.end()) {
-    result.at = found->second.now.modified;
-    result.current = found->second.now.value.bytes();
+    result.at = found->second.current.modified;
+    result.current = found->second.current.value.bytes();
   }
   return result;
 }
@@ -76,22 +76,22 @@ read_result store::get(std::string_view key) const {
   const auto found = index_.find_in(live_, key);
   if (found == live_.end())
     return result;
-  result.value = found->second.now.value.bytes();
-  result.at = found->second.now.modified;
+  result.value = found->second.current.value.bytes();
+  result.at = found->second.current.modified;
   return result;
 }
 
-void store::expect(const std::vector<std::string_view>& keys, bool with_values) const {
+void store::prefetch(const std::vector<std::string_view>& keys, bool with_values) const {
   constexpr std::size_t value_bytes_max = 256; // The processor fetches the rest itself.
-  std::vector<const keyed*> found;
+  std::vector<const key_entry*> found;
   found.reserve(keys.size());
-  index_.expect(keys, [&](const keyed& key) {
+  index_.prefetch(keys, [&](const key_entry& key) {
     base::prefetch(&key, sizeof key);
     found.push_back(&key);
   });
   if (with_values)
     for (const auto* key : found) {
-      const auto value = key->second.now.value.view();
+      const auto value = key->second.current.value.view();
       base::prefetch(value.data(), std::min(value.size(), value_bytes_max));
     }
 }
@@ -106,92 +106,92 @@ key_map::iterator store::find(std::string_view key) {
 void store::set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease) {
   content fresh;
   fresh.value = std::move(value);
-  fresh.modified = written();
+  fresh.modified = next_revision();
   fresh.created = fresh.modified;
   fresh.version = 1;
   fresh.lease = lease;
   if (found == live_.end()) {
-    found = bring(std::move(key));
+    found = insert_entry(std::move(key));
   } else if (has_history()) { // Members of 0.1.0 don't count.
-    fresh.created = found->second.now.created;
-    fresh.version = found->second.now.version + 1;
+    fresh.created = found->second.current.created;
+    fresh.version = found->second.current.version + 1;
     if (!lease && mutated(mutant::lease_takes_what_left_it))
-      fresh.lease = found->second.now.lease;
+      fresh.lease = found->second.current.lease;
   }
   fresh.hash = hash_of(found->first, fresh);
-  hang(*found, fresh.lease);
+  move_to_lease(*found, fresh.lease);
   change_content(*found, std::move(fresh));
   ++puts_;
 }
 
 void store::unset(key_map::iterator found) {
-  hang(*found, {});
-  take_away(found);
+  move_to_lease(*found, {});
+  remove_entry(found);
   ++erasures_;
 }
 
 /// A place for a key that has no value.
-key_map::iterator store::bring(std::string&& key) {
-  const auto known = gone_index_.find_in(gone_, key);
-  if (known != gone_.end())
-    gone_index_.erase(known);
-  const auto out = known != gone_.end() ? live_.insert(gone_.extract(known)).position
-                                        : live_.try_emplace(std::move(key)).first;
+key_map::iterator store::insert_entry(std::string&& key) {
+  const auto known = tombstone_index_.find_in(tombstones_, key);
+  if (known != tombstones_.end())
+    tombstone_index_.erase(known);
+  const auto out = known != tombstones_.end() ? live_.insert(tombstones_.extract(known)).position
+                                              : live_.try_emplace(std::move(key)).first;
   index_.insert(out);
   bytes_ += out->first.size();
   return out;
 }
 
-void store::take_away(key_map::iterator found) {
+void store::remove_entry(key_map::iterator found) {
   change_content(*found, {});
   bytes_ -= found->first.size();
   index_.erase(found);
-  if (records()) // A range goes in the order of its keys.
-    gone_index_.insert(gone_.insert(gone_.end(), live_.extract(found)));
+  if (is_recording_events()) // A range goes in the order of its keys.
+    tombstone_index_.insert(tombstones_.insert(tombstones_.end(), live_.extract(found)));
   else
     live_.erase(found);
 }
 
 /// The key leaves its lease for another one, or for none.
-void store::hang(const keyed& key, lease_id on) {
-  const auto before = key.second.now.lease;
-  if (before == on)
+void store::move_to_lease(const key_entry& key, lease_id lease) {
+  const auto before = key.second.current.lease;
+  if (before == lease)
     return;
   if (before)
     leases_.detach(before, key.first);
-  if (on)
-    leases_.attach(on, key.first);
+  if (lease)
+    leases_.attach(lease, key.first);
 }
 
-void store::change_content(keyed& key, content&& fresh) {
-  auto before = std::exchange(key.second.now, std::move(fresh));
-  const auto& now = key.second.now;
-  sum_ += now.hash - before.hash;
+void store::change_content(key_entry& key, content&& fresh) {
+  auto before = std::exchange(key.second.current, std::move(fresh));
+  const auto& now = key.second.current;
+  hash_sum_ += now.hash - before.hash;
   bytes_ += now.value.size() - before.value.size(); // Modulo 2^64, as a whole it's right.
-  if (records())
-    history_.add(key, std::move(before), written());
+  if (is_recording_events())
+    history_.add(key, std::move(before), next_revision());
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
 /// What 0.1.0 doesn't know is added only where it differs from what a single write gives. So
 /// nothing has to be counted anew when history begins.
-std::uint64_t store::hash_of(std::string_view key, const content& x) {
+std::uint64_t store::hash_of(std::string_view key, const content& item) {
   base::hasher result;
   result.add(key);
-  result.add(x.value.view());
-  result.add(x.modified.value);
-  if (x.created == x.modified && x.version == 1 && !x.lease)
+  result.add(item.value.view());
+  result.add(item.modified.value);
+  if (item.created == item.modified && item.version == 1 && !item.lease)
     return result.value();
-  result.add(x.created.value);
-  result.add(x.version);
-  result.add(x.lease.value);
+  result.add(item.created.value);
+  result.add(item.version);
+  result.add(item.lease.value);
   return result.value();
 }
 
 std::uint64_t store::state_hash() const {
   base::hasher result;
-  result.add(sum_);
+  result.add(hash_sum_);
   result.add(live_.size());
   result.add(current_.value);
   if (!has_history())
@@ -199,8 +199,8 @@ std::uint64_t store::state_hash() const {
   result.add(history_.hash_sum_before(history_.end()) - history_.hash_sum_before(first_event_));
   result.add(compacted_.value);
   result.add(events_from_.value);
-  result.add(std::uint64_t{kept_bytes_.has_value()});
-  result.add(kept_bytes_.value_or(0));
+  result.add(std::uint64_t{history_limit_bytes_.has_value()});
+  result.add(history_limit_bytes_.value_or(0));
   result.add(leases_.hash());
   if (archive_) { // Else it is the hash of 0.2.0.
     result.add(archive_->readable_from.value);

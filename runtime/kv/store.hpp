@@ -72,9 +72,9 @@ public:
   ///
   /// Unless `erased_at_once` is 0, a transaction whose only step erases a range, and doesn't ask
   /// what was there, may erase any number of keys. Beyond so many, it is only begun.
-  change_result execute(change what, std::size_t erased_at_once = 0);
-  void execute(const housekeeping& what);
-  void execute(const archiving& what);
+  change_result execute(change op, std::size_t erase_batch_size = 0);
+  void execute(const housekeeping& op);
+  void execute(const archiving& op);
   void execute(dispatch changes);
 
   /// An erasure is begun. Until it is done nothing else is executed, and no key is read; events up
@@ -89,16 +89,16 @@ public:
   /// one record at least. Errors, with the revision `at`: `compacted`, `future_revision`,
   /// `too_many_keys` to sort. O(log n + keys that are looked at), and for an earlier revision the
   /// events of those keys since.
-  result<range_result> range(const range_query& what,
+  result<range_result> range(const range_query& query,
                              std::size_t bytes_max = limits::range_page_bytes) const;
 
   /// A transaction that writes nothing. Errors as those of `range`, and `answer_too_long`.
-  result<txn_result> read(const txn& what) const;
+  result<txn_result> read(const txn& transaction) const;
 
   /// The steps that a transaction would take now, of all its blocks; they are parts of `what`. None
   /// if one of its puts can't be done: then nothing is. O(steps + keys that are compared), as for
   /// its execution.
-  std::vector<const txn_step*> steps_taken(const txn& what) const;
+  std::vector<const txn_step*> planned_steps(const txn& transaction) const;
 
   /// The first revision that can be read from memory, and the first whose events are all there.
   revision readable_from() const noexcept {
@@ -112,10 +112,10 @@ public:
     return archive_.has_value();
   }
   /// The same two revisions with what is there.
-  revision kept_from() const noexcept {
+  revision retained_from() const noexcept {
     return archive_ ? archive_->readable_from : compacted_;
   }
-  revision events_kept_from() const noexcept {
+  revision events_retained_from() const noexcept {
     return archive_ ? archive_->events_from : events_from_;
   }
   const history& events() const noexcept {
@@ -130,34 +130,34 @@ public:
   }
   /// Of the events that can be read, and what may be kept of them before the leader compacts.
   std::uint64_t history_bytes() const;
-  std::uint64_t history_bytes_kept() const noexcept {
-    return kept_bytes_.value_or(limits::history_bytes_default);
+  std::uint64_t history_limit_bytes() const noexcept {
+    return history_limit_bytes_.value_or(limits::history_bytes_default);
   }
   /// Somebody has said so.
   bool has_history_limit() const noexcept {
-    return kept_bytes_.has_value();
+    return history_limit_bytes_.has_value();
   }
   /// The revision up to which history has to go, so that no more than that is left. None: none.
-  revision surplus(std::uint64_t bytes) const;
+  revision compaction_target(std::uint64_t bytes) const;
 
   /// Frees some of what nobody can read any more. False: nothing is left. O(steps).
-  bool tidy(std::size_t steps);
+  bool free_compacted(std::size_t steps);
   /// From now on, events stay until they have been looked at, also compacted ones: whoever is up to
   /// date misses nothing. False: nobody looks.
-  void hold_events(bool hold) noexcept {
-    held_from_ = hold ? events_end() : no_event;
+  void pin_events(bool hold) noexcept {
+    pinned_from_ = hold ? events_end() : no_event;
   }
-  bool holds_event(event_number which) const noexcept {
-    return held_from_ <= which;
+  bool is_event_pinned(event_number number) const noexcept {
+    return pinned_from_ <= number;
   }
   /// Likewise for those that aren't archived yet. None: all may go.
-  void hold_for_archive(std::optional<event_number> from) noexcept {
+  void pin_for_archive(std::optional<event_number> from) noexcept {
     unarchived_from_ = from.value_or(no_event);
   }
   /// The key, if it has a value or an event tells of it; else null.
-  const keyed* find_keyed(const std::string& key) const;
+  const key_entry* find_entry(const std::string& key) const;
   /// The first key with a value from there on; null: there is none. O(log n).
-  const keyed* first_from(std::string_view key) const;
+  const key_entry* first_at_or_after(std::string_view key) const;
 
   /// Calls `visit(keyed)` for the keys from `from` on, in order, until it returns false. O(log n +
   /// visited keys).
@@ -170,22 +170,22 @@ public:
   /// The key's present content; null: the key has no value. O(size of the key).
   const content* find_content(std::string_view key) const {
     const auto found = index_.find_in(live_, key);
-    return found != live_.end() ? &found->second.now : nullptr;
+    return found != live_.end() ? &found->second.current : nullptr;
   }
 
   /// These keys are read or written next: all are fetched from memory at once, and not one after
   /// another. Changes nothing. O(keys).
-  void expect(const std::vector<std::string_view>& keys, bool with_values) const;
+  void prefetch(const std::vector<std::string_view>& keys, bool with_values) const;
 
   // -- from another store's records (store_replay.cpp) ------------------------------------------------
 
   /// The key has that at that revision, which is the present one or later; `has` may be none.
-  void replay(std::string_view key, content has, revision at);
+  void replay(std::string_view key, content item, revision rev);
   /// As `begin_history`, at that revision.
   void begin_history_at(revision at);
   /// When all is replayed, and the leases are granted: hangs the keys on them. Returns how many
   /// name one that isn't there; they have none now. O(n).
-  std::size_t end_replay();
+  std::size_t finish_replay();
 
   // -- observers --------------------------------------------------------------------------------------
 
@@ -216,12 +216,12 @@ public:
   /// and `key_bytes` for each key. O(1).
   std::uint64_t memory_bytes() const noexcept {
     return 2 * (std::uint64_t{bytes_} + history_.held_bytes())
-           + (live_.size() + gone_.size()) * key_bytes
-           + (history_.end() - history_.first()) * history::event_bytes;
+           + (live_.size() + tombstones_.size()) * key_overhead_bytes
+           + (history_.end() - history_.first()) * history::event_overhead_bytes;
   }
   /// A place in the map and in the index, and what a long key and a long value take beside their
   /// bytes. Short ones take half of this.
-  static constexpr std::uint64_t key_bytes = 300;
+  static constexpr std::uint64_t key_overhead_bytes = 300;
 
   /// Equal for equal content, revisions and readable history, however it came about: sums that are
   /// kept up to date by each write. O(log events).
@@ -231,7 +231,7 @@ public:
   template <class Visitor>
   void for_each(Visitor visit) const {
     for (auto& [key, state] : live_)
-      visit(key, state.now.value.view(), state.now.modified);
+      visit(key, state.current.value.view(), state.current.modified);
   }
 
   // -- snapshots in steps ---------------------------------------------------------------------------
@@ -240,9 +240,9 @@ public:
   // what each key had. The bytes are those of `save` at that moment.
 
   /// About so many bytes are saved of the present content, but for leases. O(1).
-  std::size_t bytes_saved() const noexcept;
+  std::size_t estimated_snapshot_bytes() const noexcept;
   /// At most so many. O(1).
-  std::size_t bytes_saved_max() const noexcept;
+  std::size_t snapshot_bytes_max() const noexcept;
   /// The present content is to be saved. O(leases).
   void begin_save();
   /// Appends the next part, of about `bytes_max` bytes. True: that was the last one. O(bytes + log
@@ -261,20 +261,20 @@ public:
   static result<store> load(std::string_view in);
 
 private:
-  friend class txn_run;
+  friend class txn_executor;
 
   /// Where the writing of a snapshot stands (store_image.cpp).
-  struct image_writer {
+  struct snapshot_cursor {
     bool with_history = false;
-    std::string head; ///< What stands in front, as of the moment.
-    event_number from = 0;
-    event_number to = 0; ///< Neither this event nor a later one belongs to it.
-    std::string next;    ///< Lower keys are written.
+    std::string header; ///< What stands in front, as of the moment.
+    event_number next_event = 0;
+    event_number end_event = 0; ///< Neither this event nor a later one belongs to it.
+    std::string next_key;       ///< Lower keys are written.
     bool keys_done = false;
   };
 
   /// A range that is being erased (store_txn.cpp).
-  struct erasure {
+  struct pending_erase {
     key_range keys;
     event_number first_event = 0;
     change_result result; ///< Right but for the count.
@@ -287,62 +287,62 @@ private:
   };
 
   // -- writing (store.cpp)
-  static bool holds(const precondition& pre, revision found);
-  static std::uint64_t hash_of(std::string_view key, const content& x);
-  write_result refuse(key_map::const_iterator found) const;
-  revision written() const noexcept {
+  static bool precondition_holds(const precondition& pre, revision found);
+  static std::uint64_t hash_of(std::string_view key, const content& item);
+  write_result precondition_failure(key_map::const_iterator found) const;
+  revision next_revision() const noexcept {
     return revision{current_.value + 1}; // What is being written gets it.
   }
   /// As long as an event is left: it points to its key.
-  bool records() const noexcept {
+  bool is_recording_events() const noexcept {
     return has_history() || saving_ || history_.first() != history_.end();
   }
   void set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease);
   void unset(key_map::iterator found);
-  key_map::iterator bring(std::string&& key);
-  void take_away(key_map::iterator found);
-  void hang(const keyed& key, lease_id on);
-  void change_content(keyed& key, content&& fresh);
+  key_map::iterator insert_entry(std::string&& key);
+  void remove_entry(key_map::iterator found);
+  void move_to_lease(const key_entry& key, lease_id lease);
+  void change_content(key_entry& key, content&& fresh);
   key_map::iterator find(std::string_view key);
 
   // -- history and leases (store_history.cpp)
-  change_result run(txn& transaction, std::size_t erased_at_once);
-  change_result run(compaction& what);
-  change_result run(history_limit& what);
-  change_result run(lease_grant& what);
-  change_result run(lease_revocation& what);
+  change_result run(txn& transaction, std::size_t erase_batch_size);
+  change_result run(compaction& op);
+  change_result run(history_limit& op);
+  change_result run(lease_grant& op);
+  change_result run(lease_revocation& op);
   void compact(revision to);
   void compact_archive(revision to);
-  void tidy_since(event_number newest);
-  void end_lease(lease_id which);
+  void free_compacted_after_write(event_number newest);
+  void revoke_lease(lease_id id);
 
   // -- reading (store_ranges.cpp)
-  result<void> check_revision(revision at) const;
+  result<void> check_revision(revision rev) const;
   template <class Visit>
-  void walk(const key_range& keys, revision at, bool descending, Visit visit) const;
-  result<range_result> sorted(const range_query& query, std::size_t bytes_max) const;
+  void visit_range(const key_range& keys, revision at, bool descending, Visit visit) const;
+  result<range_result> sorted_range(const range_query& query, std::size_t bytes_max) const;
 
   // -- images (store_image.cpp)
-  image_writer writer() const;
-  bool write_some(image_writer& state, std::string& out, std::size_t until) const;
-  bool write_keys(image_writer& state, std::string& out, std::size_t until) const;
+  snapshot_cursor make_snapshot_cursor() const;
+  bool write_some(snapshot_cursor& state, std::string& out, std::size_t until) const;
+  bool write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const;
   bool load_plain(base::decoder& in);
   bool load_with_history(base::decoder& in, bool with_archive);
   bool load_archive(base::decoder& in);
   bool load_leases(base::decoder& in);
   bool load_keys(base::decoder& in);
   bool load_events(base::decoder& in);
-  bool take_loaded(base::decoder& in, std::string&& key, content&& fresh);
+  bool append_loaded_key(base::decoder& in, std::string&& key, content&& fresh);
 
   static constexpr auto no_event = std::numeric_limits<event_number>::max();
 
   key_map live_;
-  key_map gone_;                       ///< Keys without a value, as long as an event tells of them.
+  key_map tombstones_;                 ///< Keys without a value, as long as an event tells of them.
   key_index<key_map::iterator> index_; ///< Of `live_`.
-  key_index<key_map::iterator> gone_index_;
+  key_index<key_map::iterator> tombstone_index_;
   revision current_{};
-  std::size_t bytes_ = 0; ///< Of all keys and values.
-  std::uint64_t sum_ = 0; ///< Of all `content::hash`, modulo 2^64.
+  std::size_t bytes_ = 0;      ///< Of all keys and values.
+  std::uint64_t hash_sum_ = 0; ///< Of all `content::hash`, modulo 2^64.
   std::uint64_t puts_ = 0;
   std::uint64_t erasures_ = 0;
 
@@ -350,13 +350,13 @@ private:
   revision compacted_{};
   revision events_from_{};       ///< None: there is no history.
   event_number first_event_ = 1; ///< The first that can be read.
-  event_number held_from_ = no_event;
+  event_number pinned_from_ = no_event;
   event_number unarchived_from_ = no_event;
   std::optional<archive_bounds> archive_;
-  std::optional<std::uint64_t> kept_bytes_; ///< Of history, if somebody has set it.
+  std::optional<std::uint64_t> history_limit_bytes_; ///< Of history, if somebody has set it.
   kv::leases leases_;
-  std::optional<image_writer> saving_;
-  std::optional<erasure> erasing_;
+  std::optional<snapshot_cursor> saving_;
+  std::optional<pending_erase> erasing_;
 };
 
 } // namespace quorate::kv

@@ -12,11 +12,11 @@ namespace quorate::kv {
 namespace {
 
 /// Events are far from the caches by then: so many are fetched from memory together.
-constexpr std::size_t freed_at_once = 32;
+constexpr std::size_t free_batch_size = 32;
 
-change_result answer(errc why, revision at) {
+change_result make_change_result(errc code, revision at) {
   change_result out;
-  out.outcome = why;
+  out.outcome = code;
   out.at = at;
   return out;
 }
@@ -50,20 +50,20 @@ std::uint64_t store::history_bytes() const {
   return history_.byte_sum_before(history_.end()) - history_.byte_sum_before(first_event_);
 }
 
-revision store::surplus(std::uint64_t bytes) const {
+revision store::compaction_target(std::uint64_t bytes) const {
   if (!has_history() || history_bytes() <= bytes)
     return {};
-  const auto all = history_.byte_sum_before(history_.end());
+  const auto total_bytes = history_.byte_sum_before(history_.end());
   auto low = first_event_;
   auto high = history_.end() - 1; // The newest always stays.
   while (low < high) {
     const auto middle = low + (high - low) / 2;
-    if (all - history_.byte_sum_before(middle) > bytes)
+    if (total_bytes - history_.byte_sum_before(middle) > bytes)
       low = middle + 1;
     else
       high = middle;
   }
-  const auto to = history_.at(low).at;
+  const auto to = history_.event_at(low).rev;
   return to > compacted_ ? to : revision{};
 }
 
@@ -71,7 +71,7 @@ revision store::surplus(std::uint64_t bytes) const {
 void store::compact(revision to) {
   compacted_ = to;
   events_from_ = std::max(events_from_, to);
-  first_event_ = std::max(first_event_, history_.from(events_from_));
+  first_event_ = std::max(first_event_, history_.first_at_or_after(events_from_));
   if (mutated(mutant::compaction_goes_too_far) && first_event_ != history_.end())
     ++first_event_;
 }
@@ -83,43 +83,44 @@ void store::compact_archive(revision to) {
     archive_ = archive_bounds{to, std::max(archive_->events_from, to)};
 }
 
-void store::execute(const archiving& what) {
-  if (!what.goes_on)
+void store::execute(const archiving& op) {
+  if (!op.goes_on)
     archive_.reset();
   else if (!archive_)
     archive_ = archive_bounds{compacted_, events_from_};
-  compact_archive(what.compact_to);
+  compact_archive(op.compact_to);
 }
 
-change_result store::run(compaction& what) {
-  if (what.to > current_)
-    return answer(errc::future_revision, current_);
-  if (what.to <= kept_from())
-    return answer(errc::compacted, kept_from());
-  if (what.to > compacted_)
-    compact(what.to);
-  compact_archive(what.to);
-  return answer(errc::none, current_);
+change_result store::run(compaction& op) {
+  if (op.to > current_)
+    return make_change_result(errc::future_revision, current_);
+  if (op.to <= retained_from())
+    return make_change_result(errc::compacted, retained_from());
+  if (op.to > compacted_)
+    compact(op.to);
+  compact_archive(op.to);
+  return make_change_result(errc::none, current_);
 }
 
-change_result store::run(history_limit& what) {
-  kept_bytes_ = what.bytes;
-  return answer(errc::none, current_);
+change_result store::run(history_limit& op) {
+  history_limit_bytes_ = op.bytes;
+  return make_change_result(errc::none, current_);
 }
 
-bool store::tidy(std::size_t steps) {
+bool store::free_compacted(std::size_t steps) {
   const auto readable = has_history() ? first_event_ : history_.end();
   const auto until = std::min(
-    {readable, held_from_, unarchived_from_, saving_ ? saving_->from : no_event});
+    {readable, pinned_from_, unarchived_from_, saving_ ? saving_->next_event : no_event});
   for (std::size_t i = 0; i < steps && history_.first() < until; ++i) {
-    if (i % freed_at_once == 0) // To free a value, and to use its place again, writes to it.
-      history_.expect(history_.first(), std::min(steps - i, freed_at_once), 1);
+    if (i % free_batch_size == 0) // To free a value, and to use its place again, writes to it.
+      history_.prefetch(history_.first(), std::min(steps - i, free_batch_size), 1);
     const auto number = history_.first();
-    const auto& oldest = history_.at(number);
-    if (oldest.erased && oldest.key->second.newest == number) { // Nothing else tells of the key.
-      const auto forgotten = gone_index_.find_in(gone_, oldest.key->first);
-      gone_index_.erase(forgotten);
-      gone_.erase(forgotten);
+    const auto& oldest = history_.event_at(number);
+    if (oldest.erased && oldest.key->second.newest_event == number) { // Nothing else tells of the
+                                                                      // key.
+      const auto forgotten = tombstone_index_.find_in(tombstones_, oldest.key->first);
+      tombstone_index_.erase(forgotten);
+      tombstones_.erase(forgotten);
     }
     history_.drop_first();
   }
@@ -128,59 +129,60 @@ bool store::tidy(std::size_t steps) {
 
 /// As much as was made since, so that memory goes from what is freed to what is made next: freed in
 /// larger pieces, it costs half a put more. What a compaction left goes sooner.
-void store::tidy_since(event_number newest) {
-  constexpr std::size_t usual = 10'000; ///< Compacted at once by busy writers.
-  constexpr std::size_t all_soon = 4;   ///< Without history, writes cost less once nothing is left.
+void store::free_compacted_after_write(event_number newest) {
+  constexpr std::size_t typical_backlog = 10'000; ///< Compacted at once by busy writers.
+  constexpr std::size_t drain_batch_size = 4; ///< Without history, writes cost less once nothing is
+                                              ///< left.
   if (!has_history()) {
-    tidy(all_soon);
+    free_compacted(drain_batch_size);
     return;
   }
-  const auto rounds = history_.end() / freed_at_once - newest / freed_at_once;
+  const auto rounds = history_.end() / free_batch_size - newest / free_batch_size;
   if (rounds == 0)
     return;
   const auto waiting = first_event_ - std::min(first_event_, history_.first());
-  tidy(rounds * freed_at_once * (1 + waiting / usual));
+  free_compacted(rounds * free_batch_size * (1 + waiting / typical_backlog));
 }
 
 // -- leases ---------------------------------------------------------------------------------------
 
-change_result store::run(lease_grant& what) {
+change_result store::run(lease_grant& op) {
   if (leases_.size() >= limits::leases_max)
-    return answer(errc::too_many_leases, current_);
-  auto out = answer(errc::none, current_);
-  out.lease = what.lease;
-  out.ttl_ms = std::clamp(what.ttl_ms, limits::lease_ttl_ms_min, limits::lease_ttl_ms_max);
-  if (!leases_.add(what.lease, out.ttl_ms))
-    return answer(errc::lease_exists, current_);
+    return make_change_result(errc::too_many_leases, current_);
+  auto out = make_change_result(errc::none, current_);
+  out.lease = op.lease;
+  out.ttl_ms = std::clamp(op.ttl_ms, limits::lease_ttl_ms_min, limits::lease_ttl_ms_max);
+  if (!leases_.add(op.lease, out.ttl_ms))
+    return make_change_result(errc::lease_exists, current_);
   return out;
 }
 
-change_result store::run(lease_revocation& what) {
-  if (leases_.find(what.lease) == nullptr)
-    return answer(errc::lease_unknown, current_);
-  end_lease(what.lease);
-  return answer(errc::none, current_);
+change_result store::run(lease_revocation& op) {
+  if (leases_.find(op.lease) == nullptr)
+    return make_change_result(errc::lease_unknown, current_);
+  revoke_lease(op.lease);
+  return make_change_result(errc::none, current_);
 }
 
 /// With all that hangs on it at this moment, and nothing else: one revision, in the order of keys.
-void store::end_lease(lease_id which) {
+void store::revoke_lease(lease_id id) {
   if (mutated(mutant::lease_never_ends))
     return;
-  const auto& keys = leases_.find(which)->keys;
+  const auto& keys = leases_.find(id)->keys;
   const bool had_keys = !keys.empty();
   while (!keys.empty())
     unset(find(**keys.begin()));
-  leases_.remove(which);
+  leases_.remove(id);
   if (had_keys)
     ++current_.value;
 }
 
-void store::execute(const housekeeping& what) {
-  for (const auto id : what.lease_ends)
+void store::execute(const housekeeping& op) {
+  for (const auto id : op.lease_ends)
     if (leases_.find(id) != nullptr)
-      end_lease(id);
-  if (what.compact_to > compacted_ && what.compact_to <= current_)
-    compact(what.compact_to);
+      revoke_lease(id);
+  if (op.compact_to > compacted_ && op.compact_to <= current_)
+    compact(op.compact_to);
 }
 
 /// The dispatcher reads the effects from the store, so no result is returned.
@@ -191,18 +193,18 @@ void store::execute(dispatch changes) {
     execute(change{std::move(transaction)});
 }
 
-change_result store::execute(change what, std::size_t erased_at_once) {
-  QUORATE_CHECK(has_history() && !erasing_, "index", what.index());
+change_result store::execute(change op, std::size_t erase_batch_size) {
+  QUORATE_CHECK(has_history() && !erasing_, "index", op.index());
   const auto newest = history_.end();
   auto out = std::visit(
-    [this, erased_at_once](auto& each) {
+    [this, erase_batch_size](auto& each) {
       if constexpr (std::is_same_v<decltype(each), txn&>)
-        return run(each, erased_at_once);
+        return run(each, erase_batch_size);
       else
         return run(each);
     },
-    what);
-  tidy_since(newest);
+    op);
+  free_compacted_after_write(newest);
   return out;
 }
 

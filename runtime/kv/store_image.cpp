@@ -16,10 +16,10 @@ namespace quorate::kv {
 
 namespace {
 
-using image_format::part;
+using image_format::record_tag;
 using image_format::write_content;
 
-void write_part(base::encoder& out, part what) {
+void write_tag(base::encoder& out, record_tag what) {
   out.value(static_cast<std::uint8_t>(what));
 }
 
@@ -39,38 +39,40 @@ bool read_content(base::decoder& in, content& x) {
              || in.fail("a value has revisions that don't fit"));
 }
 
-constexpr std::size_t head_max = 96;
-constexpr std::size_t lease_max = 20;
-constexpr std::size_t each_max = 1 + 3 + 4 + 5 * 10; // Lengths of key and value, and numbers.
-constexpr std::size_t left_out_max = 1'000; ///< Keys that came since: looked at in one step.
-constexpr std::size_t looked_at_max = 500;  ///< Events on the way back, likewise: each is far away.
-constexpr event_number fetched_at_once = 16;
-constexpr std::size_t fetched_bytes_max = 256; ///< The processor sees by then where this goes.
-constexpr auto everything = std::numeric_limits<std::size_t>::max();
+constexpr std::size_t header_bytes_max = 96;
+constexpr std::size_t lease_bytes_max = 20;
+constexpr std::size_t record_overhead_max = 1 + 3 + 4 + 5 * 10; // Lengths of key and value, and
+                                                                // numbers.
+constexpr std::size_t skipped_keys_max = 1'000; ///< Keys that came since: looked at in one step.
+constexpr std::size_t visited_events_max = 500; ///< Events on the way back, likewise: each is far
+                                                ///< away.
+constexpr event_number prefetch_batch_size = 16;
+constexpr std::size_t prefetch_bytes_max = 256; ///< The processor sees by then where this goes.
+constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 
 } // namespace
 
 // -- writing --------------------------------------------------------------------------------------
 
-std::size_t store::bytes_saved() const noexcept {
-  constexpr std::size_t each_usual = 16; // As `each_max`.
+std::size_t store::estimated_snapshot_bytes() const noexcept {
+  constexpr std::size_t typical_record_overhead = 16; // As `each_max`.
   const auto events = history_.end() - history_.first();
-  return bytes_ + history_.held_bytes() + (live_.size() + events) * each_usual;
+  return bytes_ + history_.held_bytes() + (live_.size() + events) * typical_record_overhead;
 }
 
-std::size_t store::bytes_saved_max() const noexcept {
+std::size_t store::snapshot_bytes_max() const noexcept {
   const auto events = history_.end() - history_.first();
-  return head_max + leases_.size() * lease_max + bytes_ + history_.held_bytes()
-         + (live_.size() + gone_.size() + events) * each_max;
+  return header_bytes_max + leases_.size() * lease_bytes_max + bytes_ + history_.held_bytes()
+         + (live_.size() + tombstones_.size() + events) * record_overhead_max;
 }
 
 /// Begins the image of this moment.
-store::image_writer store::writer() const {
-  image_writer out;
+store::snapshot_cursor store::make_snapshot_cursor() const {
+  snapshot_cursor out;
   out.with_history = has_history();
-  out.to = history_.end();
-  out.from = out.with_history ? first_event_ : out.to;
-  base::encoder head{out.head};
+  out.end_event = history_.end();
+  out.next_event = out.with_history ? first_event_ : out.end_event;
+  base::encoder head{out.header};
   if (!out.with_history) {
     head.value(image_format::plain);
     head.value(current_);
@@ -82,7 +84,7 @@ store::image_writer store::writer() const {
   head.value(current_);
   head.value(compacted_);
   head.value(events_from_);
-  head.value(kept_bytes_);
+  head.value(history_limit_bytes_);
   if (archive_) {
     head.value(archive_->readable_from);
     head.value(archive_->events_from);
@@ -92,7 +94,7 @@ store::image_writer store::writer() const {
     return out;
   }
   head.value(static_cast<std::uint64_t>(leases_.size()));
-  for (const auto& [id, lease] : leases_.all()) {
+  for (const auto& [id, lease] : leases_.by_id()) {
     head.value(id);
     head.value(lease.ttl_ms);
   }
@@ -100,77 +102,79 @@ store::image_writer store::writer() const {
 }
 
 /// Keys as they were at the moment of the image. True: those were all.
-bool store::write_keys(image_writer& state, std::string& out, std::size_t until) const {
+bool store::write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const {
   base::encoder f{out};
-  auto live = live_.lower_bound(state.next);
-  auto gone = gone_.lower_bound(state.next);
-  std::size_t left_out = 0;
-  std::size_t looked_at = 0;
-  while (live != live_.end() || gone != gone_.end()) {
-    const bool is_live = gone == gone_.end() || (live != live_.end() && live->first < gone->first);
-    const auto& key = is_live ? *live : *gone;
-    if (looked_at >= looked_at_max) {
-      state.next = key.first;
+  auto live = live_.lower_bound(state.next_key);
+  auto tombstone = tombstones_.lower_bound(state.next_key);
+  std::size_t skipped_keys = 0;
+  std::size_t visited_events = 0;
+  while (live != live_.end() || tombstone != tombstones_.end()) {
+    const bool is_live = tombstone == tombstones_.end()
+                         || (live != live_.end() && live->first < tombstone->first);
+    const auto& key = is_live ? *live : *tombstone;
+    if (visited_events >= visited_events_max) {
+      state.next_key = key.first;
       return false;
     }
-    const auto& has = mutated(mutant::image_of_no_moment)
-                        ? key.second.now
-                        : history_.before(key, state.to, looked_at);
-    left_out += has ? 0 : 1;
-    if (has ? out.size() >= until : left_out == left_out_max) {
-      state.next = key.first;
+    const auto& item = mutated(mutant::image_of_no_moment)
+                         ? key.second.current
+                         : history_.content_before(key, state.end_event, visited_events);
+    skipped_keys += item ? 0 : 1;
+    if (item ? out.size() >= until : skipped_keys == skipped_keys_max) {
+      state.next_key = key.first;
       return false;
     }
-    if (has && state.with_history) {
-      write_part(f, part::value);
+    if (item && state.with_history) {
+      write_tag(f, record_tag::value);
       f.value(key.first);
-      write_content(f, has);
-    } else if (has) {
+      write_content(f, item);
+    } else if (item) {
       f.value(key.first);
-      f.value(has.value.view());
-      f.value(has.modified);
+      f.value(item.value.view());
+      f.value(item.modified);
     }
-    ++(is_live ? live : gone);
+    ++(is_live ? live : tombstone);
   }
   if (state.with_history)
-    write_part(f, part::end);
+    write_tag(f, record_tag::end);
   return true;
 }
 
-bool store::write_some(image_writer& state, std::string& out, std::size_t until) const {
-  out += std::exchange(state.head, {});
+bool store::write_some(snapshot_cursor& state, std::string& out, std::size_t until) const {
+  out += std::exchange(state.header, {});
   if (!state.keys_done && !write_keys(state, out, until))
     return false;
   state.keys_done = true;
   if (!state.with_history)
     return true;
   base::encoder f{out};
-  for (; state.from != state.to && !mutated(mutant::events_not_in_snapshot); ++state.from) {
+  for (; state.next_event != state.end_event && !mutated(mutant::events_not_in_snapshot);
+       ++state.next_event) {
     if (out.size() >= until)
       return false;
-    if (state.from % fetched_at_once == 0)
-      history_.expect(state.from, fetched_at_once, fetched_bytes_max);
-    const auto& event = history_.at(state.from);
-    write_part(f, event.erased ? part::erased : part::value);
+    if (state.next_event % prefetch_batch_size == 0)
+      history_.prefetch(state.next_event, prefetch_batch_size, prefetch_bytes_max);
+    const auto& event = history_.event_at(state.next_event);
+    write_tag(f, event.erased ? record_tag::erased : record_tag::value);
     f.value(event.key->first);
-    f.value(event.at);
+    f.value(event.rev);
     write_content(f, event.before);
   }
-  write_part(f, part::end);
+  write_tag(f, record_tag::end);
   return true;
 }
 
 void store::save(base::encoder& out) const {
-  auto state = writer();
+  auto state = make_snapshot_cursor();
   std::string bytes;
-  while (!write_some(state, bytes, everything)) {
+  while (!write_some(state, bytes, no_byte_limit)) {
     // Only what is left out ends a step.
   }
   out.append_encoded(bytes);
 }
 
 void store::begin_save() {
-  saving_ = writer();
+  saving_ = make_snapshot_cursor();
 }
 
 bool store::save_some(std::string& out, std::size_t bytes_max) {
@@ -205,14 +209,14 @@ bool store::load_plain(base::decoder& in) {
     return false;
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string key;
-    content has;
-    if (!in.value(key) || !read_value(in, has.value) || !in.value(has.modified))
+    content item;
+    if (!in.value(key) || !read_value(in, item.value) || !in.value(item.modified))
       return false;
-    if (!has.modified || has.modified > last)
+    if (!item.modified || item.modified > last)
       return in.fail("a value has a revision that the store hasn't reached");
-    has.created = has.modified;
-    has.version = 1;
-    if (!take_loaded(in, std::move(key), std::move(has)))
+    item.created = item.modified;
+    item.version = 1;
+    if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
   }
   current_ = last;
@@ -220,17 +224,17 @@ bool store::load_plain(base::decoder& in) {
 }
 
 /// Keys come in order, so each is the last one.
-bool store::take_loaded(base::decoder& in, std::string&& key, content&& fresh) {
+bool store::append_loaded_key(base::decoder& in, std::string&& key, content&& fresh) {
   if (key.empty())
     return in.fail("a key is empty");
   if (!live_.empty() && live_.rbegin()->first >= key)
     return in.fail("the keys don't ascend");
-  const auto place = live_.try_emplace(live_.end(), std::move(key));
-  fresh.hash = hash_of(place->first, fresh);
-  bytes_ += place->first.size() + fresh.value.size();
-  sum_ += fresh.hash;
-  place->second.now = std::move(fresh);
-  index_.insert(place);
+  const auto entry = live_.try_emplace(live_.end(), std::move(key));
+  fresh.hash = hash_of(entry->first, fresh);
+  bytes_ += entry->first.size() + fresh.value.size();
+  hash_sum_ += fresh.hash;
+  entry->second.current = std::move(fresh);
+  index_.insert(entry);
   return true;
 }
 
@@ -245,7 +249,7 @@ bool store::load_archive(base::decoder& in) {
 
 bool store::load_with_history(base::decoder& in, bool with_archive) {
   if (!in.value(current_) || !in.value(compacted_) || !in.value(events_from_)
-      || !in.value(kept_bytes_) || (with_archive && !load_archive(in)) || !load_leases(in)
+      || !in.value(history_limit_bytes_) || (with_archive && !load_archive(in)) || !load_leases(in)
       || !load_keys(in))
     return false;
   if (!events_from_ || compacted_ > events_from_ || events_from_.value > current_.value + 1)
@@ -253,19 +257,19 @@ bool store::load_with_history(base::decoder& in, bool with_archive) {
   if (!load_events(in))
     return false;
   for (const auto& [key, state] : live_) {
-    const bool is_told = state.newest != 0;
-    if (is_told
-          ? history_.at(state.newest).at != state.now.modified || history_.at(state.newest).erased
-          : state.now.modified >= events_from_)
+    const bool has_event = state.newest_event != 0;
+    if (has_event ? history_.event_at(state.newest_event).rev != state.current.modified
+                      || history_.event_at(state.newest_event).erased
+                  : state.current.modified >= events_from_)
       return in.fail("a key has what no event gave it");
-    if (!state.now.lease)
+    if (!state.current.lease)
       continue;
-    if (leases_.find(state.now.lease) == nullptr)
+    if (leases_.find(state.current.lease) == nullptr)
       return in.fail("a key is attached to a lease that doesn't exist");
-    leases_.attach(state.now.lease, key);
+    leases_.attach(state.current.lease, key);
   }
-  for (const auto& [key, state] : gone_)
-    if (!history_.at(state.newest).erased)
+  for (const auto& [key, state] : tombstones_)
+    if (!history_.event_at(state.newest_event).erased)
       return in.fail("a key lacks what an event gave it");
   return true;
 }
@@ -289,14 +293,14 @@ bool store::load_leases(base::decoder& in) {
 
 bool store::load_keys(base::decoder& in) {
   std::uint8_t next = 0;
-  while (in.value(next) && next == static_cast<std::uint8_t>(part::value)) {
+  while (in.value(next) && next == static_cast<std::uint8_t>(record_tag::value)) {
     std::string key;
-    content has;
-    if (!in.value(key) || !read_content(in, has))
+    content item;
+    if (!in.value(key) || !read_content(in, item))
       return false;
-    if (!has || has.modified > current_)
+    if (!item || item.modified > current_)
       return in.fail("a value has a revision that the store hasn't reached");
-    if (!take_loaded(in, std::move(key), std::move(has)))
+    if (!append_loaded_key(in, std::move(key), std::move(item)))
       return false;
   }
   return !in.failed() && (next == 0 || in.fail("there is no such part of a store"));
@@ -306,33 +310,34 @@ bool store::load_keys(base::decoder& in) {
 bool store::load_events(base::decoder& in) {
   auto newest = events_from_;
   std::uint8_t next = 0;
-  while (in.value(next) && next != static_cast<std::uint8_t>(part::end)) {
-    const bool erased = next == static_cast<std::uint8_t>(part::erased);
-    if (!erased && next != static_cast<std::uint8_t>(part::value))
+  while (in.value(next) && next != static_cast<std::uint8_t>(record_tag::end)) {
+    const bool erased = next == static_cast<std::uint8_t>(record_tag::erased);
+    if (!erased && next != static_cast<std::uint8_t>(record_tag::value))
       return in.fail("there is no such part of a store");
     std::string key;
-    revision at;
+    revision rev;
     content before;
-    if (!in.value(key) || !in.value(at) || !read_content(in, before))
+    if (!in.value(key) || !in.value(rev) || !read_content(in, before))
       return false;
-    if (key.empty() || at < newest || at > current_)
+    if (key.empty() || rev < newest || rev > current_)
       return in.fail("an event doesn't fit those before it");
-    newest = at;
+    newest = rev;
     const auto found = find(key);
-    if (found == live_.end() && gone_.count(key) == 0)
-      gone_index_.insert(gone_.try_emplace(key).first);
-    auto& place = found != live_.end() ? *found : *gone_.find(key);
-    const auto last = place.second.newest;
-    const bool fits = last == 0                  ? before.modified < events_from_
-                      : history_.at(last).erased ? !before
-                                                 : before.modified == history_.at(last).at;
+    if (found == live_.end() && tombstones_.count(key) == 0)
+      tombstone_index_.insert(tombstones_.try_emplace(key).first);
+    auto& entry = found != live_.end() ? *found : *tombstones_.find(key);
+    const auto last = entry.second.newest_event;
+    const bool fits = last == 0 ? before.modified < events_from_
+                      : history_.event_at(last).erased
+                        ? !before
+                        : before.modified == history_.event_at(last).rev;
     if (!fits || (erased && !before))
       return in.fail("an event doesn't fit the one before it of its key");
     if (before)
-      before.hash = hash_of(place.first, before);
-    history_.restore(place, std::move(before), at, erased);
+      before.hash = hash_of(entry.first, before);
+    history_.restore(entry, std::move(before), rev, erased);
   }
-  history_.sum_up();
+  history_.recompute_sums();
   return !in.failed();
 }
 

@@ -21,17 +21,20 @@ namespace quorate::kv {
 namespace {
 
 /// The part of a map that lies in a range.
-using map_part = std::pair<key_map::const_iterator, key_map::const_iterator>;
+using iterator_range = std::pair<key_map::const_iterator, key_map::const_iterator>;
 
 /// The keys of two maps that have none in common, in one order.
 class merged_keys {
 public:
-  merged_keys(map_part a, map_part b, bool descending) : a_(a), b_(b), descending_(descending) {
+  merged_keys(iterator_range a, iterator_range b, bool descending)
+    : a_(a),
+      b_(b),
+      descending_(descending) {
     // nop
   }
 
   /// Null: that was the last one.
-  const keyed* next() {
+  const key_entry* next() {
     const auto* a = front(a_);
     const auto* b = front(b_);
     const bool is_a = b == nullptr || (a != nullptr && (b->first < a->first) == descending_);
@@ -46,20 +49,20 @@ public:
   }
 
 private:
-  const keyed* front(const map_part& x) const {
+  const key_entry* front(const iterator_range& x) const {
     if (x.first == x.second)
       return nullptr;
     return descending_ ? &*std::prev(x.second) : &*x.first;
   }
 
-  map_part a_;
-  map_part b_;
+  iterator_range a_;
+  iterator_range b_;
   bool descending_;
 };
 
 struct found_key {
   const std::string* key;
-  const content* has;
+  const content* item;
 };
 
 /// The records of an answer. Short values are copied some keys at a time, and into one place: so
@@ -71,7 +74,7 @@ public:
   }
 
   std::size_t size() const noexcept {
-    return records_.size() + waiting_;
+    return records_.size() + pending_count_;
   }
   /// What they take in an answer, about.
   std::size_t bytes() const noexcept {
@@ -79,21 +82,21 @@ public:
   }
 
   /// Both stay where they are until `take`.
-  void add(const std::string& key, const content& has) {
-    bytes_ += record_bytes(key.size(), with_values_ ? has.value.size() : 0);
+  void add(const std::string& key, const content& item) {
+    bytes_ += record_bytes(key.size(), with_values_ ? item.value.size() : 0);
     base::prefetch(key.data(), key.size());
-    if (is_copied(has))
-      base::prefetch(has.value.view().data(), has.value.size());
-    found_[waiting_++] = {&key, &has};
-    if (waiting_ == found_.size())
-      add_waiting();
+    if (is_copied(item))
+      base::prefetch(item.value.view().data(), item.value.size());
+    pending_[pending_count_++] = {&key, &item};
+    if (pending_count_ == pending_.size())
+      flush_pending();
   }
 
   std::vector<record> take() {
     if (size() == 1)
-      records_.push_back(record_of(*found_[0].key, *found_[0].has, with_values_));
+      records_.push_back(record_of(*pending_[0].key, *pending_[0].item, with_values_));
     else
-      add_waiting();
+      flush_pending();
     return std::move(records_);
   }
 
@@ -102,82 +105,82 @@ private:
     return with_values_ && !x.value.is_shared();
   }
 
-  void add_waiting() {
+  void flush_pending() {
     std::string copied;
     std::size_t length = 0;
-    for (std::size_t i = 0; i < waiting_; ++i)
-      length += is_copied(*found_[i].has) ? found_[i].has->value.size() : 0;
+    for (std::size_t i = 0; i < pending_count_; ++i)
+      length += is_copied(*pending_[i].item) ? pending_[i].item->value.size() : 0;
     copied.reserve(length);
-    for (std::size_t i = 0; i < waiting_; ++i)
-      if (is_copied(*found_[i].has))
-        copied += found_[i].has->value.view();
-    const shared_bytes all{std::move(copied)};
-    std::size_t at = 0;
-    for (std::size_t i = 0; i < waiting_; ++i) {
-      const auto& [key, has] = found_[i];
-      const bool shares = with_values_ && !is_copied(*has);
-      records_.push_back(record_of(*key, *has, shares));
-      if (!is_copied(*has))
+    for (std::size_t i = 0; i < pending_count_; ++i)
+      if (is_copied(*pending_[i].item))
+        copied += pending_[i].item->value.view();
+    const shared_bytes buffer{std::move(copied)};
+    std::size_t offset = 0;
+    for (std::size_t i = 0; i < pending_count_; ++i) {
+      const auto& [key, item] = pending_[i];
+      const bool shares = with_values_ && !is_copied(*item);
+      records_.push_back(record_of(*key, *item, shares));
+      if (!is_copied(*item))
         continue;
-      records_.back().value = all.share(all.view().substr(at, has->value.size()));
-      at += has->value.size();
+      records_.back().value = buffer.share(buffer.view().substr(offset, item->value.size()));
+      offset += item->value.size();
     }
-    waiting_ = 0;
+    pending_count_ = 0;
   }
 
   bool with_values_;
-  std::array<found_key, 32> found_{}; ///< The first ones are waiting.
-  std::size_t waiting_ = 0;
+  std::array<found_key, 32> pending_{}; ///< The first ones are waiting.
+  std::size_t pending_count_ = 0;
   std::size_t bytes_ = 0;
   std::vector<record> records_;
 };
 
 } // namespace
 
-result<void> store::check_revision(revision at) const {
-  if (!at || (at >= compacted_ && at <= current_))
+result<void> store::check_revision(revision rev) const {
+  if (!rev || (rev >= compacted_ && rev <= current_))
     return {};
-  const bool gone = at < compacted_;
-  const auto first = at < kept_from() ? kept_from() : compacted_;
+  const bool gone = rev < compacted_;
+  const auto first = rev < retained_from() ? retained_from() : compacted_;
   auto reason = make_error(
     gone ? errc::compacted : errc::future_revision,
     gone ? "history starts at revision " + std::to_string(first.value) + ", and revision "
-             + std::to_string(at.value) + " was requested."
+             + std::to_string(rev.value) + " was requested."
          : "the store is at revision " + std::to_string(current_.value) + ", and revision "
-             + std::to_string(at.value) + " was requested.");
+             + std::to_string(rev.value) + " was requested.");
   reason.at = gone ? first : current_;
   return reason;
 }
 
-const keyed* store::find_keyed(const std::string& key) const {
+const key_entry* store::find_entry(const std::string& key) const {
   const auto live = index_.find_in(live_, key);
   if (live != live_.end())
     return &*live;
-  const auto gone = gone_.find(key);
-  return gone != gone_.end() ? &*gone : nullptr;
+  const auto gone = tombstones_.find(key);
+  return gone != tombstones_.end() ? &*gone : nullptr;
 }
 
-const keyed* store::first_from(std::string_view key) const {
+const key_entry* store::first_at_or_after(std::string_view key) const {
   const auto found = live_.lower_bound(key);
   return found != live_.end() ? &*found : nullptr;
 }
 
 /// Calls `visit(key, content)` for each key that has a value then, until it returns false.
 template <class Visit>
-void store::walk(const key_range& keys, revision at, bool descending, Visit visit) const {
-  auto [low, high] = part_of(live_, index_, keys);
-  const auto since = at ? history_.from(revision{at.value + 1}) : history_.end();
+void store::visit_range(const key_range& keys, revision at, bool descending, Visit visit) const {
+  auto [low, high] = find_range(live_, index_, keys);
+  const auto since = at ? history_.first_at_or_after(revision{at.value + 1}) : history_.end();
   if (since == history_.end() || mutated(mutant::range_reads_the_present)) {
     while (low != high) {
       const auto& next = descending ? *--high : *low++;
-      if (!visit(next.first, next.second.now))
+      if (!visit(next.first, next.second.current))
         return;
     }
     return;
   }
-  merged_keys all{{low, high}, part_of(gone_, keys), descending};
+  merged_keys all{{low, high}, find_range(tombstones_, keys), descending};
   while (const auto* next = all.next()) {
-    const auto& was = history_.before(*next, since);
+    const auto& was = history_.content_before(*next, since);
     if (was && !visit(next->first, was))
       return;
   }
@@ -187,19 +190,20 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
   if (auto readable = check_revision(query.at); !readable)
     return readable.error();
   if (query.by != ordering::key && !query.count_only)
-    return sorted(query, bytes_max);
+    return sorted_range(query, bytes_max);
   range_result out;
   record_list found{!query.keys_only};
-  walk(query.keys, query.at, query.descending, [&](const std::string& key, const content& has) {
-    ++out.count;
-    if (query.count_only || out.more || !passes_filters(query, has))
+  visit_range(
+    query.keys, query.at, query.descending, [&](const std::string& key, const content& item) {
+      ++out.count;
+      if (query.count_only || out.more || !passes_filters(query, item))
+        return true;
+      out.more = found.bytes() >= bytes_max || (query.limit != 0 && found.size() == query.limit);
+      if (out.more)
+        return query.counted;
+      found.add(key, item);
       return true;
-    out.more = found.bytes() >= bytes_max || (query.limit != 0 && found.size() == query.limit);
-    if (out.more)
-      return query.counted;
-    found.add(key, has);
-    return true;
-  });
+    });
   out.records = found.take();
   if (out.more && !query.counted)
     out.count = 0;
@@ -207,32 +211,32 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
 }
 
 /// All that pass are gathered first, then put in order. Equal ones stay in the order of keys.
-result<range_result> store::sorted(const range_query& query, std::size_t bytes_max) const {
+result<range_result> store::sorted_range(const range_query& query, std::size_t bytes_max) const {
   range_result out;
-  std::vector<found_key> all;
-  walk(query.keys, query.at, false, [&](const std::string& key, const content& has) {
+  std::vector<found_key> matches;
+  visit_range(query.keys, query.at, false, [&](const std::string& key, const content& item) {
     ++out.count;
-    if (passes_filters(query, has))
-      all.push_back({&key, &has});
+    if (passes_filters(query, item))
+      matches.push_back({&key, &item});
     return out.count <= limits::keys_per_change_max;
   });
   if (out.count > limits::keys_per_change_max)
     return make_error(errc::too_many_keys,
                       "at most " + std::to_string(limits::keys_per_change_max)
                         + " keys can be sorted by something other than the key.");
-  std::stable_sort(all.begin(), all.end(), [&](const found_key& a, const found_key& b) {
-    return query.descending ? stands_before(query.by, *b.has, *a.has)
-                            : stands_before(query.by, *a.has, *b.has);
+  std::stable_sort(matches.begin(), matches.end(), [&](const found_key& a, const found_key& b) {
+    return query.descending ? sorts_before(query.by, *b.item, *a.item)
+                            : sorts_before(query.by, *a.item, *b.item);
   });
-  out.more = query.limit != 0 && query.limit < all.size();
+  out.more = query.limit != 0 && query.limit < matches.size();
   if (out.more)
-    all.resize(query.limit);
+    matches.resize(query.limit);
   std::size_t bytes = 0;
-  for (const auto& each : all) {
-    out.records.push_back(record_of(*each.key, *each.has, !query.keys_only));
+  for (const auto& each : matches) {
+    out.records.push_back(record_of(*each.key, *each.item, !query.keys_only));
     bytes += size_of(out.records.back());
     if (bytes > std::max(bytes_max, limits::txn_reply_bytes_max))
-      return too_long_to_sort();
+      return sorted_range_too_large_error();
   }
   return out;
 }

@@ -7,19 +7,19 @@
 namespace quorate::kv {
 
 /// An event of the past may name a lease that has ended, so keys hang on none yet.
-void store::replay(std::string_view key, content has, revision at) {
-  QUORATE_CHECK(at && at >= current_ && leases_.size() == 0, "at", at.value);
-  current_ = revision{at.value - 1};
+void store::replay(std::string_view key, content item, revision rev) {
+  QUORATE_CHECK(rev && rev >= current_ && leases_.size() == 0, "at", rev.value);
+  current_ = revision{rev.value - 1};
   auto found = find(key);
-  if (has) {
+  if (item) {
     if (found == live_.end())
-      found = bring(std::string{key});
-    has.hash = hash_of(key, has);
-    change_content(*found, std::move(has));
+      found = insert_entry(std::string{key});
+    item.hash = hash_of(key, item);
+    change_content(*found, std::move(item));
   } else if (found != live_.end()) {
-    take_away(found);
+    remove_entry(found);
   }
-  current_ = at;
+  current_ = rev;
 }
 
 void store::begin_history_at(revision at) {
@@ -30,20 +30,20 @@ void store::begin_history_at(revision at) {
   begin_history();
 }
 
-std::size_t store::end_replay() {
-  std::size_t without = 0;
+std::size_t store::finish_replay() {
+  std::size_t missing_lease_count = 0;
   for (auto& [key, state] : live_) {
-    auto& has = state.now;
-    if (leases_.find(has.lease) != nullptr) {
-      leases_.attach(has.lease, key);
-    } else if (std::exchange(has.lease, {})) {
-      sum_ -= std::exchange(has.hash, hash_of(key, has));
-      sum_ += has.hash;
-      ++without;
+    auto& item = state.current;
+    if (leases_.find(item.lease) != nullptr) {
+      leases_.attach(item.lease, key);
+    } else if (std::exchange(item.lease, {})) {
+      hash_sum_ -= std::exchange(item.hash, hash_of(key, item));
+      hash_sum_ += item.hash;
+      ++missing_lease_count;
     }
   }
-  history_.sum_up();
-  return without;
+  history_.recompute_sums();
+  return missing_lease_count;
 }
 
 } // namespace quorate::kv

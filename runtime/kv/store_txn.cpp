@@ -16,18 +16,21 @@
 namespace quorate::kv {
 
 /// One transaction on one store, which it changes only in `run`.
-class txn_run {
+class txn_executor {
 public:
-  txn_run(const store& on, const txn& what) : on_(on), what_(what), branches_(what.blocks.size()) {
-    choose();
+  txn_executor(const store& on, const txn& what)
+    : store_(on),
+      transaction_(what),
+      branches_(what.blocks.size()) {
+    select_branches();
   }
 
   /// If all that it does is to erase a range: that may have any size, and `run` erases so many of
   /// its keys.
-  void allow_long_erasure(std::size_t erased_at_once);
+  void allow_incremental_erase(std::size_t erase_batch_size);
   /// After `run`: the range, if some of it is left.
-  const key_range* unfinished() const noexcept {
-    return unfinished_;
+  const key_range* unfinished_range() const noexcept {
+    return unfinished_range_;
   }
 
   /// Whether all steps that it will take can be taken.
@@ -37,7 +40,7 @@ public:
   std::vector<const txn_step*> steps();
 
   /// `to` is the store to write to; null: no step writes.
-  txn_result run(store* to);
+  txn_result run(store* target);
 
 private:
   /// Which steps are taken of a block; none: it isn't entered.
@@ -46,36 +49,36 @@ private:
     bool succeeded = false;
   };
 
-  void choose();
+  void select_branches();
   bool holds(const comparison& x) const;
   const content* find(const std::string& key) const;
   result<void> check(const put_step& x);
   result<void> check(const erase_step& x);
-  result<void> check(const range_query& x);
+  result<void> check(const range_query& query);
   result<void> check(const block_step&) { // NOLINT: the others need the object
     return {};
   }
   std::uint64_t put_bytes_in(const key_range& keys) const;
   result<void> check_leases() const;
 
-  step_done take(const put_step& x, store* to) const;
-  step_done take(const erase_step& x, store* to);
-  step_done take(const range_query& x, store* to) const;
+  step_done execute_step(const put_step& x, store* target) const;
+  step_done execute_step(const erase_step& x, store* target);
+  step_done execute_step(const range_query& x, store* to) const;
 
-  const store& on_;
-  const txn& what_;
+  const store& store_;
+  const txn& transaction_;
   std::vector<branch> branches_;
-  std::uint64_t erased_ = 0;       ///< Keys, at most.
-  std::uint64_t answer_bytes_ = 0; ///< Likewise.
+  std::uint64_t erased_keys_ = 0; ///< Keys, at most.
+  std::uint64_t reply_bytes_ = 0; ///< Likewise.
   std::map<lease_id, std::size_t> attached_;
-  std::size_t erased_at_once_ = 0; ///< 0: all, within the limit.
-  const key_range* unfinished_ = nullptr;
+  std::size_t erase_batch_size_ = 0; ///< 0: all, within the limit.
+  const key_range* unfinished_range_ = nullptr;
 };
 
 /// Before any step, also those of inner blocks: a block names only later ones.
-void txn_run::choose() {
+void txn_executor::select_branches() {
   const auto enter = [this](std::size_t number) {
-    const auto& block = what_.blocks[number];
+    const auto& block = transaction_.blocks[number];
     const bool succeeded = std::all_of(
       block.when.begin(), block.when.end(),
       [this](const comparison& condition) { return holds(condition); });
@@ -89,29 +92,30 @@ void txn_run::choose() {
           enter(inner->block);
 }
 
-const content* txn_run::find(const std::string& key) const {
-  const auto found = on_.index_.find_in(on_.live_, key);
-  return found != on_.live_.end() ? &found->second.now : nullptr;
+const content* txn_executor::find(const std::string& key) const {
+  const auto found = store_.index_.find_in(store_.live_, key);
+  return found != store_.live_.end() ? &found->second.current : nullptr;
 }
 
-bool txn_run::holds(const comparison& condition) const {
+bool txn_executor::holds(const comparison& condition) const {
   if (mutated(mutant::comparison_ignored))
     return true;
   const auto none = content{};
   if (is_one_key(condition.keys)) {
-    const auto* has = find(condition.keys.from);
-    return holds_of(condition, has != nullptr ? *has : none);
+    const auto* existing = find(condition.keys.from);
+    return comparison_holds(condition, existing != nullptr ? *existing : none);
   }
-  const auto [first, end] = part_of(on_.live_, condition.keys);
+  const auto [first, end] = find_range(store_.live_, condition.keys);
   if (first == end)
-    return holds_of(condition, none);
-  return std::all_of(
-    first, end, [&condition](const keyed& each) { return holds_of(condition, each.second.now); });
+    return comparison_holds(condition, none);
+  return std::all_of(first, end, [&condition](const key_entry& each) {
+    return comparison_holds(condition, each.second.current);
+  });
 }
 
 // -- what it will do ------------------------------------------------------------------------------
 
-void txn_run::allow_long_erasure(std::size_t erased_at_once) {
+void txn_executor::allow_incremental_erase(std::size_t erase_batch_size) {
   std::size_t erasures = 0;
   for (const auto& each : branches_)
     if (each.steps != nullptr)
@@ -122,23 +126,23 @@ void txn_run::allow_long_erasure(std::size_t erased_at_once) {
         else if (!std::holds_alternative<block_step>(step))
           return;
       }
-  erased_at_once_ = erasures == 1 ? erased_at_once : 0;
+  erase_batch_size_ = erasures == 1 ? erase_batch_size : 0;
 }
 
-result<void> txn_run::check() {
+result<void> txn_executor::check() {
   for (const auto& each : branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
         if (auto fits = std::visit([this](const auto& x) { return check(x); }, step); !fits)
           return fits;
-  if (erased_ > limits::keys_per_change_max)
+  if (erased_keys_ > limits::keys_per_change_max)
     return make_error(errc::too_many_keys);
-  if (answer_bytes_ > limits::txn_reply_bytes_max)
+  if (reply_bytes_ > limits::txn_reply_bytes_max)
     return make_error(errc::answer_too_long);
   return check_leases();
 }
 
-std::vector<const txn_step*> txn_run::steps() {
+std::vector<const txn_step*> txn_executor::steps() {
   std::vector<const txn_step*> out;
   for (const auto& each : branches_)
     if (each.steps != nullptr)
@@ -150,75 +154,76 @@ std::vector<const txn_step*> txn_run::steps() {
   return check_leases() ? out : std::vector<const txn_step*>{};
 }
 
-result<void> txn_run::check(const put_step& step) {
-  const auto* has = find(step.key);
-  if ((step.keep_value || step.keep_lease) && has == nullptr)
+result<void> txn_executor::check(const put_step& step) {
+  const auto* existing = find(step.key);
+  if ((step.keep_value || step.keep_lease) && existing == nullptr)
     return make_error(errc::key_absent);
   if (step.lease && !step.keep_lease) {
-    if (on_.leases_.find(step.lease) == nullptr)
+    if (store_.leases_.find(step.lease) == nullptr)
       return make_error(errc::lease_unknown);
     ++attached_[step.lease];
   }
-  if (step.previous && has != nullptr)
-    answer_bytes_ += size_of(record_of(step.key, *has));
+  if (step.previous && existing != nullptr)
+    reply_bytes_ += size_of(record_of(step.key, *existing));
   return {};
 }
 
 /// Keys that are on it already count twice: a lease is hardly ever so full.
-result<void> txn_run::check_leases() const {
+result<void> txn_executor::check_leases() const {
   for (const auto& [id, count] : attached_)
-    if (on_.leases_.find(id)->keys.size() + count > limits::keys_per_change_max)
+    if (store_.leases_.find(id)->keys.size() + count > limits::keys_per_change_max)
       return make_error(errc::too_many_keys);
   return {};
 }
 
-result<void> txn_run::check(const erase_step& step) {
-  if (erased_at_once_ != 0)
+result<void> txn_executor::check(const erase_step& step) {
+  if (erase_batch_size_ != 0)
     return {};
   if (is_one_key(step.keys) && !step.previous) { // The key's neighbour is rarely in the cache.
-    erased_ += find(step.keys.from) != nullptr ? 1 : 0;
+    erased_keys_ += find(step.keys.from) != nullptr ? 1 : 0;
     return {};
   }
-  for (auto [next, end] = part_of(on_.live_, on_.index_, step.keys);
-       next != end && erased_ <= limits::keys_per_change_max; ++next) {
-    ++erased_;
+  for (auto [next, end] = find_range(store_.live_, store_.index_, step.keys);
+       next != end && erased_keys_ <= limits::keys_per_change_max; ++next) {
+    ++erased_keys_;
     if (step.previous)
-      answer_bytes_ += size_of(record_of(next->first, next->second.now));
+      reply_bytes_ += size_of(record_of(next->first, next->second.current));
   }
   return {};
 }
 
 /// Steps before it may have put more into its range.
-std::uint64_t txn_run::put_bytes_in(const key_range& keys) const {
+std::uint64_t txn_executor::put_bytes_in(const key_range& keys) const {
   std::uint64_t out = 0;
   for (const auto& each : branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
-        if (const auto* put = std::get_if<put_step>(&step); put != nullptr && in(keys, put->key))
+        if (const auto* put = std::get_if<put_step>(&step);
+            put != nullptr && in_range(keys, put->key))
           out += put->key.size() + put->value.size();
   return out;
 }
 
-result<void> txn_run::check(const range_query& x) {
-  const auto found = on_.range(x, limits::txn_reply_bytes_max);
+result<void> txn_executor::check(const range_query& query) {
+  const auto found = store_.range(query, limits::txn_reply_bytes_max);
   if (!found)
     return found.error();
   for (const auto& each : found->records)
-    answer_bytes_ += size_of(each);
-  answer_bytes_ += x.count_only || x.keys_only ? 0 : put_bytes_in(x.keys);
+    reply_bytes_ += size_of(each);
+  reply_bytes_ += query.count_only || query.keys_only ? 0 : put_bytes_in(query.keys);
   return {};
 }
 
 // -- doing it -------------------------------------------------------------------------------------
 
-txn_result txn_run::run(store* to) {
+txn_result txn_executor::run(store* target) {
   txn_result out;
-  struct place {
+  struct block_frame {
     std::size_t block;  ///< Of the transaction.
     std::size_t result; ///< Of what it answers.
     std::size_t next = 0;
   };
-  std::vector<place> entered;
+  std::vector<block_frame> entered;
   const auto enter = [&](std::size_t block) {
     entered.push_back({block, out.blocks.size()});
     out.blocks.push_back({branches_[block].succeeded, {}});
@@ -239,7 +244,7 @@ txn_result txn_run::run(store* to) {
           done.emplace_back(block_step{static_cast<std::uint32_t>(out.blocks.size())});
           enter(action.block);
         } else {
-          done.push_back(take(action, to));
+          done.push_back(execute_step(action, target));
         }
       },
       step);
@@ -247,67 +252,67 @@ txn_result txn_run::run(store* to) {
   return out;
 }
 
-step_done txn_run::take(const put_step& step, store* to) const {
-  QUORATE_CHECK(to != nullptr, "key", step.key);
+step_done txn_executor::execute_step(const put_step& step, store* target) const {
+  QUORATE_CHECK(target != nullptr, "key", step.key);
   put_done out;
-  const auto found = to->find(step.key);
-  const bool is_there = found != to->live_.end();
+  const auto found = target->find(step.key);
+  const bool is_there = found != target->live_.end();
   if (step.previous && is_there)
-    out.previous = record_of(step.key, found->second.now);
-  auto value = step.keep_value ? found->second.now.value : stored_value{step.value};
-  const auto lease = step.keep_lease ? found->second.now.lease : step.lease;
-  to->set(std::string{step.key}, found, std::move(value), lease);
+    out.previous = record_of(step.key, found->second.current);
+  auto value = step.keep_value ? found->second.current.value : stored_value{step.value};
+  const auto lease = step.keep_lease ? found->second.current.lease : step.lease;
+  target->set(std::string{step.key}, found, std::move(value), lease);
   return out;
 }
 
-step_done txn_run::take(const erase_step& step, store* to) {
-  QUORATE_CHECK(to != nullptr, "from", step.keys.from);
+step_done txn_executor::execute_step(const erase_step& step, store* target) {
+  QUORATE_CHECK(target != nullptr, "from", step.keys.from);
   erase_done out;
   if (is_one_key(step.keys) && !step.previous) {
-    if (const auto found = to->find(step.keys.from); found != to->live_.end()) {
-      to->unset(found);
+    if (const auto found = target->find(step.keys.from); found != target->live_.end()) {
+      target->unset(found);
       out.count = 1;
     }
     return out;
   }
-  for (auto [next, end] = part_of(to->live_, to->index_, step.keys); next != end;) {
+  for (auto [next, end] = find_range(target->live_, target->index_, step.keys); next != end;) {
     const auto found = next++;
     if (mutated(mutant::range_erasure_leaves_one) && next == end && out.count > 0)
       break;
-    if (erased_at_once_ != 0 && out.count == erased_at_once_) {
-      unfinished_ = &step.keys;
+    if (erase_batch_size_ != 0 && out.count == erase_batch_size_) {
+      unfinished_range_ = &step.keys;
       break;
     }
     if (step.previous)
-      out.previous.push_back(record_of(found->first, found->second.now));
-    to->unset(found);
+      out.previous.push_back(record_of(found->first, found->second.current));
+    target->unset(found);
     ++out.count;
   }
   return out;
 }
 
-step_done txn_run::take(const range_query& x, store*) const {
-  auto found = on_.range(x, limits::txn_reply_bytes_max);
+step_done txn_executor::execute_step(const range_query& x, store*) const {
+  auto found = store_.range(x, limits::txn_reply_bytes_max);
   QUORATE_CHECK(found, "why", to_string(found.error()));
   return std::move(found).value();
 }
 
 // -- the store's part -----------------------------------------------------------------------------
 
-change_result store::run(txn& transaction, std::size_t erased_at_once) {
+change_result store::run(txn& transaction, std::size_t erase_batch_size) {
   change_result out;
-  txn_run todo{*this, transaction};
-  todo.allow_long_erasure(erased_at_once);
-  if (auto fits = todo.check(); !fits) {
+  txn_executor executor{*this, transaction};
+  executor.allow_incremental_erase(erase_batch_size);
+  if (auto fits = executor.check(); !fits) {
     out.outcome = fits.error().code;
     out.at = fits.error().at ? fits.error().at : current_;
     return out;
   }
   const auto before = history_.end();
-  out.done = todo.run(this);
-  out.at = history_.end() != before ? written() : current_;
-  if (const auto* rest = todo.unfinished())
-    erasing_ = erasure{*rest, before, out};
+  out.done = executor.run(this);
+  out.at = history_.end() != before ? next_revision() : current_;
+  if (const auto* rest = executor.unfinished_range())
+    erasing_ = pending_erase{*rest, before, out};
   else
     current_ = out.at;
   return out;
@@ -315,7 +320,7 @@ change_result store::run(txn& transaction, std::size_t erased_at_once) {
 
 std::optional<change_result> store::erase_some(std::size_t keys) {
   QUORATE_CHECK(erasing_ && keys > 0, "keys", keys);
-  auto [next, end] = part_of(live_, erasing_->keys);
+  auto [next, end] = find_range(live_, erasing_->keys);
   for (; next != end && keys > 0; --keys)
     unset(next++);
   if (next != end)
@@ -330,15 +335,15 @@ std::optional<change_result> store::erase_some(std::size_t keys) {
   return out;
 }
 
-result<txn_result> store::read(const txn& what) const {
-  txn_run todo{*this, what};
-  if (auto fits = todo.check(); !fits)
+result<txn_result> store::read(const txn& transaction) const {
+  txn_executor executor{*this, transaction};
+  if (auto fits = executor.check(); !fits)
     return fits.error();
-  return todo.run(nullptr);
+  return executor.run(nullptr);
 }
 
-std::vector<const txn_step*> store::steps_taken(const txn& what) const {
-  return txn_run{*this, what}.steps();
+std::vector<const txn_step*> store::planned_steps(const txn& transaction) const {
+  return txn_executor{*this, transaction}.steps();
 }
 
 } // namespace quorate::kv

@@ -25,7 +25,7 @@ public:
   // Not explicit: a value is stored wherever it is given to a key.
   stored_value(const shared_bytes& bytes) : size_(bytes.size()) {
     if (is_shared())
-      at_.shared = new shared_bytes{bytes};
+      data_.shared = new shared_bytes{bytes};
     else
       copy(bytes.view());
   }
@@ -39,30 +39,30 @@ public:
   }
 
   stored_value(const stored_value& other)
-    : stored_value(other.is_shared() ? stored_value{*other.at_.shared} : copy_of(other.view())) {
+    : stored_value(other.is_shared() ? stored_value{*other.data_.shared} : copy_of(other.view())) {
     // nop
   }
   stored_value(stored_value&& other) noexcept
-    : at_(other.at_),
+    : data_(other.data_),
       size_(std::exchange(other.size_, 0)) {
     // nop
   }
   stored_value& operator=(stored_value other) noexcept {
-    std::swap(at_, other.at_);
+    std::swap(data_, other.data_);
     std::swap(size_, other.size_);
     return *this;
   }
   ~stored_value() {
     if (is_shared())
-      delete at_.shared;
+      delete data_.shared;
     else if (!is_inline())
-      std::allocator<char>{}.deallocate(at_.own, size_);
+      std::allocator<char>{}.deallocate(data_.owned, size_);
   }
 
   /// Valid until this is changed, moved or destroyed.
   std::string_view view() const noexcept {
-    return is_shared() ? at_.shared->view()
-                       : std::string_view{is_inline() ? at_.in : at_.own, size_};
+    return is_shared() ? data_.shared->view()
+                       : std::string_view{is_inline() ? data_.inline_bytes : data_.owned, size_};
   }
   std::size_t size() const noexcept {
     return size_;
@@ -73,32 +73,32 @@ public:
   }
   /// For an answer, which may outlive this.
   shared_bytes bytes() const {
-    return is_shared() ? *at_.shared : shared_bytes::copy_of(view());
+    return is_shared() ? *data_.shared : shared_bytes::copy_of(view());
   }
 
 private:
   /// The size says which one it is.
-  union place {
-    char in[sizeof(char*)];
-    char* own;
+  union representation {
+    char inline_bytes[sizeof(char*)];
+    char* owned;
     const shared_bytes* shared;
   };
 
   bool is_inline() const noexcept {
-    return size_ <= sizeof(place::in);
+    return size_ <= sizeof(representation::inline_bytes);
   }
 
   /// This holds nothing yet.
   void copy(std::string_view bytes) {
-    const bool fits = bytes.size() <= sizeof(place::in);
+    const bool fits = bytes.size() <= sizeof(representation::inline_bytes);
     if (!fits)
-      at_.own = std::allocator<char>{}.allocate(bytes.size());
+      data_.owned = std::allocator<char>{}.allocate(bytes.size());
     size_ = bytes.size();
     if (!bytes.empty())
-      std::memcpy(fits ? at_.in : at_.own, bytes.data(), bytes.size());
+      std::memcpy(fits ? data_.inline_bytes : data_.owned, bytes.data(), bytes.size());
   }
 
-  place at_{};
+  representation data_{};
   std::size_t size_ = 0;
 };
 

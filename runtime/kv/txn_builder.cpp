@@ -33,7 +33,7 @@ std::size_t encoded_bytes_of(const kv::txn_block& block) {
 } // namespace
 
 kv::comparison key_exists(std::string_view key) {
-  return {kv::only(key), kv::compared::created, kv::relation::unequal, 0, {}};
+  return {kv::single_key(key), kv::compared::created, kv::relation::unequal, 0, {}};
 }
 
 kv::comparison key_absent(std::string_view key) {
@@ -41,19 +41,19 @@ kv::comparison key_absent(std::string_view key) {
 }
 
 kv::comparison created_at(std::string_view key, revision created) {
-  return {kv::only(key), kv::compared::created, kv::relation::equal, created.value, {}};
+  return {kv::single_key(key), kv::compared::created, kv::relation::equal, created.value, {}};
 }
 
 kv::comparison unchanged(std::string_view key, revision modified) {
-  return {kv::only(key), kv::compared::modified, kv::relation::equal, modified.value, {}};
+  return {kv::single_key(key), kv::compared::modified, kv::relation::equal, modified.value, {}};
 }
 
 kv::comparison attached_to(std::string_view key, lease_id lease) {
-  return {kv::only(key), kv::compared::lease, kv::relation::equal, lease.value, {}};
+  return {kv::single_key(key), kv::compared::lease, kv::relation::equal, lease.value, {}};
 }
 
 kv::comparison value_equals(std::string_view key, shared_bytes value) {
-  return {kv::only(key), kv::compared::value, kv::relation::equal, 0, std::move(value)};
+  return {kv::single_key(key), kv::compared::value, kv::relation::equal, 0, std::move(value)};
 }
 
 kv::txn_step put(std::string key, shared_bytes value, lease_id lease) {
@@ -61,7 +61,7 @@ kv::txn_step put(std::string key, shared_bytes value, lease_id lease) {
 }
 
 kv::txn_step erase(std::string_view key) {
-  return kv::erase_step{kv::only(key)};
+  return kv::erase_step{kv::single_key(key)};
 }
 
 kv::range_query read_values(kv::key_range keys) {

@@ -16,17 +16,17 @@ namespace quorate::kv {
 namespace {
 
 /// In all blocks: a request of etcd's size holds more, but each replica looks at each of them.
-constexpr std::size_t steps_in_all_max = 8 * limits::txn_steps_max;
+constexpr std::size_t total_steps_max = 8 * limits::txn_steps_max;
 
 /// What the steps of a branch may change. The blocks that they name count with both branches.
-struct touched {
+struct write_set {
   std::vector<std::string_view> puts;    ///< In order, each once.
   std::vector<std::string_view> updates; ///< The puts that need the key to exist.
   std::vector<const key_range*> erasures;
 };
 
 /// Gathers what the steps of one branch change, and finds keys that two of them do.
-class branch_check {
+class duplicate_key_checker {
 public:
   void add(const put_step& x) {
     puts_.emplace_back(x.key, step_);
@@ -36,7 +36,7 @@ public:
   void add(const erase_step& x) {
     erasures_.emplace_back(&x.keys, step_);
   }
-  void add(const touched& inner) {
+  void add(const write_set& inner) {
     for (const auto key : inner.puts)
       puts_.emplace_back(key, step_);
     for (const auto key : inner.updates)
@@ -48,13 +48,13 @@ public:
     ++step_;
   }
 
-  result<touched> finish() {
+  result<write_set> finish() {
     std::sort(puts_.begin(), puts_.end());
-    touched out;
+    write_set out;
     out.puts.reserve(puts_.size());
     for (const auto& [key, step] : puts_) {
       if (!out.puts.empty() && out.puts.back() == key)
-        return twice(key);
+        return duplicate_key_error(key);
       out.puts.push_back(key);
     }
     std::sort(updates_.begin(), updates_.end());
@@ -64,16 +64,16 @@ public:
       const auto& conflicting = keys->to.empty() ? updates_ : puts_;
       auto next = std::lower_bound(conflicting.begin(), conflicting.end(),
                                    std::pair{std::string_view{keys->from}, std::size_t{0}});
-      for (; next != conflicting.end() && in(*keys, next->first); ++next)
+      for (; next != conflicting.end() && in_range(*keys, next->first); ++next)
         if (next->second != step)
-          return twice(next->first);
+          return duplicate_key_error(next->first);
       out.erasures.push_back(keys);
     }
     return out;
   }
 
 private:
-  static error twice(std::string_view key) {
+  static error duplicate_key_error(std::string_view key) {
     constexpr std::size_t shown_max = 100;
     return make_error(errc::duplicate_key, "the transaction changes the key "
                                              + std::string{key.substr(0, shown_max)}
@@ -94,14 +94,14 @@ result<void> check_range(const key_range& x) {
   return {};
 }
 
-result<void> check_step(const put_step& x) {
-  if (x.keep_value && !x.value.empty())
+result<void> check_step(const put_step& step) {
+  if (step.keep_value && !step.value.empty())
     return make_error(errc::invalid_argument,
                       "A put that keeps the value must not contain a value.");
-  if (x.keep_lease && x.lease)
+  if (step.keep_lease && step.lease)
     return make_error(errc::invalid_argument, "A put that keeps the lease must not name a lease.");
-  auto key = check_key(x.key);
-  return key ? check_value(x.value.view()) : key;
+  auto key = check_key(step.key);
+  return key ? check_value(step.value.view()) : key;
 }
 
 result<void> check_step(const erase_step& x) {
@@ -147,7 +147,7 @@ result<void> check_shape(const txn& transaction) {
       return make_error(errc::invalid_argument, "A block of the transaction is named by no step.");
     steps += block.when.size() + block.then.size() + block.otherwise.size();
     used[i] += longest_list(block);
-    if (used[i] > limits::txn_steps_max || steps > steps_in_all_max)
+    if (used[i] > limits::txn_steps_max || steps > total_steps_max)
       return make_error(errc::invalid_argument, "The transaction has more than "
                                                   + std::to_string(limits::txn_steps_max)
                                                   + " comparisons or steps.");
@@ -166,7 +166,7 @@ result<void> check_shape(const txn& transaction) {
   return {};
 }
 
-result<void> check_parts(const txn_block& x) {
+result<void> check_block(const txn_block& x) {
   for (const auto& each : x.when)
     if (auto fits = check_range(each.keys); !fits)
       return fits;
@@ -197,9 +197,9 @@ std::size_t payload_bytes_of(const txn& transaction) {
   return out;
 }
 
-result<touched> check_branch(const std::vector<txn_step>& steps,
-                             const std::vector<touched>& inner) {
-  branch_check out;
+result<write_set> check_branch(const std::vector<txn_step>& steps,
+                               const std::vector<write_set>& inner) {
+  duplicate_key_checker out;
   for (const auto& step : steps) {
     if (const auto* put = std::get_if<put_step>(&step))
       out.add(*put);
@@ -214,7 +214,7 @@ result<touched> check_branch(const std::vector<txn_step>& steps,
 
 } // namespace
 
-bool writes(const txn& transaction) {
+bool has_writes(const txn& transaction) {
   return has_step(transaction, [](const txn_step& x) {
     return std::holds_alternative<put_step>(x) || std::holds_alternative<erase_step>(x);
   });
@@ -224,13 +224,13 @@ result<void> check_txn(const txn& transaction) {
   if (auto fits = check_request_size(payload_bytes_of(transaction)); !fits)
     return fits;
   if (is_simple(transaction))
-    return check_parts(transaction.blocks.front());
+    return check_block(transaction.blocks.front());
   if (auto shape = check_shape(transaction); !shape)
     return shape;
-  std::vector<touched> inner(transaction.blocks.size());
+  std::vector<write_set> inner(transaction.blocks.size());
   for (auto i = transaction.blocks.size(); i-- > 0;) {
     const auto& block = transaction.blocks[i];
-    if (auto fits = check_parts(block); !fits)
+    if (auto fits = check_block(block); !fits)
       return fits;
     auto then = check_branch(block.then, inner);
     auto otherwise = check_branch(block.otherwise, inner);
@@ -238,13 +238,14 @@ result<void> check_txn(const txn& transaction) {
       return then ? otherwise.error() : then.error();
     if (i == 0)
       break; // Nobody asks what it touches.
-    auto& all = inner[i];
+    auto& merged = inner[i];
     std::set_union(then->puts.begin(), then->puts.end(), otherwise->puts.begin(),
-                   otherwise->puts.end(), std::back_inserter(all.puts));
+                   otherwise->puts.end(), std::back_inserter(merged.puts));
     std::set_union(then->updates.begin(), then->updates.end(), otherwise->updates.begin(),
-                   otherwise->updates.end(), std::back_inserter(all.updates));
-    all.erasures = std::move(then->erasures);
-    all.erasures.insert(all.erasures.end(), otherwise->erasures.begin(), otherwise->erasures.end());
+                   otherwise->updates.end(), std::back_inserter(merged.updates));
+    merged.erasures = std::move(then->erasures);
+    merged.erasures.insert(merged.erasures.end(), otherwise->erasures.begin(),
+                           otherwise->erasures.end());
   }
   return {};
 }

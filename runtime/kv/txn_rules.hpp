@@ -10,15 +10,15 @@ namespace quorate::kv {
 
 /// Whether `is(step)` holds for some step, whichever branch it is in.
 template <class Predicate>
-bool has_step(const txn& what, Predicate is) {
-  return std::any_of(what.blocks.begin(), what.blocks.end(), [&](const txn_block& x) {
-    return std::any_of(x.then.begin(), x.then.end(), is)
-           || std::any_of(x.otherwise.begin(), x.otherwise.end(), is);
+bool has_step(const txn& transaction, Predicate predicate) {
+  return std::any_of(transaction.blocks.begin(), transaction.blocks.end(), [&](const txn_block& x) {
+    return std::any_of(x.then.begin(), x.then.end(), predicate)
+           || std::any_of(x.otherwise.begin(), x.otherwise.end(), predicate);
   });
 }
 
 /// Whether some step may change something.
-bool writes(const txn& transaction);
+bool has_writes(const txn& transaction);
 
 /// By etcd's rule, a transaction changes a key once at most: no two puts of a key, and no erasure
 /// that covers one, in steps that may both be taken. As in etcd, an erasure without an upper bound

@@ -16,9 +16,9 @@ namespace {
 
 // -- their parts ----------------------------------------------------------------------------------
 
-result<void> too_large(errc code, std::string_view what, std::size_t size, std::size_t max) {
+result<void> too_large(errc code, std::string_view subject, std::size_t size, std::size_t max) {
   std::string message = "The ";
-  message += what;
+  message += subject;
   message += " has " + std::to_string(size) + " bytes; at most " + std::to_string(max)
              + " are allowed.";
   return make_error(code, message);
@@ -40,7 +40,7 @@ result<void> check_level(consistency level) {
   return {};
 }
 
-result<void> check_numbers(std::uint64_t sequence, std::uint64_t ack_below) {
+result<void> check_sequence_numbers(std::uint64_t sequence, std::uint64_t ack_below) {
   if (sequence == 0)
     return make_error(errc::invalid_argument, "The writes of a session are numbered from 1.");
   if (ack_below > sequence)
@@ -51,37 +51,38 @@ result<void> check_numbers(std::uint64_t sequence, std::uint64_t ack_below) {
 
 // -- the alternatives of `write` and `request` ----------------------------------------------------
 
-result<void> check(const put& x, const sizes& most) {
-  if (auto value = check_value(x.value.view(), most); !value)
+result<void> check(const put& x, const size_limits& max_sizes) {
+  if (auto value = check_value(x.value.view(), max_sizes); !value)
     return value;
-  auto key = check_key(x.key, most);
+  auto key = check_key(x.key, max_sizes);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check(const erase& x, const sizes& most) {
-  auto key = check_key(x.key, most);
+result<void> check(const erase& x, const size_limits& max_sizes) {
+  auto key = check_key(x.key, max_sizes);
   return key ? check_precondition(x.pre) : key;
 }
 
-result<void> check(const open_session_request&, const sizes&) {
+result<void> check(const open_session_request&, const size_limits&) {
   return {};
 }
 
-result<void> check(const write_request& x, const sizes& most, command* read = nullptr) {
+result<void> check(const write_request& x, const size_limits& max_sizes,
+                   command* decoded = nullptr) {
   auto content = read_write_request(x);
   if (!content)
     return content.error();
-  auto fits = check_numbers(content->sequence, content->ack_below);
+  auto fits = check_sequence_numbers(content->sequence, content->ack_below);
   if (fits)
-    fits = check_write(content->content, most);
-  if (read != nullptr)
-    read->content = std::move(*content);
+    fits = check_write(content->content, max_sizes);
+  if (decoded != nullptr)
+    decoded->content = std::move(*content);
   return fits;
 }
 
-result<void> check(const read_request& x, const sizes& most) {
+result<void> check(const read_request& x, const size_limits& max_sizes) {
   auto level = check_level(x.level);
-  return level ? check_key(x.key, most) : level;
+  return level ? check_key(x.key, max_sizes) : level;
 }
 
 // -- the alternatives of `change` and `store_request` ---------------------------------------------
@@ -115,9 +116,9 @@ result<void> check(const lease_revocation&) {
 }
 
 /// As a transaction that only reads it.
-result<void> check_query(const range_query& what) {
+result<void> check_query(const range_query& query) {
   txn all;
-  all.blocks.push_back({{}, {what}, {}});
+  all.blocks.push_back({{}, {query}, {}});
   return check_txn(all);
 }
 
@@ -126,25 +127,25 @@ result<void> check(const range_request& x) {
   return level ? check_query(x.what) : level;
 }
 
-result<void> check(const txn_read_request& x) {
-  if (auto level = check_level(x.level); !level)
+result<void> check(const txn_read_request& input) {
+  if (auto level = check_level(input.level); !level)
     return level;
-  if (writes(x.what))
+  if (has_writes(input.what))
     return make_error(errc::invalid_argument, "A transaction that writes is a change.");
-  return check_txn(x.what);
+  return check_txn(input.what);
 }
 
-result<void> check(const change_request& x, command* read = nullptr) {
+result<void> check(const change_request& x, command* decoded = nullptr) {
   if (auto fits = check_request_size(x.command.size()); !fits)
     return fits;
   auto content = read_change_request(x);
   if (!content)
     return content.error();
-  auto fits = check_numbers(content->sequence, content->ack_below);
+  auto fits = check_sequence_numbers(content->sequence, content->ack_below);
   if (fits)
     fits = check_change(content->content);
-  if (read != nullptr)
-    read->content = std::move(*content);
+  if (decoded != nullptr)
+    decoded->content = std::move(*content);
   return fits;
 }
 
@@ -169,28 +170,29 @@ result<void> check(const image_request& x) {
 }
 
 result<void> check(const procedure_request& x) {
-  auto numbers = check_numbers(x.sequence, x.ack_below);
+  auto numbers = check_sequence_numbers(x.sequence, x.ack_below);
   return numbers ? check_invocation(x.content) : numbers;
 }
 
 result<void> check(const auth::session_change& x) {
-  auto numbers = check_numbers(x.sequence, x.ack_below);
-  return numbers ? check_rights_change(x.content) : numbers;
+  auto numbers = check_sequence_numbers(x.sequence, x.ack_below);
+  return numbers ? check_auth_change(x.content) : numbers;
 }
 
-result<void> check(const poll_request& x) {
+result<void> check(const poll_request& input) {
   const auto invalid = [](const char* rule) { return make_error(errc::invalid_argument, rule); };
-  if (x.queue.empty() || std::max(x.queue.size(), x.worker.size()) > limits::name_bytes_max)
+  if (input.queue.empty()
+      || std::max(input.queue.size(), input.worker.size()) > limits::name_bytes_max)
     return invalid("Queue and worker names must have 1 to 255 bytes.");
-  if (!x.lease || x.free_slots > limits::job_concurrency_max
-      || x.results.size() > limits::jobs_per_batch_max)
+  if (!input.lease || input.free_slots > limits::job_concurrency_max
+      || input.results.size() > limits::jobs_per_batch_max)
     return invalid("A poll needs a lease, at most 10,000 free slots and at most 1,000 results.");
-  const auto& policy = x.policy;
+  const auto& policy = input.policy;
   if (policy.attempts_max == 0 || policy.crashes_max == 0
       || std::max({policy.first_backoff_ms, policy.longest_backoff_ms, policy.failed_retention_ms})
            > limits::job_duration_ms_max)
     return invalid("A retry policy needs limits of at least 1, and times of at most 100 years.");
-  for (const auto& each : x.results) {
+  for (const auto& each : input.results) {
     if (each.claim.name.empty() || each.claim.name.size() > limits::job_name_bytes_max)
       return invalid("A result names no valid job.");
     if (each.text.size() > limits::job_bytes_max)
@@ -211,17 +213,17 @@ result<void> check(const auth::question& x) {
 
 } // namespace
 
-result<void> check_key(std::string_view key, const sizes& most) {
+result<void> check_key(std::string_view key, const size_limits& max_sizes) {
   if (key.empty())
     return make_error(errc::key_empty);
-  if (key.size() > most.key)
-    return too_large(errc::key_too_large, "key", key.size(), most.key);
+  if (key.size() > max_sizes.key)
+    return too_large(errc::key_too_large, "key", key.size(), max_sizes.key);
   return {};
 }
 
-result<void> check_value(std::string_view value, const sizes& most) {
-  if (value.size() > most.value)
-    return too_large(errc::value_too_large, "value", value.size(), most.value);
+result<void> check_value(std::string_view value, const size_limits& max_sizes) {
+  if (value.size() > max_sizes.value)
+    return too_large(errc::value_too_large, "value", value.size(), max_sizes.value);
   return {};
 }
 
@@ -231,64 +233,66 @@ result<void> check_request_size(std::size_t bytes) {
   return {};
 }
 
-result<void> check_write(const write& what, const sizes& most) {
-  return std::visit([&](const auto& content) { return check(content, most); }, what);
+result<void> check_write(const write& input, const size_limits& max_sizes) {
+  return std::visit([&](const auto& content) { return check(content, max_sizes); }, input);
 }
 
-result<void> check_request(const request& what, const sizes& most, command* read) {
-  if (const auto* write = std::get_if<write_request>(&what))
-    return check(*write, most, read);
-  return std::visit([&](const auto& content) { return check(content, most); }, what);
+result<void> check_request(const request& input, const size_limits& max_sizes, command* decoded) {
+  if (const auto* write = std::get_if<write_request>(&input))
+    return check(*write, max_sizes, decoded);
+  return std::visit([&](const auto& content) { return check(content, max_sizes); }, input);
 }
 
-result<void> check_change(const change& what) {
-  return std::visit([](const auto& content) { return check(content); }, what);
+result<void> check_change(const change& input) {
+  return std::visit([](const auto& content) { return check(content); }, input);
 }
 
-result<void> check_invocation(const invocation& what) {
-  if (what.input.size() > limits::value_bytes_max)
-    return too_large(errc::value_too_large, "input", what.input.size(), limits::value_bytes_max);
-  if (!base::is_procedure_name(what.name))
+result<void> check_invocation(const invocation& input) {
+  if (input.input.size() > limits::value_bytes_max)
+    return too_large(errc::value_too_large, "input", input.input.size(), limits::value_bytes_max);
+  if (!base::is_procedure_name(input.name))
     return make_error(errc::invalid_argument, "A procedure has " + base::procedure_name_rule());
   return {};
 }
 
-result<void> check_rights_change(const auth::change& what) {
+result<void> check_auth_change(const auth::change& input) {
   using auth::verb;
   const auto bad = [](const std::string& why) { return make_error(errc::invalid_argument, why); };
-  const auto is = what.what;
-  const bool has_user = (is >= verb::add_user && is <= verb::revoke_role) || is == verb::keep_token;
-  const bool has_role = is >= verb::grant_role && is <= verb::revoke_keys;
-  if ((has_user && what.user.empty()) || (has_role && what.role.empty())
-      || std::max({what.user.size(), what.role.size(), what.hash.size()}) > limits::name_bytes_max)
+  const auto kind = input.what;
+  const bool has_user = (kind >= verb::add_user && kind <= verb::revoke_role)
+                        || kind == verb::keep_token;
+  const bool has_role = kind >= verb::grant_role && kind <= verb::revoke_keys;
+  if ((has_user && input.user.empty()) || (has_role && input.role.empty())
+      || std::max({input.user.size(), input.role.size(), input.hash.size()})
+           > limits::name_bytes_max)
     return bad("User and role names must have 1 to " + std::to_string(limits::name_bytes_max)
                + " bytes.");
-  const auto& keys = what.permission.keys;
+  const auto& keys = input.permission.keys;
   if (std::max(keys.from.size(), keys.to.size()) > limits::permission_key_bytes_max)
     return too_large(errc::key_too_large, "key of a permission",
                      std::max(keys.from.size(), keys.to.size()), limits::permission_key_bytes_max);
   if (is_empty(keys))
     return bad("The end of a permission's range must come after its first key.");
-  if (what.ttl_ms > limits::token_ttl_ms_max || (is == verb::keep_token && what.hash.empty()))
+  if (input.ttl_ms > limits::token_ttl_ms_max || (kind == verb::keep_token && input.hash.empty()))
     return bad("A token needs a hash, and a TTL of at most 30 days.");
   return {};
 }
 
-consistency level_of(const store_request& what) noexcept {
-  if (const auto* range = std::get_if<range_request>(&what))
+consistency consistency_of(const store_request& input) noexcept {
+  if (const auto* range = std::get_if<range_request>(&input))
     return range->level;
-  if (const auto* read = std::get_if<txn_read_request>(&what))
-    return read->level;
-  if (const auto* asked = std::get_if<auth::question>(&what))
+  if (const auto* decoded = std::get_if<txn_read_request>(&input))
+    return decoded->level;
+  if (const auto* asked = std::get_if<auth::question>(&input))
     return asked->level;
-  const auto* status = std::get_if<store_status_request>(&what);
+  const auto* status = std::get_if<store_status_request>(&input);
   return status != nullptr ? status->level : consistency::linearizable;
 }
 
-result<void> check_request(const store_request& what, command* read) {
-  if (const auto* change = std::get_if<change_request>(&what))
-    return check(*change, read);
-  return std::visit([](const auto& content) { return check(content); }, what);
+result<void> check_request(const store_request& input, command* decoded) {
+  if (const auto* change = std::get_if<change_request>(&input))
+    return check(*change, decoded);
+  return std::visit([](const auto& content) { return check(content); }, input);
 }
 
 } // namespace quorate::kv

@@ -26,19 +26,19 @@ namespace quorate::kv {
 template <class Watch>
 class watch_index {
 public:
-  void add(const key_range& keys, Watch& who) {
+  void add(const key_range& keys, Watch& watched) {
     auto& in = group_of(keys);
-    who.place = in.size();
-    in.push_back(&who);
+    watched.index_slot = in.size();
+    in.push_back(&watched);
   }
 
-  void remove(const key_range& keys, Watch& who) {
+  void remove(const key_range& keys, Watch& watched) {
     auto& in = group_of(keys);
-    in[who.place] = in.back();
-    in[who.place]->place = who.place;
+    in[watched.index_slot] = in.back();
+    in[watched.index_slot]->index_slot = watched.index_slot;
     in.pop_back();
     if (in.empty())
-      drop(keys);
+      remove_group(keys);
   }
 
   /// Calls `visit(watch)` for each whose range has that key.
@@ -50,14 +50,14 @@ public:
     };
     if (const auto* all = keys_.find(key))
       visit_all(*all);
-    for (const auto& [length, count] : lengths_) {
+    for (const auto& [length, count] : prefix_lengths_) {
       if (length > key.size())
         break;
       if (const auto* all = prefixes_.find(std::string_view{key}.substr(0, length)))
         visit_all(*all);
     }
-    for (const auto& [range, all] : others_)
-      if (in(range, key))
+    for (const auto& [range, all] : other_ranges_)
+      if (in_range(range, key))
         visit_all(all);
   }
 
@@ -72,65 +72,65 @@ private:
 
   /// Groups by a text. A write looks for its key here, which hardly ever is there: one line of
   /// memory says so.
-  class by_text {
+  class group_map {
   public:
     /// Null: there is none.
     const group* find(std::string_view text) const {
-      const auto found = index_.find_in(all_, text);
-      return found != all_.end() ? &found->second : nullptr;
+      const auto found = index_.find_in(groups_, text);
+      return found != groups_.end() ? &found->second : nullptr;
     }
     /// Made if it isn't there.
-    group& at(std::string_view text) {
-      if (const auto found = index_.find_in(all_, text); found != all_.end())
+    group& find_or_create(std::string_view text) {
+      if (const auto found = index_.find_in(groups_, text); found != groups_.end())
         return found->second;
-      const auto added = all_.try_emplace(std::string{text}).first;
+      const auto added = groups_.try_emplace(std::string{text}).first;
       index_.insert(added);
       return added->second;
     }
     void erase(std::string_view text) {
-      const auto found = index_.find_in(all_, text);
+      const auto found = index_.find_in(groups_, text);
       index_.erase(found);
-      all_.erase(found);
+      groups_.erase(found);
     }
 
   private:
     using map = std::map<std::string, group, std::less<>>;
-    map all_;
+    map groups_;
     key_index<typename map::iterator> index_;
   };
 
   group& group_of(const key_range& keys) {
     if (is_one_key(keys))
-      return keys_.at(keys.from);
+      return keys_.find_or_create(keys.from);
     const auto prefix = prefix_of(keys);
     if (!prefix)
-      return others_[keys];
-    auto& out = prefixes_.at(*prefix);
+      return other_ranges_[keys];
+    auto& out = prefixes_.find_or_create(*prefix);
     if (out.empty())
-      ++lengths_[prefix->size()];
+      ++prefix_lengths_[prefix->size()];
     return out;
   }
 
   /// Nobody is left in that group.
-  void drop(const key_range& keys) {
+  void remove_group(const key_range& keys) {
     if (is_one_key(keys)) {
       keys_.erase(keys.from);
       return;
     }
     const auto prefix = prefix_of(keys);
     if (!prefix) {
-      others_.erase(keys);
+      other_ranges_.erase(keys);
       return;
     }
     prefixes_.erase(*prefix);
-    if (const auto length = lengths_.find(prefix->size()); --length->second == 0)
-      lengths_.erase(length);
+    if (const auto length = prefix_lengths_.find(prefix->size()); --length->second == 0)
+      prefix_lengths_.erase(length);
   }
 
-  by_text keys_;
-  by_text prefixes_;
-  std::map<std::size_t, std::size_t> lengths_; ///< Of prefixes, with how many have it.
-  std::map<key_range, group, by_bounds> others_;
+  group_map keys_;
+  group_map prefixes_;
+  std::map<std::size_t, std::size_t> prefix_lengths_; ///< Of prefixes, with how many have it.
+  std::map<key_range, group, by_bounds> other_ranges_;
 };
 
 } // namespace quorate::kv

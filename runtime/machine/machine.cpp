@@ -102,7 +102,7 @@ void machine::begin_image() {
   write_tail(tail);
   // Reserved at once, because to copy a hundred megabytes takes as long as a thousand writes.
   base::reserve_in_large_pages(image_->bytes,
-                               head_max + store_.bytes_saved_max() + image_->tail.size());
+                               head_max + store_.snapshot_bytes_max() + image_->tail.size());
   base::encoder head{image_->bytes};
   write_head(head);
   store_.begin_save();
@@ -150,7 +150,7 @@ void machine::expect(const std::vector<raft::entry>& all, std::size_t first) con
     if (const auto key = kv::key_of(all[i].payload); !key.empty())
       keys.push_back(key);
   if (keys.size() > 1)
-    store_.expect(keys, false);
+    store_.prefetch(keys, false);
 }
 
 outcome machine::apply(const raft::entry& next, std::size_t erased_at_once) {
@@ -185,7 +185,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
     sessions_.open(id, log_time_ms_, auth::owner_of_new_session(who));
     return kv::session_opened{id};
   }
-  kv::admission as;
+  kv::write_authorization as;
   if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only))
     as = {auth::required_session_owner(rights_, who),
           judge_of(who).check_command(*command).error().code};
@@ -216,7 +216,7 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
 }
 
 outcome machine::apply_change(const raft::entry& next, kv::session_change change,
-                              const kv::admission& as, std::uint64_t time_before_ms,
+                              const kv::write_authorization& as, std::uint64_t time_before_ms,
                               std::size_t erased_at_once) {
   if (!erases_a_range(change.content) || nodes_.feature_level() < archive_feature_level)
     return sessions_.execute(std::move(change), log_time_ms_, store_, as);
@@ -245,7 +245,7 @@ auth::authorizer machine::judge_of(const principal& who) const {
 }
 
 outcome machine::apply_erasure(entry_in_steps entry, kv::session_change change,
-                               const kv::admission& as, std::size_t erased_at_once) {
+                               const kv::write_authorization& as, std::size_t erased_at_once) {
   auto done = sessions_.execute(std::move(change), log_time_ms_, store_, as, erased_at_once);
   if (!store_.is_erasing())
     return done;
@@ -271,7 +271,7 @@ kv::change_result machine::change_rights(const auth::change& what, log_index at)
   out.outcome = rights_.apply(what, log_time_ms_);
   out.at = store_.current();
   if (rights_.revision() != before)
-    sessions_.outdate_procedures(at);
+    sessions_.invalidate_procedure_runs(at);
   return out;
 }
 

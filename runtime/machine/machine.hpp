@@ -88,20 +88,20 @@ public:
   /// Frees some memory of history that nobody can read any more. Returns false if nothing is left
   /// to free.
   bool tidy(std::size_t steps) {
-    return store_.tidy(steps);
+    return store_.free_compacted(steps);
   }
 
   void hold_events(bool hold) noexcept {
-    store_.hold_events(hold);
+    store_.pin_events(hold);
   }
 
   void hold_for_archive(std::optional<kv::event_number> from) noexcept {
-    store_.hold_for_archive(from);
+    store_.pin_for_archive(from);
   }
 
   /// About how large an image of the present state would be. O(1).
   std::size_t image_bytes() const noexcept {
-    return store_.bytes_saved();
+    return store_.estimated_snapshot_bytes();
   }
   /// Begins an image of the present state. O(sessions + rows).
   void begin_image();
@@ -193,10 +193,11 @@ private:
   void write_head(base::encoder& f) const;
   void write_tail(base::encoder& f) const;
   outcome apply_command(const raft::entry& next, std::size_t erased_at_once);
-  outcome apply_erasure(entry_in_steps entry, kv::session_change change, const kv::admission& as,
-                        std::size_t erased_at_once);
-  outcome apply_change(const raft::entry& next, kv::session_change change, const kv::admission& as,
-                       std::uint64_t time_before_ms, std::size_t erased_at_once);
+  outcome apply_erasure(entry_in_steps entry, kv::session_change change,
+                        const kv::write_authorization& as, std::size_t erased_at_once);
+  outcome apply_change(const raft::entry& next, kv::session_change change,
+                       const kv::write_authorization& as, std::uint64_t time_before_ms,
+                       std::size_t erased_at_once);
   std::vector<std::string> claimable_processes(const principal& who,
                                                const kv::change& change) const;
   kv::change_result change_rights(const auth::change& what, log_index at);

@@ -22,7 +22,7 @@ kv::txn as_transaction(kv::put x) {
   if (x.pre.kind != kv::condition::none) {
     const auto expected = x.pre.kind == kv::condition::matches ? x.pre.expected : revision{};
     all.when.push_back(
-      {kv::only(x.key), kv::compared::modified, kv::relation::equal, expected.value, {}});
+      {kv::single_key(x.key), kv::compared::modified, kv::relation::equal, expected.value, {}});
   }
   kv::put_step step;
   step.key = std::move(x.key);
@@ -46,7 +46,7 @@ std::optional<kv::txn> puts_in(kv::command&& x) {
 
 /// What so many keys take, with so many bytes of keys and values: those are there twice at times.
 constexpr std::uint64_t bytes_taken(std::uint64_t keys, std::uint64_t content) noexcept {
-  return 2 * content + keys * kv::store::key_bytes;
+  return 2 * content + keys * kv::store::key_overhead_bytes;
 }
 
 /// What a put adds to what its key has; negative: it frees that much.
@@ -91,7 +91,7 @@ bool erasures_free(const kv::store& present, std::vector<const kv::key_range*> r
 bool adds_to(const kv::store& present, const kv::txn& what) {
   std::int64_t added = 0;
   std::vector<const kv::key_range*> erased;
-  for (const auto* step : present.steps_taken(what))
+  for (const auto* step : present.planned_steps(what))
     if (const auto* put = std::get_if<kv::put_step>(step))
       added += added_by(present, *put);
     else if (const auto* erasure = std::get_if<kv::erase_step>(step))
@@ -112,7 +112,8 @@ bool is_taken_above(std::uint64_t limit, std::uint64_t excess, const kv::store& 
                     const kv::txn& what) {
   if (!has_put(what, [&](const kv::put_step& x) { return added_by(present, x) > 0; }))
     return true;
-  const bool is_own = !has_put(what, [](const kv::put_step& x) { return !kv::has_reserve(x.key); });
+  const bool is_own = !has_put(
+    what, [](const kv::put_step& x) { return !kv::may_use_memory_reserve(x.key); });
   if (is_own && excess < own_keys_reserve(limit))
     return true;
   return excess < limits::memory_excess_bytes_max && !adds_to(present, what);
@@ -140,7 +141,7 @@ std::uint64_t history_bytes_within(std::uint64_t limit, std::uint64_t wanted) no
 
 std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool watched) noexcept {
   const auto& store = of.store();
-  auto wanted = store.history_bytes_kept();
+  auto wanted = store.history_limit_bytes();
   if (!watched && !store.has_history_limit())
     wanted = std::min(wanted, std::max(store.bytes() / limits::unwatched_history_divisor,
                                        limits::history_bytes_unwatched_min));

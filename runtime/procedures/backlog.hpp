@@ -38,7 +38,7 @@ struct waiting_call {
 
 struct held_write {
   membership::request_token token{};
-  kv::write_name name;
+  kv::write_id name;
   shared_bytes command;
   footprint writes;
   std::uint64_t arrival = 0;

@@ -62,7 +62,7 @@ bool catalog::has_time(const std::string& name) const {
 }
 
 kv::procedure_answer catalog::run(const kv::procedure_request& call, turn& in) {
-  const kv::write_name name{call.session, call.sequence};
+  const kv::write_id name{call.session, call.sequence};
   if (const auto* fatal = find_fatal(name))
     return failure_of(
       make_error(errc::procedure_failed, "This call " + fatal->reason + ", and isn't run again."));
@@ -77,7 +77,7 @@ kv::procedure_answer catalog::run(const kv::procedure_request& call, turn& in) {
 }
 
 void catalog::quarantine(const faulty_call& report, const std::string& node) {
-  const kv::write_name name{report.session, report.sequence};
+  const kv::write_id name{report.session, report.sequence};
   if (find_fatal(name) != nullptr)
     return;
   add_fatal(name, (report.crashed ? "crashed the node " : "blocked the node ") + node);
@@ -87,14 +87,14 @@ void catalog::quarantine(const faulty_call& report, const std::string& node) {
   faults = {report.procedure, faults.calls + 1, node, report.crashed};
 }
 
-const catalog::fatal_call* catalog::find_fatal(const kv::write_name& name) const {
+const catalog::fatal_call* catalog::find_fatal(const kv::write_id& name) const {
   for (const auto& call : fatal_calls_)
     if (call.name.session == name.session && call.name.sequence == name.sequence)
       return &call;
   return nullptr;
 }
 
-void catalog::add_fatal(const kv::write_name& name, std::string reason) {
+void catalog::add_fatal(const kv::write_id& name, std::string reason) {
   if (fatal_calls_.size() == fatal_calls_max)
     fatal_calls_.erase(fatal_calls_.begin());
   fatal_calls_.push_back({name, std::move(reason)});

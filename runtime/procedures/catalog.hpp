@@ -77,13 +77,13 @@ private:
   };
 
   struct fatal_call {
-    kv::write_name name;
+    kv::write_id name;
     std::string reason;
   };
 
   void count_run(record& of, std::uint64_t took_us) const;
-  const fatal_call* find_fatal(const kv::write_name& name) const;
-  void add_fatal(const kv::write_name& name, std::string reason);
+  const fatal_call* find_fatal(const kv::write_id& name) const;
+  void add_fatal(const kv::write_id& name, std::string reason);
 
   std::shared_ptr<const table> all_;
   std::uint64_t fatal_us_;

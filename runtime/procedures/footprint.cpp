@@ -14,7 +14,7 @@ namespace {
 
 bool overlap(const kv::key_range& a, const kv::key_range& b) {
   const auto& later = std::max(a.from, b.from);
-  return kv::in(a, later) && kv::in(b, later);
+  return kv::in_range(a, later) && kv::in_range(b, later);
 }
 
 footprint writes_of_change(const kv::change& what) {
@@ -113,14 +113,14 @@ log_index marked_keys::of(std::string_view key) const {
   const auto known = keys_.find(key);
   auto out = known != keys_.end() ? known->second : log_index{};
   for (const auto& [until, keys] : ranges_)
-    if (kv::in(keys, key))
+    if (kv::in_range(keys, key))
       out = std::max(out, until);
   return out;
 }
 
 log_index marked_keys::of(const kv::key_range& keys) const {
   log_index out{};
-  for (auto [next, end] = kv::part_of(keys_, keys); next != end; ++next)
+  for (auto [next, end] = kv::find_range(keys_, keys); next != end; ++next)
     out = std::max(out, next->second);
   for (const auto& [until, marked] : ranges_)
     if (overlap(marked, keys))

@@ -81,17 +81,17 @@ bool turn::holds(const kv::comparison& what) {
   // Revisions and versions of what isn't applied depend on the entries between.
   if (what.what != kv::compared::value && what.what != kv::compared::lease
       && !mutated(mutant::procedure_guesses_revisions))
-    for (auto [next, end] = kv::part_of(ahead_.known(), what.keys); next != end; ++next)
+    for (auto [next, end] = kv::find_range(ahead_.known(), what.keys); next != end; ++next)
       wait_for(next->second.by);
   bool is_empty = true;
   for (const auto* key = first_from(what.keys.from, what.keys); key != nullptr;
        key = first_from(*key + '\0', what.keys))
     if (const auto* has = look_at(*key)) {
-      if (!take_step(0) || !kv::holds_of(what, *has))
+      if (!take_step(0) || !kv::comparison_holds(what, *has))
         return false;
       is_empty = false;
     }
-  return !is_empty || kv::holds_of(what, {});
+  return !is_empty || kv::comparison_holds(what, {});
 }
 
 /// What the key has without this run's writes, unless its lease ends first.
@@ -104,7 +104,7 @@ const kv::content* turn::look_at(const std::string& key) {
 
 /// The first key of the range from there on that has a value or is written; null: there is none.
 const std::string* turn::first_from(const std::string& from, const kv::key_range& keys) const {
-  const auto* stored = applied_.first_from(from);
+  const auto* stored = applied_.first_at_or_after(from);
   const auto* out = stored != nullptr ? &stored->first : nullptr;
   const auto consider = [&](const auto& written) {
     const auto next = written.lower_bound(from);
@@ -113,7 +113,7 @@ const std::string* turn::first_from(const std::string& from, const kv::key_range
   };
   consider(ahead_.known());
   consider(own_);
-  return out != nullptr && kv::in(keys, *out) ? out : nullptr;
+  return out != nullptr && kv::in_range(keys, *out) ? out : nullptr;
 }
 
 void turn::depend_on(const kv::key_range& keys) {
@@ -180,7 +180,7 @@ kv::txn turn::writes() const {
     if (what.value)
       steps.emplace_back(kv::put_step{key, *what.value, what.lease, false, false, false});
     else
-      steps.emplace_back(kv::erase_step{kv::only(key), false});
+      steps.emplace_back(kv::erase_step{kv::single_key(key), false});
   return out;
 }
 

@@ -49,8 +49,8 @@ void unapplied_writes::add_uncertain(log_index at, const footprint& writes) {
 const kv::content* unapplied_writes::find(const std::string& key, const kv::store& applied) const {
   if (const auto ahead = known_.find(key); ahead != known_.end())
     return ahead->second.has ? &ahead->second.has : nullptr;
-  const auto* stored = applied.find_keyed(key);
-  return stored != nullptr && stored->second.now ? &stored->second.now : nullptr;
+  const auto* stored = applied.find_entry(key);
+  return stored != nullptr && stored->second.current ? &stored->second.current : nullptr;
 }
 
 } // namespace quorate::procedures

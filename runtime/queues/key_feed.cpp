@@ -20,19 +20,19 @@ bool key_feed::feed_events(const kv::store& store, std::size_t count_max, const 
   if (next_event_ < events.first())
     return false;
   for (; count_max > 0 && next_event_ < store.events_end(); --count_max, ++next_event_) {
-    const auto& event = events.at(next_event_);
+    const auto& event = events.event_at(next_event_);
     const auto key = parse_key(event.key->first);
     if (key && key->kind != key_kind::done)
-      receive(*key, event.key->second.now, &event.before);
+      receive(*key, event.key->second.current, &event.before);
   }
   return true;
 }
 
 void key_feed::scan(const kv::store& store, std::size_t count_max, const receiver& receive) {
-  const auto end = kv::prefixed(kv::job_keys).to;
+  const auto end = kv::prefix_range(kv::job_keys).to;
   while (scan_from_ && count_max > 0) {
     const auto from = *std::exchange(scan_from_, std::nullopt);
-    store.visit_from(from, [&](const kv::keyed& entry) {
+    store.visit_from(from, [&](const kv::key_entry& entry) {
       if (entry.first >= end)
         return false;
       if (count_max == 0) {
@@ -44,7 +44,7 @@ void key_feed::scan(const kv::store& store, std::size_t count_max, const receive
       if (key && key->kind == key_kind::done) // The index needs no completed jobs.
         scan_from_ = queue_keys{key->queue}.all_done().to;
       else if (key)
-        receive(*key, entry.second.now, nullptr);
+        receive(*key, entry.second.current, nullptr);
       return !scan_from_;
     });
   }

@@ -102,7 +102,7 @@ kv::key_range queue_keys::jobs_and_schedules() const {
 }
 
 kv::key_range queue_keys::schedules_in(std::uint32_t shard) const {
-  return kv::prefixed(jobs_ + shard_folder(shard) + "timer/");
+  return kv::prefix_range(jobs_ + shard_folder(shard) + "timer/");
 }
 
 kv::key_range queue_keys::claims() const {
@@ -110,15 +110,15 @@ kv::key_range queue_keys::claims() const {
 }
 
 kv::key_range queue_keys::all_done() const {
-  return kv::prefixed(jobs_ + "done/");
+  return kv::prefix_range(jobs_ + "done/");
 }
 
 kv::key_range queue_keys::all_failed() const {
-  return kv::prefixed(jobs_ + "failed/");
+  return kv::prefix_range(jobs_ + "failed/");
 }
 
 std::array<kv::key_range, 2> queue_keys::folders() const {
-  return {kv::prefixed(jobs_), kv::prefixed(claims_)};
+  return {kv::prefix_range(jobs_), kv::prefix_range(claims_)};
 }
 
 std::optional<parsed_key> parse_key(std::string_view key) {

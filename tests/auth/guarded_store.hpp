@@ -41,7 +41,7 @@ public:
     return std::get<kv::session_opened>(apply_entry(kv::make_open_session(), who)).session;
   }
   errc apply(change what, const principal& who = {}) {
-    const auto entry = kv::make_rights_entry({session, ++sequence_, 1, std::move(what)});
+    const auto entry = kv::make_auth_entry({session, ++sequence_, 1, std::move(what)});
     return std::get<kv::change_result>(apply_entry(entry, who)).outcome;
   }
   errc grant_to(const std::string& role, mode allows, kv::key_range keys) {

@@ -19,7 +19,7 @@ class the_judge : public testing::Test, public guarded_store {
 protected:
   the_judge() {
     grant_to("shop", mode::read_write, {"shop/", "shop0"});
-    grant_to("shop", mode::write, kv::only("box"));
+    grant_to("shop", mode::write, kv::single_key("box"));
     execute(kv::lease_grant{foreign_lease, 60'000});
     execute(only_step(put_of("secret", foreign_lease)));
   }
@@ -36,7 +36,7 @@ TEST_F(the_judge, looks_into_nested_transactions_and_branches_not_taken) { // CV
                     {{}, {std::move(innermost)}, {}}}};
   };
   EXPECT_EQ(execute(nested(put_of("secret")), ann), errc::not_authorised);
-  EXPECT_EQ(execute(nested(query_of(kv::only("secret"))), ann), errc::not_authorised);
+  EXPECT_EQ(execute(nested(query_of(kv::single_key("secret"))), ann), errc::not_authorised);
   EXPECT_FALSE(state.store().get("shop/a").value);
   EXPECT_EQ(execute(nested(put_of("shop/b")), ann), errc::none);
 }
@@ -44,7 +44,8 @@ TEST_F(the_judge, looks_into_nested_transactions_and_branches_not_taken) { // CV
 TEST_F(the_judge, wants_reading_for_what_was_and_writing_for_a_lease) { // CVE-2026-44283
   EXPECT_EQ(execute(only_step(put_of("box")), ann), errc::none);
   EXPECT_EQ(execute(only_step(put_of("box", {}, true)), ann), errc::not_authorised);
-  EXPECT_EQ(execute(only_step(kv::erase_step{kv::only("box"), true}), ann), errc::not_authorised);
+  EXPECT_EQ(execute(only_step(kv::erase_step{kv::single_key("box"), true}), ann),
+            errc::not_authorised);
   EXPECT_EQ(write(kv::put{"box", "v", {kv::condition::absent, {}}}, ann), errc::not_authorised);
   EXPECT_EQ(execute(only_step(put_of("shop/a", foreign_lease)), ann), errc::not_authorised);
   EXPECT_EQ(execute(kv::lease_revocation{foreign_lease}, ann), errc::not_authorised);
@@ -114,15 +115,15 @@ TEST_F(the_judge, keeps_root_and_refuses_what_is_beyond_the_limits) {
   EXPECT_EQ(apply({verb::remove_user, "root"}), errc::root_needed);
   EXPECT_EQ(apply({verb::revoke_role, "root", "root"}), errc::root_needed);
   for (std::size_t i = 2; i < limits::permissions_per_role_max; ++i)
-    ASSERT_EQ(grant_to("shop", mode::read, kv::only(std::to_string(i))), errc::none);
-  EXPECT_EQ(grant_to("shop", mode::read, kv::only("one more")), errc::too_many_rights);
+    ASSERT_EQ(grant_to("shop", mode::read, kv::single_key(std::to_string(i))), errc::none);
+  EXPECT_EQ(grant_to("shop", mode::read, kv::single_key("one more")), errc::too_many_rights);
 }
 
 TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
   apply({verb::keep_token, "ann", {}, "t", {}, state.rights().revision(), 500});
   session = open({proof::connection, "ann", 0, false});
   const auto entry = kv::with_principal(
-    ann, kv::make_rights_entry(
+    ann, kv::make_auth_entry(
            {session, 1, 1, {verb::grant_keys, {}, "shop", {}, {mode::read, {"a", "b"}}}}));
   std::string golden_entry;
   std::string golden_image;

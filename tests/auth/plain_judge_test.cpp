@@ -116,13 +116,13 @@ private:
     return keys;
   }
   std::string need_key(mode wanted, bool is_read_too) {
-    const auto keys = need(wanted, kv::only(key()));
+    const auto keys = need(wanted, kv::single_key(key()));
     return (is_read_too ? need(mode::read, keys) : keys).from;
   }
   lease_id need_lease(mode wanted, lease_id which) {
     if (const auto* held = state.store().leases().find(which))
       for (const auto* name : held->keys)
-        need(wanted, kv::only(*name));
+        need(wanted, kv::single_key(*name));
     return which;
   }
 

@@ -32,7 +32,7 @@ protected:
     run(user, kv::put_step{key_of(process), {}, lease, false, false, false});
   }
   void erase(int process) {
-    run("root", kv::erase_step{kv::only(key_of(process)), false});
+    run("root", kv::erase_step{kv::single_key(key_of(process)), false});
   }
 
   const lease_id lease{7};

@@ -42,7 +42,7 @@ kv::change draw_change(base::random& draw, const kv::store& of) {
       steps.emplace_back(kv::put_step{std::string(1, key), std::string(draw.below(300), key),
                                       draw.chance(30) ? lease : lease_id{}, false, false, false});
     else if (draw.chance(8))
-      steps.emplace_back(kv::erase_step{kv::only(std::string(1, key)), false});
+      steps.emplace_back(kv::erase_step{kv::single_key(std::string(1, key)), false});
   return out;
 }
 
@@ -61,8 +61,8 @@ machine::machine drawn_state(std::uint64_t seed) {
 /// The keys of the events from that revision on, in their order.
 std::string events_from(const kv::store& in, revision first) {
   std::string out;
-  for (auto i = in.events().from(first); i != in.events().end(); ++i)
-    out += in.events().at(i).key->first + (in.events().at(i).erased ? "-" : "+");
+  for (auto i = in.events().first_at_or_after(first); i != in.events().end(); ++i)
+    out += in.events().event_at(i).key->first + (in.events().event_at(i).erased ? "-" : "+");
   return out;
 }
 
@@ -176,11 +176,12 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
                                {names::auth_revision, etcd::encode_number(500)}};
   etcd.add({"app", "hash", {"gone", "shop"}});
-  etcd.records[names::roles]["shop"] = etcd::encode_record(etcd::role{"shop",
-                                                                      {{mode::read, kv::only("a")},
-                                                                       {mode::write, kv::only("a")},
-                                                                       {mode::read, {"z", "b"}},
-                                                                       {mode::read, {"x", ""}}}});
+  etcd.records[names::roles]["shop"] = etcd::encode_record(
+    etcd::role{"shop",
+               {{mode::read, kv::single_key("a")},
+                {mode::write, kv::single_key("a")},
+                {mode::read, {"z", "b"}},
+                {mode::read, {"x", ""}}}});
   EXPECT_THAT(etcd.import().error().message, testing::HasSubstr("no user root"));
   etcd.add({"root", "", {"root"}});
   const auto back = imported_from(exported(etcd.import()->state)).value();

@@ -47,8 +47,8 @@ protected:
   std::vector<range_cache::change> hear() {
     std::vector<range_cache::change> out;
     watches_.scan(store_);
-    for (auto& each : watches_.take_news())
-      if (auto* batch = std::get_if<kv::watch_batch>(&each.what))
+    for (auto& each : watches_.take_updates())
+      if (auto* batch = std::get_if<kv::watch_batch>(&each.update))
         for (auto& change : copy_.on_watch_event(std::move(*batch)))
           out.push_back(std::move(change));
     return out;
@@ -56,7 +56,7 @@ protected:
 
   kv::store store_;
   kv::watches watches_;
-  range_cache copy_{kv::prefixed("k")};
+  range_cache copy_{kv::prefix_range("k")};
 };
 
 TEST_F(a_range_copy, shows_one_revision_however_many_answers_that_takes) {
@@ -69,7 +69,7 @@ TEST_F(a_range_copy, shows_one_revision_however_many_answers_that_takes) {
   EXPECT_EQ(copy_.current_revision(), first);
   EXPECT_EQ(copy_.records().size(), 10U);
   EXPECT_EQ(copy_.records().at("k9").value.view(), "old");
-  watches_.begin(kv::watcher_id{1}, copy_.watch_request(), store_);
+  watches_.start(kv::watcher_id{1}, copy_.watch_request(), store_);
   EXPECT_EQ(hear().size(), 1U);
   EXPECT_EQ(copy_.records().at("k9").value.view(), "new");
 }

@@ -30,7 +30,7 @@ public:
   void begin(std::uint64_t from = 0, bool progress = false) {
     kv::watch_begin what;
     what.id = first;
-    what.keys = kv::prefixed("k");
+    what.keys = kv::prefix_range("k");
     what.from = revision{from};
     subject.start(what, progress, now);
     note_attempt();

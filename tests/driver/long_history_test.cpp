@@ -49,7 +49,7 @@ protected:
 
   /// The value, or the name of the error.
   std::string read(std::size_t node, revision at) {
-    kv::range_request asked{{kv::only("config"), at}, kv::consistency::local};
+    kv::range_request asked{{kv::single_key("config"), at}, kv::consistency::local};
     const auto said = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
     if (const auto* refused = std::get_if<kv::refusal>(&said))
       return std::string{to_string(refused->why.code)};
@@ -66,8 +66,8 @@ protected:
         out = to_string(over->why.code);
     };
     const auto watcher = c_.world.connect(node, base::random{1}, hear, [] {});
-    c_.world.watch(watcher,
-                   {kv::watch_begin{kv::watch_id{1}, kv::only("config"), revision{at.value + 1}}});
+    c_.world.watch(watcher, {kv::watch_begin{kv::watch_id{1}, kv::single_key("config"),
+                                             revision{at.value + 1}}});
     c_.comes_true([&out] { return !out.empty(); });
     c_.world.hang_up(watcher);
     return out;
@@ -111,7 +111,7 @@ TEST_F(long_history, is_the_same_at_a_member_that_got_a_snapshot_instead) {
 TEST_F(long_history, is_not_read_by_a_lease_that_ended_while_the_leader_stood_still) {
   c_.policy.lease_ms = 400;
   c_.found(3);
-  const kv::store_request past{kv::range_request{{kv::only("config"), write_and_forget()}}};
+  const kv::store_request past{kv::range_request{{kv::single_key("config"), write_and_forget()}}};
   const auto former = c_.leader();
   const auto is_read = [&] {
     const auto said = c_.ask<kv::store_reply>(former, past, sim::ms(100));
@@ -144,7 +144,7 @@ TEST_F(long_history, ends_at_a_compaction_and_with_its_time) {
   c_.world.run_for(sim::seconds(6));
   for (std::size_t node = 0; node < 3; ++node) {
     EXPECT_EQ(read(node, later), "compacted");
-    EXPECT_EQ(store_of(node).kept_from(), store_of(node).readable_from());
+    EXPECT_EQ(store_of(node).retained_from(), store_of(node).readable_from());
     EXPECT_LE(c_.world.at(node).archive.files.size(), 1U);
   }
 }
@@ -184,12 +184,12 @@ TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
   for (int i = 0; i < 120; ++i)
     fill.then.emplace_back(kv::put_step{"key" + std::to_string(i), "x"});
   const auto filled = ask(change_of(kv::txn{{fill}})).at;
-  const auto erasure = change_of(kv::txn{{{{}, {kv::erase_step{kv::prefixed("key")}}, {}}}});
+  const auto erasure = change_of(kv::txn{{{{}, {kv::erase_step{kv::prefix_range("key")}}, {}}}});
   const auto leader = c_.leader();
   c_.world.ask(leader, erasure, [](const reply_body&) {});
   ASSERT_TRUE(c_.comes_true([&] { return store_of(leader).size() < 100; }));
   ASSERT_TRUE(store_of(leader).is_erasing());
-  kv::range_request count{{kv::prefixed("key")}, kv::consistency::local};
+  kv::range_request count{{kv::prefix_range("key")}, kv::consistency::local};
   const auto seen = std::get<kv::range_reply>(
     c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());
   EXPECT_EQ(seen.found.count, 0U);

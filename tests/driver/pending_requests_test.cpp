@@ -73,7 +73,7 @@ TEST(pending_reads, are_taken_all_at_once_by_whether_they_are_confirmed) {
 
 TEST(pending_writes, that_are_repeated_get_the_answer_of_the_first) {
   pending_writes subject;
-  const kv::write_name name{kv::session_id{3}, 1};
+  const kv::write_id name{kv::session_id{3}, 1};
   EXPECT_FALSE(subject.join(name, request_token{1}));
   subject.add({log_index{4}, term{2}}, name, request_token{1});
   EXPECT_TRUE(subject.join(name, request_token{2}));

@@ -31,7 +31,7 @@ protected:
     change({verb::grant_role, "root", "root"});
     change({verb::add_user, "ann"});
     change({verb::add_role, {}, "writers"});
-    change({verb::grant_keys, {}, "writers", {}, {auth::mode::write, kv::only("k")}});
+    change({verb::grant_keys, {}, "writers", {}, {auth::mode::write, kv::single_key("k")}});
     wait_for(change({verb::grant_role, "ann", "writers"}));
   }
 

@@ -32,16 +32,16 @@ struct archived_store {
   void start(const fingerprint& cluster = home) {
     own = archive{small_chunks};
     own.open(disk.list());
-    own.begin(brief, cluster);
+    own.start(brief, cluster);
     settle();
   }
 
   void settle() {
-    while (own.is_due(brief))
-      own.cut(brief, now_ms, true);
-    brief.hold_for_archive(own.unarchived());
+    while (own.is_chunk_due(brief))
+      own.write_chunk(brief, now_ms, true);
+    brief.pin_for_archive(own.first_unarchived());
     own.trim(brief, now_ms);
-    for (const auto& each : own.take_orders())
+    for (const auto& each : own.take_disk_requests())
       disk.carry_out(each);
   }
 
@@ -49,7 +49,7 @@ struct archived_store {
     return std::to_string(draw.below(30));
   }
   key_range keys() {
-    return draw.chance(20) ? only(key())
+    return draw.chance(20) ? single_key(key())
                            : key_range{draw.chance(50) ? "" : key(), draw.chance(50) ? "" : key()};
   }
 
@@ -65,7 +65,7 @@ struct archived_store {
       whole.execute(txn{{all}});
       brief.execute(txn{{all}});
       if (draw.chance(30))
-        brief.execute(housekeeping{brief.surplus(draw.below(3'000)), {}});
+        brief.execute(housekeeping{brief.compaction_target(draw.below(3'000)), {}});
       settle();
     }
   }
@@ -93,14 +93,14 @@ struct archived_store {
   /// What that watch hears, until nothing is left to do.
   std::vector<std::string> hear(const store& at, const watch_begin& what, std::size_t per_scan) {
     watches all{per_scan};
-    all.begin(watcher_id{1}, what, at);
+    all.start(watcher_id{1}, what, at);
     std::vector<std::string> out;
     for (revision promised; all.has_work();) {
       all.scan(at);
-      for (const auto& each : all.take_wanted())
-        all.offer(std::make_shared<const chunk>(chunk_at(each).value()));
-      for (const auto& news : all.take_news())
-        if (const auto* batch = std::get_if<watch_batch>(&news.what)) {
+      for (const auto& each : all.take_chunk_requests())
+        all.on_chunk_found(std::make_shared<const chunk>(chunk_at(each).value()));
+      for (const auto& news : all.take_updates())
+        if (const auto* batch = std::get_if<watch_batch>(&news.update)) {
           EXPECT_TRUE(!promised || batch->events.at(0).now.modified == promised);
           promised = batch->whole ? revision{} : batch->next;
           for (const auto& each : batch->events)
@@ -130,7 +130,7 @@ TEST(archive, gives_ranges_as_the_memory_would_while_history_moves_on) {
       past_range read{query, page_bytes};
       while (!read.is_complete(x.brief)) {
         x.write(x.draw.chance(3) ? 1 : 0);
-        read.take(x.chunk_at(read.wants()).value(), x.brief);
+        read.add_chunk(x.chunk_at(read.next_position()).value(), x.brief);
       }
       ASSERT_EQ(base::encode(read.finish(x.brief).value()),
                 base::encode(x.whole.range(query, page_bytes).value()))
@@ -174,15 +174,15 @@ TEST(archive, drops_what_is_compacted_too_old_too_much_or_of_another_cluster) {
   EXPECT_NE(x.own.find({revision{50}, 0}), nullptr);
   EXPECT_EQ(x.brief.execute(compaction{revision{50}}).outcome, errc::compacted);
 
-  EXPECT_FALSE(x.own.surplus(60'000));
-  EXPECT_GT(x.own.surplus(60'001), revision{90});
+  EXPECT_FALSE(x.own.compaction_target(60'000));
+  EXPECT_GT(x.own.compaction_target(60'001), revision{90});
 
   x.disk.bytes_max = x.disk.bytes() / 2;
   x.start();
   EXPECT_LE(x.disk.bytes(), x.disk.bytes_max);
   EXPECT_GT(x.disk.bytes(), x.disk.bytes_max / 2);
   EXPECT_EQ(x.own.bytes(), x.disk.bytes());
-  EXPECT_GT(x.own.surplus(0), revision{60}) << "a leader leaves some room";
+  EXPECT_GT(x.own.compaction_target(0), revision{60}) << "a leader leaves some room";
 
   x.start(fingerprint{3, 4});
   for (const auto& [where, each] : x.disk.files)
@@ -212,9 +212,9 @@ TEST(chunk_search, asks_one_member_after_the_other_for_what_its_own_disk_has_los
   const auto asked_at = [&](std::uint64_t now_ms) {
     search.advance(others, now_ms);
     const auto mail = search.take_results().to_members;
-    return mail.empty() ? node_id{} : mail.front().to;
+    return mail.empty() ? node_id{} : mail.front().recipient;
   };
-  search.want(first);
+  search.fetch(first);
   EXPECT_EQ(asked_at(0), node_id{});
   search.on(chunk_read{name, "damaged"});
   EXPECT_EQ(asked_at(0), node_id{2});
@@ -226,12 +226,12 @@ TEST(chunk_search, asks_one_member_after_the_other_for_what_its_own_disk_has_los
   EXPECT_EQ(search.take_results().found.size(), 1U);
   EXPECT_TRUE(search.is_idle());
 
-  search.want(first);
+  search.fetch(first);
   EXPECT_EQ(asked_at(2'000), node_id{4}) << "it has helped before";
   EXPECT_EQ(asked_at(3'000), node_id{2});
   EXPECT_EQ(asked_at(4'000), node_id{3});
   search.advance(others, 5'000);
-  EXPECT_EQ(search.take_results().lacking, std::vector{first});
+  EXPECT_EQ(search.take_results().missing, std::vector{first});
 }
 
 } // namespace

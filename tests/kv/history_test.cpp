@@ -62,7 +62,7 @@ TEST(history, begins_with_the_present_where_there_is_something) {
   EXPECT_EQ(found->records[0].created, revision{2});
   EXPECT_EQ(found->records[0].version, 1u) << "writes weren't counted before";
   s.apply(put{"a", "3", {}});
-  const auto now = s.range(query_of(only("a")))->records.at(0);
+  const auto now = s.range(query_of(single_key("a")))->records.at(0);
   EXPECT_EQ(now.created, revision{2});
   EXPECT_EQ(now.version, 2u);
   EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
@@ -118,7 +118,7 @@ TEST(history, is_freed_piece_by_piece) {
   s.execute(housekeeping{s.current(), {}});
   EXPECT_LT(s.history_bytes(), 1'000u);
   EXPECT_GT(s.memory_bytes(), full / 2);
-  while (s.tidy(100)) {
+  while (s.free_compacted(100)) {
     // Piece by piece.
   }
   EXPECT_LT(s.memory_bytes(), full / 100);
@@ -128,28 +128,28 @@ TEST(history, says_what_is_more_than_may_be_kept) {
   auto s = with_history();
   for (int i = 0; i < 100; ++i)
     s.apply(put{"key", std::string(1'000, 'v'), {}});
-  EXPECT_FALSE(s.surplus(1'000'000));
-  const auto to = s.surplus(10'000);
+  EXPECT_FALSE(s.compaction_target(1'000'000));
+  const auto to = s.compaction_target(10'000);
   ASSERT_TRUE(to);
   s.execute(housekeeping{to, {}});
   EXPECT_LE(s.history_bytes(), 10'000u);
   EXPECT_GT(s.history_bytes(), 8'000u);
-  EXPECT_FALSE(s.surplus(10'000));
-  EXPECT_TRUE(s.surplus(0)) << "but the newest event stays";
+  EXPECT_FALSE(s.compaction_target(10'000));
+  EXPECT_TRUE(s.compaction_target(0)) << "but the newest event stays";
 }
 
 TEST(history, has_the_limit_that_somebody_sets) {
   auto s = with_history();
   EXPECT_FALSE(s.has_history_limit());
-  EXPECT_EQ(s.history_bytes_kept(), limits::history_bytes_default);
+  EXPECT_EQ(s.history_limit_bytes(), limits::history_bytes_default);
   for (const std::uint64_t limit : {0, 1'000}) {
     s.execute(history_limit{limit});
-    EXPECT_EQ(s.history_bytes_kept(), limit);
+    EXPECT_EQ(s.history_limit_bytes(), limit);
   }
   const auto loaded = store::load(base::encode(s));
   ASSERT_TRUE(loaded);
   EXPECT_TRUE(loaded->has_history_limit());
-  EXPECT_EQ(loaded->history_bytes_kept(), 1'000U);
+  EXPECT_EQ(loaded->history_limit_bytes(), 1'000U);
 }
 
 // -- transactions ---------------------------------------------------------------------------------
@@ -157,8 +157,8 @@ TEST(history, has_the_limit_that_somebody_sets) {
 TEST(a_txn, sees_what_it_has_done_and_takes_one_revision) {
   auto s = with_history();
   s.apply(put{"b", "old", {}});
-  const auto done = s.execute(steps(
-    {step_of("a", "1"), query_of(all_keys), erase_step{only("b"), true}, query_of(all_keys)}));
+  const auto done = s.execute(steps({step_of("a", "1"), query_of(all_keys),
+                                     erase_step{single_key("b"), true}, query_of(all_keys)}));
   ASSERT_EQ(done.outcome, errc::none);
   EXPECT_EQ(done.at, revision{3});
   const auto& all = done.done.blocks.at(0).steps;
@@ -196,7 +196,7 @@ TEST(a_txn, looks_at_all_comparisons_before_its_first_step) {
   txn what;
   what.blocks.resize(2);
   what.blocks[0].then = {step_of("a", "1"), block_step{1}};
-  what.blocks[1].when = {{only("a"), compared::version, relation::equal, 0, {}}};
+  what.blocks[1].when = {{single_key("a"), compared::version, relation::equal, 0, {}}};
   what.blocks[1].then = {step_of("b", "inner")};
   ASSERT_TRUE(check_txn(what));
   const auto done = s.execute(what);
@@ -210,7 +210,7 @@ TEST(a_comparison, of_a_missing_key_counts_as_zero_and_has_no_value) {
   auto s = with_history();
   const auto holds = [&](compared what, relation how, std::uint64_t number, const char* value) {
     txn asked;
-    asked.blocks.push_back({{{only("none"), what, how, number, value}}, {}, {}});
+    asked.blocks.push_back({{{single_key("none"), what, how, number, value}}, {}, {}});
     return s.read(asked)->blocks.at(0).succeeded;
   };
   for (const auto what :
@@ -247,7 +247,7 @@ TEST(a_txn, changes_a_key_once_at_most) {
   // As in etcd, a delete without an end may overlap a put.
   EXPECT_FALSE(twice({step_of("a", "1"), erase_step{all_keys, false}}));
   EXPECT_FALSE(twice({erase_step{all_keys, false}, step_of("a", "1")}));
-  EXPECT_FALSE(twice({erase_step{all_keys, false}, erase_step{only("a"), false}}));
+  EXPECT_FALSE(twice({erase_step{all_keys, false}, erase_step{single_key("a"), false}}));
   EXPECT_FALSE(twice({step_of("a", "1"), step_of("b", "1")}));
 
   txn both; // Only one of the branches is taken.

@@ -40,7 +40,7 @@ struct indexed_map {
 TEST(a_key_index, finds_nothing_while_empty) {
   const map_index nothing;
   EXPECT_FALSE(nothing.find("a"));
-  EXPECT_TRUE(nothing.complete());
+  EXPECT_TRUE(nothing.is_complete());
 }
 
 TEST(a_key_index, knows_what_its_map_has_after_any_changes) {
@@ -55,7 +55,7 @@ TEST(a_key_index, knows_what_its_map_has_after_any_changes) {
       else
         x.erase(key);
     }
-    ASSERT_TRUE(x.known.complete());
+    ASSERT_TRUE(x.known.is_complete());
     for (std::uint64_t i = 0; i < keys; ++i) {
       const auto key = std::to_string(i);
       ASSERT_EQ(x.knows(key), x.content.count(key) != 0) << "seed " << seed << ", key " << key;
@@ -67,7 +67,7 @@ TEST(a_key_index, knows_a_hundred_thousand_keys) {
   indexed_map x;
   for (int i = 0; i < 100'000; ++i)
     x.insert("key-" + std::to_string(i));
-  EXPECT_TRUE(x.known.complete());
+  EXPECT_TRUE(x.known.is_complete());
   for (int i = 0; i < 100'000; ++i)
     ASSERT_TRUE(x.knows("key-" + std::to_string(i)));
 }
@@ -79,7 +79,7 @@ std::vector<std::string> colliding_keys(std::size_t count) {
     auto key = std::to_string(i);
     base::hasher of;
     of.add(key);
-    const auto part = (of.value() >> 32) % map_index::parts;
+    const auto part = (of.value() >> 32) % map_index::partition_count;
     if (part == 0 && (of.value() & 0x3ff) == 7)
       out.push_back(std::move(key));
   }
@@ -87,19 +87,19 @@ std::vector<std::string> colliding_keys(std::size_t count) {
 }
 
 TEST(a_key_index, admits_that_it_doesnt_know_keys_that_collide) {
-  const auto keys = colliding_keys(map_index::steps_max + 10);
+  const auto keys = colliding_keys(map_index::probes_max + 10);
   indexed_map x;
   for (const auto& key : keys)
     x.insert(key);
-  EXPECT_FALSE(x.known.complete()) << "or each search would take as long as there are such keys";
+  EXPECT_FALSE(x.known.is_complete()) << "or each search would take as long as there are such keys";
   std::size_t known = 0;
   for (const auto& key : keys)
     known += x.knows(key) ? 1 : 0;
-  EXPECT_GE(known, map_index::steps_max / 2);
+  EXPECT_GE(known, map_index::probes_max / 2);
   EXPECT_LT(known, keys.size());
   for (const auto& key : keys)
     x.erase(key);
-  EXPECT_TRUE(x.known.complete());
+  EXPECT_TRUE(x.known.is_complete());
   for (const auto& key : keys)
     EXPECT_FALSE(x.knows(key));
 }

@@ -55,7 +55,7 @@ public:
     }
     void erase(const key_range& keys) {
       for (auto it = now_.begin(); it != now_.end();) {
-        const bool goes = in(keys, it->first);
+        const bool goes = in_range(keys, it->first);
         changed_ |= goes;
         it = goes ? now_.erase(it) : std::next(it);
       }
@@ -84,7 +84,7 @@ private:
 inline std::vector<record> found_in(const naive_store::table& in_table, const range_query& what) {
   std::vector<record> out;
   for (const auto& [key, x] : in_table)
-    if (in(what.keys, key) && x.modified >= what.modified_min
+    if (in_range(what.keys, key) && x.modified >= what.modified_min
         && (!what.modified_max || x.modified <= what.modified_max) && x.created >= what.created_min
         && (!what.created_max || x.created <= what.created_max))
       out.push_back(x);

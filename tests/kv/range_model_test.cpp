@@ -72,7 +72,7 @@ private:
   }
   key_range keys() {
     if (draw_.chance(30))
-      return only(key());
+      return single_key(key());
     return {draw_.chance(20) ? "" : key(), draw_.chance(30) ? "" : key()};
   }
 
@@ -97,7 +97,7 @@ private:
     naive_store::change model{slow_};
     if (draw_.chance(30)) {
       fast_.apply(erase{at, {}});
-      return model.erase(only(at));
+      return model.erase(single_key(at));
     }
     const auto has = value();
     fast_.apply(put{at, has, {}});
@@ -110,7 +110,7 @@ private:
     auto& block = what.blocks.emplace_back();
     const auto asked = key();
     const auto version = draw_.below(3);
-    block.when.push_back({only(asked), compared::version, relation::equal, version, {}});
+    block.when.push_back({single_key(asked), compared::version, relation::equal, version, {}});
     for (auto* branch : {&block.then, &block.otherwise})
       for (std::uint64_t i = draw_.below(4); i > 0; --i)
         branch->push_back(random_step());
@@ -175,7 +175,7 @@ private:
     const auto before = model.now();
     for (const auto& [at, x] : before)
       if (x.lease == id)
-        model.erase(only(at));
+        model.erase(single_key(at));
   }
 
   void compact() {
@@ -191,7 +191,7 @@ private:
     const auto hash = fast_.state_hash();
     const auto expected = base::encode(fast_);
     std::string bytes;
-    const auto most = fast_.bytes_saved_max();
+    const auto most = fast_.snapshot_bytes_max();
     fast_.begin_save();
     while (!fast_.save_some(bytes, draw_.between(1, 60)))
       write_one();
@@ -210,13 +210,13 @@ private:
   /// They lead from one revision to the next.
   void compare_events() {
     const auto& events = fast_.events();
-    auto next = events.from(fast_.events_from());
+    auto next = events.first_at_or_after(fast_.events_from());
     for (auto at = fast_.events_from().value; at <= slow_.current(); ++at) {
       auto then = at == 1 ? naive_store::table{} : slow_.at(at - 1);
-      for (; next != events.end() && events.at(next).at.value == at; ++next) {
-        const auto& has = events.after(next);
-        const auto& key = events.at(next).key->first;
-        ASSERT_EQ(!has, events.at(next).erased);
+      for (; next != events.end() && events.event_at(next).rev.value == at; ++next) {
+        const auto& has = events.content_after(next);
+        const auto& key = events.event_at(next).key->first;
+        ASSERT_EQ(!has, events.event_at(next).erased);
         if (has) {
           then[key] = {key, has.value.bytes(), has.created, has.modified, has.version, has.lease};
         } else {

@@ -116,12 +116,12 @@ TEST_F(kv_sessions, keep_as_many_answers_as_a_client_may_wait_for) {
 
 TEST_F(kv_sessions, keep_large_values_in_answers_within_bounds) {
   store_.apply(put_of("a", std::string(limits::value_bytes_max, 'v')));
-  constexpr auto fit = sessions::answer_bytes_max / limits::value_bytes_max;
+  constexpr auto fit = sessions::reply_bytes_max / limits::value_bytes_max;
   for (std::uint64_t i = 1; i <= fit + 1; ++i)
     execute(i, put_of("a", "", if_absent));
   EXPECT_EQ(execute(1, put_of("a", "", if_absent)).outcome, errc::outcome_unknown);
   EXPECT_EQ(execute(2, put_of("a", "", if_absent)).outcome, errc::precondition_failed);
-  EXPECT_LT(base::encode(sessions_).size(), sessions::answer_bytes_max + 1'000);
+  EXPECT_LT(base::encode(sessions_).size(), sessions::reply_bytes_max + 1'000);
 }
 
 TEST_F(kv_sessions, take_the_highest_sequence_number) {

@@ -49,11 +49,11 @@ public:
 
   void look() {
     w.scan(s);
-    s.hold_events(w.size() > 0);
-    for (auto& x : w.take_news()) {
-      if (auto* batch = std::get_if<watch_batch>(&x.what))
+    s.pin_events(w.size() > 0);
+    for (auto& x : w.take_updates()) {
+      if (auto* batch = std::get_if<watch_batch>(&x.update))
         hear(*batch);
-      else if (auto* over = std::get_if<watch_ended>(&x.what))
+      else if (auto* over = std::get_if<watch_ended>(&x.update))
         ended[over->id.value] = over->why.code;
     }
   }
@@ -75,7 +75,7 @@ public:
   std::vector<change> expected(const key_range& keys, std::uint64_t from) const {
     std::vector<change> out;
     for (const auto& x : all)
-      if (std::get<0>(x) >= from && in(keys, std::get<1>(x)))
+      if (std::get<0>(x) >= from && in_range(keys, std::get<1>(x)))
         out.push_back(x);
     return out;
   }
@@ -91,7 +91,7 @@ public:
 
 TEST_F(watched_store, tells_what_is_written_after_a_watch_has_begun) {
   write("a", "old");
-  w.begin(me, watch_of(1, only("a"), s.current().value + 1), s);
+  w.start(me, watch_of(1, single_key("a"), s.current().value + 1), s);
   write("a", "1");
   write("b", "1");
   write("a", "-");
@@ -100,8 +100,8 @@ TEST_F(watched_store, tells_what_is_written_after_a_watch_has_begun) {
 }
 
 TEST_F(watched_store, tells_a_slow_watch_from_the_history_what_it_missed) {
-  w.begin(me, watch_of(1, prefixed("a"), 2), s);
-  w.begin(me, watch_of(2, only("b"), 2), s);
+  w.start(me, watch_of(1, prefix_range("a"), 2), s);
+  w.start(me, watch_of(2, single_key("b"), 2), s);
   write("a1", "1");
   write("b", "1");
   look();
@@ -114,26 +114,26 @@ TEST_F(watched_store, tells_a_slow_watch_from_the_history_what_it_missed) {
   take(1);
   take(2);
   look();
-  EXPECT_EQ(heard[1], expected(prefixed("a"), 0));
-  EXPECT_EQ(heard[2], expected(only("b"), 0));
+  EXPECT_EQ(heard[1], expected(prefix_range("a"), 0));
+  EXPECT_EQ(heard[2], expected(single_key("b"), 0));
 }
 
 TEST_F(watched_store, tells_one_who_is_up_to_date_what_is_compacted_at_once) {
-  w.begin(me, watch_of(1, only("a"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
   look();
   write("a", "1");
   s.execute(compaction{s.current()});
   write("a", "2");
   s.execute(compaction{s.current()});
-  while (s.tidy(10)) {
+  while (s.free_compacted(10)) {
     // All that it may.
   }
   look();
-  EXPECT_EQ(heard[1], expected(only("a"), 0));
+  EXPECT_EQ(heard[1], expected(single_key("a"), 0));
 }
 
 TEST_F(watched_store, says_where_history_begins_to_those_who_are_too_late) {
-  w.begin(me, watch_of(1, only("a"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
   write("a", "1");
   look();
   write("a", "2"); // One batch is under way, so this is missed.
@@ -142,13 +142,13 @@ TEST_F(watched_store, says_where_history_begins_to_those_who_are_too_late) {
   s.execute(compaction{s.current()});
   take(1);
   w.scan(s);
-  const auto news = w.take_news();
+  const auto news = w.take_updates();
   ASSERT_EQ(news.size(), 1u);
-  const auto& over = std::get<watch_ended>(news[0].what);
+  const auto& over = std::get<watch_ended>(news[0].update);
   EXPECT_EQ(over.why.code, errc::compacted);
   EXPECT_EQ(over.at, s.current());
-  w.begin(me, watch_of(2, only("a"), 3), s);
-  w.begin(me, watch_of(3, only("a"), over.at.value), s);
+  w.start(me, watch_of(2, single_key("a"), 3), s);
+  w.start(me, watch_of(3, single_key("a"), over.at.value), s);
   look();
   EXPECT_EQ(ended[2], errc::compacted);
   EXPECT_EQ(heard[3], (std::vector<change>{{4, "a", "3"}}));
@@ -161,7 +161,7 @@ TEST_F(watched_store, cuts_a_large_revision_into_batches_without_gap_or_repeat) 
   for (int i = 0; i < 50; ++i)
     what.blocks[0].then.emplace_back(
       put_step{"k" + std::to_string(100 + i), large, {}, false, false, false});
-  w.begin(me, watch_of(1, prefixed("k"), 2), s);
+  w.start(me, watch_of(1, prefix_range("k"), 2), s);
   s.execute(what);
   look();
   const auto first = heard[1].size();
@@ -178,34 +178,34 @@ TEST_F(watched_store, cuts_a_large_revision_into_batches_without_gap_or_repeat) 
 TEST_F(watched_store, gives_others_the_room_of_a_watch_that_ends_with_its_batch_under_way) {
   constexpr std::uint64_t count = limits::watcher_bytes_max / limits::value_bytes_max;
   for (std::uint64_t id = 1; id <= count + 1; ++id)
-    w.begin(me, watch_of(id, only("a"), 2), s);
+    w.start(me, watch_of(id, single_key("a"), 2), s);
   write("a", std::string(limits::value_bytes_max, 'x'));
   look();
   ASSERT_EQ(heard.size(), count);
-  w.end(me, watch_id{heard.begin()->first});
+  w.cancel(me, watch_id{heard.begin()->first});
   look();
   EXPECT_EQ(heard.size(), count + 1);
 }
 
 TEST_F(watched_store, marks_how_far_all_have_come_but_those_who_are_late) {
-  w.begin(me, watch_of(1, only("a"), 2), s);
-  w.begin(me, watch_of(2, only("b"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
+  w.start(me, watch_of(2, single_key("b"), 2), s);
   write("a", "1");
   look();
   write("a", "2");
   look();
-  w.mark();
-  const auto news = w.take_news();
+  w.notify_progress();
+  const auto news = w.take_updates();
   ASSERT_EQ(news.size(), 1u);
-  const auto& mark = std::get<watch_mark>(news[0].what);
+  const auto& mark = std::get<watch_mark>(news[0].update);
   EXPECT_EQ(mark.next.value, s.current().value + 1);
   EXPECT_EQ(mark.behind, std::vector<watch_id>{watch_id{1}});
-  w.mark();
-  EXPECT_TRUE(w.take_news().empty()) << "nothing is new";
+  w.notify_progress();
+  EXPECT_TRUE(w.take_updates().empty()) << "nothing is new";
 }
 
 TEST_F(watched_store, says_that_a_quiet_watch_has_come_so_far) {
-  w.begin(me, watch_of(1, only("a"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
   w.request_progress(me, watch_id{1}, revision{3});
   write("b", "1");
   look();
@@ -222,7 +222,7 @@ TEST_F(watched_store, says_that_a_quiet_watch_has_come_so_far) {
 }
 
 TEST_F(watched_store, says_that_a_slow_watch_has_come_so_far_when_it_has) {
-  w.begin(me, watch_of(1, only("a"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
   write("a", "1");
   look();
   write("a", "2");
@@ -240,7 +240,7 @@ TEST_F(watched_store, says_that_a_slow_watch_has_come_so_far_when_it_has) {
 }
 
 TEST_F(watched_store, goes_on_behind_a_snapshot) {
-  w.begin(me, watch_of(1, prefixed(""), 2), s);
+  w.start(me, watch_of(1, prefix_range(""), 2), s);
   write("a", "1");
   look();
   take(1);
@@ -249,7 +249,7 @@ TEST_F(watched_store, goes_on_behind_a_snapshot) {
   s = std::move(other);
   write("c", "3");
   look();
-  EXPECT_EQ(heard[1], expected(prefixed(""), 0));
+  EXPECT_EQ(heard[1], expected(prefix_range(""), 0));
   take(1);
   write("d", "4");
   write("e", "5");
@@ -267,44 +267,44 @@ TEST_F(watched_store, tells_what_another_one_had_that_went_further) {
   s = store{};
   s.begin_history();
   all.clear();
-  w.begin(me, watch_of(1, only("a"), 2), s);
+  w.start(me, watch_of(1, single_key("a"), 2), s);
   look();
   write("a", "4");
   look();
-  EXPECT_EQ(heard[1], expected(only("a"), 2));
+  EXPECT_EQ(heard[1], expected(single_key("a"), 2));
   EXPECT_EQ(heard[1].size(), 1U);
 }
 
 /// Its node asks the leader first how far the store has come.
 class awaited_watches : public watched_store {
 public:
-  awaited_watch await(std::uint64_t from) {
-    return w.await(me, watch_of(1, only("a"), from)).value();
+  pending_watch await(std::uint64_t from) {
+    return w.add_pending(me, watch_of(1, single_key("a"), from)).value();
   }
 };
 
 TEST_F(awaited_watches, end_before_they_have_begun_and_make_room_for_the_next) {
   const auto first = await(2);
-  w.end(me, watch_id{1});
+  w.cancel(me, watch_id{1});
   const auto second = await(2);
-  w.begin(first, s);
+  w.start(first, s);
   EXPECT_EQ(w.size(), 0U) << "it has ended";
   w.refuse(first, make_error(errc::no_leader));
-  w.begin(second, s);
+  w.start(second, s);
   write("a", "1");
   look();
   EXPECT_TRUE(ended.empty());
-  EXPECT_EQ(heard[1], expected(only("a"), 2));
+  EXPECT_EQ(heard[1], expected(single_key("a"), 2));
 }
 
 TEST_F(awaited_watches, see_what_is_written_after_they_have_begun) {
   const auto waits = await(0);
   write("a", "early");
   w.request_progress(me, watch_id{1}, revision{4});
-  w.begin(waits, s);
+  w.start(waits, s);
   write("a", "1");
   look();
-  EXPECT_EQ(heard[1], expected(only("a"), 3));
+  EXPECT_EQ(heard[1], expected(single_key("a"), 3));
   take(1);
   write("b", "1");
   look();
@@ -313,36 +313,37 @@ TEST_F(awaited_watches, see_what_is_written_after_they_have_begun) {
 
 TEST_F(awaited_watches, hear_that_their_node_is_cut_off_or_that_their_id_is_taken) {
   const auto waits = await(2);
-  EXPECT_FALSE(w.await(me, watch_of(1, only("b"), 2)));
+  EXPECT_FALSE(w.add_pending(me, watch_of(1, single_key("b"), 2)));
   look();
   EXPECT_EQ(ended[1], errc::invalid_argument);
-  w.end_all(make_error(errc::no_leader));
+  w.cancel_all(make_error(errc::no_leader));
   look();
   EXPECT_EQ(ended[1], errc::no_leader);
-  w.begin(waits, s);
+  w.start(waits, s);
   EXPECT_EQ(w.size(), 0U);
 }
 
 TEST_F(watched_store, has_nothing_left_to_do_for_watches_that_have_ended) {
   write("a", "1");
-  w.begin(me, watch_of(1, only("a"), 1), s);
+  w.start(me, watch_of(1, single_key("a"), 1), s);
   EXPECT_TRUE(w.has_work()) << "it reads the history first";
-  w.end_all(make_error(errc::no_leader));
-  w.take_news();
+  w.cancel_all(make_error(errc::no_leader));
+  w.take_updates();
   EXPECT_FALSE(w.has_work()) << "a node without a log would never look, and never rest";
 }
 
 TEST_F(awaited_watches, go_with_their_watcher) {
   const auto waits = await(2);
-  w.forget(me);
-  w.begin(waits, s);
+  w.remove_watcher(me);
+  w.start(waits, s);
   look();
   EXPECT_EQ(w.size(), 0U);
 }
 
 TEST_F(watched_store, has_no_gap_and_no_repeat_whatever_comes_between) {
-  const std::vector<key_range> ranges{only("a"),   only("b"),  prefixed("a"),  prefixed(""),
-                                      {"ab", "b"}, {"aa", ""}, prefixed("bb"), {"b", "a"}};
+  const std::vector<key_range> ranges{single_key("a"),    single_key("b"), prefix_range("a"),
+                                      prefix_range(""),   {"ab", "b"},     {"aa", ""},
+                                      prefix_range("bb"), {"b", "a"}};
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     base::random draw{seed};
@@ -365,7 +366,7 @@ TEST_F(watched_store, has_no_gap_and_no_repeat_whatever_comes_between) {
       } else if (dice < 12) {
         const auto range = draw.below(ranges.size());
         const auto from = draw.between(s.events_from().value, s.current().value + 2);
-        w.begin(me, watch_of(++next_id, ranges[range], from), s);
+        w.start(me, watch_of(++next_id, ranges[range], from), s);
         began[next_id] = {range, from};
       } else if (dice < 15 && next_id > 0) {
         if (const auto id = draw.between(1, next_id); under_way[id])

@@ -127,8 +127,8 @@ machine state_with_archive() {
 shared_bytes chunk_of(const kv::store& from) {
   const auto& events = from.events();
   kv::chunk_writer out{0};
-  for (auto next = events.from(from.events_from()); next != events.end(); ++next)
-    out.add(events.at(next), events.after(next));
+  for (auto next = events.first_at_or_after(from.events_from()); next != events.end(); ++next)
+    out.add(events.event_at(next), events.content_after(next));
   return out.finish(
     {fingerprint{1, 2}, {from.events_from(), 0}, {revision{from.current().value + 1}, 0}, 1'000});
 }
@@ -187,7 +187,7 @@ TEST(formats, keep_where_the_history_on_disks_begins) {
   const auto read = machine::load(image, before.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), before.state_hash());
-  EXPECT_EQ(read->store().kept_from(), revision{3});
+  EXPECT_EQ(read->store().retained_from(), revision{3});
   EXPECT_EQ(read->store().readable_from(), before.store().current());
   EXPECT_TRUE(outline_of(image)) << "a snapshot for etcd is made of it";
   const auto chunk = kv::chunk::read(base::from_hexadecimal(golden()["chunk"]));

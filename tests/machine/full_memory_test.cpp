@@ -30,7 +30,7 @@ kv::txn_step put(const std::string& key, std::size_t bytes) {
 }
 
 kv::txn_step erase(const std::string& key) {
-  return kv::erase_step{kv::only(key), false};
+  return kv::erase_step{kv::single_key(key), false};
 }
 
 kv::txn_step erase_range(std::string from, std::string to) {
@@ -42,7 +42,7 @@ kv::txn all_of(std::vector<kv::txn_step> steps) {
 }
 
 kv::comparison is_there(const std::string& key) {
-  return {kv::only(key), kv::compared::version, kv::relation::greater, 0, {}};
+  return {kv::single_key(key), kv::compared::version, kv::relation::greater, 0, {}};
 }
 
 /// The machine of a cluster of one node, whose data is above any limit of some bytes.
@@ -90,7 +90,7 @@ public:
 
   /// Keys and values twice, a place for each key, and the session.
   std::uint64_t taken() const {
-    return 2 * now.store().bytes() + kv::store::key_bytes * now.store().size()
+    return 2 * now.store().bytes() + kv::store::key_overhead_bytes * now.store().size()
            + now.sessions().memory_bytes();
   }
 
@@ -222,7 +222,7 @@ TEST_F(full_memory, drains_by_transactions_that_erase_two_keys_and_put_one) {
 }
 
 TEST_F(full_memory, has_a_reserve_for_the_clusters_own_keys) {
-  const auto own = std::string{kv::own_keys} + 'a';
+  const auto own = std::string{kv::internal_keys_v1_prefix} + 'a';
   fill("old", limits::value_bytes_max);
   fill("other", limits::value_bytes_max);
   const auto limit = taken() - limits::internal_keys_memory_bytes_min; // The reserve is just used
@@ -235,7 +235,7 @@ TEST_F(full_memory, has_a_reserve_for_the_clusters_own_keys) {
 }
 
 TEST_F(full_memory, keeps_the_reserve_from_other_keys) {
-  const auto own = std::string{kv::own_keys} + 'a';
+  const auto own = std::string{kv::internal_keys_v1_prefix} + 'a';
   EXPECT_TRUE(takes(all_of({put(own, 1), put("_quorate/2/a", 1)})));
   EXPECT_FALSE(takes(all_of({put(own, 1), put("a", 1)})));
   EXPECT_FALSE(takes(all_of({put("_quorate", 1)})));

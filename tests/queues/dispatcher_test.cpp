@@ -90,7 +90,7 @@ TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
   for (const auto* name : {"a", "b"})
     leader.store.execute(kv::txn{{add_job(leader.keys, name, {0, 0, 0, "x"}, 0)}});
   leader.store.execute(kv::compaction{leader.store.current()});
-  leader.store.tidy(100);
+  leader.store.free_compacted(100);
   auto worker = leader.new_worker("w", 5);
   EXPECT_EQ(names_in(leader.exchange(worker)), "a b");
 }

@@ -75,12 +75,12 @@ void process::act() {
       x.work_.on_reply(id, std::move(said), x.world_.now_ms());
     });
   for (const auto id : todo.watches_to_cancel)
-    world_.watches_.end(watcher_, id);
+    world_.watches_.cancel(watcher_, id);
   for (const auto& each : todo.watches_to_open)
     watches_.insert(each.id);
   for (const auto& each : todo.watches_to_open)
     world_.later(*this, 500, [each](process& x) {
-      x.world_.watches_.begin(x.watcher_, each, x.world_.store_);
+      x.world_.watches_.start(x.watcher_, each, x.world_.store_);
       x.world_.send_news();
     });
   for (const auto& each : todo.callbacks)
@@ -162,7 +162,7 @@ process& world::start(const std::string& name, std::uint32_t weight) {
 void world::kill(const std::string& name) {
   auto found = processes_.find(name);
   found->second->exists_ = false;
-  watches_.forget(found->second->watcher_);
+  watches_.remove_watcher(found->second->watcher_);
   watchers_.erase(found->second->watcher_);
   former_.push_back(std::move(found->second));
   processes_.erase(found);
@@ -241,15 +241,15 @@ void world::end_leases() {
 /// Events reach a process in their order.
 void world::send_news() {
   watches_.scan(store_);
-  for (auto& each : watches_.take_news()) {
-    bytes_ += base::encode(each.what).size();
-    const auto found = watchers_.find(each.to);
+  for (auto& each : watches_.take_updates()) {
+    bytes_ += base::encode(each.update).size();
+    const auto found = watchers_.find(each.recipient);
     if (found == watchers_.end())
       continue;
-    auto& until_us = news_until_us_[each.to];
+    auto& until_us = news_until_us_[each.recipient];
     until_us = std::max(
       {until_us, now_us_ + draw_.between(100, 1'500), found->second->cut_until_ms_ * 1'000});
-    later(*found->second, until_us - now_us_, [what = std::move(each.what)](process& x) {
+    later(*found->second, until_us - now_us_, [what = std::move(each.update)](process& x) {
       if (const auto* batch = std::get_if<kv::watch_batch>(&what)) {
         x.work_.on_watch_event(batch->id, *batch, x.world_.now_ms());
         x.world_.watches_.acknowledge(x.watcher_, batch->id);
@@ -286,7 +286,7 @@ std::optional<std::uint64_t> world::run_until(const std::function<bool()>& is_so
       return std::nullopt;
     if (!has_event) {
       end_leases();
-      watches_.mark();
+      watches_.notify_progress();
       send_news();
       continue;
     }

@@ -47,7 +47,7 @@ TEST(many_watches, with_long_keys_are_sent_in_several_frames_and_in_order) {
   for (std::uint64_t id = 1; id <= count; ++id) {
     kv::watch_begin begin;
     begin.id = kv::watch_id{id};
-    begin.keys = kv::only(std::string(limits::key_bytes_max, 'k'));
+    begin.keys = kv::single_key(std::string(limits::key_bytes_max, 'k'));
     calls.all.emplace_back(begin);
   }
   auto ends = greeted(peer_role::operator_);

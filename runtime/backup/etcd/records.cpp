@@ -37,7 +37,8 @@ std::optional<auth::grant> read_permission(std::string_view bytes) {
   if (!parsed || kind > 2)
     return std::nullopt;
   return auth::grant{static_cast<auth::mode>(kind + 1),
-                     end.empty() ? kv::only(key) : kv::key_range{key, end == zero_byte ? "" : end}};
+                     end.empty() ? kv::single_key(key)
+                                 : kv::key_range{key, end == zero_byte ? "" : end}};
 }
 
 template <class Record>

@@ -43,7 +43,7 @@ result<auth_state> read_auth(bolt::reader& from) {
 }
 
 result<void> apply_auth_change(auth::registry& in, const auth::change& change) {
-  const auto fits = kv::check_rights_change(change);
+  const auto fits = kv::check_auth_change(change);
   const auto outcome = fits ? in.apply(change, 0) : errc::too_many_rights;
   if (outcome == errc::none)
     return {};

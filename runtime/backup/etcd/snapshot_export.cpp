@@ -10,9 +10,9 @@ void put_keys(const kv::image_index& from, const bolt::record_sink& record_sink)
   revision_key last;
   from.for_each([&](const kv::image_index::change& x) {
     const bool erases = !x.created;
-    last = {x.at, x.at == last.main_revision ? last.sub_revision + 1 : 0, erases};
+    last = {x.rev, x.rev == last.main_revision ? last.sub_revision + 1 : 0, erases};
     record_sink(encode_record(last),
-                encode_record(key_value{x.key, x.created, erases ? revision{} : x.at, x.version,
+                encode_record(key_value{x.key, x.created, erases ? revision{} : x.rev, x.version,
                                         x.value, x.lease}));
   });
 }

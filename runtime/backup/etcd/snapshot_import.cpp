@@ -102,9 +102,10 @@ private:
   result<void> keep_within_limits() {
     if (store_.has_history() && store_.history_bytes() > history_bytes_) {
       kv::housekeeping oldest;
-      oldest.compact_to = store_.surplus(history_bytes_ / 8 * 7); // Not anew for each record.
+      oldest.compact_to = store_.compaction_target(history_bytes_ / 8 * 7); // Not anew for each
+                                                                            // record.
       store_.execute(oldest);
-      store_.tidy(std::numeric_limits<std::size_t>::max());
+      store_.free_compacted(std::numeric_limits<std::size_t>::max());
     }
     const auto limit = options_.memory_limit_bytes;
     if (limit == 0 || machine::memory_bytes(store_) <= limit)
@@ -155,7 +156,7 @@ result<import_result> import_snapshot(bolt::reader& from, const import_options& 
                        [&store](auto, auto record) { return grant_lease(store, record); });
   if (!read)
     return read.error();
-  const auto without_lease = store.end_replay();
+  const auto without_lease = store.finish_replay();
   return import_result{machine::machine{std::move(store), std::move(*users)}, without_lease,
                        metadata->saved_ms};
 }

@@ -251,7 +251,7 @@ kv::store_request fallback_poller::read_jobs(const std::vector<kv::job_claim>& c
   for (const auto& each : claims)
     for (const auto& key : {keys_.waiting(each.name), keys_.details(each.name)}) {
       kv::range_query query;
-      query.keys = kv::only(key);
+      query.keys = kv::single_key(key);
       steps.emplace_back(std::move(query));
     }
   return out;

@@ -69,7 +69,7 @@ std::string key_of_announcement(std::string_view name) {
 // -- shards ---------------------------------------------------------------------------------------
 
 shard_keys::shard_keys(std::string_view name)
-  : prefix_(std::string{kv::own_keys} + "shards/" + escaped(name) + '/') {
+  : prefix_(std::string{kv::internal_keys_v1_prefix} + "shards/" + escaped(name) + '/') {
   // nop
 }
 
@@ -82,7 +82,7 @@ std::string shard_keys::held(std::uint32_t number) const {
 }
 
 kv::key_range shard_keys::held_and_members() const {
-  return {held(), kv::prefixed(members()).to};
+  return {held(), kv::prefix_range(members()).to};
 }
 
 std::optional<shard_key> shard_keys::parse(std::string_view key) const {

@@ -23,16 +23,16 @@ kv::txn_step member_writes::put_member(const member_value& member) const {
 
 void member_writes::erase_reports(kv::txn_block& block) const {
   block.then.push_back(erase(keys_.quota(process_)));
-  block.then.emplace_back(kv::erase_step{kv::prefixed(keys_.unreachable(process_))});
+  block.then.emplace_back(kv::erase_step{kv::prefix_range(keys_.unreachable(process_))});
 }
 
 kv::txn member_writes::join(const shard_layout& layout, const member_value& member) const {
   const auto put_layout = put(keys_.count(), to_text(layout));
   const auto erase_successor = erase(keys_.successor(process_));
-  const auto joined = read_keys(kv::only(keys_.member(process_)));
-  const kv::erase_step no_assignments{kv::prefixed(keys_.prefix() + "assigned/")};
+  const auto joined = read_keys(kv::single_key(keys_.member(process_)));
+  const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
   const kv::comparison has_no_members{
-    kv::prefixed(keys_.members()), kv::compared::created, kv::relation::equal, 0, {}};
+    kv::prefix_range(keys_.members()), kv::compared::created, kv::relation::equal, 0, {}};
   return txns::first_match({
     {{key_absent(keys_.count())}, {put_layout, put_member(member), erase_successor, joined}, {}},
     {{txns::value_equals(keys_.count(), to_text(layout))},
@@ -40,15 +40,15 @@ kv::txn member_writes::join(const shard_layout& layout, const member_value& memb
      {}},
     {{has_no_members},
      {put_layout, no_assignments, put_member(member), erase_successor, joined},
-     {read_values(kv::only(keys_.count()))}},
+     {read_values(kv::single_key(keys_.count()))}},
   });
 }
 
 kv::txn member_writes::wait_for_name() const {
-  auto members = read_keys(kv::prefixed(keys_.members()));
+  auto members = read_keys(kv::prefix_range(keys_.members()));
   members.limit = 2;
   kv::txn_block out;
-  out.then = {read_values(kv::only(keys_.count())), members,
+  out.then = {read_values(kv::single_key(keys_.count())), members,
               put(keys_.successor(process_), {}, lease_)};
   return in_one_block(std::move(out));
 }
@@ -68,7 +68,8 @@ kv::txn member_writes::leave() const {
 kv::txn member_writes::verify() const {
   kv::txn_block out;
   out.when = {attached_to(keys_.member(process_), lease_)};
-  out.then = {read_keys(kv::only(keys_.member(process_))), read_keys(kv::prefixed(keys_.held()))};
+  out.then = {read_keys(kv::single_key(keys_.member(process_))),
+              read_keys(kv::prefix_range(keys_.held()))};
   erase_reports(out);
   return in_one_block(std::move(out));
 }
@@ -80,7 +81,7 @@ kv::txn_block member_writes::claim(std::uint32_t number) const {
   if (!mutated(mutant::held_shard_taken))
     out.when = {txns::key_exists(assigned), key_absent(held)};
   out.then = {put(held, process_, lease_)};
-  out.otherwise = {read_keys(kv::only(held)), read_keys(kv::only(assigned))};
+  out.otherwise = {read_keys(kv::single_key(held)), read_keys(kv::single_key(assigned))};
   return out;
 }
 

@@ -73,7 +73,7 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
   if (waits_for_name_ || (is_registered_ && is_check_due_ && !has_new_value_)) {
     is_check_due_ = false;
     kv::range_request look;
-    look.what.keys = kv::only(key_of_process(options_.name));
+    look.what.keys = kv::single_key(key_of_process(options_.name));
     return start_request(step::check_entry, kv::store_request{std::move(look)}, now_ms,
                          now_ms + request_timeout_ms());
   }
@@ -105,7 +105,7 @@ kv::txn process_entry::registration_txn() const {
   const std::vector<kv::txn_step> steps{
     put(key, value_.value_or(""), lease_),
     put(key_of_announcement(options_.name), std::string{value_ ? "yes" : announced_no}, lease_),
-    read_keys(kv::only(key))};
+    read_keys(kv::single_key(key))};
   std::vector<kv::txn_block> cases{{{attached_to(key, {})}, steps, {}},
                                    {{attached_to(key, lease_)}, steps, {}}};
   if (created_)

@@ -22,7 +22,7 @@ std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) 
     return std::nullopt;
   in_flight_for_ = joined_;
   kv::range_request out;
-  out.what.keys = kv::prefixed(members_prefix_);
+  out.what.keys = kv::prefix_range(members_prefix_);
   out.what.by = kv::ordering::created;
   out.what.descending = true;
   out.what.limit = can_own_shards_ ? 4 * watched_max : 1;
@@ -61,7 +61,7 @@ std::uint64_t coordinator_election::due_ms() const {
 
 kv::watch_begin coordinator_election::predecessor::watch_request() const {
   kv::watch_begin out;
-  out.keys = kv::only(key);
+  out.keys = kv::single_key(key);
   out.from = from;
   out.puts = false;
   return out;

@@ -26,7 +26,7 @@ shard_owner::shard_owner(shard_options options, std::string process)
 }
 
 kv::key_range shard_owner::assigned_keys() const {
-  return kv::prefixed(keys_.assigned(process_));
+  return kv::prefix_range(keys_.assigned(process_));
 }
 
 // -- what it knows --------------------------------------------------------------------------------

@@ -46,7 +46,7 @@ shard_coordinator::shard_coordinator(const std::string& name, std::uint32_t coun
 }
 
 kv::key_range shard_coordinator::keys() const {
-  return kv::prefixed(keys_.prefix());
+  return kv::prefix_range(keys_.prefix());
 }
 
 // -- what there is --------------------------------------------------------------------------------

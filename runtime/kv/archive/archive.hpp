@@ -18,7 +18,7 @@ namespace quorate::kv {
 
 struct archive_settings {
   /// For how long events are kept. Zero: this node writes none, and ends the archive if it leads.
-  std::uint64_t kept_ms = 0;
+  std::uint64_t retention_ms = 0;
   /// Of events, at which a chunk is complete: a millisecond to cut or to read.
   std::size_t chunk_bytes = std::size_t{1} << 20;
 };
@@ -26,7 +26,7 @@ struct archive_settings {
 /// Thread safety: none. Memory: 120 bytes for each chunk. Complexity: O(log chunks), unless stated.
 class archive {
 public:
-  explicit archive(archive_settings with) : settings_(with) {
+  explicit archive(archive_settings settings) : settings_(settings) {
     // nop
   }
 
@@ -34,54 +34,54 @@ public:
   void open(archive_contents found);
   /// Whether this node would write.
   bool is_usable() const noexcept {
-    return bytes_max_ != 0 && settings_.kept_ms != 0;
+    return bytes_max_ != 0 && settings_.retention_ms != 0;
   }
 
   // -- writing ------------------------------------------------------------------------------------
 
   /// The store is another one, or its archive has begun or ended.
-  void begin(const store& of, const fingerprint& cluster);
+  void start(const store& source, const fingerprint& cluster);
   /// The first event that the store has to keep for it. None: it isn't writing.
-  std::optional<event_number> unarchived() const noexcept {
+  std::optional<event_number> first_unarchived() const noexcept {
     return next_ ? std::optional{next_->number} : std::nullopt;
   }
   /// Whether enough has happened for a chunk, or events have left the memory that are in none.
-  bool is_due(const store& of) const;
+  bool is_chunk_due(const store& source) const;
   /// Cuts the next chunk, which is due. Without `has_room`, its events are lost. O(bytes).
-  void cut(const store& of, std::uint64_t log_time_ms, bool has_room);
+  void write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space);
 
   // -- what goes ----------------------------------------------------------------------------------
 
   /// For the leader: the revision before which all is too old, or too much. O(such chunks).
-  revision surplus(std::uint64_t log_time_ms) const;
+  revision compaction_target(std::uint64_t log_time_ms) const;
   /// Drops what nobody can read any more. What a leader hasn't compacted goes as well, if it is
   /// twice too old or beyond the disk's share.
-  void trim(const store& of, std::uint64_t log_time_ms);
+  void trim(const store& source, std::uint64_t log_time_ms);
   /// Drops all, and writes no more until `begin`.
-  void end();
+  void stop();
   void drop_all();
   /// That chunk is damaged, or isn't there.
-  void drop(const chunk_name& which);
+  void drop(const chunk_name& name);
 
   // -- reading ------------------------------------------------------------------------------------
 
   /// The chunk with the event at that position; null: this disk has none.
-  const chunk_name* find(const history_position& which) const;
+  const chunk_name* find(const history_position& position) const;
   /// Whether that event is yet to be cut.
-  bool is_ahead(const history_position& which) const {
-    return next_ && !(which < next_->position);
+  bool will_archive(const history_position& position) const {
+    return next_ && !(position < next_->position);
   }
-  void read(const chunk_name& which) {
-    orders_.push_back({archive_order::verb::read, which, {}});
+  void read(const chunk_name& name) {
+    disk_requests_.push_back({archive_order::verb::read, name, {}});
   }
 
   std::uint64_t bytes() const noexcept {
     return bytes_;
   }
-  bool has_orders() const noexcept {
-    return !orders_.empty();
+  bool has_disk_requests() const noexcept {
+    return !disk_requests_.empty();
   }
-  std::vector<archive_order> take_orders();
+  std::vector<archive_order> take_disk_requests();
 
 private:
   /// One event, as the store numbers it and as all replicas do.
@@ -92,17 +92,17 @@ private:
   using chunks = std::map<history_position, stored_chunk>;
 
   void add(const stored_chunk& next);
-  chunks::iterator erase(chunks::iterator which);
-  void step(const store& of);
+  chunks::iterator erase(chunks::iterator it);
+  void advance_cursor(const store& source);
 
   archive_settings settings_;
   fingerprint cluster_;
   std::uint64_t bytes_max_ = 0;
   std::uint64_t bytes_ = 0;
-  chunks chunks_;                   ///< By their ends. None lies within another.
-  std::vector<stored_chunk> found_; ///< Until the cluster is known.
+  chunks chunks_;                           ///< By their ends. None lies within another.
+  std::vector<stored_chunk> found_on_disk_; ///< Until the cluster is known.
   std::optional<cursor> next_;
-  std::vector<archive_order> orders_;
+  std::vector<archive_order> disk_requests_;
 };
 
 } // namespace quorate::kv

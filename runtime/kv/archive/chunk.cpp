@@ -23,24 +23,24 @@ std::string checksum_of(std::string_view bytes) {
   return out;
 }
 
-bool read_side(base::decoder& in, archived_content& x) {
+bool read_archived_content(base::decoder& in, archived_content& x) {
   if (!in.value(x.modified) || !x)
     return !in.failed();
   return in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease);
 }
 
 /// Gives each event its place in its revision. False: they aren't those that the name says.
-bool place_events(const chunk_name& name, std::vector<archived_event>& all) {
+bool assign_positions(const chunk_name& name, std::vector<archived_event>& events) {
   auto next = name.from;
-  for (auto& each : all) {
-    const auto at = each.position.at;
-    if (at < next.at || each.before.modified > at || (!each.before && !each.after)
-        || (each.after && each.after.modified != at))
+  for (auto& archived : events) {
+    const auto rev = archived.position.at;
+    if (rev < next.at || archived.before.modified > rev || (!archived.before && !archived.after)
+        || (archived.after && archived.after.modified != rev))
       return false;
-    each.position.skip = at == next.at ? next.skip : 0;
-    next = {at, each.position.skip + 1};
+    archived.position.skip = rev == next.at ? next.skip : 0;
+    next = {rev, archived.position.skip + 1};
   }
-  return !all.empty() && !(name.to < next);
+  return !events.empty() && !(name.to < next);
 }
 
 } // namespace
@@ -61,18 +61,21 @@ result<chunk> chunk::read(shared_bytes content) {
   if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
     in.fail("a chunk of the unknown format " + std::to_string(format));
   for (archived_event next; in.view(next.key) && !next.key.empty(); next = {})
-    if (in.value(next.position.at) && read_side(in, next.before) && read_side(in, next.after))
+    if (in.value(next.position.at) && read_archived_content(in, next.before)
+        && read_archived_content(in, next.after))
       out.events_.push_back(next);
-  if (in.value(out.name_) && !place_events(out.name_, out.events_))
+  if (in.value(out.name_) && !assign_positions(out.name_, out.events_))
     in.fail("the events of a chunk aren't those that it names");
   if (auto whole = in.finish(); !whole)
     return whole.error();
   return out;
 }
 
-std::vector<archived_event>::const_iterator chunk::from(const history_position& which) const {
-  return std::partition_point(events_.begin(), events_.end(),
-                              [&which](const archived_event& x) { return x.position < which; });
+std::vector<archived_event>::const_iterator chunk::first_at_or_after(
+  const history_position& position) const {
+  return std::partition_point(events_.begin(), events_.end(), [&position](const archived_event& x) {
+    return x.position < position;
+  });
 }
 
 chunk_writer::chunk_writer(std::size_t bytes_expected) {
@@ -83,15 +86,15 @@ chunk_writer::chunk_writer(std::size_t bytes_expected) {
 void chunk_writer::add(const event& next, const content& after) {
   base::encoder out{bytes_};
   out.value(next.key->first);
-  out.value(next.at);
+  out.value(next.rev);
   image_format::write_content(out, next.before);
   image_format::write_content(out, after);
 }
 
-shared_bytes chunk_writer::finish(const chunk_name& as) {
+shared_bytes chunk_writer::finish(const chunk_name& name) {
   base::encoder out{bytes_};
   out.value(std::string{}); // No key is empty.
-  out.value(as);
+  out.value(name);
   bytes_ += checksum_of(bytes_);
   return std::move(bytes_);
 }

@@ -53,7 +53,8 @@ public:
     return events_;
   }
   /// The first event at that position or behind it. O(log events).
-  std::vector<archived_event>::const_iterator from(const history_position& which) const;
+  std::vector<archived_event>::const_iterator first_at_or_after(
+    const history_position& position) const;
 
 private:
   shared_bytes content_;
@@ -70,7 +71,7 @@ public:
     return bytes_.size();
   }
   /// The last call.
-  shared_bytes finish(const chunk_name& as);
+  shared_bytes finish(const chunk_name& name);
 
 private:
   std::string bytes_;

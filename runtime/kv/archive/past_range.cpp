@@ -15,12 +15,11 @@ namespace quorate::kv {
 namespace {
 
 /// Equal ones stay in the order of their keys, also where the others descend.
-bool is_answered_before(const range_query& query, const record& a, const record& b) {
+bool precedes_in_reply(const range_query& query, const record& a, const record& b) {
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
   if (query.by == ordering::key)
     return low.key < high.key;
-  return stands_before(query.by, low, high)
-         || (!stands_before(query.by, high, low) && a.key < b.key);
+  return sorts_before(query.by, low, high) || (!sorts_before(query.by, high, low) && a.key < b.key);
 }
 
 bool needs_values(const range_query& query) {
@@ -29,37 +28,38 @@ bool needs_values(const range_query& query) {
 
 } // namespace
 
-past_range::past_range(range_query what, std::size_t bytes_max)
-  : query_(std::move(what)),
+past_range::past_range(range_query spec, std::size_t bytes_max)
+  : query_(std::move(spec)),
     bytes_max_(query_.by == ordering::key ? bytes_max
                                           : std::max(bytes_max, limits::txn_reply_bytes_max)),
     next_{revision{query_.at.value + 1}, 0} {
   // nop
 }
 
-void past_range::take(const chunk& from, const store& of) {
+void past_range::add_chunk(const chunk& from, const store& source) {
   QUORATE_CHECK(from.name().has(next_), "at", next_.at.value);
-  const history_position memory{revision{of.readable_from().value + 1}, 0};
-  for (auto each = from.from(next_), end = from.from(memory); each < end; ++each) {
-    if (!in(query_.keys, each->key))
+  const history_position memory{revision{source.readable_from().value + 1}, 0};
+  for (auto archived = from.first_at_or_after(next_), end = from.first_at_or_after(memory);
+       archived < end; ++archived) {
+    if (!in_range(query_.keys, archived->key))
       continue;
     if (!mutated(mutant::past_range_miscounts))
-      keys_more_ += (each->before ? 1 : 0) - (each->after ? 1 : 0);
-    const auto& was = each->before;
+      key_count_delta_ += (archived->before ? 1 : 0) - (archived->after ? 1 : 0);
+    const auto& was = archived->before;
     const bool existed = was
                          && (was.modified <= query_.at
                              || mutated(mutant::past_range_takes_later_value));
     if (existed && !query_.count_only && passes_filters(query_, was))
-      found_.push_back(record_of(each->key, was, needs_values(query_)));
+      found_.push_back(record_of(archived->key, was, needs_values(query_)));
   }
   next_ = std::min(from.name().to, memory);
-  has_more_ = keep_first() || has_more_;
+  has_more_ = truncate_to_page() || has_more_;
 }
 
 /// Leaves what one answer has. False: that was all.
-bool past_range::keep_first() {
+bool past_range::truncate_to_page() {
   std::sort(found_.begin(), found_.end(),
-            [this](const record& a, const record& b) { return is_answered_before(query_, a, b); });
+            [this](const record& a, const record& b) { return precedes_in_reply(query_, a, b); });
   std::size_t kept = 0;
   for (std::size_t bytes = 0;
        kept < found_.size() && bytes < bytes_max_ && (query_.limit == 0 || kept < query_.limit);)
@@ -71,27 +71,27 @@ bool past_range::keep_first() {
 
 /// Each of the two lists has a whole answer, or all that there is: so the merged one ends before
 /// anything that either has left out.
-result<range_result> past_range::finish(const store& of) {
-  QUORATE_CHECK(is_complete(of), "at", next_.at.value);
+result<range_result> past_range::finish(const store& source) {
+  QUORATE_CHECK(is_complete(source), "at", next_.at.value);
   auto unchanged = query_;
-  unchanged.at = of.readable_from();
+  unchanged.at = source.readable_from();
   unchanged.keys_only = !needs_values(query_);
   unchanged.modified_max = query_.modified_max ? std::min(query_.modified_max, query_.at)
                                                : query_.at;
-  auto out = of.range(unchanged, bytes_max_);
+  auto out = source.range(unchanged, bytes_max_);
   if (!out)
     return out;
   std::move(out->records.begin(), out->records.end(), std::back_inserter(found_));
-  out->more = keep_first() || has_more_ || out->more;
+  out->more = truncate_to_page() || has_more_ || out->more;
   const bool is_sorted = query_.by != ordering::key;
   if (is_sorted && out->more && (query_.limit == 0 || found_.size() < query_.limit))
-    return too_long_to_sort();
+    return sorted_range_too_large_error();
   for (auto& each : found_)
     if (query_.keys_only)
       each.value = {};
   out->records = std::move(found_);
   const bool is_counted = is_sorted || query_.counted || !out->more;
-  out->count = is_counted ? out->count + static_cast<std::uint64_t>(keys_more_) : 0;
+  out->count = is_counted ? out->count + static_cast<std::uint64_t>(key_count_delta_) : 0;
   return out;
 }
 

@@ -20,37 +20,37 @@ namespace quorate::kv {
 class past_range {
 public:
   /// Whether the store's own `range` lacks what this takes, and the archive hasn't lost it.
-  static bool is_needed(const range_query& what, const store& of) noexcept {
-    return what.at && what.at < of.readable_from() && what.at >= of.kept_from();
+  static bool is_needed(const range_query& spec, const store& source) noexcept {
+    return spec.at && spec.at < source.readable_from() && spec.at >= source.retained_from();
   }
 
-  explicit past_range(range_query what, std::size_t bytes_max = limits::range_page_bytes);
+  explicit past_range(range_query spec, std::size_t bytes_max = limits::range_page_bytes);
 
   const range_query& query() const noexcept {
     return query_;
   }
   /// The event that it needs next.
-  const history_position& wants() const noexcept {
+  const history_position& next_position() const noexcept {
     return next_;
   }
   /// `from` has that event.
-  void take(const chunk& from, const store& of);
+  void add_chunk(const chunk& from, const store& source);
   /// Whether it has come to what the store has now.
-  bool is_complete(const store& of) const noexcept {
-    return next_.at > of.readable_from();
+  bool is_complete(const store& source) const noexcept {
+    return next_.at > source.readable_from();
   }
   /// As `store::range` would have answered. The last call, when it is complete.
-  result<range_result> finish(const store& of);
+  result<range_result> finish(const store& source);
 
 private:
-  bool keep_first();
+  bool truncate_to_page();
 
   range_query query_;
   std::size_t bytes_max_;
   history_position next_;
   std::vector<record> found_;
-  bool has_more_ = false;      ///< Than is in `found_`.
-  std::int64_t keys_more_ = 0; ///< How many more the range had than it has at `next_`.
+  bool has_more_ = false;            ///< Than is in `found_`.
+  std::int64_t key_count_delta_ = 0; ///< How many more the range had than it has at `next_`.
 };
 
 } // namespace quorate::kv

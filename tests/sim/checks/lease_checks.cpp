@@ -12,7 +12,7 @@ namespace {
 
 /// Null if it is anything else.
 std::optional<kv::housekeeping> housekeeping_in(const raft::entry& x) {
-  if (x.kind != raft::entry_kind::command || kv::name_of(x.payload))
+  if (x.kind != raft::entry_kind::command || kv::write_id_of(x.payload))
     return std::nullopt;
   auto command = kv::read_command(x.payload);
   auto* found = command ? std::get_if<kv::housekeeping>(&command->content) : nullptr;

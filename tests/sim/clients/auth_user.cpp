@@ -54,7 +54,8 @@ auth::change auth_user::draw_change() {
     return {draw_.chance(70) ? verb::grant_role : verb::revoke_role, name, name};
   if (draw_.chance(10))
     return {draw_.chance(50) ? verb::remove_user : verb::set_password, name};
-  const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)), kv::only(draw_key())};
+  const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)),
+                               kv::single_key(draw_key())};
   return {draw_.chance(70) ? verb::grant_keys : verb::revoke_keys, {}, name, {}, permission};
 }
 
@@ -100,7 +101,7 @@ void auth_user::read_everywhere() {
     const auto who = draw_user();
     const auto key = draw_key();
     kv::range_request range;
-    range.what.keys = kv::only(key);
+    range.what.keys = kv::single_key(key);
     range.level = kv::consistency::local;
     world_.ask(
       node,
@@ -158,7 +159,7 @@ void auth_user::watch() {
   }
   kv::watch_begin request;
   request.id = kv::watch_id{1};
-  request.keys = kv::only(draw_key());
+  request.keys = kv::single_key(draw_key());
   request.by = draw_user();
   const auto watcher = std::make_shared<kv::watcher_id>();
   const auto on_news = [this, watcher, request](const kv::watch_news& news) {

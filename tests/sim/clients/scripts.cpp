@@ -81,7 +81,7 @@ public:
                                                           std::size_t limit) const {
     std::vector<std::pair<std::string, shared_bytes>> out;
     for (const auto& [key, has] : now_)
-      if (kv::in(keys, key) && out.size() < limit)
+      if (kv::in_range(keys, key) && out.size() < limit)
         out.emplace_back(key, has.value);
     return out;
   }
@@ -98,7 +98,7 @@ public:
   }
   void erase(const std::string& key) {
     now_.erase(key);
-    steps[key] = kv::erase_step{kv::only(key), false};
+    steps[key] = kv::erase_step{kv::single_key(key), false};
   }
 
   std::map<std::string, kv::txn_step> steps; ///< The last one of each key.
@@ -112,7 +112,7 @@ private:
 kv::txn_step draw_script_step(base::random& from, workload& in) {
   const auto kind = from.below(100);
   if (kind < 10)
-    return kv::erase_step{kv::only(draw_key(from, in)), false};
+    return kv::erase_step{kv::single_key(draw_key(from, in)), false};
   if (kind < 50) {
     kv::put_step put;
     put.key = draw_key(from, in);
@@ -122,7 +122,7 @@ kv::txn_step draw_script_step(base::random& from, workload& in) {
   }
   kv::range_query read;
   read.limit = kind < 85 ? 0 : from.between(1, 4);
-  read.keys = read.limit == 0 ? kv::only(draw_key(from, in)) : draw_keys(from, in);
+  read.keys = read.limit == 0 ? kv::single_key(draw_key(from, in)) : draw_keys(from, in);
   return read;
 }
 
@@ -144,7 +144,7 @@ kv::invocation draw_script(base::random& from, workload& in, const store_model& 
   if (from.chance(25))
     out.comparisons.push_back(draw_comparison(from, in, store));
   if (from.chance(15)) // Whether that was written after some of the entries that are under way.
-    out.comparisons.push_back({kv::only(draw_key(from, in)),
+    out.comparisons.push_back({kv::single_key(draw_key(from, in)),
                                kv::compared::modified,
                                kv::relation::greater,
                                store.current().value + from.below(4),

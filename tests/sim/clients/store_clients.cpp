@@ -41,7 +41,7 @@ void store_client::next() {
 
 void store_client::write() {
   auto what = draw_txn(draw_, shared_, world_.log().store());
-  if (!kv::writes(what))
+  if (!kv::has_writes(what))
     return read(kv::txn_read_request{std::move(what), kv::consistency::linearizable});
   change(std::move(what), [this](const kv::change_result* result) {
     if (result != nullptr)

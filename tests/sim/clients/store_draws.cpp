@@ -16,11 +16,11 @@ std::string draw_key(base::random& from, const workload& in) {
 kv::key_range draw_keys(base::random& from, const workload& in) {
   switch (from.below(4)) {
   case 0:
-    return kv::only(draw_key(from, in));
+    return kv::single_key(draw_key(from, in));
   case 1:
     return {"", ""}; // All there is.
   case 2:
-    return kv::prefixed("k" + std::to_string(from.below(3)));
+    return kv::prefix_range("k" + std::to_string(from.below(3)));
   default:
     return {draw_key(from, in), draw_key(from, in)};
   }
@@ -73,7 +73,7 @@ kv::watch_begin draw_watch(base::random& from, const workload& in) {
 kv::comparison draw_comparison(base::random& from, const workload& in, const store_model& store) {
   kv::comparison out;
   const auto key = draw_key(from, in);
-  out.keys = from.chance(80) ? kv::only(key) : draw_keys(from, in);
+  out.keys = from.chance(80) ? kv::single_key(key) : draw_keys(from, in);
   out.what = static_cast<kv::compared>(from.between(1, 5));
   out.how = static_cast<kv::relation>(from.between(1, 4));
   // What is there now will often be there still.

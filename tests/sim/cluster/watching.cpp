@@ -80,24 +80,24 @@ void world::close_connections(const process& p) {
   }
 }
 
-void world::tell(process& p, kv::watcher_news news) {
-  lines_.line(now(), p.index, "tells", "watcher ", news.to.value, ' ',
-              [&] { return describe(news.what); });
-  if (const auto* begun = std::get_if<kv::watch_begun>(&news.what))
-    p.watches.insert({news.to, begun->id});
-  else if (const auto* over = std::get_if<kv::watch_ended>(&news.what))
-    p.watches.erase({news.to, over->id});
-  const auto found = connections_.find(news.to);
+void world::tell(process& p, kv::watcher_update news) {
+  lines_.line(now(), p.index, "tells", "watcher ", news.recipient.value, ' ',
+              [&] { return describe(news.update); });
+  if (const auto* begun = std::get_if<kv::watch_begun>(&news.update))
+    p.watches.insert({news.recipient, begun->id});
+  else if (const auto* over = std::get_if<kv::watch_ended>(&news.update))
+    p.watches.erase({news.recipient, over->id});
+  const auto found = connections_.find(news.recipient);
   if (found == connections_.end())
     return;
   auto& c = found->second;
   c.back = std::max(c.back, now() + network_.latency(c.draw));
   time_.at(c.back, [this, news = std::move(news)] {
-    const auto known = connections_.find(news.to);
+    const auto known = connections_.find(news.recipient);
     if (known == connections_.end())
       return;
     const auto hears = known->second.hears; // It may hang up.
-    hears(news.what);
+    hears(news.update);
   });
 }
 

@@ -84,7 +84,7 @@ void world::start(std::size_t i) {
   require(static_cast<bool>(node), "a node starts with its own disk", i);
   lines_.line(now(), i, "starts", "life ", p.life);
   p.node = std::move(node).value();
-  p.node->set_archive_wanted(p.options.archive.kept_ms != 0);
+  p.node->set_archive_wanted(p.options.archive.retention_ms != 0);
   require(!p.was_wiped() || p.storage() != p.lost_disk.identity()->storage,
           "a storage id dies with its disk", i);
   require(!p.rotten || p.node->halted().code == errc::storage_corrupt,

@@ -203,7 +203,7 @@ private:
   void receive(std::size_t to, const std::shared_ptr<const node_mail>& mail);
   void answer(process& p, driver::reply said);
   void say(kv::watcher_id who, on_process what);
-  void tell(process& p, kv::watcher_news news);
+  void tell(process& p, kv::watcher_update news);
   void close_connections(const process& p);
   static void note_leader(process& p, const node_mail& mail);
   void pass_time(process& p) const;

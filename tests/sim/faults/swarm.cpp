@@ -136,7 +136,7 @@ void draw_procedures(base::random& draw, swarm& out) {
 
 /// Small chunks and steps, so that a few keys take many.
 void draw_archive(base::random& draw, swarm& out) {
-  out.options.archive.kept_ms = draw.between(1'000, 15'000);
+  out.options.archive.retention_ms = draw.between(1'000, 15'000);
   out.options.archive.chunk_bytes = out.large_values ? 1 << 20 : draw.between(20, 1'500);
   out.options.keys_per_iteration = draw.between(1, 4);
   out.store_clients = out.workers == 0 ? draw.between(1, 3) : 0;

@@ -51,12 +51,13 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   if (machine_.store().has_history())
     model_.begin_history();
   const auto& store = machine_.store();
-  require(
-    store.current() == model_.current() && store.size() == model_.now().size()
-      && store.leases().size() == model_.leases().size()
-      && store.readable_from() == model_.readable_from() && store.kept_from() == model_.kept_from(),
-    "the store is what was written", "index", x.index.value, "revision", store.current().value,
-    "expected", model_.current().value, "keys", store.size(), "expected", model_.now().size());
+  require(store.current() == model_.current() && store.size() == model_.now().size()
+            && store.leases().size() == model_.leases().size()
+            && store.readable_from() == model_.readable_from()
+            && store.retained_from() == model_.kept_from(),
+          "the store is what was written", "index", x.index.value, "revision",
+          store.current().value, "expected", model_.current().value, "keys", store.size(),
+          "expected", model_.now().size());
   if (const auto* change = std::get_if<machine::config_changed>(&what))
     membership_.applied(*config_before, machine_.nodes(), *change->change, x);
 }

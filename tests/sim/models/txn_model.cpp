@@ -36,7 +36,7 @@ bool is_true_of(const kv::comparison& x, const kv::record* has) {
 kv::range_result range_of(const store_model::table& in, const kv::range_query& what) {
   kv::range_result out;
   for (const auto& [key, x] : in)
-    out.count += kv::in(what.keys, key) ? 1 : 0;
+    out.count += kv::in_range(what.keys, key) ? 1 : 0;
   if (what.count_only)
     return out;
   auto all = what;
@@ -88,7 +88,7 @@ bool txn_model::holds(const kv::comparison& x) const {
   bool any = false;
   bool all = true;
   for (const auto& [key, has] : before_)
-    if (kv::in(x.keys, key)) {
+    if (kv::in_range(x.keys, key)) {
       any = true;
       all = all && is_true_of(x, &has);
     }
@@ -172,7 +172,7 @@ kv::step_done txn_model::take(const kv::txn_step& x) {
 kv::step_done txn_model::erase(const kv::erase_step& x) {
   kv::erase_done out;
   for (auto it = now_.begin(); it != now_.end();) {
-    if (!kv::in(x.keys, it->first)) {
+    if (!kv::in_range(x.keys, it->first)) {
       ++it;
       continue;
     }

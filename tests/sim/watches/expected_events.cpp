@@ -13,7 +13,7 @@ namespace quorate::sim {
 std::size_t expected_events::next_wanted(const store_model& store) const {
   const auto& events = store.events();
   const auto is_wanted = [this](const store_model::event& x) {
-    return x.at >= what_.from && kv::in(what_.keys, x.key)
+    return x.at >= what_.from && kv::in_range(what_.keys, x.key)
            && (x.erased ? what_.erasures : what_.puts);
   };
   auto i = seen_;

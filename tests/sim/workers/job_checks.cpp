@@ -52,7 +52,7 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
                                       std::uint64_t now_ms) {
   const queues::queue_keys keys{queue_name};
   const auto& all = log_.store().now();
-  for (auto [next, end] = kv::part_of(all, keys.jobs_and_schedules()); next != end; ++next) {
+  for (auto [next, end] = kv::find_range(all, keys.jobs_and_schedules()); next != end; ++next) {
     const auto key = queues::parse_key(next->first).value();
     const std::pair version{key.name, next->second.modified};
     if (key.kind != queues::key_kind::waiting || all.count(keys.claim(key.name)) != 0
@@ -71,7 +71,7 @@ std::size_t job_checks::left() const {
   const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
   std::size_t out = 0;
   for (const auto& folder : queues::queue_keys{queue_name}.folders())
-    for (auto [next, end] = kv::part_of(log_.store().now(), folder); next != end; ++next) {
+    for (auto [next, end] = kv::find_range(log_.store().now(), folder); next != end; ++next) {
       const auto kind = queues::parse_key(next->first).value().kind;
       const bool is_failed = kind == queues::key_kind::failed || kind == queues::key_kind::details;
       out += kind == queues::key_kind::done || (is_failed && !failed_expire) ? 0 : 1;
