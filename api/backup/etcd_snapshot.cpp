@@ -108,12 +108,12 @@ file_header head_of(const machine::machine& state, std::string_view sum, std::ui
   file_header out;
   out.is_etcd_snapshot = true;
   out.image_bytes = file_bytes;
-  out.facts = state.facts();
+  out.facts = state.snapshot_metadata();
   out.facts.cluster_name = node_options{}.cluster_name;
   out.facts.cluster = fingerprint{part(0), part(1)};
   out.facts.state_hash = part(2);
-  out.facts.feature_level = state.rights().revision() != 0 ? auth::feature_level
-                                                           : machine::store_feature_level;
+  out.facts.feature_level = state.auth_registry().revision() != 0 ? auth::feature_level
+                                                                  : machine::store_feature_level;
   return out;
 }
 
@@ -123,11 +123,11 @@ void tell_differences(const etcd::import_result& x,
     to(std::to_string(x.keys_with_missing_lease)
        + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
          "lease.");
-  for (const auto& [name, user] : x.state.rights().users())
+  for (const auto& [name, user] : x.state.auth_registry().users())
     if (!user.hash.empty() && !password_hash::parse(user.hash))
       to("The user " + name + " needs a new password: its hash isn't bcrypt's with a cost of 4 to "
          + "15.");
-  if (x.state.rights().enabled())
+  if (x.state.auth_registry().enabled())
     to("Auth is enabled, so start the nodes with TLS: see docs/security.md.");
 }
 
@@ -192,7 +192,7 @@ result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_
 
 result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& about,
                                           const sink& to, const save_options& how) {
-  const auto outline = machine::outline_of(image);
+  const auto outline = machine::view_snapshot(image);
   if (!outline)
     return outline.error();
   const auto buckets = etcd::buckets_of(*outline, about.facts.applied, about.created_ms);

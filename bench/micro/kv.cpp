@@ -81,10 +81,10 @@ void snapshot_image(benchmark::State& state) {
   auto machine = machine_of(static_cast<std::uint64_t>(state.range(0)));
   std::size_t bytes = 0;
   for (auto _ : state) {
-    machine.begin_image();
-    auto done = machine.continue_image(std::size_t{256} << 10);
+    machine.begin_snapshot();
+    auto done = machine.continue_snapshot(std::size_t{256} << 10);
     while (!done)
-      done = machine.continue_image(std::size_t{256} << 10);
+      done = machine.continue_snapshot(std::size_t{256} << 10);
     bytes = done->second.size();
   }
   state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(bytes));

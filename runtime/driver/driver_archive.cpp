@@ -29,7 +29,7 @@ void driver::begin_archive() {
   const auto& store = replica_->state.store();
   archive_work_->store_has_archive = store.has_archive();
   archive_.start(store, marker_.cluster);
-  replica_->state.hold_for_archive(archive_.first_unarchived());
+  replica_->state.pin_for_archive(archive_.first_unarchived());
 }
 
 /// With each tick.
@@ -106,7 +106,7 @@ void driver::cut_chunks() {
   }
   for (; count > 0 && archive_.is_chunk_due(store); --count) {
     archive_.write_chunk(store, replica_->state.log_time_ms(), space_.local() == disk_room::enough);
-    replica_->state.hold_for_archive(archive_.first_unarchived());
+    replica_->state.pin_for_archive(archive_.first_unarchived());
   }
 }
 

@@ -185,8 +185,8 @@ void driver::handle_ready(raft::ready& ready) {
       replica_->unapplied.push_back(std::move(ready.committed[i]));
       continue;
     }
-    if (i % machine::machine::expected_max == 0)
-      replica_->state.expect(ready.committed, i);
+    if (i % machine::machine::prefetch_entries_max == 0)
+      replica_->state.prefetch(ready.committed, i);
     apply(ready.committed[i]);
   }
   if (ready.write) {
@@ -209,7 +209,7 @@ void driver::serve_confirmed_reads() {
   const auto applied = mutated(mutant::read_before_applied)
                          ? log_index{std::numeric_limits<std::uint64_t>::max()}
                          : replica_->state.applied().index;
-  constexpr auto batch_size = machine::machine::expected_max;
+  constexpr auto batch_size = machine::machine::prefetch_entries_max;
   for (auto due = replica_->reads.take_ready(applied, batch_size); !due.empty();
        due = replica_->reads.take_ready(applied, batch_size))
     serve(due);
@@ -254,9 +254,9 @@ void driver::apply(const raft::entry& entry) {
   replica_->log_bytes += bytes;
   replica_->tail.add(entry.index, bytes);
   archive_work_->log_bytes += bytes;
-  const auto auth_revision = replica_->state.rights().revision();
+  const auto auth_revision = replica_->state.auth_registry().revision();
   auto outcome = replica_->state.apply(entry, options_.keys_per_iteration);
-  if (const auto changed = replica_->state.rights().revision(); changed != auth_revision)
+  if (const auto changed = replica_->state.auth_registry().revision(); changed != auth_revision)
     effects_.auth_changes.push_back({entry.index, changed, entry.payload});
   if (!replica_->state.is_applying())
     on_applied(outcome);

@@ -49,7 +49,7 @@ void driver::propose_housekeeping() {
   const bool busy = history_waits(watched);
   if (leadership_->compaction_due(now_ms_, busy ? busy_compact_every_ms : compact_every_ms))
     todo.compact_to = store.compaction_target(
-      machine::history_bytes_kept(replica_->state, options_.memory_limit_bytes, watched));
+      machine::history_bytes_to_retain(replica_->state, options_.memory_limit_bytes, watched));
   if (!todo.compact_to && todo.lease_ends.empty())
     return;
   auto ends = todo.lease_ends;
@@ -69,15 +69,15 @@ bool driver::history_waits(bool watched) const {
   return has_history()
          && replica_->state.store().history_bytes()
               > tolerated_surplus_bytes
-                  + machine::history_bytes_kept(replica_->state, options_.memory_limit_bytes,
-                                                watched);
+                  + machine::history_bytes_to_retain(replica_->state, options_.memory_limit_bytes,
+                                                     watched);
 }
 
 /// What the history may take before the leader compacts it.
 std::uint64_t driver::history_limit_bytes() const noexcept {
   const bool watched = leadership_ ? leadership_->is_watched(now_ms_)
                                    : last_leader_contact_.watched || watches_.size() > 0;
-  return machine::history_bytes_kept(replica_->state, options_.memory_limit_bytes, watched);
+  return machine::history_bytes_to_retain(replica_->state, options_.memory_limit_bytes, watched);
 }
 
 } // namespace quorate::driver

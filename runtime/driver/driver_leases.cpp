@@ -36,7 +36,7 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
 /// A process keeps all its leases alive by one request. One that it may not keep is answered as
 /// gone, unless it may keep none.
 void driver::keep_alive(request_token token, std::vector<lease_id> ids, const principal& caller) {
-  const auto authorizer = replica_->state.judge_of(caller);
+  const auto authorizer = replica_->state.authorizer_for(caller);
   const auto& leases = replica_->state.store().leases();
   pending_keep_alive renewal{token, std::move(ids), {}};
   for (const auto id : renewal.leases) {

@@ -51,7 +51,7 @@ void driver::take_turn(procedures::waiting_call call) {
   if (!has_started
       && !replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
-  if (const auto allowed = replica_->state.judge_of(call.by).require_user(); !allowed)
+  if (const auto allowed = replica_->state.authorizer_for(call.by).require_user(); !allowed)
     return refuse(call.token, name_of_call(call.request), allowed.error());
   if (!procedures_.has(name)) {
     auto outcome = procedures::failure_of(unknown_procedure(name));
@@ -95,7 +95,7 @@ void driver::follow_log() {
 
 void driver::run(procedures::waiting_call call) {
   const auto& calls = leadership_->calls();
-  const auto authorizer = replica_->state.judge_of(call.by);
+  const auto authorizer = replica_->state.authorizer_for(call.by);
   procedures::turn context{replica_->state.store(), calls.unapplied, authorizer,
                            call.request.content.input};
   context.fault_report = [this, &call](bool crashed) {

@@ -47,7 +47,7 @@ queues::leader_state driver::dispatcher_view() const {
   if (const auto limit = options_.memory_limit_bytes; limit != 0) {
     const auto used = machine::memory_bytes(state);
     // Results may take half of the reserve. Processes and shards need the other half.
-    const auto output_limit = limit + machine::own_keys_reserve(limit) / 2;
+    const auto output_limit = limit + machine::internal_keys_reserve(limit) / 2;
     out.is_store_full = used >= limit;
     out.output_room_bytes = output_limit - std::min(output_limit, used);
   }
@@ -60,7 +60,7 @@ void driver::request_of_queues(request_token token, kv::store_request content,
   if (dispatcher_ == nullptr)
     return respond(token,
                    kv::reply{below_level(kv::dispatch_feature_level, "these queue requests")});
-  const auto authorizer = replica_->state.judge_of(caller);
+  const auto authorizer = replica_->state.authorizer_for(caller);
   if (auto* poll = std::get_if<kv::poll_request>(&content)) {
     if (const auto allowed = is_trusted(caller) ? result<void>{}
                                                 : authorize_poll(authorizer, *poll);

@@ -69,13 +69,13 @@ result<log_index> driver::append(request_token token, const std::optional<kv::wr
                                  shared_bytes command, const principal& caller) {
   auto refusal = check_disk_space();
   if (refusal.code == errc::none)
-    refusal = machine::lack_of_memory(replica_->state, command, options_.memory_limit_bytes);
+    refusal = machine::check_memory_limit(replica_->state, command, options_.memory_limit_bytes);
   if (refusal.code != errc::none) {
     counters_.count(refusal.code);
     return refusal;
   }
   const bool changes_rights = kv::is_auth_change(command);
-  if (!is_trusted(caller) && replica_->state.rights().revision() != 0)
+  if (!is_trusted(caller) && replica_->state.auth_registry().revision() != 0)
     command = kv::with_principal(caller, command);
   auto position = replica_->core.propose({std::move(command)}, log_time_ms());
   if (!position)
@@ -115,7 +115,8 @@ void driver::read(request_token token, kv::read_request content, const principal
 
 kv::reply driver::look_up(const std::string& key, const principal& caller) const {
   if (!is_trusted(caller))
-    if (const auto allowed = replica_->state.judge_of(caller).check_key(auth::mode::read, key);
+    if (const auto allowed = replica_->state.authorizer_for(caller).check_key(auth::mode::read,
+                                                                              key);
         !allowed)
       return allowed.error();
   return replica_->state.store().get(key);
@@ -347,13 +348,13 @@ ops::node_status driver::status() const {
   out.applied = state.applied().index;
   out.first = now.first;
   out.snapshot = now.snapshot;
-  out.snapshot_under_way = state.image_under_way() || writes_.is_writing_snapshot();
+  out.snapshot_under_way = state.is_snapshotting() || writes_.is_writing_snapshot();
   out.version = state.nodes().version();
   out.store = state.store().current();
   out.keys = state.store().size();
   out.state_hash = state.state_hash();
   using base::metric;
-  add(out.counters, metric::rights_enabled, state.rights().enabled() ? 1U : 0U);
+  add(out.counters, metric::rights_enabled, state.auth_registry().enabled() ? 1U : 0U);
   add(out.counters, metric::memory_bytes, machine::memory_bytes(state));
   add(out.counters, metric::kv_bytes, state.store().bytes());
   add(out.counters, metric::kv_puts_total, state.store().puts());

@@ -18,7 +18,7 @@ void driver::change_rights(request_token token, auth::session_change content,
     return respond(token, kv::reply{below_level(auth::feature_level, "users and roles")});
   const kv::write_id name{content.session, content.sequence};
   const bool enables = content.content.what == auth::verb::enable
-                       && !replica_->state.rights().enabled();
+                       && !replica_->state.auth_registry().enabled();
   if (auto refusal = enables ? check_can_enable_auth() : error{}; refusal.code != errc::none)
     return respond(token, kv::reply{std::move(refusal)});
   kv::command decoded;
@@ -28,7 +28,7 @@ void driver::change_rights(request_token token, auth::session_change content,
 
 /// The user `root` is applied before the entry is made, so all writes behind that have a principal.
 error driver::check_can_enable_auth() const {
-  if (const auto code = replica_->state.rights().check_can_enable(); code != errc::none)
+  if (const auto code = replica_->state.auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
     if (membership::known_level(row.versions) < auth::feature_level)
@@ -67,7 +67,7 @@ error driver::check_auth_without_tls() const {
 
 /// Only the leader rejects a sender: a follower may not know yet that auth has been disabled.
 bool driver::rejects_exposed_sender(const node_mail& incoming) {
-  if (!options_.has_plain_port || !leads() || !replica_->state.rights().enabled()) {
+  if (!options_.has_plain_port || !leads() || !replica_->state.auth_registry().enabled()) {
     exposed_peers_.observe(incoming, now_ms_);
     return false;
   }
@@ -101,13 +101,13 @@ void driver::halt_if_exposed() {
   const bool has_replayed = replaying_to && *replaying_to <= replica_->state.applied().index;
   if (has_replayed)
     replaying_to.reset();
-  if ((has_replayed || leads()) && replica_->state.rights().enabled())
+  if ((has_replayed || leads()) && replica_->state.auth_registry().enabled())
     halt(exposed_port_error());
 }
 
 /// Without TLS, a peer that changes the membership has no certificate to prove its role.
 error driver::check_operator(const principal& caller) const {
-  if (is_trusted(caller) || replica_ == nullptr || !replica_->state.rights().enabled())
+  if (is_trusted(caller) || replica_ == nullptr || !replica_->state.auth_registry().enabled())
     return {};
   return make_error(errc::no_user, "Auth is enabled, and a client without TLS has no user. Change "
                                    "members with etcdctl as root, or disable auth first.");
@@ -128,13 +128,14 @@ bool driver::can_authorize_locally(const principal& caller) const {
                            && state.nodes().version() > floor_.version;
   if (!is_admitted && !mutated(mutant::new_replica_authorizes_early))
     return false;
-  return !replica_->replayed_auth.is_pending(
-           state.applied().index, replica_->core.current().last.index, state.rights().enabled())
+  return !replica_->replayed_auth.is_pending(state.applied().index,
+                                             replica_->core.current().last.index,
+                                             state.auth_registry().enabled())
          || mutated(mutant::restart_forgets_auth_change);
 }
 
 bool driver::may_use_session(const principal& caller, kv::session_id session) const {
-  const auto* owner = auth::required_session_owner(replica_->state.rights(), caller);
+  const auto* owner = auth::required_session_owner(replica_->state.auth_registry(), caller);
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 
@@ -152,9 +153,9 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_id>&
                          ? allowance::for_good
                          : allowance::for_now;
   const bool is_store_write = !std::holds_alternative<auth::session_change>(content.content);
-  if (!state.rights().enabled() && is_store_write && !caller.needs_rights)
+  if (!state.auth_registry().enabled() && is_store_write && !caller.needs_rights)
     return allowed;
-  const auto checked = state.judge_of(caller).check_command(content);
+  const auto checked = state.authorizer_for(caller).check_command(content);
   if (checked)
     return allowed;
   if (name && state.sessions().belongs_to(name->session, auth::owner_of_new_session(caller))
@@ -165,12 +166,12 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_id>&
 }
 
 result<void> driver::judge_watch(const kv::watch_begin& content) const {
-  return replica_->state.judge_of(content.by).check_range(auth::mode::read, content.keys);
+  return replica_->state.authorizer_for(content.by).check_range(auth::mode::read, content.keys);
 }
 
 /// Behind each entry, so that a watch gets no event from after its right was lost.
 void driver::follow_rights() {
-  const auto now = replica_->state.rights().revision();
+  const auto now = replica_->state.auth_registry().revision();
   if (std::exchange(replica_->enforced_auth_revision, now) == now)
     return;
   if (!mutated(mutant::watch_outlives_permission))

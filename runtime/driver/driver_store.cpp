@@ -59,7 +59,7 @@ void driver::request(request_token token, kv::store_request content, const princ
   if (reads_locally && !can_authorize_locally(caller))
     return respond(token, kv::reply{not_leader()});
   if (image != nullptr) {
-    const auto allowed = replica_->state.judge_of(caller).check_request(content);
+    const auto allowed = replica_->state.authorizer_for(caller).check_request(content);
     return allowed ? copy_image(token, *image) : respond(token, to_store_refusal(allowed.error()));
   }
   history_needed_ = history_needed_ || needs_history(content);
@@ -84,7 +84,7 @@ void driver::read_store(const store_read& read) {
   if (state.is_applying())
     return replica_->reads.postpone(read);
   if (needs_archive(read.request, state.store())
-      && (is_trusted(read.caller) || state.judge_of(read.caller).check_request(read.request)))
+      && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))
     return read_past(read.token, std::get<kv::range_request>(read.request).what);
   send_reply({read.token, look_up(read.request, read.caller)});
 }
@@ -121,10 +121,11 @@ error driver::below_level(std::uint16_t needed, const char* feature) const {
 
 kv::store_reply driver::look_up(const kv::store_request& content, const principal& caller) const {
   if (!is_trusted(caller))
-    if (const auto allowed = replica_->state.judge_of(caller).check_request(content); !allowed)
+    if (const auto allowed = replica_->state.authorizer_for(caller).check_request(content);
+        !allowed)
       return to_store_refusal(allowed.error());
   if (const auto* query = std::get_if<auth::question>(&content)) {
-    auto found = replica_->state.rights().evaluate(*query, log_time_ms());
+    auto found = replica_->state.auth_registry().evaluate(*query, log_time_ms());
     return found ? kv::store_reply{std::move(found).value()} : to_store_refusal(found.error());
   }
   const auto& store = replica_->state.store();

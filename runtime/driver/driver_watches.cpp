@@ -78,7 +78,7 @@ void driver::notify_watchers() {
   if (has_history()) {
     watches_.scan(replica_->state.store());
     if (!watches_.is_scanning())
-      replica_->state.hold_events(watches_.size() > 0);
+      replica_->state.pin_events(watches_.size() > 0);
   }
   auto updates = watches_.take_updates();
   std::move(updates.begin(), updates.end(), std::back_inserter(effects_.watch_updates));
@@ -98,7 +98,7 @@ void driver::end_isolated_watches() {
     marked_ms_ = now_ms_;
     watches_.notify_progress();
   }
-  replica_->state.tidy(events_freed_per_tick);
+  replica_->state.free_compacted(events_freed_per_tick);
 }
 
 /// Whether a message to that node has to say that somebody needs history here.

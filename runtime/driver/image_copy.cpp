@@ -57,7 +57,7 @@ void snapshot_download::tick(std::uint64_t now_ms) {
 
 void snapshot_download::on_snapshot_started(const machine::machine& state) {
   if (needs_new_snapshot())
-    metadata_ = state.facts();
+    metadata_ = state.snapshot_metadata();
 }
 
 void snapshot_download::on_snapshot_completed(log_index at, const shared_bytes& image) {

@@ -44,7 +44,7 @@ void replica::tick(std::uint64_t now_ms) {
   core.tick();
   ticks.add(core.current().now, now_ms);
   download.tick(now_ms);
-  if (state.image_under_way() && !mutated(mutant::log_freed_under_image))
+  if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
     return; // The log continues it.
   constexpr std::uint64_t part_of_snapshot = 4;
   const auto kept = std::max(settings.log_memory_bytes_min, snapshot_bytes / part_of_snapshot);
@@ -65,21 +65,21 @@ std::uint64_t replica::read_lease_expiry_ms() const {
 void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   const auto applied = state.applied().index;
   const bool due = applied.value >= snapshot_index.value + settings.snapshot_entries
-                   && log_bytes >= settings.snapshot_log_ratio * state.image_bytes();
-  if (state.image_under_way() || state.is_applying()
+                   && log_bytes >= settings.snapshot_log_ratio * state.estimated_snapshot_bytes();
+  if (state.is_snapshotting() || state.is_applying()
       || (!due && !snapshot_wanted && !download.needs_new_snapshot()))
     return;
   snapshot_index = applied;
   log_bytes = 0;
   snapshot_started_ms = now_ms;
-  state.begin_image();
+  state.begin_snapshot();
   download.on_snapshot_started(state);
 }
 
 /// A snapshot is urgent only if a follower can't go on without it, or somebody copies it. Else it
 /// keeps pace with the log and with the ticks, and is done in time where little is written.
 std::size_t replica::snapshot_step(std::uint64_t now_ms) const noexcept {
-  const auto image = state.progress_of_image();
+  const auto image = state.current_snapshot_progress();
   if (!image)
     return 0;
   const std::uint64_t step_max = settings.snapshot_step_bytes;
@@ -98,7 +98,7 @@ std::size_t replica::continue_snapshot(std::uint64_t now_ms) {
   const auto step = snapshot_step(now_ms);
   if (step == 0)
     return 0;
-  auto done = state.continue_image(step);
+  auto done = state.continue_snapshot(step);
   if (!done)
     return 0;
   shared_bytes image{std::move(done->second)};

@@ -20,7 +20,7 @@ namespace {
 /// The image's format. Behind it follow log time, store, sessions and nodes table.
 constexpr std::uint16_t image_format = 1;
 /// From the first change of rights on, which stand behind all that.
-constexpr std::uint16_t format_with_rights = 2;
+constexpr std::uint16_t format_with_auth = 2;
 /// While presence entries have owners, which follow the rights.
 constexpr std::uint16_t format_with_owners = 3;
 
@@ -46,8 +46,8 @@ result<void> read_image(std::string_view image, std::uint64_t& log_time_ms, Stor
   return f.finish();
 }
 
-bool erases_a_range(const kv::change& what) {
-  const auto* transaction = std::get_if<kv::txn>(&what);
+bool erases_a_range(const kv::change& change) {
+  const auto* transaction = std::get_if<kv::txn>(&change);
   return transaction != nullptr && kv::has_step(*transaction, [](const kv::txn_step& x) {
            const auto* erasure = std::get_if<kv::erase_step>(&x);
            return erasure != nullptr && !kv::is_one_key(erasure->keys);
@@ -56,30 +56,31 @@ bool erases_a_range(const kv::change& what) {
 
 } // namespace
 
-result<outline> outline_of(std::string_view image) {
-  outline out;
+result<snapshot_view> view_snapshot(std::string_view image) {
+  snapshot_view out;
   std::uint64_t log_time_ms = 0;
   kv::sessions sessions;
   membership::nodes_table table;
   auth::process_owners owners;
-  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table, {out.rights, owners});
+  if (auto whole = read_image(image, log_time_ms, out.store, sessions, table,
+                              {out.auth_registry, owners});
       !whole)
     return whole.error();
   return out;
 }
 
-void machine::write_head(base::encoder& f) const {
-  f.value(!process_owners_.empty()  ? format_with_owners
-          : rights_.revision() != 0 ? format_with_rights
-                                    : image_format);
+void machine::write_header(base::encoder& f) const {
+  f.value(!process_owners_.empty()         ? format_with_owners
+          : auth_registry_.revision() != 0 ? format_with_auth
+                                           : image_format);
   f.value(log_time_ms_);
 }
 
 void machine::write_tail(base::encoder& f) const {
   f.value(mutated(mutant::sessions_not_in_snapshot) ? kv::sessions{} : sessions_);
   f.value(nodes_.table());
-  if (rights_.revision() != 0)
-    rights_.save(f);
+  if (auth_registry_.revision() != 0)
+    auth_registry_.save(f);
   if (!process_owners_.empty())
     process_owners_.save(f);
 }
@@ -87,73 +88,74 @@ void machine::write_tail(base::encoder& f) const {
 std::string machine::image() const {
   std::string out;
   base::encoder f{out};
-  write_head(f);
+  write_header(f);
   f.value(store_);
   write_tail(f);
   return out;
 }
 
-void machine::begin_image() {
+void machine::begin_snapshot() {
   constexpr std::size_t head_max = 32;
   QUORATE_CHECK(!applying_, "applied", applied_.index.value);
-  image_.emplace();
-  image_->at = applied_.index;
-  base::encoder tail{image_->tail};
+  snapshot_.emplace();
+  snapshot_->index = applied_.index;
+  base::encoder tail{snapshot_->tail};
   write_tail(tail);
   // Reserved at once, because to copy a hundred megabytes takes as long as a thousand writes.
-  base::reserve_in_large_pages(image_->bytes,
-                               head_max + store_.snapshot_bytes_max() + image_->tail.size());
-  base::encoder head{image_->bytes};
-  write_head(head);
+  base::reserve_in_large_pages(snapshot_->bytes,
+                               head_max + store_.snapshot_bytes_max() + snapshot_->tail.size());
+  base::encoder head{snapshot_->bytes};
+  write_header(head);
   store_.begin_save();
 }
 
-std::optional<machine::image_progress> machine::progress_of_image() const noexcept {
-  return image_ ? std::optional{image_progress{image_->bytes.size(), image_->bytes.capacity()}}
-                : std::nullopt;
+std::optional<machine::snapshot_progress> machine::current_snapshot_progress() const noexcept {
+  return snapshot_
+           ? std::optional{snapshot_progress{snapshot_->bytes.size(), snapshot_->bytes.capacity()}}
+           : std::nullopt;
 }
 
-std::optional<std::pair<log_index, std::string>> machine::continue_image(std::size_t bytes_max) {
-  QUORATE_CHECK(image_.has_value());
-  if (!store_.save_some(image_->bytes, bytes_max))
+std::optional<std::pair<log_index, std::string>> machine::continue_snapshot(std::size_t bytes_max) {
+  QUORATE_CHECK(snapshot_.has_value());
+  if (!store_.save_some(snapshot_->bytes, bytes_max))
     return std::nullopt;
-  QUORATE_CHECK(image_->bytes.size() + image_->tail.size() <= image_->bytes.capacity(), "bytes",
-                image_->bytes.size(), "of", image_->bytes.capacity());
-  image_->bytes += image_->tail;
-  std::pair<log_index, std::string> out{image_->at, std::move(image_->bytes)};
-  image_.reset();
+  QUORATE_CHECK(snapshot_->bytes.size() + snapshot_->tail.size() <= snapshot_->bytes.capacity(),
+                "bytes", snapshot_->bytes.size(), "of", snapshot_->bytes.capacity());
+  snapshot_->bytes += snapshot_->tail;
+  std::pair<log_index, std::string> out{snapshot_->index, std::move(snapshot_->bytes)};
+  snapshot_.reset();
   return out;
 }
 
-result<machine> machine::load(std::string_view image, raft::log_position at) {
+result<machine> machine::load(std::string_view image, raft::log_position position) {
   machine out;
   membership::nodes_table table;
   if (auto whole = read_image(image, out.log_time_ms_, out.store_, out.sessions_, table,
-                              {out.rights_, out.process_owners_});
+                              {out.auth_registry_, out.process_owners_});
       !whole)
     return whole.error();
   auto nodes = membership::nodes_config::load(table);
   if (!nodes)
     return nodes.error();
   out.nodes_ = std::move(nodes).value();
-  out.applied_ = at;
+  out.applied_ = position;
   if (mutated(mutant::history_begins_with_an_image))
     out.store_.begin_history();
   return out;
 }
 
-void machine::expect(const std::vector<raft::entry>& all, std::size_t first) const {
-  const auto end = std::min(all.size(), first + expected_max);
+void machine::prefetch(const std::vector<raft::entry>& entries, std::size_t first) const {
+  const auto end = std::min(entries.size(), first + prefetch_entries_max);
   std::vector<std::string_view> keys;
-  keys.reserve(expected_max);
+  keys.reserve(prefetch_entries_max);
   for (auto i = first; i < end; ++i)
-    if (const auto key = kv::key_of(all[i].payload); !key.empty())
+    if (const auto key = kv::key_of(entries[i].payload); !key.empty())
       keys.push_back(key);
   if (keys.size() > 1)
     store_.prefetch(keys, false);
 }
 
-outcome machine::apply(const raft::entry& next, std::size_t erased_at_once) {
+outcome machine::apply(const raft::entry& next, std::size_t erase_batch_size) {
   QUORATE_CHECK(next.index.value == applied_.index.value + 1, "next", next.index.value, "applied",
                 applied_.index.value);
   QUORATE_CHECK(next.entry_term >= applied_.entry_term, "index", next.index.value);
@@ -162,7 +164,7 @@ outcome machine::apply(const raft::entry& next, std::size_t erased_at_once) {
   case raft::entry_kind::noop:
     break;
   case raft::entry_kind::command:
-    out = apply_command(next, erased_at_once);
+    out = apply_command(next, erase_batch_size);
     break;
   case raft::entry_kind::membership:
     out = apply_membership(next);
@@ -173,39 +175,42 @@ outcome machine::apply(const raft::entry& next, std::size_t erased_at_once) {
   return out;
 }
 
-outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_once) {
+outcome machine::apply_command(const raft::entry& next, std::size_t erase_batch_size) {
   const auto time_before_ms = log_time_ms_;
-  principal who;
-  auto command = kv::read_command(next.payload, who);
+  principal caller;
+  auto command = kv::read_command(next.payload, caller);
   QUORATE_CHECK(command, "index", next.index.value, to_string(command.error()));
   log_time_ms_ = mutated(mutant::log_time_falls) ? next.log_time_ms
                                                  : std::max(log_time_ms_, next.log_time_ms);
   if (std::holds_alternative<kv::open_session>(command->content)) {
     const kv::session_id id{next.index.value};
-    sessions_.open(id, log_time_ms_, auth::owner_of_new_session(who));
+    sessions_.open(id, log_time_ms_, auth::owner_of_new_session(caller));
     return kv::session_opened{id};
   }
-  kv::write_authorization as;
-  if (!is_trusted(who) && !mutated(mutant::rights_judged_before_the_log_only))
-    as = {auth::required_session_owner(rights_, who),
-          judge_of(who).check_command(*command).error().code};
+  kv::write_authorization authorization;
+  if (!is_trusted(caller) && !mutated(mutant::rights_judged_before_the_log_only))
+    authorization = {auth::required_session_owner(auth_registry_, caller),
+                     authorizer_for(caller).check_command(*command).error().code};
   if (auto* write = std::get_if<kv::session_write>(&command->content))
-    return sessions_.execute(std::move(*write), log_time_ms_, store_, as);
+    return sessions_.execute(std::move(*write), log_time_ms_, store_, authorization);
   QUORATE_CHECK(store_.has_history(), "index", next.index.value);
   if (auto* change = std::get_if<kv::session_change>(&command->content)) {
-    const auto claimable = claimable_processes(who, change->content);
-    auto done = apply_change(next, std::move(*change), as, time_before_ms, erased_at_once);
+    const auto claimable = claimable_processes(caller, change->content);
+    auto done = apply_change(next, std::move(*change), authorization, time_before_ms,
+                             erase_batch_size);
     for (const auto& key : claimable)
-      process_owners_.record(store_, key, who.user);
+      process_owners_.record(store_, key, caller.user);
     return done;
   }
   if (auto* call = std::get_if<kv::session_procedure>(&command->content)) {
-    auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_, as);
+    auto done = sessions_.execute(std::move(*call), next.index, log_time_ms_, store_,
+                                  authorization);
     return done ? outcome{std::move(*done)} : procedure_outdated{};
   }
-  if (const auto* asked = std::get_if<auth::session_change>(&command->content))
+  if (const auto* auth_change = std::get_if<auth::session_change>(&command->content))
     return sessions_.execute(
-      *asked, log_time_ms_, [&] { return change_rights(asked->content, next.index); }, as);
+      *auth_change, log_time_ms_,
+      [&] { return apply_auth_change(auth_change->content, next.index); }, authorization);
   if (const auto* archive = std::get_if<kv::archiving>(&command->content))
     store_.execute(*archive);
   else if (auto* dispatched = std::get_if<kv::dispatch>(&command->content))
@@ -216,62 +221,64 @@ outcome machine::apply_command(const raft::entry& next, std::size_t erased_at_on
 }
 
 outcome machine::apply_change(const raft::entry& next, kv::session_change change,
-                              const kv::write_authorization& as, std::uint64_t time_before_ms,
-                              std::size_t erased_at_once) {
+                              const kv::write_authorization& authorization,
+                              std::uint64_t time_before_ms, std::size_t erase_batch_size) {
   if (!erases_a_range(change.content) || nodes_.feature_level() < archive_feature_level)
-    return sessions_.execute(std::move(change), log_time_ms_, store_, as);
-  const entry_in_steps entry{
+    return sessions_.execute(std::move(change), log_time_ms_, store_, authorization);
+  const partial_entry entry{
     {next.index, next.entry_term}, change.session, change.sequence, state_hash_at(time_before_ms)};
-  return apply_erasure(entry, std::move(change), as, erased_at_once);
+  return apply_erasure(entry, std::move(change), authorization, erase_batch_size);
 }
 
-std::vector<std::string> machine::claimable_processes(const principal& who,
+std::vector<std::string> machine::claimable_processes(const principal& caller,
                                                       const kv::change& change) const {
   const auto* transaction = std::get_if<kv::txn>(&change);
-  if (transaction == nullptr || who.user.empty() || rights_.revision() == 0
+  if (transaction == nullptr || caller.user.empty() || auth_registry_.revision() == 0
       || nodes_.feature_level() < auth::process_owners_feature_level)
     return {};
   return auth::process_owners::vacant_entries_put_by(store_, *transaction);
 }
 
-auth::authorizer machine::judge_of(const principal& who) const {
-  if (is_trusted(who) || !rights_.enabled()
+auth::authorizer machine::authorizer_for(const principal& caller) const {
+  if (is_trusted(caller) || !auth_registry_.enabled()
       || nodes_.feature_level() < auth::process_owners_feature_level)
-    return {rights_, store_.leases(), who};
+    return {auth_registry_, store_.leases(), caller};
   const auto is_node_name = [this](const std::string& name) {
     return nodes_.find_name(name) != nullptr;
   };
-  return {rights_, store_.leases(), who, {&process_owners_, &store_, is_node_name}};
+  return {auth_registry_, store_.leases(), caller, {&process_owners_, &store_, is_node_name}};
 }
 
-outcome machine::apply_erasure(entry_in_steps entry, kv::session_change change,
-                               const kv::write_authorization& as, std::size_t erased_at_once) {
-  auto done = sessions_.execute(std::move(change), log_time_ms_, store_, as, erased_at_once);
+outcome machine::apply_erasure(partial_entry entry, kv::session_change change,
+                               const kv::write_authorization& authorization,
+                               std::size_t erase_batch_size) {
+  auto done = sessions_.execute(std::move(change), log_time_ms_, store_, authorization,
+                                erase_batch_size);
   if (!store_.is_erasing())
     return done;
   applying_ = entry;
-  return under_way{};
+  return apply_in_progress{};
 }
 
-outcome machine::resume(std::size_t erased_at_once) {
+outcome machine::resume(std::size_t erase_batch_size) {
   QUORATE_CHECK(applying_.has_value(), "applied", applied_.index.value);
-  auto done = store_.erase_some(erased_at_once);
+  auto done = store_.erase_some(erase_batch_size);
   if (!done)
-    return under_way{};
+    return apply_in_progress{};
   sessions_.complete(applying_->session, applying_->sequence, *done);
-  applied_ = applying_->at;
+  applied_ = applying_->position;
   applying_.reset();
   return std::move(*done);
 }
 
 /// What a procedure has read was judged when it ran, so runs that are under way don't count.
-kv::change_result machine::change_rights(const auth::change& what, log_index at) {
-  const auto before = rights_.revision();
+kv::change_result machine::apply_auth_change(const auth::change& change, log_index index) {
+  const auto before = auth_registry_.revision();
   kv::change_result out;
-  out.outcome = rights_.apply(what, log_time_ms_);
+  out.outcome = auth_registry_.apply(change, log_time_ms_);
   out.at = store_.current();
-  if (rights_.revision() != before)
-    sessions_.invalidate_procedure_runs(at);
+  if (auth_registry_.revision() != before)
+    sessions_.invalidate_procedure_runs(index);
   return out;
 }
 
@@ -294,36 +301,37 @@ outcome machine::apply_membership(const raft::entry& next) {
   return out;
 }
 
-void machine::replace_nodes(membership::nodes_config nodes, raft::log_position at) {
-  QUORATE_CHECK(at.index.value == applied_.index.value + 1, "at", at.index.value, "applied",
-                applied_.index.value);
-  QUORATE_CHECK(at.entry_term > applied_.entry_term, "at", at.index.value);
-  QUORATE_CHECK(nodes.version() > nodes_.version() && !image_.has_value(), "version",
+void machine::replace_nodes(membership::nodes_config nodes, raft::log_position position) {
+  QUORATE_CHECK(position.index.value == applied_.index.value + 1, "at", position.index.value,
+                "applied", applied_.index.value);
+  QUORATE_CHECK(position.entry_term > applied_.entry_term, "at", position.index.value);
+  QUORATE_CHECK(nodes.version() > nodes_.version() && !snapshot_.has_value(), "version",
                 nodes.version().value);
   nodes_ = std::move(nodes);
-  applied_ = at;
+  applied_ = position;
   if (store_.has_history())
     store_.skip_revisions(revisions_skipped);
 }
 
-void machine::begin_cluster(membership::nodes_config nodes, raft::log_position at,
-                            std::uint64_t skips) {
-  QUORATE_CHECK(at.index > applied_.index && !image_.has_value(), "at", at.index.value);
+void machine::begin_cluster(membership::nodes_config nodes, raft::log_position position,
+                            std::uint64_t revision_jump) {
+  QUORATE_CHECK(position.index > applied_.index && !snapshot_.has_value(), "at",
+                position.index.value);
   QUORATE_CHECK(nodes.identity().cluster != nodes_.identity().cluster);
   nodes_ = std::move(nodes);
   sessions_ = {};
-  rights_.revoke_all_tokens();
+  auth_registry_.revoke_all_tokens();
   store_.execute(kv::archiving{false, {}}); // That was on other disks.
-  applied_ = at;
-  if (skips != 0 && store_.has_history())
-    store_.skip_revisions(skips);
+  applied_ = position;
+  if (revision_jump != 0 && store_.has_history())
+    store_.skip_revisions(revision_jump);
 }
 
-kv::image_facts machine::facts() const {
+kv::image_facts machine::snapshot_metadata() const {
   kv::image_facts out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
-  const bool has_more_than_store = rights_.revision() != 0 || sessions_.has_third_format()
+  const bool has_more_than_store = auth_registry_.revision() != 0 || sessions_.has_third_format()
                                    || store_.has_archive() || !nodes_.labels().empty();
   out.feature_level = has_more_than_store ? nodes_.feature_level()
                                           : std::min(nodes_.feature_level(), store_feature_level);
@@ -349,8 +357,8 @@ std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
   sum.add(store_.state_hash());
   sum.add(sessions_.state_hash());
   sum.add(nodes_.current_digest().value);
-  if (rights_.revision() != 0) // Else it is the hash of 0.2.0.
-    sum.add(rights_.state_hash());
+  if (auth_registry_.revision() != 0) // Else it is the hash of 0.2.0.
+    sum.add(auth_registry_.state_hash());
   if (!process_owners_.empty()) // Else it is the hash of 0.3.0.
     sum.add(process_owners_.state_hash());
   return sum.value();

@@ -12,8 +12,8 @@ namespace quorate::machine {
 
 /// Keys, values and sessions, about, with the snapshot that is beside them at times. History isn't
 /// in it: when memory is scarce, it goes, all but the last change. O(1).
-std::uint64_t memory_bytes(const machine& of) noexcept;
-std::uint64_t memory_bytes(const kv::store& of) noexcept;
+std::uint64_t memory_bytes(const machine& state) noexcept;
+std::uint64_t memory_bytes(const kv::store& state) noexcept;
 
 /// Why a client's command isn't proposed while `memory_bytes` is `limit` or more; `none`: it may
 /// be. What is in the log is applied by everybody, whatever they have, so it is for the leader to
@@ -29,18 +29,19 @@ std::uint64_t memory_bytes(const kv::store& of) noexcept;
 /// O(1) below the limit. Above it O(size of the command + keys that it compares), as for its
 /// execution; of what it erases, no more is looked at than what it puts takes. `limit` zero: there
 /// is none.
-error lack_of_memory(const machine& of, const shared_bytes& command, std::uint64_t limit);
+error check_memory_limit(const machine& state, const shared_bytes& command, std::uint64_t limit);
 
 /// How far the cluster's own keys may go beyond that limit.
-std::uint64_t own_keys_reserve(std::uint64_t limit) noexcept;
+std::uint64_t internal_keys_reserve(std::uint64_t limit) noexcept;
 
 /// How much history is kept where data may take that much memory: none when that gets scarce, and
 /// an eighth of `limit` at most. Where nobody watches and nobody has set a limit, it is a quarter
 /// of the data, or a little where there is little: snapshots and the log are longer by it. O(1).
-std::uint64_t history_bytes_kept(const machine& of, std::uint64_t limit, bool watched) noexcept;
+std::uint64_t history_bytes_to_retain(const machine& state, std::uint64_t limit,
+                                      bool watched) noexcept;
 
 /// So much of the history that is wanted as the limit allows at best.
-std::uint64_t history_bytes_within(std::uint64_t limit, std::uint64_t wanted) noexcept;
+std::uint64_t cap_history_bytes(std::uint64_t limit, std::uint64_t wanted) noexcept;
 
 /// The limit where the operator sets none, in a process that may have so much memory: three
 /// quarters of what the program and its log leave, and a quarter of all at least; never more than

@@ -21,9 +21,9 @@ TEST(a_snapshot_that_somebody_waits_for, waits_for_no_tick) {
   const auto handle = c.nodes().open_client();
   handle->submit(kv::store_request{kv::image_request{kv::image_id{7}, {}, 0}},
                  [](const client_side::client_reply&) {});
-  ASSERT_TRUE(c.run_to([&] { return node->state()->image_under_way(); }));
+  ASSERT_TRUE(c.run_to([&] { return node->state()->is_snapshotting(); }));
   c.settle(); // No time passes.
-  EXPECT_FALSE(node->state()->image_under_way());
+  EXPECT_FALSE(node->state()->is_snapshotting());
 }
 
 } // namespace

@@ -56,7 +56,7 @@ public:
     return std::get<kv::write_result>(apply_entry(entry.command, who)).outcome;
   }
   errc ask(const kv::store_request& what, const principal& who) const {
-    return state.judge_of(who).check_request(what).error().code;
+    return state.authorizer_for(who).check_request(what).error().code;
   }
 
   machine::machine state;

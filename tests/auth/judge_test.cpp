@@ -25,7 +25,7 @@ protected:
   }
 
   report answer(topic about, const std::string& name, std::uint64_t now_ms = 1'000) const {
-    return state.rights().evaluate({about, name}, now_ms).value();
+    return state.auth_registry().evaluate({about, name}, now_ms).value();
   }
 };
 
@@ -53,7 +53,8 @@ TEST_F(the_judge, wants_reading_for_what_was_and_writing_for_a_lease) { // CVE-2
 
 TEST_F(the_judge, hides_the_keys_of_a_lease) { // CVE-2023-32082
   EXPECT_EQ(ask(kv::lease_request{foreign_lease, false}, ann), errc::none);
-  const auto refusal = state.judge_of(ann).check_request(kv::lease_request{foreign_lease, true});
+  const auto refusal = state.authorizer_for(ann).check_request(
+    kv::lease_request{foreign_lease, true});
   EXPECT_EQ(refusal.error().code, errc::not_authorised);
   EXPECT_EQ(refusal.error().message.find("secret"), std::string::npos);
 }
@@ -84,8 +85,8 @@ TEST_F(the_judge, keeps_the_answers_of_a_session_from_other_users) {
 }
 
 TEST_F(the_judge, ends_a_login_with_its_password_and_a_signed_token_with_any_change) {
-  const principal by_password{proof::password, "ann", state.rights().revision(), false};
-  const principal by_jwt{proof::jwt, "ann", state.rights().revision(), false};
+  const principal by_password{proof::password, "ann", state.auth_registry().revision(), false};
+  const principal by_jwt{proof::jwt, "ann", state.auth_registry().revision(), false};
   const kv::store_status_request status;
   EXPECT_EQ(ask(status, by_jwt), errc::none);
   apply({verb::add_role, {}, "other"});
@@ -97,7 +98,7 @@ TEST_F(the_judge, ends_a_login_with_its_password_and_a_signed_token_with_any_cha
 }
 
 TEST_F(the_judge, ends_tokens_with_their_time_and_when_rights_are_switched_off) {
-  ASSERT_EQ(apply({verb::keep_token, "ann", {}, "t", {}, state.rights().revision(), 500}),
+  ASSERT_EQ(apply({verb::keep_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500}),
             errc::none);
   const auto holder = answer(topic::token, "t", 1'499).holder;
   EXPECT_EQ(holder.user, "ann");
@@ -120,7 +121,7 @@ TEST_F(the_judge, keeps_root_and_refuses_what_is_beyond_the_limits) {
 }
 
 TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
-  apply({verb::keep_token, "ann", {}, "t", {}, state.rights().revision(), 500});
+  apply({verb::keep_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500});
   session = open({proof::connection, "ann", 0, false});
   const auto entry = kv::with_principal(
     ann, kv::make_auth_entry(
@@ -133,8 +134,8 @@ TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
   const auto read = machine::machine::load(base::from_hexadecimal(golden_image), state.applied());
   ASSERT_TRUE(read) << to_string(read.error());
   EXPECT_EQ(read->state_hash(), state.state_hash());
-  EXPECT_TRUE(read->judge_of(ann).check_key(mode::read, "shop/a"));
-  EXPECT_FALSE(read->judge_of(ann).check_key(mode::read, "box"));
+  EXPECT_TRUE(read->authorizer_for(ann).check_key(mode::read, "shop/a"));
+  EXPECT_FALSE(read->authorizer_for(ann).check_key(mode::read, "box"));
 }
 
 } // namespace

@@ -72,12 +72,14 @@ public:
       need_lease(mode::read, lease_id{2});
       return ask(kv::lease_request{}, ann);
     case 7: // As a watch and a keep-alive are judged.
-      return draw_.chance(50)
-               ? state.judge_of(ann).check_range(mode::read, need(mode::read, range())).error().code
-               : state.judge_of(ann)
-                   .check_lease_keys(mode::write, need_lease(mode::write, which))
-                   .error()
-                   .code;
+      return draw_.chance(50) ? state.authorizer_for(ann)
+                                  .check_range(mode::read, need(mode::read, range()))
+                                  .error()
+                                  .code
+                              : state.authorizer_for(ann)
+                                  .check_lease_keys(mode::write, need_lease(mode::write, which))
+                                  .error()
+                                  .code;
     default:
       permitted = false;
       return draw_.chance(50) ? execute(kv::compaction{revision{1}}, ann)

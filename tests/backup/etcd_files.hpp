@@ -39,7 +39,7 @@ inline std::string file_of(const database& from, std::size_t page_bytes = 4'096)
 
 inline std::string exported(const machine::machine& from, std::size_t page_bytes = 4'096) {
   const auto image = from.image();
-  const auto outline = machine::outline_of(image);
+  const auto outline = machine::view_snapshot(image);
   QUORATE_CHECK(outline, "error", to_string(outline.error()));
   return file_of(etcd::buckets_of(*outline, log_index{9}, 0), page_bytes);
 }

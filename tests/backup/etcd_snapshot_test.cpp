@@ -186,19 +186,20 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
   etcd.add({"root", "", {"root"}});
   const auto back = imported_from(exported(etcd.import()->state)).value();
   const principal app{proof::certificate, "app", 0};
-  EXPECT_TRUE(back.state.judge_of(app).check_key(mode::read, "a"));
-  EXPECT_TRUE(back.state.judge_of(app).check_key(mode::write, "a"));
-  EXPECT_TRUE(back.state.judge_of(app).check_range(mode::read, {"y", ""}));
-  EXPECT_FALSE(back.state.judge_of(app).check_key(mode::write, "y"));
-  EXPECT_FALSE(back.state.judge_of(app).check_key(mode::read, "b"));
-  EXPECT_EQ(back.state.rights().find_user("app")->hash, "hash");
+  EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::read, "a"));
+  EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::write, "a"));
+  EXPECT_TRUE(back.state.authorizer_for(app).check_range(mode::read, {"y", ""}));
+  EXPECT_FALSE(back.state.authorizer_for(app).check_key(mode::write, "y"));
+  EXPECT_FALSE(back.state.authorizer_for(app).check_key(mode::read, "b"));
+  EXPECT_EQ(back.state.auth_registry().find_user("app")->hash, "hash");
   const principal of_old_token{proof::jwt, "app", 500};
-  EXPECT_EQ(back.state.judge_of(of_old_token).require_user().error().code, errc::outdated_token);
+  EXPECT_EQ(back.state.authorizer_for(of_old_token).require_user().error().code,
+            errc::outdated_token);
 }
 
 TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {
   const auto image = saved_store{}.image();
-  const auto outline = machine::outline_of(image).value();
+  const auto outline = machine::view_snapshot(image).value();
   file_header about;
   about.is_etcd_snapshot = true;
   about.created_ms = imported_from(

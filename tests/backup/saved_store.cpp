@@ -82,7 +82,7 @@ file_header saved_store::about() const {
   file_header out;
   out.created_ms = saved_ms;
   out.image_bytes = image().size();
-  out.facts = state.facts();
+  out.facts = state.snapshot_metadata();
   return out;
 }
 

@@ -29,7 +29,7 @@ protected:
   }
 
   bool under_way() const {
-    return c_.world.at(0).node->state()->image_under_way();
+    return c_.world.at(0).node->state()->is_snapshotting();
   }
   /// The node wants its next turn at once.
   bool is_hurried() const {

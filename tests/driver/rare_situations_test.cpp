@@ -208,15 +208,15 @@ void write_much_during_a_snapshot() {
   const auto& state = *c.world.at(0).node->state();
   const auto put = [&](int i) { c.put("key " + std::to_string(i % 60), std::string(100, 'x')); };
   int written = 0;
-  while (!state.image_under_way() && written < 200)
+  while (!state.is_snapshotting() && written < 200)
     put(written++);
-  ASSERT_TRUE(state.image_under_way());
+  ASSERT_TRUE(state.is_snapshotting());
   put(written++);
   c.world.run_for(sim::ms(3 * c.defaults.tick_ms)); // With each tick, the log gets shorter in
                                                     // memory.
-  while (state.image_under_way() && written < 400)
+  while (state.is_snapshotting() && written < 400)
     put(written++);
-  EXPECT_FALSE(state.image_under_way());
+  EXPECT_FALSE(state.is_snapshotting());
   EXPECT_GT(c.world.at(0).core()->current().snapshot.value, 0U);
 }
 

@@ -17,7 +17,7 @@ void run_etcd(std::string_view bytes) {
   QUORATE_CHECK(back, "error", to_string(back.error()));
   QUORATE_CHECK(base::encode(back->state.store().range({}).value())
                 == base::encode(store.range({}).value()));
-  QUORATE_CHECK(back->state.rights().enabled() == found->state.rights().enabled());
+  QUORATE_CHECK(back->state.auth_registry().enabled() == found->state.auth_registry().enabled());
 }
 
 } // namespace quorate::fuzz

@@ -189,7 +189,7 @@ TEST(formats, keep_where_the_history_on_disks_begins) {
   EXPECT_EQ(read->state_hash(), before.state_hash());
   EXPECT_EQ(read->store().retained_from(), revision{3});
   EXPECT_EQ(read->store().readable_from(), before.store().current());
-  EXPECT_TRUE(outline_of(image)) << "a snapshot for etcd is made of it";
+  EXPECT_TRUE(view_snapshot(image)) << "a snapshot for etcd is made of it";
   const auto chunk = kv::chunk::read(base::from_hexadecimal(golden()["chunk"]));
   ASSERT_TRUE(chunk) << to_string(chunk.error());
   EXPECT_EQ(chunk->events().front().position.at, revision{3});

@@ -83,7 +83,7 @@ public:
   /// Whether the leader proposes it.
   template <class What>
   bool takes(What what, std::uint64_t limit = 1) {
-    const auto why = lack_of_memory(now, command(std::move(what)), limit).code;
+    const auto why = check_memory_limit(now, command(std::move(what)), limit).code;
     EXPECT_TRUE(why == errc::none || why == errc::memory_full) << to_string(why);
     return why == errc::none;
   }
@@ -259,9 +259,9 @@ TEST_F(full_memory, takes_far_above_its_limit_only_what_adds_nothing_by_itself) 
 
 TEST(own_keys_reserve, is_a_part_of_the_limit_but_4_mib_at_least) {
   constexpr std::uint64_t mib = 1 << 20;
-  EXPECT_EQ(own_keys_reserve(16 * mib), 4 * mib);
-  EXPECT_EQ(own_keys_reserve(256 * mib), 4 * mib);
-  EXPECT_EQ(own_keys_reserve(1'024 * mib), 16 * mib);
+  EXPECT_EQ(internal_keys_reserve(16 * mib), 4 * mib);
+  EXPECT_EQ(internal_keys_reserve(256 * mib), 4 * mib);
+  EXPECT_EQ(internal_keys_reserve(1'024 * mib), 16 * mib);
 }
 
 } // namespace

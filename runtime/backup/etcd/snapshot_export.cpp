@@ -40,7 +40,8 @@ void put_auth(const auth::registry& from, const bolt::record_sink& put) {
 
 } // namespace
 
-bolt::buckets buckets_of(const machine::outline& from, log_index applied, std::uint64_t saved_ms) {
+bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
+                         std::uint64_t saved_ms) {
   bolt::buckets out;
   for (const auto* name : {"alarm", "cluster", "members", "members_removed"})
     out[name] = [](const bolt::record_sink&) {};
@@ -51,13 +52,13 @@ bolt::buckets buckets_of(const machine::outline& from, log_index applied, std::u
     if (saved_ms != 0)
       put(names::saved_ms, encode_number(saved_ms));
   };
-  out[names::auth] = [&from](const auto& put) { put_auth(from.rights, put); };
+  out[names::auth] = [&from](const auto& put) { put_auth(from.auth_registry, put); };
   out[names::users] = [&from](const auto& put) {
-    for (const auto& [name, x] : from.rights.users())
+    for (const auto& [name, x] : from.auth_registry.users())
       put(name, encode_record(user{name, x.hash, x.roles}));
   };
   out[names::roles] = [&from](const auto& put) {
-    for (const auto& [name, x] : from.rights.roles())
+    for (const auto& [name, x] : from.auth_registry.roles())
       put(name, encode_record(role{name, x.permissions}));
   };
   return out;

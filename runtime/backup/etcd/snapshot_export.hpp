@@ -13,6 +13,7 @@
 namespace quorate::backup::etcd {
 
 /// Keys with their history, leases, users and roles. `from` outlives them.
-bolt::buckets buckets_of(const machine::outline& from, log_index applied, std::uint64_t saved_ms);
+bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
+                         std::uint64_t saved_ms);
 
 } // namespace quorate::backup::etcd

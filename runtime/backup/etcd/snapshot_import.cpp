@@ -53,7 +53,7 @@ public:
     : compacted_(compacted),
       options_(options),
       history_bytes_(
-        machine::history_bytes_within(options.memory_limit_bytes, limits::history_bytes_default)) {
+        machine::cap_history_bytes(options.memory_limit_bytes, limits::history_bytes_default)) {
     // nop
   }
 

@@ -42,7 +42,7 @@ std::vector<std::string> other_seeds(const options& settings) {
 /// Takes what was read from the disk if the cluster can't begin at once, or at all.
 bool driver::defer_restored_start(raft::boot_state& log, machine::machine& state) {
   const auto backup = unstarted_backup_id(log, saved_hard_state_, state);
-  if (backup != 0 && state.rights().enabled() && options_.has_exposed_port) {
+  if (backup != 0 && state.auth_registry().enabled() && options_.has_exposed_port) {
     halt(exposed_port_error());
     return true;
   }

@@ -38,7 +38,7 @@ std::string auth_user::draw_key() {
 
 auth::change auth_user::draw_change() {
   using auth::verb;
-  const auto& registry = world_.log().state().rights();
+  const auto& registry = world_.log().state().auth_registry();
   const std::string name = draw_.chance(50) ? "ann" : "bob";
   if (registry.find_user("root") == nullptr)
     return {verb::add_user, "root"};
