@@ -20,7 +20,7 @@ membership::nodes_config config_of(std::int64_t rows, const membership::observat
   for (std::int64_t row = 2; row <= rows; ++row) {
     membership::proposal want;
     want.event = lifecycle_event::register_node;
-    want.by = initiator::node;
+    want.initiated_by = initiator::node;
     membership::register_request request;
     request.cluster_name = "bench";
     request.name = "n" + std::to_string(row);
@@ -35,13 +35,13 @@ membership::nodes_config config_of(std::int64_t rows, const membership::observat
 /// One transition: planned, encoded, decoded, applied. Flat, because an entry is a delta.
 void membership_transition(benchmark::State& state) {
   membership::observations seen;
-  seen.begin(node_id{1}, 0, 1'000);
+  seen.reset(node_id{1}, 0, 1'000);
   auto config = config_of(state.range(0), seen);
   bool parked = false;
   for (auto _ : state) {
     membership::proposal want;
     want.event = parked ? lifecycle_event::activate : lifecycle_event::park;
-    want.by = initiator::operator_;
+    want.initiated_by = initiator::operator_;
     want.subjects = {node_id{2}};
     auto planned = membership::make_plan(config, want, seen);
     const auto bytes = base::encode(planned->change);

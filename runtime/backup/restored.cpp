@@ -63,7 +63,7 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   versions.feature_level = header.facts.feature_level;
   const membership::founder founder{node.name, node.address, node.storage,
                                     boot_number{node.boots, node.nonce},
-                                    membership::told(versions)};
+                                    membership::reported_versions(versions)};
   auto policy = state.nodes().policy();
   if (policy.target_members < node.initial_node_count)
     policy.target_members = node.initial_node_count | (policy.allow_even ? 0U : 1U);

@@ -163,7 +163,7 @@ void driver::halt_if_excluded() {
                    + ", so this storage can never vote again. Start on empty storage to rejoin."));
   const auto level = nodes.feature_level();
   if (nodes.role_of(marker_.id) != node_role::outsider && level > options_.versions.feature_level)
-    halt(membership::below_level(level, options_.versions.feature_level));
+    halt(membership::level_too_low_error(level, options_.versions.feature_level));
 }
 
 // -- events ---------------------------------------------------------------------------------------

@@ -184,7 +184,7 @@ public:
   const restoration* restoring() const noexcept {
     return restored_ ? &restored_->discovery : nullptr;
   }
-  const membership::founders& group_bootstrap() const noexcept {
+  const membership::bootstrapper& group_bootstrap() const noexcept {
     return group_bootstrap_;
   }
   /// How many nodes have founded the cluster in this life of this one, which is among them; 0: it
@@ -274,7 +274,7 @@ private:
   void drop_log(const membership::join_reply& confirmed);
 
   // -- founding together with others (driver_founders.cpp) ----------------------------------------
-  membership::founders make_group_bootstrap(const storage::recovered& disk);
+  membership::bootstrapper make_group_bootstrap(const storage::recovered& disk);
   void on(const std::string& from, membership::founder_word& m);
   void on(const std::string& from, membership::first_entry& m);
   void advance_group_bootstrap();
@@ -473,7 +473,7 @@ private:
   std::deque<std::string> unregistered_; ///< Nodes that wanted an id while there was no leader.
 
   // -- its part in the cluster --------------------------------------------------------------------
-  membership::founders group_bootstrap_;
+  membership::bootstrapper group_bootstrap_;
   storage::write_sequence bootstrap_sequence_{}; ///< Of the write that they wait for.
   std::size_t bootstrap_node_count_ = 0;
   std::vector<request_token> bootstrap_waiters_; ///< They wait until the cluster is founded.

@@ -16,13 +16,13 @@ constexpr std::uint64_t proposer_campaign_ticks = 2;
 
 } // namespace
 
-membership::founders driver::make_group_bootstrap(const storage::recovered& disk) {
-  return {
-    {options_.cluster_name, options_.initial_nodes, options_.initial_policy},
-    {options_.name, options_.address, marker_.storage, boot_, membership::told(options_.versions)},
-    disk,
-    rng_.fork(3),
-    now_ms_};
+membership::bootstrapper driver::make_group_bootstrap(const storage::recovered& disk) {
+  return {{options_.cluster_name, options_.initial_nodes, options_.initial_policy},
+          {options_.name, options_.address, marker_.storage, boot_,
+           membership::reported_versions(options_.versions)},
+          disk,
+          rng_.fork(3),
+          now_ms_};
 }
 
 void driver::on(const std::string& from, membership::founder_word& m) {
@@ -41,24 +41,24 @@ void driver::on(const std::string& from, membership::first_entry& m) {
 /// Writes and says what they have decided.
 void driver::advance_group_bootstrap() {
   for (auto& message : group_bootstrap_.take_messages())
-    send(message.to, std::move(message.what));
+    send(message.address, std::move(message.message));
   const auto* next = group_bootstrap_.take_write();
   if (next == nullptr)
     return;
-  using kind = membership::founding_write::kind;
+  using kind = membership::bootstrap_write::kind;
   auto batch = next_write();
   const auto& on_disk = group_bootstrap_.accepted();
-  const bool is_stored = on_disk && on_disk->cluster() == next->on.cluster();
-  if (on_disk && (!is_stored || next->what == kind::give_up))
+  const bool is_stored = on_disk && on_disk->cluster() == next->entry.cluster();
+  if (on_disk && (!is_stored || next->action == kind::abandon))
     batch.truncate_from = log_index{1};
-  if (next->what != kind::give_up && !is_stored) {
-    if (saved_hard_state_.current_term < next->on.attempt)
-      saved_hard_state_ = {next->on.attempt, {}, {}};
+  if (next->action != kind::abandon && !is_stored) {
+    if (saved_hard_state_.current_term < next->entry.attempt)
+      saved_hard_state_ = {next->entry.attempt, {}, {}};
     batch.state = saved_hard_state_;
-    batch.entries = {next->on.entry()};
+    batch.entries = {next->entry.entry()};
   }
-  if (next->what == kind::found) {
-    marker_.cluster = next->on.cluster();
+  if (next->action == kind::decide) {
+    marker_.cluster = next->entry.cluster();
     marker_.id = next->id;
     batch.identity = marker_;
     identity_sequence_ = batch.sequence; // It is silent until its disk knows.

@@ -87,8 +87,8 @@ void driver::write_first_entry() {
   const membership::cluster_identity identity{{rng_.next(), rng_.next() | 1},
                                               solo_bootstrap_->cluster_name()};
   auto batch = solo_bootstrap_->make_first_write(
-    identity,
-    {options_.name, options_.address, marker_.storage, boot_, membership::told(options_.versions)});
+    identity, {options_.name, options_.address, marker_.storage, boot_,
+               membership::reported_versions(options_.versions)});
   if (!batch)
     return finish_solo_bootstrap({batch.error(), false, {}});
   marker_.cluster = identity.cluster;
@@ -116,7 +116,7 @@ void driver::on_first_entry_durable() {
 
 void driver::contact_leader() {
   const bool in_consensus = replica_ != nullptr && !lost_contact() && !has_outdated_row();
-  if (in_consensus || solo_bootstrap_ || restored_ || group_bootstrap_.bound())
+  if (in_consensus || solo_bootstrap_ || restored_ || group_bootstrap_.has_undecided_entry())
     return;
   // New labels go straight to the leader, without the backoff that is left from the bootstrap.
   if (has_outdated_row() && !lost_contact()
@@ -149,12 +149,13 @@ bool driver::has_outdated_row() const {
   if (replica_ == nullptr || replica_->core.current().role == raft::role_kind::leader)
     return false; // Each heartbeat of an outsider says it.
   const auto* row = replica_->state.nodes().find(marker_.id);
-  return row != nullptr && membership::differs(replica_->state.nodes(), *row, local_node_info());
+  return row != nullptr
+         && membership::is_row_outdated(replica_->state.nodes(), *row, local_node_info());
 }
 
 membership::node_news driver::local_node_info() const {
   return {marker_.id,       boot_,
-          options_.address, membership::told(options_.versions),
+          options_.address, membership::reported_versions(options_.versions),
           options_.zone,    options_.client_url};
 }
 
@@ -167,7 +168,8 @@ void driver::set_client_url(std::string url) {
 }
 
 void driver::on(const std::string& from, membership::register_reply& m) {
-  if (marker_.id || (solo_bootstrap_ && solo_bootstrap_->is_writing()) || group_bootstrap_.bound())
+  if (marker_.id || (solo_bootstrap_ && solo_bootstrap_->is_writing())
+      || group_bootstrap_.has_undecided_entry())
     return; // This is a second answer, to a retry, or one that came too late.
   switch (m.refusal.code) {
   case errc::none:

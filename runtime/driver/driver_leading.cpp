@@ -155,7 +155,8 @@ void driver::report_to_controller() {
   seen.heartbeat_ms = heartbeat_ms();
   effects_.controller.push_back(std::move(seen));
   const auto* own = replica_->state.nodes().find(marker_.id);
-  if (own != nullptr && membership::differs(replica_->state.nodes(), *own, local_node_info()))
+  if (own != nullptr
+      && membership::is_row_outdated(replica_->state.nodes(), *own, local_node_info()))
     effects_.controller.push_back(local_node_info());
   effects_.controller.push_back(membership::controller_tick{awake_ms_, log_time_ms()});
   leave_joint();
@@ -225,7 +226,7 @@ void driver::on(const std::string& from, membership::join_request& m) {
       && !peer_processes_.has_shut_down(m.from.storage, m.boot)) {
     const membership::node_news reported{m.from.id,  m.boot, m.address,
                                          m.versions, m.zone, m.client_url};
-    if (membership::differs(nodes, *row, reported))
+    if (membership::is_row_outdated(nodes, *row, reported))
       effects_.controller.push_back(reported);
     // A node that still has a log must not be admitted again: it would drop that later, and with it
     // entries that the leader counts on (docs/adr/0003). So it counts as one that doesn't know its
@@ -245,7 +246,7 @@ void driver::on(const std::string& from, membership::join_request& m) {
       replica_->reads.add(token, join_confirmation{from, std::move(m)});
     return;
   }
-  auto reply = membership::judge_join(nodes, m, marker_.id);
+  auto reply = membership::make_join_reply(nodes, m, marker_.id);
   if (reply.refusal.code != errc::none)
     counters_.count(reply.refusal.code);
   reply.heartbeat_ms = every_ms;

@@ -155,7 +155,8 @@ void driver::serve(const join_confirmation& confirmation) {
       && replica_->state.nodes().role_of(confirmation.request.from.id) == node_role::outsider
       && !mutated(mutant::confirms_against_admission))
     return;
-  auto reply = membership::judge_join(replica_->state.nodes(), confirmation.request, marker_.id);
+  auto reply = membership::make_join_reply(replica_->state.nodes(), confirmation.request,
+                                           marker_.id);
   reply.confirmed = true;
   reply.leader_term = replica_->core.current().current_term;
   reply.applied = replica_->state.applied();
@@ -270,14 +271,14 @@ void driver::request(request_token token, membership::reconfigure_request conten
 
 void driver::request(request_token token, ops::question question) {
   if (!is_active())
-    return respond(token, membership::turn_down(question, make_error(errc::node_halted)));
+    return respond(token, membership::reject_query(question, make_error(errc::node_halted)));
   if (!leads())
-    return respond(token, membership::turn_down(question, not_leader()));
+    return respond(token, membership::reject_query(question, not_leader()));
   membership::question_received received{token, std::move(question), {}};
   if (const auto* health = std::get_if<ops::health_request>(&received.what)) {
     auto seen = probe_replication(*health);
     if (!seen)
-      return respond(token, membership::turn_down(received.what, seen.error()));
+      return respond(token, membership::reject_query(received.what, seen.error()));
     received.log = std::move(seen).value();
   }
   effects_.controller.push_back(std::move(received));
@@ -290,8 +291,8 @@ void driver::request(request_token token, membership::provision_request wanted) 
     return respond(token, ops::provision_reply{{}, false, marker_.cluster});
   if (options_.versions.kind == node_kind::worker)
     return respond(token, ops::provision_reply{make_error(errc::is_worker), false, {}});
-  if (!solo_bootstrap_ && (group_bootstrap_.has_list() || group_bootstrap_.bound())) {
-    auto reason = group_bootstrap_.waits_for();
+  if (!solo_bootstrap_ && (group_bootstrap_.has_list() || group_bootstrap_.has_undecided_entry())) {
+    auto reason = group_bootstrap_.wait_reason();
     if (reason.code == errc::none)
       reason = make_error(errc::peer_has_cluster);
     return respond(token, ops::provision_reply{std::move(reason), false, {}});

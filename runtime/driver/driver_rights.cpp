@@ -31,7 +31,7 @@ error driver::check_can_enable_auth() const {
   if (const auto code = replica_->state.auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
   for (const auto& [id, row] : replica_->state.nodes().rows())
-    if (membership::known_level(row.versions) < auth::feature_level)
+    if (membership::supported_level(row.versions) < auth::feature_level)
       return make_error(errc::feature_level_too_low,
                         row.name + " runs a build without auth support: upgrade or remove it.");
   return options_.has_plain_port ? check_auth_without_tls() : error{};
@@ -57,7 +57,7 @@ error driver::check_auth_without_tls() const {
   for (const auto& [id, row] : nodes.rows()) {
     if (const auto address = parse_endpoint(row.address); address && !is_loopback(*address))
       return exposed(row.name);
-    if (membership::known_level(row.versions) < auth::without_tls_feature_level)
+    if (membership::supported_level(row.versions) < auth::without_tls_feature_level)
       return make_error(errc::tls_needed, row.name
                                             + " enforces auth only with TLS: upgrade it, or start "
                                               "it without a lower --feature-level.");
@@ -75,7 +75,7 @@ bool driver::rejects_exposed_sender(const node_mail& incoming) {
   if (incoming.exposed) {
     send(incoming.from, tls_required{marker_.cluster});
   } else if (joiner != nullptr
-             && membership::known_level(joiner->versions) < auth::without_tls_feature_level) {
+             && membership::supported_level(joiner->versions) < auth::without_tls_feature_level) {
     membership::register_reply reply;
     reply.refusal = make_error(errc::tls_needed, "Auth is enabled without TLS, which needs feature "
                                                  "level 5 on every node.");

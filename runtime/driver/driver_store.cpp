@@ -108,7 +108,7 @@ error driver::below_level(std::uint16_t needed, const char* feature) const {
   if (!leads())
     return not_leader();
   const auto& nodes = replica_->state.nodes();
-  const auto outdated = membership::names_below(nodes, needed);
+  const auto outdated = membership::names_below_level(nodes, needed);
   return make_error(
     errc::feature_level_too_low,
     std::string{feature} + " need feature level " + std::to_string(needed)

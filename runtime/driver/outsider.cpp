@@ -68,7 +68,7 @@ membership::register_request outsider::registration(const storage::marker& self,
   out.address = options_.address;
   out.storage = self.storage;
   out.boot = boot;
-  out.versions = membership::told(options_.versions);
+  out.versions = membership::reported_versions(options_.versions);
   out.parked = options_.parked && !self.cluster; // One that joins again isn't new.
   return out;
 }
@@ -80,7 +80,7 @@ membership::join_request outsider::heartbeat(const storage::marker& self, boot_n
   out.boot = boot;
   out.cluster = self.cluster;
   out.address = options_.address;
-  out.versions = membership::told(options_.versions);
+  out.versions = membership::reported_versions(options_.versions);
   // A leader of an earlier release knows no workers, but never admits a node with an outdated view.
   const bool hides_view = options_.versions.kind == node_kind::worker
                           && (!view_.own

@@ -290,7 +290,7 @@ outcome machine::apply_membership(const raft::entry& next) {
   log_time_ms_ = std::max(log_time_ms_, change->log_time_ms);
   config_changed out;
   out.moves = nodes_.moves_of(*change);
-  auto named = membership::named(out.moves, nodes_, *change);
+  auto named = membership::with_node_names(out.moves, nodes_, *change);
   auto done = nodes_.apply(*change);
   QUORATE_CHECK(done, "index", next.index.value, to_string(done.error()));
   if (nodes_.feature_level() >= store_feature_level)

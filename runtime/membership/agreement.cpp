@@ -13,22 +13,22 @@ namespace quorate::membership {
 namespace {
 
 template <class Is>
-const node_record* find_if(const std::vector<node_record>& rows, Is is) {
-  const auto found = std::find_if(rows.begin(), rows.end(), is);
+const node_record* find_if(const std::vector<node_record>& rows, Is predicate) {
+  const auto found = std::find_if(rows.begin(), rows.end(), predicate);
   return found != rows.end() ? &*found : nullptr;
 }
 
 } // namespace
 
-const node_record* agreement::find(const storage_id& storage) const noexcept {
+const node_record* bootstrap_entry::find(const storage_id& storage) const noexcept {
   return find_if(members(), [&](const node_record& row) { return row.storage == storage; });
 }
 
-const node_record* agreement::find_name(const std::string& name) const noexcept {
+const node_record* bootstrap_entry::find_name(const std::string& name) const noexcept {
   return find_if(members(), [&](const node_record& row) { return row.name == name; });
 }
 
-raft::entry agreement::entry() const {
+raft::entry bootstrap_entry::entry() const {
   raft::entry out;
   out.index = log_index{1};
   out.entry_term = attempt;
@@ -40,7 +40,7 @@ raft::entry agreement::entry() const {
 
 /// The entry must equal, byte for byte, what this build would have made for the same nodes: then it
 /// can be applied.
-result<agreement> read_agreement(quorate::term attempt, shared_bytes change) {
+result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_bytes change) {
   auto content = base::decode<delta>(change.view());
   if (!content)
     return content.error();
@@ -49,20 +49,20 @@ result<agreement> read_agreement(quorate::term attempt, shared_bytes change) {
   if (!attempt || !content->identity || !content->identity->cluster || !content->policy
       || rows.empty() || rows.size() > limits::members_max)
     return refusal;
-  std::vector<founder> founded_by;
-  founded_by.reserve(rows.size());
+  std::vector<founder> initial_members;
+  initial_members.reserve(rows.size());
   for (const auto& row : rows)
-    founded_by.push_back({row.name, row.address, row.storage, row.boot, row.versions});
+    initial_members.push_back({row.name, row.address, row.storage, row.boot, row.versions});
   for (const auto& row : rows)
     if (std::any_of(rows.begin(), rows.end(), [&row](const node_record& other) {
           return other.id != row.id && (other.storage == row.storage || other.name == row.name);
         }))
       return refusal;
-  const auto again = make_provision(*content->identity, founded_by, *content->policy,
-                                    content->op.forced);
-  if (!again || base::encode(*again) != change.view())
+  const auto expected = make_provision(*content->identity, initial_members, *content->policy,
+                                       content->op.forced);
+  if (!expected || base::encode(*expected) != change.view())
     return refusal;
-  return agreement{attempt, std::move(change), std::move(*content)};
+  return bootstrap_entry{attempt, std::move(change), std::move(*content)};
 }
 
 } // namespace quorate::membership

@@ -13,7 +13,7 @@ namespace quorate::membership {
 /// One that has been read, and can begin a log.
 ///
 /// Thread safety: plain values.
-struct agreement {
+struct bootstrap_entry {
   quorate::term attempt{}; ///< The number of the attempt to found: of two entries, the later one
                            ///< counts.
   shared_bytes change;     ///< `content`, as it stands in the log.
@@ -41,6 +41,6 @@ struct agreement {
 };
 
 /// Takes any bytes. Errors: `malformed`.
-result<agreement> read_agreement(quorate::term attempt, shared_bytes change);
+result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_bytes change);
 
 } // namespace quorate::membership

@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint64_t policy_rows_per_ms_max = 100;
 
 /// Whether the same change may be taken a little later. Any other refusal is an answer.
-bool passes(errc refusal) {
+bool is_transient_refusal(errc refusal) {
   return refusal == errc::transition_in_flight || refusal == errc::transfer_in_progress
          || refusal == errc::not_leader || refusal == errc::base_differs
          || refusal == errc::overloaded;
@@ -41,11 +41,11 @@ void controller::on(const leadership_gained& event, outputs& out) {
   auto loaded = nodes_config::load(*event.nodes);
   QUORATE_CHECK(loaded, "version", event.nodes->version.value);
   config_ = std::move(loaded).value();
-  seen_.begin(event.self, event.now_ms, options_.live_window_ms, event.log_time_ms);
+  observed_.reset(event.self, event.now_ms, options_.live_window_ms, event.log_time_ms);
   active_ = true;
   term_ = event.leader_term;
   policy_due_ms_ = 0;
-  news_.clear();
+  node_updates_.clear();
   in_flight_.reset();
   hand_over_until_ms_.reset();
   hand_over_failed_ = false;
@@ -55,28 +55,28 @@ void controller::on(const leadership_gained& event, outputs& out) {
 
 void controller::on(const leadership_lost& event, outputs& out) {
   active_ = false;
-  auto gone = make_error(errc::not_leader);
-  gone.leader = event.leader;
-  gone.leader_address = event.leader_address;
+  auto not_leader = make_error(errc::not_leader);
+  not_leader.leader = event.leader;
+  not_leader.leader_address = event.leader_address;
   if (in_flight_) {
     // It was proposed and may still be committed by the next leader, so this is no failure: a retry
     // with the same op id finds out.
     if (in_flight_->intent) {
-      auto unknown = gone;
+      auto unknown = not_leader;
       if (!mutated(mutant::lost_intent_called_refused))
         unknown.code = errc::outcome_unknown;
       unknown.message = std::string{sentence(errc::outcome_unknown)};
-      answer(*in_flight_->intent, {std::move(unknown), false, {}}, out);
+      reply_to_intent(*in_flight_->intent, {std::move(unknown), false, {}}, out);
     }
     for (auto& waiting : in_flight_->registrations)
-      refuse_registration(waiting.reply_to, gone, out);
+      refuse_registration(waiting.reply_to, not_leader, out);
   }
   for (const auto& waiting : intents_)
-    answer(waiting.token, {gone, false, {}}, out);
+    reply_to_intent(waiting.token, {not_leader, false, {}}, out);
   for (const auto& waiting : registrations_.take_all())
-    refuse_registration(waiting.reply_to, gone, out);
+    refuse_registration(waiting.reply_to, not_leader, out);
   intents_.clear();
-  news_.clear();
+  node_updates_.clear();
   in_flight_.reset();
   hand_over_until_ms_.reset();
   hand_over_failed_ = false;
@@ -91,20 +91,20 @@ void controller::on(const delta_applied& event, outputs& out) {
   const auto moves = config_.moves_of(*event.change);
   auto applied = config_.apply(*event.change);
   QUORATE_CHECK(applied, to_string(applied.error()));
-  seen_.advance(event.now_ms);
-  seen_.stamp(config_.log_time_ms());
+  observed_.advance(event.now_ms);
+  observed_.advance_log_time(config_.log_time_ms());
   for (const auto& m : moves) {
     if (m.to == position::removed)
-      seen_.forget(m.id);
+      observed_.remove(m.id);
     else if (m.from == position::unknown)
-      seen_.appeared(m.id);
+      observed_.record_registration(m.id);
     else if (m.from != m.to)
-      seen_.restart(m.id);
+      observed_.reset_progress(m.id);
   }
-  news_fresh_ = !news_.empty();
+  has_new_updates_ = !node_updates_.empty();
   // Enter and leave are one transition: it is in flight until it is left.
   if (!config_.joint())
-    answer_pending(out);
+    reply_to_pending(out);
   advance(out);
 }
 
@@ -116,12 +116,13 @@ void controller::on(const change_proposed& event, outputs& out) {
   const auto& op = returned.change.op;
   const auto node = op.named.empty() ? node_id{} : op.named.front();
   refuse({op.event, event.refusal, op.by, op.op, node, {}, 0}, out);
-  news_fresh_ = !news_.empty(); // It was part of what was refused, or has waited for that.
-  if (!passes(event.refusal.code)) {
+  has_new_updates_ = !node_updates_.empty(); // It was part of what was refused, or has waited for
+                                             // that.
+  if (!is_transient_refusal(event.refusal.code)) {
     if (op.event == lifecycle_event::update)
-      news_.clear(); // Whoever still has something to say repeats it.
+      node_updates_.clear(); // Whoever still has something to say repeats it.
     if (returned.intent)
-      answer(*returned.intent, {event.refusal, false, config_.version()}, out);
+      reply_to_intent(*returned.intent, {event.refusal, false, config_.version()}, out);
     for (const auto& waiting : returned.registrations)
       refuse_registration(waiting.reply_to, event.refusal, out);
     return;
@@ -135,24 +136,24 @@ void controller::on(const change_proposed& event, outputs& out) {
 
 void controller::on(const nodes_seen& x, outputs&) {
   if (active_)
-    seen_.add(x);
+    observed_.add(x);
 }
 
-void controller::on(const intent_received& x, outputs& out) {
+void controller::on(const intent_received& event, outputs& out) {
   if (!active_)
-    return answer(x.token, {make_error(errc::not_leader), false, {}}, out);
+    return reply_to_intent(event.token, {make_error(errc::not_leader), false, {}}, out);
   if (intents_.size() >= limits::intents_waiting_max)
-    return answer(x.token, {make_error(errc::overloaded), false, {}}, out);
-  intents_.push_back({x.token, x.request});
+    return reply_to_intent(event.token, {make_error(errc::overloaded), false, {}}, out);
+  intents_.push_back({event.token, event.request});
   advance(out);
 }
 
 void controller::on(const controller_tick& event, outputs& out) {
   if (!active_)
     return;
-  seen_.advance(event.now_ms);
-  seen_.stamp(event.log_time_ms);
-  if (hand_over_until_ms_ && seen_.now_ms() >= *hand_over_until_ms_) {
+  observed_.advance(event.now_ms);
+  observed_.advance_log_time(event.log_time_ms);
+  if (hand_over_until_ms_ && observed_.now_ms() >= *hand_over_until_ms_) {
     hand_over_until_ms_.reset();
     hand_over_failed_ = true;
     if (!intents_.empty())
@@ -170,68 +171,75 @@ void controller::advance(outputs& out) {
   // A joint change left behind by another leader is left by the driver; until then nothing else
   // changes.
   while (active_ && !in_flight_ && !hand_over_until_ms_ && !config_.joint())
-    if (!try_intent(out) && !try_registrations(out) && !try_news(out) && !try_policy(out))
+    if (!try_intent(out) && !try_registrations(out) && !try_node_updates(out) && !try_policy(out))
       return;
 }
 
 bool controller::try_intent(outputs& out) {
   if (intents_.empty())
     return false;
-  auto verdict = judge_intent(config_, seen_, intents_.front().request);
-  if (verdict.held)
+  auto decision = evaluate_intent(config_, observed_, intents_.front().request);
+  if (decision.deferred)
     return false;
-  if (!verdict.reply && !hand_over_failed_ && hand_over_first(verdict.change, out))
+  if (!decision.reply && !hand_over_failed_ && hand_over_first(decision.change, out))
     return true; // It goes on when leadership is lost, or when nobody took it.
   auto waiting = std::move(intents_.front());
   intents_.pop_front();
   hand_over_failed_ = false;
-  if (!verdict.reply) {
+  if (!decision.reply) {
     if (mutated(mutant::intent_answered_early))
-      answer(waiting.token, {{}, true, verdict.change.version()}, out);
-    propose({std::move(verdict.change), waiting.token, std::move(waiting.request), {}}, out);
+      reply_to_intent(waiting.token, {{}, true, decision.change.version()}, out);
+    propose({std::move(decision.change), waiting.token, std::move(waiting.request), {}}, out);
     return true;
   }
-  if (verdict.reply->refusal.code != errc::none)
-    refuse(waiting.request, verdict.reply->refusal, out);
-  answer(waiting.token, std::move(*verdict.reply), out);
+  if (decision.reply->refusal.code != errc::none)
+    refuse(waiting.request, decision.reply->refusal, out);
+  reply_to_intent(waiting.token, std::move(*decision.reply), out);
   return true;
 }
 
 bool controller::try_policy(outputs& out) {
-  if (seen_.now_ms() < policy_due_ms_)
+  if (observed_.now_ms() < policy_due_ms_)
     return false;
-  const auto want = next_transition(config_, seen_);
-  if (!want) {
-    policy_due_ms_ = seen_.now_ms() + config_.rows().size() / policy_rows_per_ms_max;
+  const auto proposed = next_transition(config_, observed_);
+  if (!proposed) {
+    policy_due_ms_ = observed_.now_ms() + config_.rows().size() / policy_rows_per_ms_max;
     return false;
   }
-  auto planned = make_plan(config_, *want, seen_);
+  auto planned = make_plan(config_, *proposed, observed_);
   if (!planned) {
-    refuse({want->event, planned.error(), want->by, {}, want->subjects.front(), {}, 0}, out);
+    refuse({proposed->event,
+            planned.error(),
+            proposed->initiated_by,
+            {},
+            proposed->subjects.front(),
+            {},
+            0},
+           out);
     return false;
   }
-  QUORATE_CHECK(!planned->already, "event", static_cast<int>(want->event));
+  QUORATE_CHECK(!planned->is_noop, "event", static_cast<int>(proposed->event));
   propose({std::move(planned->change), {}, {}, {}}, out);
   return true;
 }
 
 bool controller::hand_over_first(const delta& change, outputs& out) {
-  const auto to = successor(config_, seen_, change);
-  if (!to)
+  const auto next_leader = successor(config_, observed_, change);
+  if (!next_leader)
     return false; // It stays; or nobody who votes now does, and it takes itself out
                   // (thesis, 4.2.2).
-  hand_over_until_ms_ = seen_.now_ms() + options_.hand_over_ms;
-  out.push_back(hand_over{to, term_});
+  hand_over_until_ms_ = observed_.now_ms() + options_.hand_over_ms;
+  out.push_back(hand_over{next_leader, term_});
   return true;
 }
 
-void controller::propose(pending what, outputs& out) {
+void controller::propose(pending_change next, outputs& out) {
   QUORATE_CHECK(!in_flight_);
-  out.push_back(propose_change{std::make_shared<const delta>(what.change), term_});
-  in_flight_ = std::move(what);
+  out.push_back(propose_change{std::make_shared<const delta>(next.change), term_});
+  in_flight_ = std::move(next);
 }
 
-void controller::answer_pending(outputs& out) {
+void controller::reply_to_pending(outputs& out) {
   if (!in_flight_)
     return;
   const auto done = std::move(*in_flight_);
@@ -241,7 +249,7 @@ void controller::answer_pending(outputs& out) {
   QUORATE_CHECK(config_.version().value == expected, "version", config_.version().value, "expected",
                 expected);
   if (done.intent)
-    answer(*done.intent, {{}, true, config_.version()}, out);
+    reply_to_intent(*done.intent, {{}, true, config_.version()}, out);
   for (const auto& waiting : done.registrations) {
     const auto* row = config_.find_storage(waiting.request.storage);
     QUORATE_CHECK(row != nullptr, "name", waiting.request.name);
@@ -249,20 +257,20 @@ void controller::answer_pending(outputs& out) {
   }
 }
 
-void controller::answer(request_token token, reconfigure_reply reply, outputs& out) {
+void controller::reply_to_intent(request_token token, reconfigure_reply reply, outputs& out) {
   out.push_back(intent_answered{token, std::move(reply)});
 }
 
-void controller::refuse(refused what, outputs& out) {
-  what.log_time_ms = log_time_ms(config_, seen_);
-  refusals_.add(record_of(what));
-  out.push_back(std::move(what));
+void controller::refuse(refused refusal, outputs& out) {
+  refusal.log_time_ms = log_time_ms(config_, observed_);
+  refusals_.add(record_of(refusal));
+  out.push_back(std::move(refusal));
 }
 
-void controller::refuse(const reconfigure_request& what, const error& why, outputs& out) {
-  const auto want = to_proposal(what, config_, seen_);
-  const auto node = want.subjects.empty() ? node_id{} : want.subjects.front();
-  refuse({want.event, why, want.by, want.op, node, {}, 0}, out);
+void controller::refuse(const reconfigure_request& request, const error& reason, outputs& out) {
+  const auto proposed = to_proposal(request, config_, observed_);
+  const auto node = proposed.subjects.empty() ? node_id{} : proposed.subjects.front();
+  refuse({proposed.event, reason, proposed.initiated_by, proposed.op, node, {}, 0}, out);
 }
 
 } // namespace quorate::membership

@@ -54,8 +54,8 @@ public:
   const nodes_config& config() const noexcept {
     return config_;
   }
-  const observations& seen() const noexcept {
-    return seen_;
+  const observations& observed() const noexcept {
+    return observed_;
   }
 
 private:
@@ -66,7 +66,7 @@ private:
     reconfigure_request request;
   };
   /// Who gets an answer when the change in flight is applied.
-  struct pending {
+  struct pending_change {
     delta change;
     std::optional<request_token> intent;
     reconfigure_request request; ///< What `intent` asked for: it is judged again if the change
@@ -79,48 +79,48 @@ private:
   void on(const delta_applied& event, outputs& out);
   void on(const change_proposed& event, outputs& out);
   void on(const nodes_seen& x, outputs& out);
-  void on(const intent_received& x, outputs& out);
-  void on(const registration_received& x, outputs& out);
-  void on(const node_news& x, outputs& out);
+  void on(const intent_received& event, outputs& out);
+  void on(const registration_received& event, outputs& out);
+  void on(const node_news& update, outputs& out);
   void on(const question_received& x, outputs& out);
   void on(const controller_tick& event, outputs& out);
 
   void advance(outputs& out);
   bool try_intent(outputs& out);
   bool try_registrations(outputs& out);
-  bool try_return(outputs& out);
-  bool try_news(outputs& out);
+  bool try_reregistration(outputs& out);
+  bool try_node_updates(outputs& out);
   bool try_policy(outputs& out);
   bool hand_over_first(const delta& change, outputs& out);
-  void propose(pending what, outputs& out);
-  void answer_pending(outputs& out);
+  void propose(pending_change next, outputs& out);
+  void reply_to_pending(outputs& out);
   void accept_registration(const std::string& reply_to, const node_record& row, outputs& out);
-  void refuse_registration(const std::string& reply_to, error why, outputs& out);
-  std::string under_way() const;
-  ops::question_reply answer_to(const ops::explain_request& what) const;
-  ops::question_reply answer_to(const ops::plan_request& what) const;
-  ops::question_reply answer_to(const ops::dry_run_request& question) const;
-  ops::question_reply answer_to(const ops::op_request& question) const;
-  ops::question_reply answer_to(const ops::history_request& what) const;
-  ops::question_reply answer_to(const ops::refusals_request& what) const;
-  ops::question_reply answer_to(const ops::page_request& what) const;
-  ops::question_reply answer_to(const question_received& x) const;
-  std::string waits_for(std::size_t place) const;
-  void answer(request_token token, reconfigure_reply reply, outputs& out);
-  void refuse(refused what, outputs& out);
-  void refuse(const reconfigure_request& what, const error& why, outputs& out);
+  void refuse_registration(const std::string& reply_to, error reason, outputs& out);
+  std::string describe_in_flight() const;
+  ops::question_reply reply_to_query(const ops::explain_request& query) const;
+  ops::question_reply reply_to_query(const ops::plan_request& query) const;
+  ops::question_reply reply_to_query(const ops::dry_run_request& query) const;
+  ops::question_reply reply_to_query(const ops::op_request& query) const;
+  ops::question_reply reply_to_query(const ops::history_request& query) const;
+  ops::question_reply reply_to_query(const ops::refusals_request& query) const;
+  ops::question_reply reply_to_query(const ops::page_request& query) const;
+  ops::question_reply reply_to_query(const question_received& event) const;
+  std::string wait_reason(std::size_t index) const;
+  void reply_to_intent(request_token token, reconfigure_reply reply, outputs& out);
+  void refuse(refused refusal, outputs& out);
+  void refuse(const reconfigure_request& request, const error& reason, outputs& out);
 
   controller_settings options_;
   bool active_ = false;
   quorate::term term_{}; ///< The present leadership's.
   nodes_config config_;
-  observations seen_;
+  observations observed_;
   std::deque<waiting_intent> intents_;
   registration_queue registrations_;
-  std::map<node_id, node_news> news_; ///< What nodes say of themselves, where their rows say
-                                      ///< something else.
-  bool news_fresh_ = false;           ///< News has come that no plan has considered yet.
-  std::optional<pending> in_flight_;
+  std::map<node_id, node_news> node_updates_; ///< What nodes say of themselves, where their rows
+                                              ///< say something else.
+  bool has_new_updates_ = false; ///< News has come that no plan has considered yet.
+  std::optional<pending_change> in_flight_;
   std::optional<std::uint64_t> hand_over_until_ms_; ///< Set while a successor is awaited.
   std::uint64_t policy_due_ms_ = 0;                 ///< When the policy looks again.
   refusal_ring refusals_;                           ///< The present leadership's.

@@ -17,47 +17,47 @@ namespace quorate::membership {
 
 // -- nodes ----------------------------------------------------------------------------------------
 
-void controller::on(const registration_received& x, outputs& out) {
+void controller::on(const registration_received& event, outputs& out) {
   if (!active_)
-    return refuse_registration(x.reply_to, make_error(errc::not_leader), out);
+    return refuse_registration(event.reply_to, make_error(errc::not_leader), out);
   if (registrations_.size() >= limits::registrations_waiting_max)
-    return refuse_registration(x.reply_to, make_error(errc::overloaded), out);
-  if (registrations_.push_back({x.reply_to, x.request}))
+    return refuse_registration(event.reply_to, make_error(errc::overloaded), out);
+  if (registrations_.push_back({event.reply_to, event.request}))
     advance(out);
   // A node that has to wait is told so, or thousands would ask again and again.
   if (!registrations_.empty())
-    refuse_registration(x.reply_to, make_error(errc::transition_in_flight), out);
+    refuse_registration(event.reply_to, make_error(errc::transition_in_flight), out);
 }
 
 /// A node repeats it as long as its row says something else, so nothing is lost with a leader.
-void controller::on(const node_news& x, outputs& out) {
-  if (!active_ || !updated_row(config_, x))
+void controller::on(const node_news& update, outputs& out) {
+  if (!active_ || !updated_row(config_, update))
     return;
-  const auto known = news_.find(x.id);
-  if (known != news_.end() && known->second.boot == x.boot && known->second.address == x.address
-      && known->second.versions == x.versions && known->second.zone == x.zone
-      && known->second.client_url == x.client_url)
+  const auto known = node_updates_.find(update.id);
+  if (known != node_updates_.end() && known->second.boot == update.boot
+      && known->second.address == update.address && known->second.versions == update.versions
+      && known->second.zone == update.zone && known->second.client_url == update.client_url)
     return; // It waits for others.
-  news_[x.id] = x;
-  news_fresh_ = true;
+  node_updates_[update.id] = update;
+  has_new_updates_ = true;
   advance(out);
 }
 
 bool controller::try_registrations(outputs& out) {
   if (registrations_.empty())
     return false;
-  pending batch;
-  proposal want;
-  want.event = lifecycle_event::register_node;
-  want.by = initiator::node;
-  want.why = "registered";
+  pending_change batch;
+  proposal proposed;
+  proposed.event = lifecycle_event::register_node;
+  proposed.initiated_by = initiator::node;
+  proposed.reason = "registered";
   new_nodes rows;
   while (!registrations_.empty()
-         && want.registrations.size() < limits::registrations_per_entry_max) {
-    if (takes_over(config_, registrations_.front().request)) {
-      if (!want.registrations.empty())
+         && proposed.registrations.size() < limits::registrations_per_entry_max) {
+    if (is_reregistration(config_, registrations_.front().request)) {
+      if (!proposed.registrations.empty())
         break; // It has an entry of its own, the next one.
-      if (try_return(out))
+      if (try_reregistration(out))
         return true;
       continue;
     }
@@ -74,19 +74,24 @@ bool controller::try_registrations(outputs& out) {
       continue;
     }
     // Each is checked alone first: one that is refused must not take the others with it.
-    if (auto alone = add_registration(config_, waiting.request, rows); !alone) {
-      refuse(
-        {lifecycle_event::register_node, alone.error(), want.by, {}, {}, waiting.request.name, 0},
-        out);
-      refuse_registration(waiting.reply_to, alone.error(), out);
+    if (auto added = add_registration(config_, waiting.request, rows); !added) {
+      refuse({lifecycle_event::register_node,
+              added.error(),
+              proposed.initiated_by,
+              {},
+              {},
+              waiting.request.name,
+              0},
+             out);
+      refuse_registration(waiting.reply_to, added.error(), out);
       continue;
     }
-    want.registrations.push_back(waiting.request);
+    proposed.registrations.push_back(waiting.request);
     batch.registrations.push_back(std::move(waiting));
   }
-  if (want.registrations.empty())
+  if (proposed.registrations.empty())
     return false;
-  auto planned = make_plan(config_, want, seen_);
+  auto planned = make_plan(config_, proposed, observed_);
   QUORATE_CHECK(planned, to_string(planned.error()));
   batch.change = std::move(planned->change);
   propose(std::move(batch), out);
@@ -94,20 +99,22 @@ bool controller::try_registrations(outputs& out) {
 }
 
 /// The node in front has lost its disk: it comes back under a new id, or is refused.
-bool controller::try_return(outputs& out) {
+bool controller::try_reregistration(outputs& out) {
   auto waiting = registrations_.take();
-  proposal want;
-  want.event = lifecycle_event::re_register;
-  want.by = initiator::node;
-  want.why = "came back with an empty disk";
-  want.registrations = {waiting.request};
-  auto planned = make_plan(config_, want, seen_);
+  proposal proposed;
+  proposed.event = lifecycle_event::re_register;
+  proposed.initiated_by = initiator::node;
+  proposed.reason = "came back with an empty disk";
+  proposed.registrations = {waiting.request};
+  auto planned = make_plan(config_, proposed, observed_);
   if (!planned) {
-    refuse({want.event, planned.error(), want.by, {}, {}, waiting.request.name, 0}, out);
+    refuse(
+      {proposed.event, planned.error(), proposed.initiated_by, {}, {}, waiting.request.name, 0},
+      out);
     refuse_registration(waiting.reply_to, planned.error(), out);
     return false;
   }
-  pending change;
+  pending_change change;
   change.change = std::move(planned->change);
   change.registrations.push_back(std::move(waiting));
   propose(std::move(change), out);
@@ -116,35 +123,36 @@ bool controller::try_return(outputs& out) {
 
 /// All that is known goes into one entry, of members and learners first: `update` is open as soon
 /// as each of those has told of a build that knows it.
-bool controller::try_news(outputs& out) {
-  if (!news_fresh_)
+bool controller::try_node_updates(outputs& out) {
+  if (!has_new_updates_)
     return false;
-  news_fresh_ = false;
-  proposal want;
-  want.event = lifecycle_event::update;
-  want.by = initiator::node;
-  want.why = "moved, or runs another build";
-  std::vector<node_news> others;
-  for (auto it = news_.begin(); it != news_.end();) {
+  has_new_updates_ = false;
+  proposal proposed;
+  proposed.event = lifecycle_event::update;
+  proposed.initiated_by = initiator::node;
+  proposed.reason = "moved, or runs another build";
+  std::vector<node_news> outsider_updates;
+  for (auto it = node_updates_.begin(); it != node_updates_.end();) {
     const auto row = updated_row(config_, it->second);
-    auto fits = row ? check_news(config_, *row) : result<void>{};
-    if (row && fits) {
-      auto& to = config_.role_of(it->first) == node_role::outsider ? others : want.news;
+    auto valid = row ? check_update(config_, *row) : result<void>{};
+    if (row && valid) {
+      auto& to = config_.role_of(it->first) == node_role::outsider ? outsider_updates
+                                                                   : proposed.updates;
       to.push_back(it->second);
       ++it;
       continue;
     }
-    if (!fits)
-      refuse({want.event, fits.error(), want.by, {}, it->first, {}, 0}, out);
-    it = news_.erase(it);
+    if (!valid)
+      refuse({proposed.event, valid.error(), proposed.initiated_by, {}, it->first, {}, 0}, out);
+    it = node_updates_.erase(it);
   }
-  for (auto& one : others)
-    if (want.news.size() < limits::registrations_per_entry_max)
-      want.news.push_back(std::move(one));
-  auto planned = make_plan(config_, want, seen_);
-  if (!planned || planned->already)
+  for (auto& update : outsider_updates)
+    if (proposed.updates.size() < limits::registrations_per_entry_max)
+      proposed.updates.push_back(std::move(update));
+  auto planned = make_plan(config_, proposed, observed_);
+  if (!planned || planned->is_noop)
     return false; // `update` is closed yet: the news waits for the others.
-  news_fresh_ = want.news.size() < news_.size();
+  has_new_updates_ = proposed.updates.size() < node_updates_.size();
   propose({std::move(planned->change), {}, {}, {}}, out);
   return true;
 }
@@ -155,30 +163,30 @@ void controller::accept_registration(const std::string& reply_to, const node_rec
     reply_to, {{}, row.id, config_.identity().cluster, config_.version(), row.storage}});
 }
 
-void controller::refuse_registration(const std::string& reply_to, error why, outputs& out) {
-  out.push_back(registration_answered{reply_to, {std::move(why), {}, {}, {}, {}}});
+void controller::refuse_registration(const std::string& reply_to, error reason, outputs& out) {
+  out.push_back(registration_answered{reply_to, {std::move(reason), {}, {}, {}, {}}});
 }
 
 // -- questions ------------------------------------------------------------------------------------
 
 void controller::on(const question_received& x, outputs& out) {
   out.push_back(question_answered{
-    x.token, active_ ? answer_to(x) : turn_down(x.what, make_error(errc::not_leader))});
+    x.token, active_ ? reply_to_query(x) : reject_query(x.what, make_error(errc::not_leader))});
 }
 
-ops::question_reply controller::answer_to(const question_received& x) const {
+ops::question_reply controller::reply_to_query(const question_received& event) const {
   return std::visit(
-    [&](const auto& what) -> ops::question_reply {
-      if constexpr (std::is_same_v<std::decay_t<decltype(what)>, ops::health_request>)
-        return ops::health_reply{{}, health_of(config_, seen_.leader(), x.log)};
+    [&](const auto& query) -> ops::question_reply {
+      if constexpr (std::is_same_v<std::decay_t<decltype(query)>, ops::health_request>)
+        return ops::health_reply{{}, health_of(config_, observed_.leader(), event.log)};
       else
-        return answer_to(what);
+        return reply_to_query(query);
     },
-    x.what);
+    event.what);
 }
 
 /// What has to end before anything new begins; empty if nothing has.
-std::string controller::under_way() const {
+std::string controller::describe_in_flight() const {
   if (in_flight_)
     return std::string{to_string(in_flight_->change.op.event)} + " is in flight, to version "
            + std::to_string(in_flight_->change.version().value);
@@ -187,45 +195,45 @@ std::string controller::under_way() const {
   return {};
 }
 
-ops::question_reply controller::answer_to(const ops::explain_request& what) const {
-  auto told = explain(config_, seen_, what.node, under_way());
-  if (!told)
-    return ops::explain_reply{told.error(), {}};
-  return ops::explain_reply{{}, std::move(told).value()};
+ops::question_reply controller::reply_to_query(const ops::explain_request& query) const {
+  auto outcome = explain(config_, observed_, query.node, describe_in_flight());
+  if (!outcome)
+    return ops::explain_reply{outcome.error(), {}};
+  return ops::explain_reply{{}, std::move(outcome).value()};
 }
 
 /// Why the intent at this place of the queue isn't proposed.
-std::string controller::waits_for(std::size_t place) const {
-  if (place != 0)
+std::string controller::wait_reason(std::size_t index) const {
+  if (index != 0)
     return "earlier requests";
-  if (auto first = under_way(); !first.empty())
+  if (auto first = describe_in_flight(); !first.empty())
     return first;
   if (config_.joint())
     return "a joint change must complete first";
-  if (judge_intent(config_, seen_, intents_[place].request).held)
-    return ignorance_text(config_, seen_);
+  if (evaluate_intent(config_, observed_, intents_[index].request).deferred)
+    return deferral_text(config_, observed_);
   return "the next tick";
 }
 
-ops::question_reply controller::answer_to(const ops::plan_request&) const {
-  auto plan = next_steps(config_, seen_);
+ops::question_reply controller::reply_to_query(const ops::plan_request&) const {
+  auto plan = next_steps(config_, observed_);
   if (in_flight_)
     plan.in_flight = preview(config_, in_flight_->change, {});
   plan.registrations_waiting = registrations_.size();
   for (std::size_t i = 0; i < intents_.size(); ++i)
     plan.intents.push_back(
-      {event_of(intents_[i].request.want), intents_[i].request.op, waits_for(i)});
-  if (auto first = under_way(); !first.empty())
+      {event_of(intents_[i].request.want), intents_[i].request.op, wait_reason(i)});
+  if (auto first = describe_in_flight(); !first.empty())
     plan.summary = std::move(first) + "; then: " + plan.summary;
   return ops::plan_reply{{}, std::move(plan)};
 }
 
-ops::question_reply controller::answer_to(const ops::dry_run_request& question) const {
-  auto told = dry_run(config_, seen_, question.what);
-  if (!told)
-    return ops::dry_run_reply{told.error(), {}};
-  auto preview = std::move(told).value();
-  auto first = under_way();
+ops::question_reply controller::reply_to_query(const ops::dry_run_request& query) const {
+  auto outcome = dry_run(config_, observed_, query.what);
+  if (!outcome)
+    return ops::dry_run_reply{outcome.error(), {}};
+  auto preview = std::move(outcome).value();
+  auto first = describe_in_flight();
   if (first.empty() && !intents_.empty())
     first = "earlier requests";
   // It is judged by the config as it is, which may be another one when its turn comes.
@@ -237,21 +245,21 @@ ops::question_reply controller::answer_to(const ops::dry_run_request& question) 
 }
 
 /// What is under way comes first: a joint change is in the history before it is left.
-ops::question_reply controller::answer_to(const ops::op_request& question) const {
+ops::question_reply controller::reply_to_query(const ops::op_request& query) const {
   op_report out;
-  out.op = question.op;
-  if (!question.op)
+  out.op = query.op;
+  if (!query.op)
     return ops::op_reply{make_error(errc::invalid_argument, "an op id must not be zero."), {}};
-  const auto pend = [&out](lifecycle_event event, std::string waits_for) {
+  const auto mark_pending = [&out](lifecycle_event event, std::string waits_for) {
     out.state = op_state::pending;
     out.event = event;
     out.sentence = std::move(waits_for);
   };
-  if (in_flight_ && in_flight_->change.op.op == question.op) {
-    pend(in_flight_->change.op.event, under_way());
+  if (in_flight_ && in_flight_->change.op.op == query.op) {
+    mark_pending(in_flight_->change.op.event, describe_in_flight());
     return ops::op_reply{{}, std::move(out)};
   }
-  if (const auto* done = config_.find_op(question.op)) {
+  if (const auto* done = config_.find_op(query.op)) {
     out.state = op_state::done;
     out.event = done->event;
     out.version = done->version;
@@ -260,11 +268,11 @@ ops::question_reply controller::answer_to(const ops::op_request& question) const
     return ops::op_reply{{}, std::move(out)};
   }
   for (std::size_t i = 0; i < intents_.size(); ++i)
-    if (intents_[i].request.op == question.op) {
-      pend(event_of(intents_[i].request.want), waits_for(i));
+    if (intents_[i].request.op == query.op) {
+      mark_pending(event_of(intents_[i].request.want), wait_reason(i));
       return ops::op_reply{{}, std::move(out)};
     }
-  if (const auto* refused = refusals_.find(question.op)) {
+  if (const auto* refused = refusals_.find(query.op)) {
     out.state = op_state::refused;
     out.event = refused->event;
     out.log_time_ms = refused->log_time_ms;
@@ -274,16 +282,16 @@ ops::question_reply controller::answer_to(const ops::op_request& question) const
   return ops::op_reply{{}, std::move(out)};
 }
 
-ops::question_reply controller::answer_to(const ops::history_request& what) const {
-  return ops::history_reply{{}, select(config_, what.wanted)};
+ops::question_reply controller::reply_to_query(const ops::history_request& query) const {
+  return ops::history_reply{{}, select_history(config_, query.wanted)};
 }
 
-ops::question_reply controller::answer_to(const ops::refusals_request&) const {
+ops::question_reply controller::reply_to_query(const ops::refusals_request&) const {
   return ops::refusals_reply{{}, refusals_.log()};
 }
 
-ops::question_reply controller::answer_to(const ops::page_request& what) const {
-  auto page = page_of(config_, seen_, what.wanted);
+ops::question_reply controller::reply_to_query(const ops::page_request& query) const {
+  auto page = page_of(config_, observed_, query.wanted);
   if (!page)
     return ops::page_reply{page.error(), {}};
   return ops::page_reply{{}, std::move(page).value()};

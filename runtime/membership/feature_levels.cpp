@@ -17,23 +17,24 @@ const node_record* row_in(const std::vector<node_record>& rows, node_id id) {
 
 } // namespace
 
-node_versions told(const node_versions& build) {
+node_versions reported_versions(const node_versions& build) {
   auto out = build;
   out.format = build.feature_level > first_released_level ? build.feature_level : std::uint16_t{1};
   out.feature_level = std::min(build.feature_level, first_released_level);
   return out;
 }
 
-std::uint16_t known_level(const node_versions& x) noexcept {
+std::uint16_t supported_level(const node_versions& x) noexcept {
   return std::max(x.format, x.feature_level);
 }
 
-node_versions recorded(node_versions said, std::uint16_t level) {
-  said.feature_level = std::min(known_level(said), std::max(level, first_released_level));
-  return said;
+node_versions recorded_versions(node_versions reported, std::uint16_t level) {
+  reported.feature_level = std::min(supported_level(reported),
+                                    std::max(level, first_released_level));
+  return reported;
 }
 
-std::uint16_t level_in_reach(const nodes_config& config, const std::vector<node_record>& changed) {
+std::uint16_t reachable_level(const nodes_config& config, const std::vector<node_record>& changed) {
   const auto now = config.feature_level();
   if (config.joint())
     return now;
@@ -41,26 +42,27 @@ std::uint16_t level_in_reach(const nodes_config& config, const std::vector<node_
   for (const auto* ids : {&config.members(), &config.learners()})
     for (auto id : *ids) {
       const auto* row = row_in(changed, id);
-      lowest = std::min(lowest, known_level((row != nullptr ? *row : *config.find(id)).versions));
+      lowest = std::min(lowest,
+                        supported_level((row != nullptr ? *row : *config.find(id)).versions));
     }
   return lowest != UINT16_MAX ? std::max(now, lowest) : now;
 }
 
-void settle_levels(const nodes_config& config, std::vector<node_record>& changed) {
-  const auto level = level_in_reach(config, changed);
+void align_levels(const nodes_config& config, std::vector<node_record>& changed) {
+  const auto level = reachable_level(config, changed);
   if (level > config.feature_level() && level > first_released_level)
     for (const auto* ids : {&config.members(), &config.learners()})
       for (auto id : *ids)
         if (row_in(changed, id) == nullptr)
           changed.push_back(*config.find(id));
   for (auto& row : changed)
-    row.versions = recorded(row.versions, level);
+    row.versions = recorded_versions(row.versions, level);
 }
 
 /// There are two reasons, and each has its own way out.
-error below_level(std::uint16_t cluster, std::uint16_t own) {
+error level_too_low_error(std::uint16_t cluster, std::uint16_t local_level) {
   const auto first = "the cluster is at feature level " + std::to_string(cluster) + ", and this ";
-  const auto last = std::to_string(own);
+  const auto last = std::to_string(local_level);
   return make_error(errc::feature_level_too_low,
                     this_build.feature_level >= cluster
                       ? first + "node was started with --feature-level " + last
@@ -69,11 +71,11 @@ error below_level(std::uint16_t cluster, std::uint16_t own) {
                           + ": start a build that is as new as the others.");
 }
 
-std::string names_below(const nodes_config& config, std::uint16_t level) {
+std::string names_below_level(const nodes_config& config, std::uint16_t level) {
   std::string out;
   for (const auto* ids : {&config.members(), &config.learners()})
     for (auto id : *ids)
-      if (const auto& row = *config.find(id); known_level(row.versions) < level)
+      if (const auto& row = *config.find(id); supported_level(row.versions) < level)
         out += (out.empty() ? "" : ", ") + row.name;
   return out;
 }

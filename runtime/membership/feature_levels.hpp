@@ -24,29 +24,29 @@ namespace quorate::membership {
 
 /// From this level on the policy removes outsiders that are gone for good. A build that knows it
 /// joins again by itself when it is told `node_forgotten`.
-inline constexpr std::uint16_t forgetting_level = 4;
+inline constexpr std::uint16_t outsider_expiry_level = 4;
 
 /// What a node tells of its build, which knows `feature_level`.
-node_versions told(const node_versions& build);
+node_versions reported_versions(const node_versions& build);
 
 /// The newest level that the build knows of which somebody told, or a row tells.
-std::uint16_t known_level(const node_versions& x) noexcept;
+std::uint16_t supported_level(const node_versions& x) noexcept;
 
 /// What a row says of a node that told this, in a cluster of that level.
-node_versions recorded(node_versions said, std::uint16_t level);
+node_versions recorded_versions(node_versions reported, std::uint16_t level);
 
 /// The level that the cluster can have: with these rows changed, what all members and learners
 /// know, or what it has already. O(members + learners).
-std::uint16_t level_in_reach(const nodes_config& config, const std::vector<node_record>& changed);
+std::uint16_t reachable_level(const nodes_config& config, const std::vector<node_record>& changed);
 
 /// Makes the rows of an `update` agree on the level, and adds those of members and learners if it
 /// rises. O(changed + members + learners).
-void settle_levels(const nodes_config& config, std::vector<node_record>& changed);
+void align_levels(const nodes_config& config, std::vector<node_record>& changed);
 
 /// Why a node that takes part in levels up to `own` can't be in such a cluster.
-error below_level(std::uint16_t cluster, std::uint16_t own);
+error level_too_low_error(std::uint16_t cluster, std::uint16_t local_level);
 
 /// The members and learners whose builds don't know that level: `db1, db3`. O(members + learners).
-std::string names_below(const nodes_config& config, std::uint16_t level);
+std::string names_below_level(const nodes_config& config, std::uint16_t level);
 
 } // namespace quorate::membership

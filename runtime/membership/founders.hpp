@@ -34,28 +34,28 @@
 namespace quorate::membership {
 
 /// What the node has to write before it says anything that rests on it.
-struct founding_write {
+struct bootstrap_write {
   enum class kind : std::uint8_t {
     accept,  ///< Accept the entry, in place of an earlier one.
-    give_up, ///< Forget the accepted entry.
-    found,   ///< The entry counts: the node has `id`, and the entry begins its log.
+    abandon, ///< Forget the accepted entry.
+    decide,  ///< The entry counts: the node has `id`, and the entry begins its log.
   };
 
-  kind what = kind::accept;
-  agreement on;
+  kind action = kind::accept;
+  bootstrap_entry entry;
   node_id id{}; ///< This node's, in that cluster.
 };
 
-class founders {
+class bootstrapper {
 public:
   struct outgoing_message {
-    std::string to;
-    node_message what;
+    std::string address;
+    node_message message;
   };
 
   /// Begins with the node's list, which may be empty, and with what is on its disk.
-  founders(charter wants, founder self, const storage::recovered& disk, base::random rng,
-           std::uint64_t now_ms);
+  bootstrapper(charter config, founder self, const storage::recovered& disk, base::random rng,
+               std::uint64_t now_ms);
 
   // -- events -------------------------------------------------------------------------------------
 
@@ -78,83 +78,83 @@ public:
 
   std::vector<outgoing_message> take_messages();
   /// Returns what is to be written next; null: nothing. The next write comes after `written`.
-  const founding_write* take_write();
+  const bootstrap_write* take_write();
 
   // -- observers ----------------------------------------------------------------------------------
 
   bool has_list() const noexcept {
-    return !wants_.nodes.empty();
+    return !config_.nodes.empty();
   }
   /// It has accepted a first entry, or is about to, and registers nowhere.
-  bool bound() const noexcept {
+  bool has_undecided_entry() const noexcept {
     return !cluster_ && (accepted_ || write_);
   }
   /// The entry that the node has accepted, or has begun its log with.
-  const std::optional<agreement>& accepted() const noexcept {
+  const std::optional<bootstrap_entry>& accepted() const noexcept {
     return accepted_;
   }
   /// When `tick` next has something to do; the maximum: never.
   std::uint64_t due_ms() const noexcept;
   /// Why there is no cluster yet; `none` if there is, or the node has no list.
-  error waits_for() const;
+  error wait_reason() const;
   /// The other initial nodes that don't answer.
   std::vector<initial_node> missing() const;
 
 private:
   struct contact {
-    founder_word word;
+    founder_word status;
     std::string address; ///< The address of its last message.
-    std::uint64_t at_ms = 0;
+    std::uint64_t last_contact_ms = 0;
   };
 
   // -- what is said and heard
-  bool record(const std::string& from, const founder_word& m);
-  bool answers(const contact& who) const noexcept;
-  founder_word own_word(bool asks) const;
+  bool record_status(const std::string& from, const founder_word& m);
+  bool is_responsive(const contact& peer) const noexcept;
+  founder_word local_status(bool wants_reply) const;
   std::string address_of(const node_record& member) const;
-  void answer(const std::string& from, const founder_word& m);
-  void send(std::string to, node_message what);
+  void send_reply(const std::string& from, const founder_word& m);
+  void send(std::string to, node_message message);
   void send_first_entry(std::string to, bool decided);
   void query_all();
 
   // -- what follows from it
   void proceed();
-  bool follow_evidence();
+  bool adopt_peer_outcome();
   bool decide();
-  bool proposes() const noexcept;
+  bool is_proposer() const noexcept;
   bool has_accepted(const std::string& name) const;
-  bool is_hopeless() const;
+  bool should_abandon() const;
   void propose();
   std::vector<founder> participants() const;
-  bool agrees(const charter& theirs) const noexcept;
-  bool names(const std::string& name) const noexcept;
-  bool fits(const agreement& next) const;
-  bool check(const agreement& next, const founder_word& by) const;
-  bool is_given_up() const;
-  bool may_leave(const agreement& next) const;
-  void write(founding_write::kind what, agreement on);
+  bool matches_config(const charter& peer_config) const noexcept;
+  bool is_listed(const std::string& name) const noexcept;
+  bool entry_matches_config(const bootstrap_entry& next) const;
+  bool is_valid_proposal(const bootstrap_entry& next, const founder_word& sender) const;
+  bool proposer_has_abandoned() const;
+  bool may_supersede(const bootstrap_entry& next) const;
+  void write(bootstrap_write::kind action, bootstrap_entry entry);
 
   // -- for people
-  error difference(const contact& other) const;
-  std::string silence() const;
+  error config_mismatch(const contact& other) const;
+  std::string describe_missing() const;
 
-  charter wants_;
+  charter config_;
   founder self_;
   base::random rng_;
   fingerprint cluster_; ///< The cluster that this node belongs to; none: there is none yet.
-  std::optional<agreement> accepted_; ///< The entry that is on this node's disk.
+  std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.
   quorate::term attempt_{}; ///< The number of the latest entry that was ever accepted on this disk.
   quorate::term highest_attempt_{}; ///< The highest number that any node has reported.
-  std::optional<founding_write> write_;
-  bool taken_ = false;  ///< `write_` is on its way to the disk.
+  std::optional<bootstrap_write> write_;
+  bool write_in_flight_ = false; ///< `write_` is on its way to the disk.
   bool forced_ = false; ///< An operator has forced the founding since this node was started.
   std::map<std::string, contact> contacts_; ///< The other nodes, by name.
   std::vector<outgoing_message> outgoing_;
   std::uint64_t now_ms_;
   std::uint64_t accepted_ms_; ///< When it was accepted, or when this node was started, if that was
                               ///< later.
-  std::uint64_t ask_ms_ = 0;
-  std::uint64_t pause_ms_ = 0;
+  std::uint64_t next_query_ms_ = 0;
+  std::uint64_t backoff_ms_ = 0;
 };
 
 } // namespace quorate::membership

@@ -60,7 +60,7 @@ row_index::row_index(const std::vector<node_record>& all) {
 namespace {
 
 bool live_majority(const std::set<node_id>& voters, const guard_context& context) {
-  return live_among(voters, *context.config, *context.seen) > voters.size() / 2;
+  return count_live(voters, *context.config, *context.observed) > voters.size() / 2;
 }
 
 /// Finds the row as the change writes it, or else as it stands.
@@ -70,7 +70,7 @@ const node_record* row_after(const guard_context& context, node_id id) {
 }
 
 /// A node must understand each of those who are fed the log; what is lost says nothing any more.
-bool speaks_with_all(const guard_context& context, const node_record& row) {
+bool is_protocol_compatible(const guard_context& context, const node_record& row) {
   const auto understands = [&](node_id id) {
     const auto* other = row_after(context, id);
     return other == nullptr || other->id == row.id || other->lost
@@ -122,7 +122,7 @@ bool register_guard(guard g, const move& subject, const guard_context& context) 
   const auto* row = new_row(context, subject.id);
   switch (g) {
   case guard::protocol_overlaps:
-    return row == nullptr || speaks_with_all(context, *row);
+    return row == nullptr || is_protocol_compatible(context, *row);
   case guard::name_free:
     return row == nullptr || name_is_free(context, *row);
   case guard::storage_id_free:
@@ -173,7 +173,7 @@ bool structural_guard(guard g, const move& subject, const guard_context& context
     return row != nullptr && row->lost;
   }
   case guard::policy_in_range:
-    return static_cast<bool>(validate_knobs(policy));
+    return static_cast<bool>(validate_settings(policy));
   case guard::lease_same:
     return policy.lease_ms == config.policy().lease_ms;
   case guard::pause_in_range:
@@ -187,7 +187,7 @@ bool structural_guard(guard g, const move& subject, const guard_context& context
 bool keeps_durability(const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   if (subject.to == position::member_voter)
-    return may_fill_free_place(config, subject.id);
+    return may_fill_vacancy(config, subject.id);
   return std::all_of(context.members_after.begin(), context.members_after.end(), [&](node_id id) {
     return config.members().count(id) != 0 || may_replace(config, subject.id, id);
   });
@@ -196,21 +196,21 @@ bool keeps_durability(const move& subject, const guard_context& context) {
 bool relieves_crowded_zone(const move& subject, const guard_context& context) {
   return std::any_of(context.moves->begin(), context.moves->end(), [&](const move& other) {
     return other.to == position::member_voter
-           && crowded_voter(*context.config, *context.seen, other.id) == subject.id;
+           && crowded_voter(*context.config, *context.observed, other.id) == subject.id;
   });
 }
 
 bool observed_guard(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
-  const auto& seen = *context.seen;
+  const auto& seen = *context.observed;
   const auto* row = config.find(subject.id);
   switch (g) {
   case guard::stable:
     return seen.live(subject.id) && seen.healthy_ms(subject.id) >= policy.stabilization_ms;
   case guard::record_current: {
     const auto* node = seen.find(subject.id);
-    return row != nullptr && node != nullptr && node->known >= row->since;
+    return row != nullptr && node != nullptr && node->known_version >= row->since;
   }
   case guard::caught_up:
     return seen.caught_up(subject.id);
@@ -219,27 +219,30 @@ bool observed_guard(guard g, const move& subject, const guard_context& context) 
   case guard::live_quorum_before:
     return live_majority(config.members(), context);
   case guard::stuck:
-    return (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.transition_timeout_ms)
+    return (seen.is_unresponsive(subject.id)
+            && seen.since_contact_ms(subject.id) >= policy.transition_timeout_ms)
            || seen.stuck_ms(subject.id) >= policy.transition_timeout_ms
            || displaced_learner(config, seen) == subject.id;
   case guard::dead:
     return (row != nullptr && row->lost)
-           || (seen.silent(subject.id) && seen.silent_ms(subject.id) >= policy.replace_after_ms)
+           || (seen.is_unresponsive(subject.id)
+               && seen.since_contact_ms(subject.id) >= policy.replace_after_ms)
            || relieves_crowded_zone(subject, context);
   case guard::replacement_on:
     return policy.replace_after_ms != 0;
   case guard::leader_settled:
-    return seen.settled_ms() >= policy.leader_settle_ms;
+    return seen.leadership_age_ms() >= policy.leader_settle_ms;
   case guard::budget_left:
     return budget_left(config, seen) > 0;
   case guard::not_the_leader:
     return subject.id != seen.leader();
   case guard::identity_silent:
-    return seen.gone(subject.id);
+    return seen.is_presumed_dead(subject.id);
   case guard::not_paused:
     return paused_ms(config, seen) == 0;
   case guard::long_gone:
-    return seen.gone(subject.id) && seen.absent_ms(subject.id) >= forget_after_ms(policy, row);
+    return seen.is_presumed_dead(subject.id)
+           && seen.absent_ms(subject.id) >= outsider_expiry_ms(policy, row);
   case guard::not_a_worker:
     return row == nullptr || row->versions.kind != node_kind::worker;
   case guard::durability_kept:
@@ -259,11 +262,11 @@ std::string name_of(const guard_context& context, node_id id) {
 }
 
 /// Lists what would be legal, for an error message: `park, remove`.
-std::string legal_events(position from, initiator by, table_view table) {
+std::string legal_events(position from, initiator source, table_view table) {
   std::string text;
   lifecycle_event last{};
   for (const auto& row : table) {
-    if (row.from != from || !row.by.has(by) || row.event == last)
+    if (row.from != from || !row.allowed_initiators.has(source) || row.event == last)
       continue;
     last = row.event;
     text += (text.empty() ? "" : ", ") + std::string{to_string(row.event)};
@@ -285,7 +288,7 @@ error refusal(errc code, const move& subject, const guard_context& context) {
 }
 
 result<void> check_move(const move& subject, const guard_context& context) {
-  const auto row = row_for(subject, context);
+  const auto row = match_rule(subject, context);
   if (row.refusal != errc::none)
     return refusal(row.refusal, subject, context);
   for (auto g : row.rule->guards)
@@ -310,19 +313,19 @@ bool contains(const std::vector<node_id>& ids, node_id id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-table_row row_for(const move& subject, const guard_context& context) {
+rule_match match_rule(const move& subject, const guard_context& context) {
   const transition_rule* rule = nullptr;
-  bool others_may = false;
+  bool other_initiator_allowed = false;
   for (const auto& row : context.table) {
     if (row.event != context.op->event || row.from != subject.from || row.to != subject.to)
       continue;
-    if (row.by.has(context.op->by))
+    if (row.allowed_initiators.has(context.op->by))
       rule = &row;
     else
-      others_may = true;
+      other_initiator_allowed = true;
   }
   if (rule == nullptr)
-    return {nullptr, others_may ? errc::not_named : errc::illegal_transition};
+    return {nullptr, other_initiator_allowed ? errc::not_named : errc::illegal_transition};
   // A change may use what it opens itself: when the last one tells of its new build, `update` does.
   if (rule->feature_level > context.config->feature_level()
       && rule->feature_level > feature_level_after(context))
@@ -336,7 +339,7 @@ bool holds(guard g, const move& subject, const guard_context& context) {
   if (g == guard::cluster_name_same || g == guard::fingerprint_same)
     return register_guard(g, subject, context);
   // Nobody observes where a change is applied: the leader did when it proposed it.
-  return context.seen == nullptr || observed_guard(g, subject, context);
+  return context.observed == nullptr || observed_guard(g, subject, context);
 }
 
 result<void> check_moves(const guard_context& context) {
@@ -346,13 +349,13 @@ result<void> check_moves(const guard_context& context) {
                       "a joint change is in progress at version "
                         + std::to_string(context.config->version().value)
                         + "; it must complete before the next change.");
-  constexpr std::size_t few = 8;
-  auto asked = context;
+  constexpr std::size_t unindexed_rows_max = 8;
+  auto indexed = context;
   std::optional<row_index> index;
-  if (context.new_rows != nullptr && context.new_rows->size() > few)
-    asked.index = &index.emplace(*context.new_rows);
+  if (context.new_rows != nullptr && context.new_rows->size() > unindexed_rows_max)
+    indexed.index = &index.emplace(*context.new_rows);
   for (const auto& subject : *context.moves)
-    if (auto legal = check_move(subject, asked); !legal)
+    if (auto legal = check_move(subject, indexed); !legal)
       return legal;
   return {};
 }

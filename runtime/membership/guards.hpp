@@ -35,9 +35,9 @@ struct guard_context {
   const membership_policy* new_policy = nullptr;      ///< The policy to be; set with `set_target`,
                                                       ///< `set_policy` and `provision`.
   const automation_pause* new_pause = nullptr; ///< The pause to be; set with `pause` and `resume`.
-  const observations* seen = nullptr;          ///< If it is null, only structural guards are asked.
+  const observations* observed = nullptr;      ///< If it is null, only structural guards are asked.
   const register_request* request = nullptr;   ///< What a node says of itself when it registers.
-  table_view table = table_in_force();         ///< The tests ask others, too.
+  table_view table = active_table();           ///< The tests ask others, too.
   const row_index* index = nullptr;            ///< An index of `new_rows`, if they are many.
 };
 
@@ -46,11 +46,11 @@ guard_context context_of(const nodes_config& config, const std::vector<move>& mo
                          const operation& op);
 
 /// The row of the table that is about this move, or the refusal because there is none that is open.
-struct table_row {
+struct rule_match {
   const transition_rule* rule = nullptr;
   errc refusal = errc::none;
 };
-table_row row_for(const move& subject, const guard_context& context);
+rule_match match_rule(const move& subject, const guard_context& context);
 
 /// Whether the guard holds for this move.
 bool holds(guard g, const move& subject, const guard_context& context);

@@ -14,8 +14,8 @@ namespace quorate::membership {
 namespace {
 
 /// The learner that can take a member's place at once: the policy's first candidate.
-std::vector<node_id> substitute(const nodes_config& config, const observations& seen,
-                                node_id for_member) {
+std::vector<node_id> pick_replacement(const nodes_config& config, const observations& seen,
+                                      node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
     return {};
   const auto ready = promotion_order(config, candidates(config, seen), for_member);
@@ -30,70 +30,70 @@ std::vector<node_id> substitute(const nodes_config& config, const observations& 
 struct to_proposal_visitor {
   const nodes_config& config;
   const observations& seen;
-  proposal want;
+  proposal proposed;
 
   void operator()(const park_intent& x) {
-    want.event = lifecycle_event::park;
-    want.subjects = {x.node};
-    want.force = x.force;
-    want.incoming = substitute(config, seen, x.node);
-    want.why = "parked by an operator";
+    proposed.event = lifecycle_event::park;
+    proposed.subjects = {x.node};
+    proposed.force = x.force;
+    proposed.incoming = pick_replacement(config, seen, x.node);
+    proposed.reason = "parked by an operator";
   }
   void operator()(const activate_intent& x) {
-    want.event = lifecycle_event::activate;
-    want.subjects = {x.node};
-    want.why = "activated by an operator";
+    proposed.event = lifecycle_event::activate;
+    proposed.subjects = {x.node};
+    proposed.reason = "activated by an operator";
   }
   void operator()(const remove_intent& x) {
-    want.event = lifecycle_event::remove;
-    want.subjects = {x.node};
-    want.force = x.force;
-    want.incoming = substitute(config, seen, x.node);
-    want.why = "removed by an operator";
+    proposed.event = lifecycle_event::remove;
+    proposed.subjects = {x.node};
+    proposed.force = x.force;
+    proposed.incoming = pick_replacement(config, seen, x.node);
+    proposed.reason = "removed by an operator";
   }
   void operator()(const replace_intent& x) {
-    want.event = lifecycle_event::replace;
-    want.subjects = {x.old_member};
-    want.incoming = {x.new_member};
-    want.fate = x.fate;
-    want.why = "replaced by an operator";
+    proposed.event = lifecycle_event::replace;
+    proposed.subjects = {x.old_member};
+    proposed.incoming = {x.new_member};
+    proposed.fate = x.fate;
+    proposed.reason = "replaced by an operator";
   }
   void operator()(const reconfigure_intent& x) {
-    want.event = lifecycle_event::reconfigure;
-    want.subjects = x.members;
-    want.force = x.force;
-    std::sort(want.subjects.begin(), want.subjects.end());
-    want.subjects.erase(std::unique(want.subjects.begin(), want.subjects.end()),
-                        want.subjects.end());
-    want.why = "reconfigured by an operator";
+    proposed.event = lifecycle_event::reconfigure;
+    proposed.subjects = x.members;
+    proposed.force = x.force;
+    std::sort(proposed.subjects.begin(), proposed.subjects.end());
+    proposed.subjects.erase(std::unique(proposed.subjects.begin(), proposed.subjects.end()),
+                            proposed.subjects.end());
+    proposed.reason = "reconfigured by an operator";
   }
   void operator()(const set_target_intent& x) {
-    want.event = lifecycle_event::set_target;
-    want.policy = config.policy();
-    want.policy->target_members = x.target_members;
-    want.policy->allow_even = x.allow_even;
-    want.why = "target set to " + std::to_string(x.target_members);
+    proposed.event = lifecycle_event::set_target;
+    proposed.policy = config.policy();
+    proposed.policy->target_members = x.target_members;
+    proposed.policy->allow_even = x.allow_even;
+    proposed.reason = "target set to " + std::to_string(x.target_members);
   }
   void operator()(const set_policy_intent& x) {
-    want.event = lifecycle_event::set_policy;
-    want.policy = x.change.applied_to(config.policy());
-    want.why = "policy set by an operator";
+    proposed.event = lifecycle_event::set_policy;
+    proposed.policy = x.change.applied_to(config.policy());
+    proposed.reason = "policy set by an operator";
   }
   void operator()(const pause_intent& x) {
-    want.event = lifecycle_event::pause;
+    proposed.event = lifecycle_event::pause;
     const auto now_ms = log_time_ms(config, seen);
-    want.pause = automation_pause{now_ms, now_ms + x.for_ms, x.by};
-    want.why = "automation paused for " + std::to_string(x.for_ms) + " ms";
+    proposed.pause = automation_pause{now_ms, now_ms + x.for_ms, x.by};
+    proposed.reason = "automation paused for " + std::to_string(x.for_ms) + " ms";
   }
   void operator()(const resume_intent&) {
-    want.event = lifecycle_event::resume;
-    want.pause = automation_pause{};
-    want.why = "automation resumed by an operator";
+    proposed.event = lifecycle_event::resume;
+    proposed.pause = automation_pause{};
+    proposed.reason = "automation resumed by an operator";
   }
 };
 
 /// Whether one event undoes what the other did, without naming a node.
-bool about_the_same_knob(lifecycle_event a, lifecycle_event b) {
+bool change_same_setting(lifecycle_event a, lifecycle_event b) {
   const auto policy = [](lifecycle_event x) {
     return x == lifecycle_event::set_target || x == lifecycle_event::set_policy;
   };
@@ -105,7 +105,7 @@ bool about_the_same_knob(lifecycle_event a, lifecycle_event b) {
 
 /// A retry of what was done gets its first answer, unless an operator has moved one of its nodes
 /// since: then it is told, as it would undo that.
-reconfigure_reply answer_again(const nodes_config& config, const transition& before) {
+reconfigure_reply reply_to_retry(const nodes_config& config, const transition& before) {
   for (const auto& later : config.history()) {
     if (later.version <= before.version || later.by != initiator::operator_)
       continue;
@@ -113,7 +113,7 @@ reconfigure_reply answer_again(const nodes_config& config, const transition& bef
     const bool same = std::any_of(nodes.begin(), nodes.end(), [&before](node_id id) {
       return std::count(before.nodes.begin(), before.nodes.end(), id) != 0;
     });
-    if (same || about_the_same_knob(later.event, before.event))
+    if (same || change_same_setting(later.event, before.event))
       return {make_error(errc::op_superseded,
                          "this was done at version " + std::to_string(before.version.value)
                            + ", and version " + std::to_string(later.version.value)
@@ -154,7 +154,7 @@ struct event_visitor {
 };
 
 /// Whether a new leader may refuse for that reason only because it hasn't heard of a node yet.
-bool may_be_ignorance(errc refusal) {
+bool may_lack_observations(errc refusal) {
   return refusal == errc::no_live_quorum || refusal == errc::not_caught_up
          || refusal == errc::below_min_members; // There may be a learner that takes the place.
 }
@@ -164,24 +164,24 @@ bool may_be_ignorance(errc refusal) {
 proposal to_proposal(const reconfigure_request& request, const nodes_config& config,
                      const observations& seen) {
   to_proposal_visitor visitor{config, seen, {}};
-  visitor.want.by = initiator::operator_;
-  visitor.want.op = request.op;
+  visitor.proposed.initiated_by = initiator::operator_;
+  visitor.proposed.op = request.op;
   std::visit(visitor, request.want);
-  return visitor.want;
+  return visitor.proposed;
 }
 
 lifecycle_event event_of(const intent& want) noexcept {
   return std::visit(event_visitor{}, want);
 }
 
-intent_verdict judge_intent(const nodes_config& config, const observations& seen,
-                            const reconfigure_request& request) {
+intent_decision evaluate_intent(const nodes_config& config, const observations& seen,
+                                const reconfigure_request& request) {
   auto planned = make_plan(config, to_proposal(request, config, seen), seen);
-  if (planned && planned->already)
+  if (planned && planned->is_noop)
     return {false, reconfigure_reply{{}, false, config.version()}, {}};
   const auto* before = config.find_op(request.op);
   if (before != nullptr && !mutated(mutant::op_executed_again))
-    return {false, answer_again(config, *before), {}};
+    return {false, reply_to_retry(config, *before), {}};
   if (request.if_version && request.if_version != config.version()
       && !mutated(mutant::version_condition_ignored)) {
     auto differs = make_error(errc::version_differs,
@@ -191,7 +191,7 @@ intent_verdict judge_intent(const nodes_config& config, const observations& seen
   }
   if (planned)
     return {false, std::nullopt, std::move(planned->change)};
-  if (may_be_ignorance(planned.error().code) && !unheard(config, seen).empty())
+  if (may_lack_observations(planned.error().code) && !uncontacted_replicas(config, seen).empty())
     return {true, std::nullopt, {}}; // It is judged when the others were heard of, or had the time.
   return {false, reconfigure_reply{planned.error(), false, config.version()}, {}};
 }

@@ -14,13 +14,13 @@ proposal to_proposal(const reconfigure_request& request, const nodes_config& con
                      const observations& seen);
 
 /// What becomes of an intent now, by all of the controller's rules.
-struct intent_verdict {
-  bool held = false;                      ///< A new leader can't judge it yet; see `unheard`.
+struct intent_decision {
+  bool deferred = false;                  ///< A new leader can't judge it yet; see `unheard`.
   std::optional<reconfigure_reply> reply; ///< It is answered, and nothing is proposed.
   delta change; ///< The proposal, if the intent is neither held nor answered.
 };
-intent_verdict judge_intent(const nodes_config& config, const observations& seen,
-                            const reconfigure_request& request);
+intent_decision evaluate_intent(const nodes_config& config, const observations& seen,
+                                const reconfigure_request& request);
 
 /// A leader that the change takes out hands over to this voter before it proposes it: the best of
 /// those that stay. There is none if the leader stays, or nobody can take over. O(voters).

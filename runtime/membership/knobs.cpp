@@ -48,10 +48,10 @@ result<void> validate_target(const membership_policy& policy) {
 
 result<void> validate(const membership_policy& policy) {
   auto target = validate_target(policy);
-  return target ? validate_knobs(policy) : target;
+  return target ? validate_settings(policy) : target;
 }
 
-result<void> validate_knobs(const membership_policy& policy) {
+result<void> validate_settings(const membership_policy& policy) {
   result<void> valid;
   for_each_knob([&](const auto& row) {
     const std::uint64_t value = policy.*row.value;

@@ -26,7 +26,7 @@ bool may_replace(const nodes_config& config, node_id member, node_id learner) {
   return is_durable(config, learner) || !is_durable(config, member);
 }
 
-bool may_fill_free_place(const nodes_config& config, node_id learner) {
+bool may_fill_vacancy(const nodes_config& config, node_id learner) {
   return is_durable(config, learner)
          || durable_members(config) <= config.policy().target_members / 2;
 }

@@ -24,7 +24,7 @@ bool may_replace(const nodes_config& config, node_id member, node_id learner);
 
 /// Whether `learner` may take a free place. Once durable voters are a majority of the target, the
 /// remaining places are reserved for durable nodes. O(members).
-bool may_fill_free_place(const nodes_config& config, node_id learner);
+bool may_fill_vacancy(const nodes_config& config, node_id learner);
 
 /// O(members).
 bool has_durable_member(const nodes_config& config);

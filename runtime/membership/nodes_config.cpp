@@ -46,8 +46,8 @@ void push_bounded(std::deque<T>& ring, T value, std::size_t size_max) {
 }
 
 /// Whether the policy has removed nodes that were gone for long: many, by and by.
-bool forgets(lifecycle_event event, initiator by) {
-  return event == lifecycle_event::remove && by == initiator::policy;
+bool is_outsider_expiry(lifecycle_event event, initiator source) {
+  return event == lifecycle_event::remove && source == initiator::policy;
 }
 
 bool is_leaving(const std::vector<raft::replica>& outgoing, node_id id) {
@@ -57,11 +57,11 @@ bool is_leaving(const std::vector<raft::replica>& outgoing, node_id id) {
 
 /// Makes the configuration of the given sets, without a lease. Storage ids come from the rows, as
 /// the change writes them.
-raft::configuration derive(config_version version, const std::set<node_id>& members,
-                           const std::set<node_id>& learners,
-                           const std::vector<raft::replica>& outgoing,
-                           const std::map<node_id, node_record>& rows,
-                           const std::vector<node_record>& changed) {
+raft::configuration derive_configuration(config_version version, const std::set<node_id>& members,
+                                         const std::set<node_id>& learners,
+                                         const std::vector<raft::replica>& outgoing,
+                                         const std::map<node_id, node_record>& rows,
+                                         const std::vector<node_record>& changed) {
   auto replica_of = [&](node_id id) {
     for (const auto& row : changed)
       if (row.id == id)
@@ -179,7 +179,7 @@ std::uint16_t nodes_config::feature_level_with(const std::set<node_id>& members,
 }
 
 raft::configuration nodes_config::configuration() const {
-  auto config = derive(version_, members_, learners_, outgoing_, rows_, {});
+  auto config = derive_configuration(version_, members_, learners_, outgoing_, rows_, {});
   config.lease_ms = policy_.lease_ms;
   return config;
 }
@@ -211,7 +211,8 @@ delta nodes_config::complete(delta draft) const {
   resulting_sets(*this, moves_of(draft), members, learners);
   draft.feature_level = std::max(feature_level(),
                                  feature_level_with(members, learners, draft.changed));
-  draft.config = derive(draft.version(), members, learners, draft.outgoing, rows_, draft.changed);
+  draft.config = derive_configuration(draft.version(), members, learners, draft.outgoing, rows_,
+                                      draft.changed);
   draft.config.lease_ms = draft.policy.value_or(policy_).lease_ms;
   auto sum = rows_digest_;
   for (const auto& row : draft.changed) {
@@ -245,8 +246,8 @@ std::vector<move> nodes_config::moves_of(const delta& change) const {
         moves.push_back({voter.id, position_of(voter.id),
                          row != nullptr ? membership::position_of(*row) : position::removed});
       }
-  const bool of_all = change.policy || change.pause;
-  if (of_all && change.op.event != lifecycle_event::provision)
+  const bool is_cluster_wide = change.policy || change.pause;
+  if (is_cluster_wide && change.op.event != lifecycle_event::provision)
     moves.push_back({node_id{}, position::whole_cluster, position::whole_cluster});
   return moves;
 }
@@ -273,23 +274,24 @@ result<transition> nodes_config::apply(const delta& change) {
   if (change.op.event != lifecycle_event::leave
       && change.outgoing != outgoing_after(context.members_after))
     return make_error(errc::malformed, "the entry's outgoing half isn't the present voters");
-  auto expected = derive(change.version(), context.members_after, context.learners_after,
-                         change.outgoing, rows_, change.changed);
+  auto expected = derive_configuration(change.version(), context.members_after,
+                                       context.learners_after, change.outgoing, rows_,
+                                       change.changed);
   expected.lease_ms = change.policy.value_or(policy_).lease_ms;
   if (expected != change.config)
     return make_error(errc::malformed, "rows and configuration of the entry disagree");
 
-  if (auto honest = check_losses(change); !honest)
-    return honest.error();
+  if (auto losses_valid = check_losses(change); !losses_valid)
+    return losses_valid.error();
   if (auto valid = check_labels(*this, change.labels); !valid)
     return valid.error();
 
   auto done = describe(change, moves);
-  const bool other_members = context.members_after != members_
-                             || std::any_of(change.changed.begin(), change.changed.end(),
-                                            [](const node_record& row) {
-                                              return row.state == node_state::member;
-                                            });
+  const bool members_changed = context.members_after != members_
+                               || std::any_of(change.changed.begin(), change.changed.end(),
+                                              [](const node_record& row) {
+                                                return row.state == node_state::member;
+                                              });
   for (const auto& row : change.changed)
     put_row(row);
   for (const auto& labels : change.labels)
@@ -305,10 +307,10 @@ result<transition> nodes_config::apply(const delta& change) {
   if (change.pause)
     pause_ = *change.pause;
   version_ = change.version();
-  if (other_members)
+  if (members_changed)
     members_since_ = version_;
   log_time_ms_ = std::max(log_time_ms_, change.log_time_ms);
-  remember(done);
+  add_to_history(done);
   check_moves_applied(change, moves);
   return done;
 }
@@ -326,7 +328,7 @@ void nodes_config::put_row(const node_record& row) {
   if (!row.lost)
     names_[row.name] = row.id;
   else
-    forget_name(row);
+    unindex_name(row);
   storages_[row.storage] = row.id;
   members_.erase(row.id);
   learners_.erase(row.id);
@@ -345,7 +347,7 @@ void nodes_config::put_labels(const node_labels& labels) {
 }
 
 /// The name is forgotten unless another row has taken it over.
-void nodes_config::forget_name(const node_record& row) {
+void nodes_config::unindex_name(const node_record& row) {
   if (auto held = names_.find(row.name); held != names_.end() && held->second == row.id)
     names_.erase(held);
 }
@@ -355,9 +357,9 @@ result<void> nodes_config::check_losses(const delta& change) const {
   for (const auto& row : change.changed) {
     const auto* before = find(row.id);
     const bool was_lost = before != nullptr && before->lost;
-    const bool by_proof = change.op.event == lifecycle_event::re_register && before != nullptr
-                          && before->state == node_state::member;
-    if (row.lost != was_lost && !(row.lost && by_proof))
+    const bool is_reregistration = change.op.event == lifecycle_event::re_register
+                                   && before != nullptr && before->state == node_state::member;
+    if (row.lost != was_lost && !(row.lost && is_reregistration))
       return make_error(errc::malformed, to_string(row.id) + " can't be lost by "
                                            + std::string{to_string(change.op.event)});
   }
@@ -365,15 +367,15 @@ result<void> nodes_config::check_losses(const delta& change) const {
 }
 
 /// Whoever was forgotten may come back, so nothing is left by which it would be refused.
-void nodes_config::drop_row(node_id id, const operation& by) {
+void nodes_config::drop_row(node_id id, const operation& op) {
   auto found = rows_.find(id);
   QUORATE_CHECK(found != rows_.end(), "node", id.value);
   const auto& row = found->second;
   rows_digest_ -= base::hash_of(row);
   parked_ -= row.state == node_state::standby ? 1U : 0U;
-  if (!forgets(by.event, by.by))
-    push_bounded(tombstones_, tombstone{id, row.name, by.why}, limits::tombstones_max);
-  forget_name(row);
+  if (!is_outsider_expiry(op.event, op.by))
+    push_bounded(tombstones_, tombstone{id, row.name, op.why}, limits::tombstones_max);
+  unindex_name(row);
   put_labels({id});
   storages_.erase(row.storage);
   members_.erase(id);
@@ -381,10 +383,11 @@ void nodes_config::drop_row(node_id id, const operation& by) {
   rows_.erase(found);
 }
 
-void nodes_config::remember(const transition& done) {
-  const bool of_many = done.event == lifecycle_event::register_node
-                       || done.event == lifecycle_event::update || forgets(done.event, done.by);
-  if (of_many)
+void nodes_config::add_to_history(const transition& done) {
+  const bool is_frequent = done.event == lifecycle_event::register_node
+                           || done.event == lifecycle_event::update
+                           || is_outsider_expiry(done.event, done.by);
+  if (is_frequent)
     push_bounded(registrations_, done, limits::registration_history_max);
   else
     push_bounded(history_, done, limits::history_max);

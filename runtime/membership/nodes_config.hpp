@@ -164,9 +164,9 @@ private:
   std::uint64_t extras_digest() const;
   void put_row(const node_record& row);
   void put_labels(const node_labels& labels);
-  void drop_row(node_id id, const operation& by);
-  void forget_name(const node_record& row);
-  void remember(const transition& done);
+  void drop_row(node_id id, const operation& op);
+  void unindex_name(const node_record& row);
+  void add_to_history(const transition& done);
   result<void> check_losses(const delta& change) const;
   transition describe(const delta& change, const std::vector<move>& moves) const;
   void check_moves_applied(const delta& change, const std::vector<move>& moves) const;

@@ -14,7 +14,7 @@ constexpr std::uint64_t heartbeats_missed_max = 3;
 
 } // namespace
 
-void observations::begin(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
+void observations::reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
                          std::uint64_t log_time_ms) {
   QUORATE_CHECK(leader);
   leader_ = leader;
@@ -24,28 +24,28 @@ void observations::begin(node_id leader, std::uint64_t now_ms, std::uint64_t liv
   now_ms_ = now_ms;
   live_window_ms_ = live_window_ms;
   heartbeat_ms_ = 0;
-  last_ = log_index{};
+  last_index_ = log_index{};
   nodes_.clear();
-  appeared_ms_.clear();
+  registered_ms_.clear();
 }
 
 void observations::advance(std::uint64_t now_ms) {
   now_ms_ = std::max(now_ms_, now_ms);
 }
 
-void observations::stamp(std::uint64_t log_time_ms) {
+void observations::advance_log_time(std::uint64_t log_time_ms) {
   const auto known_ms = this->log_time_ms();
   log_time_ahead_ms_ += log_time_ms > known_ms ? log_time_ms - known_ms : 0;
 }
 
 observation& observations::touch(node_id id, std::uint64_t contact_ms, std::uint64_t window_ms) {
-  appeared_ms_.erase(id);
+  registered_ms_.erase(id);
   auto& node = nodes_[id];
   // A leader may have heard of it before it could control, and nothing since.
   const auto observed_ms = std::max(contact_ms, began_ms_);
-  if (!node.contacted || node.gone || contact_ms > node.last_contact_ms + node.window_ms)
+  if (!node.contacted || node.has_shut_down || contact_ms > node.last_contact_ms + node.window_ms)
     node.healthy_since_ms = observed_ms;
-  node.gone = false;
+  node.has_shut_down = false;
   node.window_ms = window_ms;
   if (!node.contacted)
     node.progressed_ms = observed_ms;
@@ -56,7 +56,7 @@ observation& observations::touch(node_id id, std::uint64_t contact_ms, std::uint
 
 void observations::add(const nodes_seen& report) {
   advance(report.now_ms);
-  last_ = std::max(last_, report.last);
+  last_index_ = std::max(last_index_, report.last);
   heartbeat_ms_ = report.heartbeat_ms;
   for (const auto& replica : report.replicas) {
     if (replica.id == leader_)
@@ -85,31 +85,31 @@ void observations::add(const nodes_seen& report) {
   for (const auto& outsider : report.outsiders) {
     auto& node = touch(outsider.id, now_ms_,
                        std::max(live_window_ms_, heartbeats_missed_max * outsider.heartbeat_ms));
-    node.known = outsider.known;
+    node.known_version = outsider.known;
     node.wants_join = outsider.wants_join;
   }
   for (auto id : report.gone) {
     const auto* known = find(id);
     const auto& parting = report.parting;
-    if (known != nullptr && known->gone
+    if (known != nullptr && known->has_shut_down
         && std::find(parting.begin(), parting.end(), id) == parting.end())
       continue;
     auto& node = touch(id, now_ms_, known != nullptr ? known->window_ms : live_window_ms_);
-    node.gone = true;
+    node.has_shut_down = true;
     node.caught_up = false;
   }
 }
 
-void observations::forget(node_id id) {
+void observations::remove(node_id id) {
   nodes_.erase(id);
-  appeared_ms_.erase(id);
+  registered_ms_.erase(id);
 }
 
-void observations::appeared(node_id id) {
-  appeared_ms_[id] = now_ms_;
+void observations::record_registration(node_id id) {
+  registered_ms_[id] = now_ms_;
 }
 
-void observations::restart(node_id id) {
+void observations::reset_progress(node_id id) {
   auto found = nodes_.find(id);
   if (found == nodes_.end())
     return;
@@ -129,33 +129,33 @@ bool observations::live(node_id id) const {
   if (id == leader_)
     return true;
   const auto* node = find(id);
-  return node != nullptr && !node->gone && !silent(id);
+  return node != nullptr && !node->has_shut_down && !is_unresponsive(id);
 }
 
-bool observations::silent(node_id id) const {
+bool observations::is_unresponsive(node_id id) const {
   if (id == leader_)
     return false;
   const auto* node = find(id);
   return node == nullptr || !node->contacted || now_ms_ > node->last_contact_ms + node->window_ms;
 }
 
-bool observations::heard_lately(node_id id) const {
-  return live(id) && silent_ms(id) <= live_window_ms_;
+bool observations::has_recent_contact(node_id id) const {
+  return live(id) && since_contact_ms(id) <= live_window_ms_;
 }
 
-bool observations::gone(node_id id) const {
-  const auto patience_ms = std::max(live_window_ms_, heartbeats_missed_max * heartbeat_ms_);
-  return !live(id) && absent_ms(id) >= patience_ms;
+bool observations::is_presumed_dead(node_id id) const {
+  const auto timeout_ms = std::max(live_window_ms_, heartbeats_missed_max * heartbeat_ms_);
+  return !live(id) && absent_ms(id) >= timeout_ms;
 }
 
 std::uint64_t observations::absent_ms(node_id id) const {
   if (live(id))
     return 0;
-  const auto appeared = appeared_ms_.find(id);
-  return appeared != appeared_ms_.end() ? now_ms_ - appeared->second : silent_ms(id);
+  const auto appeared = registered_ms_.find(id);
+  return appeared != registered_ms_.end() ? now_ms_ - appeared->second : since_contact_ms(id);
 }
 
-std::uint64_t observations::silent_ms(node_id id) const {
+std::uint64_t observations::since_contact_ms(node_id id) const {
   if (id == leader_)
     return 0;
   const auto* node = find(id);
@@ -164,7 +164,7 @@ std::uint64_t observations::silent_ms(node_id id) const {
 
 std::uint64_t observations::healthy_ms(node_id id) const {
   if (id == leader_)
-    return settled_ms();
+    return leadership_age_ms();
   return live(id) ? now_ms_ - find(id)->healthy_since_ms : 0;
 }
 
@@ -187,7 +187,7 @@ std::uint64_t observations::caught_up_ms(node_id id) const {
 std::uint64_t observations::entries_behind(node_id id) const {
   const auto* node = find(id);
   const auto match = node != nullptr ? node->match : log_index{};
-  return last_ > match ? last_.value - match.value : 0;
+  return last_index_ > match ? last_index_.value - match.value : 0;
 }
 
 std::uint64_t observations::stuck_ms(node_id id) const {
@@ -199,7 +199,7 @@ std::uint64_t observations::stuck_ms(node_id id) const {
 
 // -- what config and observations say together ----------------------------------------------------
 
-std::size_t live_among(const std::set<node_id>& voters, const nodes_config& config,
+std::size_t count_live(const std::set<node_id>& voters, const nodes_config& config,
                        const observations& seen) {
   return static_cast<std::size_t>(std::count_if(voters.begin(), voters.end(), [&](node_id id) {
     const auto* row = config.find(id);
@@ -216,7 +216,7 @@ std::uint32_t budget_left(const nodes_config& config, const observations& seen) 
   return spent < policy.eviction_budget ? policy.eviction_budget - spent : 0;
 }
 
-std::uint64_t forget_after_ms(const membership_policy& policy) {
+std::uint64_t outsider_expiry_ms(const membership_policy& policy) {
   constexpr std::uint64_t times = 12;
   constexpr std::uint64_t an_hour = 3'600'000;
   return policy.replace_after_ms != 0 ? times * policy.replace_after_ms : an_hour;
@@ -232,9 +232,9 @@ std::uint64_t paused_ms(const nodes_config& config, const observations& seen) {
   return until_ms > now_ms ? until_ms - now_ms : 0;
 }
 
-std::vector<node_id> unheard(const nodes_config& config, const observations& seen) {
+std::vector<node_id> uncontacted_replicas(const nodes_config& config, const observations& seen) {
   std::vector<node_id> out;
-  if (seen.settled_ms() >= seen.live_window_ms())
+  if (seen.leadership_age_ms() >= seen.live_window_ms())
     return out;
   for (const auto* ids : {&config.members(), &config.learners()})
     for (auto id : *ids)

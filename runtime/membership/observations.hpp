@@ -14,8 +14,8 @@
 namespace quorate::membership {
 
 struct observation {
-  bool contacted = false; ///< It has sent something since this leadership began.
-  bool gone = false;      ///< It said goodbye and isn't back: not live, however recent that is.
+  bool contacted = false;     ///< It has sent something since this leadership began.
+  bool has_shut_down = false; ///< It said goodbye and isn't back: not live, however recent that is.
   std::uint64_t last_contact_ms = 0;
   std::uint64_t window_ms = 0; ///< Silence until which it counts as live, by what it was told.
   std::uint64_t healthy_since_ms = 0; ///< The begin of contact without a gap longer than the
@@ -25,7 +25,7 @@ struct observation {
   log_index match{};
   std::uint64_t snapshot_bytes = 0; ///< The most that it had of an image since `match` rose.
   std::uint64_t progressed_ms = 0;  ///< When either last rose, or it was first heard of.
-  config_version known{};           ///< The version of an outsider's view.
+  config_version known_version{};   ///< The version of an outsider's view.
   bool wants_join = true; ///< Whether the node wants to join, by its own view. Nothing is decided
                           ///< by it.
   bool awaits_promotion = false;
@@ -35,18 +35,18 @@ struct observation {
 class observations {
 public:
   /// Forgets everything: leadership begins.
-  void begin(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
+  void reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
              std::uint64_t log_time_ms = 0);
   void advance(std::uint64_t now_ms);
   /// Log time is `log_time_ms` now, at least.
-  void stamp(std::uint64_t log_time_ms);
+  void advance_log_time(std::uint64_t log_time_ms);
   void add(const nodes_seen& report);
-  void forget(node_id id);
+  void remove(node_id id);
   /// Notes that the node has registered just now: it can't have sent a heartbeat yet, so that is no
   /// silence.
-  void appeared(node_id id);
+  void record_registration(node_id id);
   /// Notes that its role has changed: progress and catching up are counted from now.
-  void restart(node_id id);
+  void reset_progress(node_id id);
 
   std::uint64_t now_ms() const noexcept {
     return now_ms_;
@@ -56,10 +56,10 @@ public:
   }
   /// Log time as this leader would stamp it now.
   std::uint64_t log_time_ms() const noexcept {
-    return log_time_began_ms_ + settled_ms() + log_time_ahead_ms_;
+    return log_time_began_ms_ + leadership_age_ms() + log_time_ahead_ms_;
   }
   /// For how long this leadership has lasted.
-  std::uint64_t settled_ms() const noexcept {
+  std::uint64_t leadership_age_ms() const noexcept {
     return now_ms_ - began_ms_;
   }
   /// Silence after which a node no longer counts as live.
@@ -73,17 +73,17 @@ public:
   bool live(node_id id) const;
   /// Not heard of within its window. A goodbye is a word like any other: whoever restarts is given
   /// as much time as whoever fell silent.
-  bool silent(node_id id) const;
+  bool is_unresponsive(node_id id) const;
   /// Heard of within the controller's own window, however seldom it sends heartbeats.
-  bool heard_lately(node_id id) const;
+  bool has_recent_contact(node_id id) const;
   /// Nobody has spoken under the id for as long as any live node would have: three heartbeats of
   /// those that send them most seldom, in this leadership.
-  bool gone(node_id id) const;
+  bool is_presumed_dead(node_id id) const;
   /// How long nobody has spoken under the id since it was registered, as far as this leadership
   /// knows; 0 if it is live.
   std::uint64_t absent_ms(node_id id) const;
   /// How long it has been silent, as far as this leadership knows.
-  std::uint64_t silent_ms(node_id id) const;
+  std::uint64_t since_contact_ms(node_id id) const;
   /// How long it has been healthy without a gap; 0 if it isn't live.
   std::uint64_t healthy_ms(node_id id) const;
   /// A live learner or voter whose log is as good as the leader's.
@@ -107,16 +107,16 @@ private:
   std::uint64_t now_ms_ = 0;
   std::uint64_t live_window_ms_ = 0;
   std::uint64_t heartbeat_ms_ = 0; ///< The heartbeat interval that this leader wants of outsiders.
-  log_index last_{};               ///< The last index of the leader's own log.
+  log_index last_index_{};         ///< The last index of the leader's own log.
   std::map<node_id, observation> nodes_;
-  std::map<node_id, std::uint64_t> appeared_ms_; ///< When those nodes appeared that have sent
-                                                 ///< nothing since then.
+  std::map<node_id, std::uint64_t> registered_ms_; ///< When those nodes appeared that have sent
+                                                   ///< nothing since then.
 };
 
 // -- what config and observations say together ----------------------------------------------------
 
 /// How many of these voters are live; whoever has lost its disk isn't. O(voters).
-std::size_t live_among(const std::set<node_id>& voters, const nodes_config& config,
+std::size_t count_live(const std::set<node_id>& voters, const nodes_config& config,
                        const observations& seen);
 
 /// How many more members the policy may replace at the moment. The window moves on also while
@@ -126,7 +126,7 @@ std::uint32_t budget_left(const nodes_config& config, const observations& seen);
 /// How long an outsider has to be silent until the policy removes it: twelve times the silence
 /// after which a member is replaced, which is an hour by default, or an hour where none is
 /// replaced. What is merely cut off is back by then, as a rule; else it joins again by itself.
-std::uint64_t forget_after_ms(const membership_policy& policy);
+std::uint64_t outsider_expiry_ms(const membership_policy& policy);
 
 /// Log time, as far as config and leader know it.
 std::uint64_t log_time_ms(const nodes_config& config, const observations& seen);
@@ -136,6 +136,6 @@ std::uint64_t paused_ms(const nodes_config& config, const observations& seen);
 
 /// Those who vote or learn and haven't been heard of in this leadership, as long as they may be
 /// live all the same: none once a live window has passed since it began. O(members + learners).
-std::vector<node_id> unheard(const nodes_config& config, const observations& seen);
+std::vector<node_id> uncontacted_replicas(const nodes_config& config, const observations& seen);
 
 } // namespace quorate::membership

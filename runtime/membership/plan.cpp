@@ -27,15 +27,15 @@ position fate_position(replaced_fate fate) {
 }
 
 /// Where the event takes its subject, whether or not that is legal.
-position destination(const proposal& want) {
-  switch (want.event) {
+position destination(const proposal& proposed) {
+  switch (proposed.event) {
   case lifecycle_event::admit:
     return position::auto_join_learner;
   case lifecycle_event::promote:
   case lifecycle_event::reconfigure:
     return position::member_voter;
   case lifecycle_event::replace:
-    return fate_position(want.fate);
+    return fate_position(proposed.fate);
   case lifecycle_event::park:
     return position::standby_outsider;
   case lifecycle_event::remove:
@@ -69,73 +69,74 @@ result<void> check_known(const nodes_config& config, node_id id) {
   }
 }
 
-node_record moved_row(const nodes_config& config, const move& m, const proposal& want) {
+node_record moved_row(const nodes_config& config, const move& m, const proposal& proposed) {
   auto row = *config.find(m.id);
   row.learner = m.to == position::auto_join_learner;
   row.state = m.to == position::member_voter       ? node_state::member
               : m.to == position::standby_outsider ? node_state::standby
                                                    : node_state::auto_join;
-  if (want.event == lifecycle_event::give_up)
+  if (proposed.event == lifecycle_event::give_up)
     ++row.give_ups;
   row.since = config_version{config.version().value + 1};
-  row.why = want.event;
-  row.by = want.by;
+  row.why = proposed.event;
+  row.by = proposed.initiated_by;
   return row;
 }
 
-result<plan> plan_moves(const nodes_config& config, const proposal& want,
+result<plan> plan_moves(const nodes_config& config, const proposal& proposed,
                         const observations& seen) {
-  auto moves = moves_of(config, want);
+  auto moves = moves_of(config, proposed);
   if (!moves)
     return moves.error();
   if (moves->empty())
     return plan{true, {}};
   delta draft;
-  draft.op = operation_of(want);
+  draft.op = operation_of(proposed);
   auto context = context_of(config, *moves, draft.op);
-  context.seen = &seen;
+  context.observed = &seen;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   for (const auto& m : *moves) {
     if (m.to == position::removed)
       draft.removed.push_back(m.id);
     else
-      draft.changed.push_back(moved_row(config, m, want));
+      draft.changed.push_back(moved_row(config, m, proposed));
   }
   draft.outgoing = config.outgoing_after(context.members_after);
   return plan{false, config.complete(std::move(draft))};
 }
 
-result<plan> plan_policy(const nodes_config& config, const proposal& want) {
-  QUORATE_CHECK(want.policy.has_value());
-  if (config.policy() == *want.policy)
+result<plan> plan_policy(const nodes_config& config, const proposal& proposed) {
+  QUORATE_CHECK(proposed.policy.has_value());
+  if (config.policy() == *proposed.policy)
     return plan{true, {}};
   // This comes before the guards, whose sentences don't know which knob it is.
-  if (auto valid = validate(*want.policy); !valid && !mutated(mutant::policy_applied_unvalidated))
+  if (auto valid = validate(*proposed.policy);
+      !valid && !mutated(mutant::policy_applied_unvalidated))
     return valid.error();
   delta draft;
-  draft.op = operation_of(want);
-  draft.policy = want.policy;
+  draft.op = operation_of(proposed);
+  draft.policy = proposed.policy;
   const auto moves = config.moves_of(draft);
   auto context = context_of(config, moves, draft.op);
-  context.new_policy = &*want.policy;
+  context.new_policy = &*proposed.policy;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   return plan{false, config.complete(std::move(draft))};
 }
 
-result<plan> plan_pause(const nodes_config& config, const proposal& want,
+result<plan> plan_pause(const nodes_config& config, const proposal& proposed,
                         const observations& seen) {
-  QUORATE_CHECK(want.pause.has_value());
-  if (want.event == lifecycle_event::resume && paused_ms(config, seen) == 0)
+  QUORATE_CHECK(proposed.pause.has_value());
+  if (proposed.event == lifecycle_event::resume && paused_ms(config, seen) == 0)
     return plan{true, {}};
   delta draft;
-  draft.op = operation_of(want);
-  draft.pause = want.pause;
+  draft.op = operation_of(proposed);
+  draft.pause = proposed.pause;
   const auto moves = config.moves_of(draft);
   auto context = context_of(config, moves, draft.op);
-  context.new_pause = &*want.pause;
-  context.seen = &seen;
+  context.new_pause = &*proposed.pause;
+  context.observed = &seen;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   return plan{false, config.complete(std::move(draft))};
@@ -143,7 +144,7 @@ result<plan> plan_pause(const nodes_config& config, const proposal& want,
 
 /// Makes the sentence about the founding that everybody finds in the log. A volume that isn't
 /// mounted looks like an empty disk.
-std::string why_founded(const std::vector<founder>& all, bool forced) {
+std::string bootstrap_reason(const std::vector<founder>& all, bool forced) {
   if (all.size() == 1 && !forced)
     return "founds the cluster";
   std::string names;
@@ -157,35 +158,35 @@ std::string why_founded(const std::vector<founder>& all, bool forced) {
 
 } // namespace
 
-result<std::vector<move>> moves_of(const nodes_config& config, const proposal& want) {
+result<std::vector<move>> moves_of(const nodes_config& config, const proposal& proposed) {
   std::vector<move> moves;
-  for (auto id : want.subjects) {
-    const auto to = destination_of(config, id, destination(want));
+  for (auto id : proposed.subjects) {
+    const auto target = destination_of(config, id, destination(proposed));
     if (auto known = check_known(config, id); !known)
       return known.error();
     const auto from = config.position_of(id);
-    if (from == position::removed && to != position::removed)
+    if (from == position::removed && target != position::removed)
       return make_error(errc::node_removed,
                         to_string(id) + " was removed; an id is never used again.");
     // Whoever isn't parked is activated already, however far it came since: a retry must not fail.
-    const bool came_further = want.event == lifecycle_event::activate
-                              && from != position::standby_outsider;
-    if (from != to && !came_further)
-      moves.push_back({id, from, to});
+    const bool already_active = proposed.event == lifecycle_event::activate
+                                && from != position::standby_outsider;
+    if (from != target && !already_active)
+      moves.push_back({id, from, target});
   }
   // A learner takes a member's place; where no member goes, it stays what it is.
-  const bool member_goes = std::any_of(
+  const bool member_leaves = std::any_of(
     moves.begin(), moves.end(), [](const move& m) { return m.from == position::member_voter; });
-  for (auto id : want.incoming) {
+  for (auto id : proposed.incoming) {
     if (auto known = check_known(config, id); !known)
       return known.error();
-    if (member_goes || want.event == lifecycle_event::replace)
-      if (config.position_of(id) != position::member_voter || member_goes)
+    if (member_leaves || proposed.event == lifecycle_event::replace)
+      if (config.position_of(id) != position::member_voter || member_leaves)
         moves.push_back({id, config.position_of(id), position::member_voter});
   }
-  if (want.event == lifecycle_event::reconfigure)
+  if (proposed.event == lifecycle_event::reconfigure)
     for (const auto& [id, row] : config.rows()) {
-      if (contains(want.subjects, id))
+      if (contains(proposed.subjects, id))
         continue;
       if (row.state == node_state::member)
         moves.push_back(
@@ -196,32 +197,33 @@ result<std::vector<move>> moves_of(const nodes_config& config, const proposal& w
   return moves;
 }
 
-operation operation_of(const proposal& want) {
+operation operation_of(const proposal& proposed) {
   operation op;
-  op.event = want.event;
-  op.by = want.by;
-  op.op = want.op;
-  op.why = want.why;
-  op.forced = want.force;
-  op.named = want.subjects;
-  op.named.insert(op.named.end(), want.incoming.begin(), want.incoming.end());
+  op.event = proposed.event;
+  op.by = proposed.initiated_by;
+  op.op = proposed.op;
+  op.why = proposed.reason;
+  op.forced = proposed.force;
+  op.named = proposed.subjects;
+  op.named.insert(op.named.end(), proposed.incoming.begin(), proposed.incoming.end());
   return op;
 }
 
-result<plan> make_plan(const nodes_config& config, const proposal& want, const observations& seen) {
-  switch (want.event) {
+result<plan> make_plan(const nodes_config& config, const proposal& proposed,
+                       const observations& seen) {
+  switch (proposed.event) {
   case lifecycle_event::register_node:
-    return plan_registrations(config, want);
+    return plan_registrations(config, proposed);
   case lifecycle_event::re_register:
-    return plan_re_registration(config, want, seen);
+    return plan_re_registration(config, proposed, seen);
   case lifecycle_event::update:
-    return plan_update(config, want);
+    return plan_update(config, proposed);
   case lifecycle_event::set_target:
   case lifecycle_event::set_policy:
-    return plan_policy(config, want);
+    return plan_policy(config, proposed);
   case lifecycle_event::pause:
   case lifecycle_event::resume:
-    return plan_pause(config, want, seen);
+    return plan_pause(config, proposed, seen);
   case lifecycle_event::admit:
   case lifecycle_event::promote:
   case lifecycle_event::give_up:
@@ -231,10 +233,10 @@ result<plan> make_plan(const nodes_config& config, const proposal& want, const o
   case lifecycle_event::activate:
   case lifecycle_event::remove:
   case lifecycle_event::reconfigure:
-    return plan_moves(config, want, seen);
+    return plan_moves(config, proposed, seen);
   default: // These events have functions of their own, so nobody asks a running cluster for them.
     return make_error(errc::illegal_transition,
-                      std::string{to_string(want.event)} + " can't be requested of a cluster.");
+                      std::string{to_string(proposed.event)} + " can't be requested of a cluster.");
   }
 }
 
@@ -252,40 +254,40 @@ result<delta> make_provision(const cluster_identity& identity, const founder& se
   return make_provision(identity, std::vector<founder>{self}, policy, false);
 }
 
-result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& all,
+result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& members,
                              const membership_policy& policy, bool forced) {
-  QUORATE_CHECK(!all.empty());
+  QUORATE_CHECK(!members.empty());
   if (auto valid = validate(policy); !valid)
     return valid.error();
   if (identity.name.empty() || identity.name.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument, "a cluster name must have 1 to 255 bytes.");
   std::uint16_t level = UINT16_MAX;
-  for (const auto& each : all)
-    level = std::min(level, known_level(each.versions));
+  for (const auto& each : members)
+    level = std::min(level, supported_level(each.versions));
   const nodes_config nothing;
   delta draft;
   draft.op.event = lifecycle_event::provision;
   draft.op.by = initiator::operator_;
-  draft.op.why = why_founded(all, forced);
+  draft.op.why = bootstrap_reason(members, forced);
   draft.op.forced = forced;
   draft.identity = identity;
   draft.policy = policy;
-  for (const auto& each : all) {
+  for (const auto& member : members) {
     node_record row;
     row.id = node_id{static_cast<std::uint32_t>(draft.changed.size() + 1)};
-    row.name = each.name;
-    row.storage = each.storage;
+    row.name = member.name;
+    row.storage = member.storage;
     row.state = node_state::member;
-    row.address = each.address;
-    row.versions = recorded(each.versions, level);
-    row.boot = each.boot;
+    row.address = member.address;
+    row.versions = recorded_versions(member.versions, level);
+    row.boot = member.boot;
     row.since = config_version{1};
     row.why = lifecycle_event::provision;
     row.by = initiator::operator_;
     draft.op.named.push_back(row.id);
     draft.changed.push_back(std::move(row));
   }
-  draft.next_id = node_id{static_cast<std::uint32_t>(all.size() + 1)};
+  draft.next_id = node_id{static_cast<std::uint32_t>(members.size() + 1)};
   return nothing.complete(std::move(draft));
 }
 

@@ -18,9 +18,9 @@ namespace quorate::membership {
 /// A wanted change, whether an operator, a node or the policy wants it.
 struct proposal {
   lifecycle_event event = lifecycle_event::admit;
-  initiator by = initiator::policy;
+  initiator initiated_by = initiator::policy;
   op_id op;
-  std::string why;
+  std::string reason;
   bool force = false;
   /// The nodes that the event is about. With `reconfigure`: all members to be.
   std::vector<node_id> subjects;
@@ -29,25 +29,27 @@ struct proposal {
   replaced_fate fate = replaced_fate::standby; ///< What becomes of a replaced member.
   std::vector<register_request> registrations; ///< The nodes that register; with `re_register`,
                                                ///< exactly one.
-  std::vector<node_news> news; ///< What nodes say of themselves, for the new rows of an `update`.
+  std::vector<node_news> updates;          ///< What nodes say of themselves, for the new rows of an
+                                           ///< `update`.
   std::optional<membership_policy> policy; ///< The new policy of `set_target` and `set_policy`.
   std::optional<automation_pause> pause;   ///< The new pause of `pause` and `resume`.
 };
 
 struct plan {
-  bool already = false; ///< The cluster is already as wanted, so there is nothing to be done.
+  bool is_noop = false; ///< The cluster is already as wanted, so there is nothing to be done.
   delta change;
 };
 
 /// The moves that a proposal about known nodes stands for, or why the table can't judge it at all.
 /// O(moved + members).
-result<std::vector<move>> moves_of(const nodes_config& config, const proposal& want);
+result<std::vector<move>> moves_of(const nodes_config& config, const proposal& proposed);
 
 /// The proposal as the log would remember it.
-operation operation_of(const proposal& want);
+operation operation_of(const proposal& proposed);
 
 /// The delta for a proposal, or the refusal of the first guard that fails. O(moved + members).
-result<plan> make_plan(const nodes_config& config, const proposal& want, const observations& seen);
+result<plan> make_plan(const nodes_config& config, const proposal& proposed,
+                       const observations& seen);
 
 /// The delta that leaves a joint change.
 delta make_leave(const nodes_config& config);
@@ -56,7 +58,7 @@ delta make_leave(const nodes_config& config);
 /// beginning. `forced`: an operator has said that others, which were to found it, too, are gone.
 result<delta> make_provision(const cluster_identity& identity, const founder& self,
                              const membership_policy& policy);
-result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& all,
+result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& members,
                              const membership_policy& policy, bool forced);
 
 } // namespace quorate::membership

@@ -16,13 +16,14 @@ namespace quorate::membership {
 
 namespace {
 
-proposal by_policy(lifecycle_event event, std::vector<node_id> subjects, std::string why) {
-  proposal want;
-  want.event = event;
-  want.by = initiator::policy;
-  want.subjects = std::move(subjects);
-  want.why = std::move(why);
-  return want;
+proposal make_policy_proposal(lifecycle_event event, std::vector<node_id> subjects,
+                              std::string reason) {
+  proposal proposed;
+  proposed.event = event;
+  proposed.initiated_by = initiator::policy;
+  proposed.subjects = std::move(subjects);
+  proposed.reason = std::move(reason);
+  return proposed;
 }
 
 /// Releases dead members first, then those of the fullest zone with the highest ids, and never the
@@ -48,16 +49,17 @@ std::optional<proposal> release(const nodes_config& config, const observations& 
   auto remaining = config.members();
   for (std::size_t i = 0; i < count; ++i)
     remaining.erase(keeping_disks[i]);
-  if (has_durable_member(config) && live_among(remaining, config, seen) > remaining.size() / 2)
+  if (has_durable_member(config) && count_live(remaining, config, seen) > remaining.size() / 2)
     order = std::move(keeping_disks);
   order.resize(count);
-  return by_policy(lifecycle_event::release, std::move(order), "more members than the target");
+  return make_policy_proposal(lifecycle_event::release, std::move(order),
+                              "more members than the target");
 }
 
 std::optional<proposal> replace(const nodes_config& config, const observations& seen,
                                 const std::vector<node_id>& ready) {
   const auto& policy = config.policy();
-  const bool settled = seen.settled_ms() >= policy.leader_settle_ms
+  const bool settled = seen.leadership_age_ms() >= policy.leader_settle_ms
                        || mutated(mutant::unsettled_leader_replaces);
   const bool affordable = budget_left(config, seen) > 0
                           || mutated(mutant::eviction_budget_unchecked);
@@ -65,30 +67,33 @@ std::optional<proposal> replace(const nodes_config& config, const observations& 
     return std::nullopt;
   for (auto id : config.members()) {
     const bool lost = config.find(id)->lost;
-    const bool waited = seen.silent_ms(id) >= policy.replace_after_ms
+    const bool waited = seen.since_contact_ms(id) >= policy.replace_after_ms
                         || mutated(mutant::silence_not_waited_for);
     // `ready` starts with the durable learners.
-    if ((!lost && (!seen.silent(id) || !waited)) || !may_replace(config, id, ready.front()))
+    if ((!lost && (!seen.is_unresponsive(id) || !waited))
+        || !may_replace(config, id, ready.front()))
       continue;
-    auto want = by_policy(lifecycle_event::replace, {id},
-                          lost ? "its disk is lost"
-                               : "silent for " + std::to_string(seen.silent_ms(id)) + " ms");
-    want.incoming = {promotion_order(config, ready, id).front()};
-    want.fate = replaced_fate::auto_join;
-    return want;
+    auto proposed = make_policy_proposal(
+      lifecycle_event::replace, {id},
+      lost ? "its disk is lost"
+           : "silent for " + std::to_string(seen.since_contact_ms(id)) + " ms");
+    proposed.incoming = {promotion_order(config, ready, id).front()};
+    proposed.fate = replaced_fate::auto_join;
+    return proposed;
   }
   for (const auto learner : ready)
     if (const auto voter = crowded_voter(config, seen, learner)) {
-      auto want = by_policy(lifecycle_event::replace, {voter}, "its zone has too many voters");
-      want.incoming = {learner};
-      want.fate = replaced_fate::auto_join;
-      return want;
+      auto proposed = make_policy_proposal(lifecycle_event::replace, {voter},
+                                           "its zone has too many voters");
+      proposed.incoming = {learner};
+      proposed.fate = replaced_fate::auto_join;
+      return proposed;
     }
   return std::nullopt;
 }
 
 /// One more member would make an odd count, or reach the target.
-bool may_come_alone(const nodes_config& config) {
+bool may_promote_single(const nodes_config& config) {
   const auto members = config.members().size() + 1;
   return members % 2 == 1 || members == config.policy().target_members;
 }
@@ -98,40 +103,44 @@ bool may_come_alone(const nodes_config& config) {
 std::optional<proposal> promote(const nodes_config& config, const observations& seen,
                                 std::vector<node_id> ready) {
   ready.erase(std::remove_if(ready.begin(), ready.end(),
-                             [&](node_id id) { return !may_fill_free_place(config, id); }),
+                             [&](node_id id) { return !may_fill_vacancy(config, id); }),
               ready.end());
   const auto members = config.members().size();
   const auto target = config.policy().target_members;
   if (ready.empty() || (members >= target && !mutated(mutant::target_exceeded)))
     return std::nullopt;
-  if (may_come_alone(config))
-    return by_policy(lifecycle_event::promote, {ready.front()}, "caught up");
+  if (may_promote_single(config))
+    return make_policy_proposal(lifecycle_event::promote, {ready.front()}, "caught up");
   if (ready.size() >= 2)
-    return by_policy(lifecycle_event::promote, {ready[0], ready[1]}, "caught up, as a pair");
-  if (!waits_for_a_second(config, seen, ready))
-    return by_policy(lifecycle_event::promote, {ready.front()}, "caught up; no second in time");
+    return make_policy_proposal(lifecycle_event::promote, {ready[0], ready[1]},
+                                "caught up, as a pair");
+  if (!waits_for_pair(config, seen, ready))
+    return make_policy_proposal(lifecycle_event::promote, {ready.front()},
+                                "caught up; no second in time");
   return std::nullopt;
 }
 
 std::optional<proposal> give_up(const nodes_config& config, const observations& seen) {
   const auto timeout_ms = config.policy().transition_timeout_ms;
   for (auto id : config.learners()) {
-    const bool silent = seen.silent(id) && seen.silent_ms(id) >= timeout_ms;
+    const bool silent = seen.is_unresponsive(id) && seen.since_contact_ms(id) >= timeout_ms;
     if (silent || seen.stuck_ms(id) >= timeout_ms)
-      return by_policy(lifecycle_event::give_up, {id},
-                       silent ? "unreachable" : "behind without progress");
+      return make_policy_proposal(lifecycle_event::give_up, {id},
+                                  silent ? "unreachable" : "behind without progress");
   }
   if (const auto displaced = displaced_learner(config, seen))
-    return by_policy(lifecycle_event::give_up, {displaced}, displacement_reason(config, seen));
+    return make_policy_proposal(lifecycle_event::give_up, {displaced},
+                                displacement_reason(config, seen));
   return std::nullopt;
 }
 
 /// Judges by the node's own record, never by what it says of itself: a parked node with an old view
 /// would come back.
-bool waits_for_its_turn(const node_record& row, const observation& node) {
+bool awaits_admission(const node_record& row, const observation& node) {
   if (row.state == node_state::standby)
     return node.wants_join && mutated(mutant::trust_the_joiner);
-  return position_of(row) == position::auto_join_outsider && !row.lost && node.known >= row.since;
+  return position_of(row) == position::auto_join_outsider && !row.lost
+         && node.known_version >= row.since;
 }
 
 /// Whether the outsider could take a vote from a crowded zone. A node that keeps failing to catch
@@ -156,7 +165,7 @@ const node_record* next_learner(const nodes_config& config, const observations& 
   decltype(rank(*best)) best_rank;
   for (const auto& [id, row] : config.rows()) {
     const auto* node = seen.find(id);
-    if (node == nullptr || !waits_for_its_turn(row, *node) || !seen.heard_lately(id)
+    if (node == nullptr || !awaits_admission(row, *node) || !seen.has_recent_contact(id)
         || seen.healthy_ms(id) < config.policy().stabilization_ms
         || (row.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted))
         || (row.versions.feature_level < level && !mutated(mutant::feature_level_unchecked)))
@@ -210,32 +219,33 @@ std::optional<proposal> admit(const nodes_config& config, const observations& se
   const auto* next = next_learner(config, seen);
   if (next == nullptr)
     return std::nullopt;
-  return by_policy(lifecycle_event::admit, {next->id}, "there is room");
+  return make_policy_proposal(lifecycle_event::admit, {next->id}, "there is room");
 }
 
 /// Removes the outsiders that are gone for good, all together. They have no data, and one that
 /// comes back joins again by itself; whoever is parked stays, because an operator has said so.
-std::optional<proposal> forget(const nodes_config& config, const observations& seen) {
-  const auto after_ms = forget_worker_after_ms(config.policy()); // The earliest for any node.
+std::optional<proposal> expire_outsiders(const nodes_config& config, const observations& seen) {
+  const auto after_ms = worker_expiry_ms(config.policy()); // The earliest for any node.
   const auto level = config.feature_level();
-  if (level < forgetting_level || seen.settled_ms() < after_ms)
+  if (level < outsider_expiry_level || seen.leadership_age_ms() < after_ms)
     return std::nullopt;
-  std::vector<node_id> gone;
-  auto shortest_ms = forget_after_ms(config.policy());
+  std::vector<node_id> expired;
+  auto shortest_ms = outsider_expiry_ms(config.policy());
   for (const auto& [id, row] : config.rows()) {
-    if (gone.size() == limits::registrations_per_entry_max)
+    if (expired.size() == limits::registrations_per_entry_max)
       break;
     if (position_of(row) == position::auto_join_outsider && row.versions.feature_level >= level
-        && std::min(seen.absent_ms(id), seen.settled_ms()) >= forget_after_ms(config.policy(), &row)
-        && seen.gone(id)) {
-      gone.push_back(id);
-      shortest_ms = std::min(shortest_ms, forget_after_ms(config.policy(), &row));
+        && std::min(seen.absent_ms(id), seen.leadership_age_ms())
+             >= outsider_expiry_ms(config.policy(), &row)
+        && seen.is_presumed_dead(id)) {
+      expired.push_back(id);
+      shortest_ms = std::min(shortest_ms, outsider_expiry_ms(config.policy(), &row));
     }
   }
-  if (gone.empty())
+  if (expired.empty())
     return std::nullopt;
-  return by_policy(lifecycle_event::remove, std::move(gone),
-                   "silent for " + std::to_string(shortest_ms) + " ms");
+  return make_policy_proposal(lifecycle_event::remove, std::move(expired),
+                              "silent for " + std::to_string(shortest_ms) + " ms");
 }
 
 } // namespace
@@ -261,19 +271,19 @@ std::string displacement_reason(const nodes_config& config, const observations& 
                                                 : "a node of another zone needs its place";
 }
 
-std::uint64_t forget_worker_after_ms(const membership_policy& policy) {
+std::uint64_t worker_expiry_ms(const membership_policy& policy) {
   constexpr std::uint64_t worker_timeout_ms = 10'000;
-  return std::min(worker_timeout_ms, forget_after_ms(policy));
+  return std::min(worker_timeout_ms, outsider_expiry_ms(policy));
 }
 
-std::uint64_t forget_after_ms(const membership_policy& policy, const node_record* row) {
-  return row != nullptr && row->versions.kind == node_kind::worker ? forget_worker_after_ms(policy)
-                                                                   : forget_after_ms(policy);
+std::uint64_t outsider_expiry_ms(const membership_policy& policy, const node_record* row) {
+  return row != nullptr && row->versions.kind == node_kind::worker ? worker_expiry_ms(policy)
+                                                                   : outsider_expiry_ms(policy);
 }
 
-bool waits_for_a_second(const nodes_config& config, const observations& seen,
-                        const std::vector<node_id>& ready) {
-  return ready.size() == 1 && !may_come_alone(config)
+bool waits_for_pair(const nodes_config& config, const observations& seen,
+                    const std::vector<node_id>& ready) {
+  return ready.size() == 1 && !may_promote_single(config)
          && seen.caught_up_ms(ready.front()) < config.policy().pairing_wait_ms;
 }
 
@@ -281,18 +291,18 @@ std::optional<proposal> next_transition(const nodes_config& config, const observ
   QUORATE_CHECK(!config.joint(), "version", config.version().value);
   if (paused_ms(config, seen) != 0 && !mutated(mutant::pause_ignored))
     return std::nullopt;
-  if (auto want = release(config, seen))
-    return want;
+  if (auto proposed = release(config, seen))
+    return proposed;
   const auto ready = candidates(config, seen);
-  if (auto want = replace(config, seen, ready))
-    return want;
-  if (auto want = promote(config, seen, ready))
-    return want;
-  if (auto want = give_up(config, seen))
-    return want;
-  if (auto want = admit(config, seen))
-    return want;
-  return forget(config, seen);
+  if (auto proposed = replace(config, seen, ready))
+    return proposed;
+  if (auto proposed = promote(config, seen, ready))
+    return proposed;
+  if (auto proposed = give_up(config, seen))
+    return proposed;
+  if (auto proposed = admit(config, seen))
+    return proposed;
+  return expire_outsiders(config, seen);
 }
 
 } // namespace quorate::membership

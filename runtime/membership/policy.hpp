@@ -22,8 +22,8 @@ std::optional<proposal> next_transition(const nodes_config& config, const observ
 std::vector<node_id> candidates(const nodes_config& config, const observations& seen);
 
 /// Whether a lone candidate waits for a second one, because alone it would make the members even.
-bool waits_for_a_second(const nodes_config& config, const observations& seen,
-                        const std::vector<node_id>& ready);
+bool waits_for_pair(const nodes_config& config, const observations& seen,
+                    const std::vector<node_id>& ready);
 
 /// Returns the learner whose place a waiting node needs, because only that node can replace a
 /// durable voter or improve the spread over zones. None if there is no such pair.
@@ -31,8 +31,8 @@ node_id displaced_learner(const nodes_config& config, const observations& seen);
 std::string displacement_reason(const nodes_config& config, const observations& seen);
 
 /// How long a worker is unresponsive before its row is removed.
-std::uint64_t forget_worker_after_ms(const membership_policy& policy);
+std::uint64_t worker_expiry_ms(const membership_policy& policy);
 /// Likewise for any outsider, by its kind. `row` may be null.
-std::uint64_t forget_after_ms(const membership_policy& policy, const node_record* row);
+std::uint64_t outsider_expiry_ms(const membership_policy& policy, const node_record* row);
 
 } // namespace quorate::membership

@@ -23,52 +23,52 @@ struct waiting_registration {
 class registration_queue {
 public:
   /// Returns false if the node waits already.
-  bool push_back(waiting_registration x) {
-    if (const auto known = places_.find(x.request.storage);
-        known != places_.end() && known->second == asked_by(x))
+  bool push_back(waiting_registration registration) {
+    if (const auto known = requesters_.find(registration.request.storage);
+        known != requesters_.end() && known->second == requester_of(registration))
       return false;
-    places_[x.request.storage] = asked_by(x);
-    all_.push_back(std::move(x));
+    requesters_[registration.request.storage] = requester_of(registration);
+    queue_.push_back(std::move(registration));
     return true;
   }
   /// Puts a node that was taken back in front of all others.
   void push_front(waiting_registration x) {
-    places_[x.request.storage] = asked_by(x);
-    all_.push_front(std::move(x));
+    requesters_[x.request.storage] = requester_of(x);
+    queue_.push_front(std::move(x));
   }
 
   /// Returns the node that has waited longest. The queue mustn't be empty.
   const waiting_registration& front() const {
-    return all_.front();
+    return queue_.front();
   }
   waiting_registration take() {
-    auto out = std::move(all_.front());
-    all_.pop_front();
-    places_.erase(out.request.storage);
+    auto out = std::move(queue_.front());
+    queue_.pop_front();
+    requesters_.erase(out.request.storage);
     return out;
   }
 
   bool empty() const noexcept {
-    return all_.empty();
+    return queue_.empty();
   }
   std::size_t size() const noexcept {
-    return all_.size();
+    return queue_.size();
   }
   /// Takes all nodes out of the queue.
   std::deque<waiting_registration> take_all() {
-    places_.clear();
-    return std::exchange(all_, {});
+    requesters_.clear();
+    return std::exchange(queue_, {});
   }
 
 private:
   /// The node's name, and where its answer goes.
-  using asker = std::pair<std::string, std::string>;
-  static asker asked_by(const waiting_registration& x) {
+  using requester = std::pair<std::string, std::string>;
+  static requester requester_of(const waiting_registration& x) {
     return {x.request.name, x.reply_to};
   }
 
-  std::deque<waiting_registration> all_;
-  std::map<storage_id, asker> places_; ///< The newest registration of each storage.
+  std::deque<waiting_registration> queue_;
+  std::map<storage_id, requester> requesters_; ///< The newest registration of each storage.
 };
 
 } // namespace quorate::membership

@@ -23,7 +23,7 @@ node_record registered_row(const nodes_config& config, const register_request& r
   row.storage = request.storage;
   row.state = request.parked ? node_state::standby : node_state::auto_join;
   row.address = request.address;
-  row.versions = recorded(request.versions, config.feature_level());
+  row.versions = recorded_versions(request.versions, config.feature_level());
   row.boot = request.boot;
   row.since = config_version{config.version().value + 1};
   row.why = lifecycle_event::register_node;
@@ -68,15 +68,16 @@ result<void> check_last_row(const nodes_config& config, const operation& op,
 }
 
 result<void> add(const nodes_config& config, const operation& op, const register_request& request,
-                 node_id id, new_nodes& to) {
-  const bool is_free = to.names.count(request.name) == 0 && to.storages.count(request.storage) == 0;
-  to.rows.push_back(registered_row(config, request, id));
-  if (auto legal = check_last_row(config, op, request, to.rows, is_free); !legal) {
-    to.rows.pop_back();
+                 node_id id, new_nodes& batch) {
+  const bool is_free = batch.names.count(request.name) == 0
+                       && batch.storages.count(request.storage) == 0;
+  batch.rows.push_back(registered_row(config, request, id));
+  if (auto legal = check_last_row(config, op, request, batch.rows, is_free); !legal) {
+    batch.rows.pop_back();
     return legal;
   }
-  to.names.insert(request.name);
-  to.storages.emplace(request.storage, request.name);
+  batch.names.insert(request.name);
+  batch.storages.emplace(request.storage, request.name);
   return {};
 }
 
@@ -101,42 +102,42 @@ result<void> check_not_joint(const nodes_config& config) {
 
 // -- registering ----------------------------------------------------------------------------------
 
-result<plan> plan_registrations(const nodes_config& config, const proposal& want) {
+result<plan> plan_registrations(const nodes_config& config, const proposal& proposed) {
   delta draft;
-  draft.op = operation_of(want);
+  draft.op = operation_of(proposed);
   auto id = mutated(mutant::id_used_again) ? node_id{config.rows().rbegin()->first.value + 1}
                                            : config.next_id();
-  new_nodes all;
-  for (const auto& request : want.registrations) {
-    if (auto legal = add(config, draft.op, request, id, all); !legal)
+  new_nodes batch;
+  for (const auto& request : proposed.registrations) {
+    if (auto legal = add(config, draft.op, request, id, batch); !legal)
       return legal.error();
     id = node_id{id.value + 1};
   }
-  draft.changed = std::move(all.rows);
+  draft.changed = std::move(batch.rows);
   draft.next_id = id;
   return plan{false, config.complete(std::move(draft))};
 }
 
 result<void> add_registration(const nodes_config& config, const register_request& request,
-                              new_nodes& to) {
+                              new_nodes& batch) {
   operation op;
   op.event = lifecycle_event::register_node;
   op.by = initiator::node;
-  const auto taken = static_cast<std::uint32_t>(to.rows.size());
-  return add(config, op, request, node_id{config.next_id().value + taken}, to);
+  const auto taken = static_cast<std::uint32_t>(batch.rows.size());
+  return add(config, op, request, node_id{config.next_id().value + taken}, batch);
 }
 
 // -- coming back ----------------------------------------------------------------------------------
 
-bool takes_over(const nodes_config& config, const register_request& request) {
+bool is_reregistration(const nodes_config& config, const register_request& request) {
   const auto* holder = config.find_name(request.name);
   return holder != nullptr && holder->storage != request.storage && config.feature_level() >= 2;
 }
 
-result<plan> plan_re_registration(const nodes_config& config, const proposal& want,
+result<plan> plan_re_registration(const nodes_config& config, const proposal& proposed,
                                   const observations& seen) {
-  QUORATE_CHECK(want.registrations.size() == 1, "asked", want.registrations.size());
-  const auto& request = want.registrations.front();
+  QUORATE_CHECK(proposed.registrations.size() == 1, "asked", proposed.registrations.size());
+  const auto& request = proposed.registrations.front();
   if (auto fits = check_request(request); !fits)
     return fits.error();
   if (auto left = check_not_joint(config); !left)
@@ -145,7 +146,7 @@ result<plan> plan_re_registration(const nodes_config& config, const proposal& wa
   if (old == nullptr)
     return make_error(errc::unknown_node, "no row has the name " + request.name + '.');
   delta draft;
-  draft.op = operation_of(want);
+  draft.op = operation_of(proposed);
   draft.op.named = {old->id};
   if (old->state == node_state::member) {
     draft.changed.push_back(*old);
@@ -159,7 +160,7 @@ result<plan> plan_re_registration(const nodes_config& config, const proposal& wa
   auto context = context_of(config, moves, draft.op);
   context.new_rows = &draft.changed;
   context.request = &request;
-  context.seen = &seen;
+  context.observed = &seen;
   if (auto legal = check_moves(context); !legal)
     return legal.error();
   return plan{false, config.complete(std::move(draft))};
@@ -167,27 +168,27 @@ result<plan> plan_re_registration(const nodes_config& config, const proposal& wa
 
 // -- news -----------------------------------------------------------------------------------------
 
-bool differs(const nodes_config& config, const node_record& row, const node_news& said) {
-  return row.address != said.address
-         || !(row.versions == recorded(said.versions, level_in_reach(config, {})))
-         || updated_labels(config, said).has_value();
+bool is_row_outdated(const nodes_config& config, const node_record& row, const node_news& report) {
+  return row.address != report.address
+         || !(row.versions == recorded_versions(report.versions, reachable_level(config, {})))
+         || updated_labels(config, report).has_value();
 }
 
-std::optional<node_record> updated_row(const nodes_config& config, const node_news& said) {
-  const auto* row = config.find(said.id);
+std::optional<node_record> updated_row(const nodes_config& config, const node_news& report) {
+  const auto* row = config.find(report.id);
   // Mail of an earlier life comes late, and would turn the row back.
-  const bool of_old = row != nullptr && said.boot.counter < row->boot.counter
-                      && !mutated(mutant::old_life_moves_row);
-  if (row == nullptr || row->lost || of_old || !differs(config, *row, said))
+  const bool is_stale = row != nullptr && report.boot.counter < row->boot.counter
+                        && !mutated(mutant::old_life_moves_row);
+  if (row == nullptr || row->lost || is_stale || !is_row_outdated(config, *row, report))
     return std::nullopt;
   auto after = *row;
-  after.address = said.address;
-  after.versions = recorded(said.versions, level_in_reach(config, {}));
-  after.boot = said.boot;
+  after.address = report.address;
+  after.versions = recorded_versions(report.versions, reachable_level(config, {}));
+  after.boot = report.boot;
   return after;
 }
 
-result<void> check_news(const nodes_config& config, const node_record& row) {
+result<void> check_update(const nodes_config& config, const node_record& row) {
   const auto at = config.position_of(row.id);
   const std::vector<move> moves{{row.id, at, at}};
   const std::vector<node_record> rows{row};
@@ -196,7 +197,7 @@ result<void> check_news(const nodes_config& config, const node_record& row) {
   op.by = initiator::node;
   auto context = context_of(config, moves, op);
   context.new_rows = &rows;
-  const auto found = row_for(moves.front(), context);
+  const auto found = match_rule(moves.front(), context);
   if (found.rule == nullptr)
     return make_error(found.refusal);
   for (auto g : found.rule->guards)
@@ -206,21 +207,21 @@ result<void> check_news(const nodes_config& config, const node_record& row) {
   return {};
 }
 
-result<plan> plan_update(const nodes_config& config, const proposal& want) {
+result<plan> plan_update(const nodes_config& config, const proposal& proposed) {
   if (auto left = check_not_joint(config); !left)
     return left.error();
   delta draft;
-  draft.op = operation_of(want);
-  for (const auto& said : want.news) {
-    if (config.find(said.id) == nullptr) {
-      const bool removed = config.position_of(said.id) == position::removed;
+  draft.op = operation_of(proposed);
+  for (const auto& report : proposed.updates) {
+    if (config.find(report.id) == nullptr) {
+      const bool removed = config.position_of(report.id) == position::removed;
       return make_error(removed ? errc::node_removed : errc::unknown_node,
-                        to_string(said.id) + " has no row to update.");
+                        to_string(report.id) + " has no row to update.");
     }
-    draft.op.named.push_back(said.id);
-    if (auto row = updated_row(config, said)) {
+    draft.op.named.push_back(report.id);
+    if (auto row = updated_row(config, report)) {
       draft.changed.push_back(std::move(*row));
-      if (auto labels = updated_labels(config, said))
+      if (auto labels = updated_labels(config, report))
         draft.labels.push_back(std::move(*labels));
     }
   }
@@ -228,7 +229,7 @@ result<plan> plan_update(const nodes_config& config, const proposal& want) {
             [](const node_labels& a, const node_labels& b) { return a.node < b.node; });
   if (!draft.labels.empty())
     draft.op.why = "reported a new zone or client URL";
-  settle_levels(config, draft.changed);
+  align_levels(config, draft.changed);
   for (const auto& row : draft.changed)
     if (!contains(draft.op.named, row.id))
       draft.op.named.push_back(row.id);

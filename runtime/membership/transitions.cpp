@@ -40,7 +40,7 @@ std::string_view to_string(position x) noexcept {
 namespace {
 
 struct guard_name {
-  guard which;
+  guard id;
   std::string_view name;
   errc refusal;
 };
@@ -88,7 +88,7 @@ constexpr guard_name guard_names[] = {
 
 const guard_name& entry_of(guard g) noexcept {
   for (const auto& entry : guard_names)
-    if (entry.which == g)
+    if (entry.id == g)
       return entry;
   QUORATE_CHECK(false, "guard", static_cast<int>(g));
   return guard_names[0];
@@ -108,7 +108,7 @@ std::string_view to_string(guard g) noexcept {
 
 #ifndef QUORATE_CHECKED
 
-table_view table_in_force() {
+table_view active_table() {
   return {};
 }
 
@@ -124,12 +124,12 @@ void drop(rules& from, guard g) {
 }
 
 /// A planted bug that is a wrong table, and what is wrong with it.
-struct wrong_table {
+struct table_mutant {
   mutant bug = mutant::none;
-  void (*spoil)(rules&) = nullptr;
+  void (*mutate)(rules&) = nullptr;
 };
 
-constexpr wrong_table wrong_tables[] = {
+constexpr table_mutant table_mutants[] = {
   {mutant::room_unchecked, [](rules& x) { drop(x, guard::room); }},
   {mutant::feature_level_unchecked, [](rules& x) { drop(x, guard::feature_level); }},
   {mutant::target_exceeded, [](rules& x) { drop(x, guard::within_target); }},
@@ -156,7 +156,7 @@ constexpr wrong_table wrong_tables[] = {
   {mutant::paused_operator_refused,
    [](rules& x) {
      for (auto& row : x)
-       if (row.by.has(initiator::operator_))
+       if (row.allowed_initiators.has(initiator::operator_))
          row.guards.back() = guard::not_paused;
    }},
   {mutant::park_the_unnamed,
@@ -179,12 +179,12 @@ constexpr wrong_table wrong_tables[] = {
 
 } // namespace
 
-table_view table_in_force() {
+table_view active_table() {
   static const auto tables = [] {
     std::vector<std::pair<mutant, rules>> out;
-    for (const auto& wrong : wrong_tables) {
+    for (const auto& wrong : table_mutants) {
       out.emplace_back(wrong.bug, rules{lifecycle_table.begin(), lifecycle_table.end()});
-      wrong.spoil(out.back().second);
+      wrong.mutate(out.back().second);
     }
     return out;
   }();

@@ -107,8 +107,8 @@ constexpr bool structural(guard g) noexcept {
 struct initiators {
   std::uint8_t bits = 0;
 
-  constexpr bool has(initiator who) const noexcept {
-    return (bits & (1U << static_cast<unsigned>(who))) != 0;
+  constexpr bool has(initiator source) const noexcept {
+    return (bits & (1U << static_cast<unsigned>(source))) != 0;
   }
 };
 
@@ -121,7 +121,7 @@ struct transition_rule {
   lifecycle_event event = lifecycle_event::provision;
   position from = position::unknown;
   position to = position::unknown;
-  initiators by;
+  initiators allowed_initiators;
   std::uint16_t feature_level = 1; ///< Rows above the cluster's level, before and after the change,
                                    ///< don't exist yet.
   std::array<guard, 8> guards{};   ///< In the order of checking; filled up with `none`.
@@ -221,6 +221,6 @@ struct table_view {
 
 /// The table by which changes are judged: `lifecycle_table`, unless a planted bug of the checked
 /// build is a wrong one.
-table_view table_in_force();
+table_view active_table();
 
 } // namespace quorate::membership

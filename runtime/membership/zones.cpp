@@ -9,11 +9,11 @@
 
 namespace quorate::membership {
 
-std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& others,
+std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& nodes,
                              node_id node) {
   const auto& zone = config.labels_of(node).zone;
   return static_cast<std::size_t>(std::count_if(
-    others.begin(), others.end(), [&](node_id id) { return config.labels_of(id).zone == zone; }));
+    nodes.begin(), nodes.end(), [&](node_id id) { return config.labels_of(id).zone == zone; }));
 }
 
 std::vector<node_id> promotion_order(const nodes_config& config, std::vector<node_id> learners,
@@ -36,7 +36,7 @@ std::vector<node_id> release_order(const nodes_config& config, const observation
                                    std::vector<node_id> voters) {
   auto remaining = config.members();
   const auto rank = [&](node_id id) {
-    return std::pair{seen.silent(id), count_in_zone_of(config, remaining, id)};
+    return std::pair{seen.is_unresponsive(id), count_in_zone_of(config, remaining, id)};
   };
   for (auto next = voters.begin(); next != voters.end(); ++next) {
     const auto best = std::max_element(next, voters.end(),
@@ -53,7 +53,7 @@ node_id crowded_voter(const nodes_config& config, const observations& seen, node
   const auto& new_zone = config.labels_of(candidate).zone;
   if (new_zone.empty() || policy.replace_after_ms == 0 || policy.eviction_budget == 0
       || voters.size() != policy.target_members
-      || live_among(voters, config, seen) != voters.size())
+      || count_live(voters, config, seen) != voters.size())
     return {};
   std::map<std::string_view, std::size_t> counts{{new_zone, 1}}; // Includes the candidate.
   for (const auto id : voters)

@@ -14,7 +14,7 @@
 namespace quorate::membership {
 
 /// Counts the nodes of `others` that are in the zone of `node`.
-std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& others,
+std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& nodes,
                              node_id node);
 
 /// Orders learners by preference for a vote: durable ones first, and each from the zone with the

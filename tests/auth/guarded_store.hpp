@@ -23,7 +23,8 @@ public:
   guarded_store() {
     auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
     release_0_3.feature_level = 4;
-    const membership::founder self{"n1", "h1", storage_id{7, 1}, {}, membership::told(release_0_3)};
+    const membership::founder self{
+      "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(release_0_3)};
     const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
     auto first = next_entry(shared_bytes{base::encode(founding)});
     first.kind = raft::entry_kind::membership;

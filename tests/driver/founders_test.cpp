@@ -40,7 +40,7 @@ struct equals : cluster {
     return world.at(i).node->identity().cluster;
   }
   error waits_for(std::size_t i) const {
-    return world.at(i).node->group_bootstrap().waits_for();
+    return world.at(i).node->group_bootstrap().wait_reason();
   }
   /// All of them are members of one cluster, which has a leader.
   bool founded(sim::micros at_most = sim::seconds(20)) {

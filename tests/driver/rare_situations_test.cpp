@@ -46,7 +46,7 @@ void tell_a_member_that_it_was_out() {
   const auto leader = c.leader();
   ASSERT_TRUE(c.intend(park_intent{c.id(f), true}).changed);
   ASSERT_TRUE(c.comes_true([&] { return !c.has_log(f); })) << c.lines.tail();
-  auto answer = membership::judge_join(c.nodes(), request_of(c, f), c.id(leader));
+  auto answer = membership::make_join_reply(c.nodes(), request_of(c, f), c.id(leader));
   answer.confirmed = true;
   answer.leader_term = c.world.at(leader).core()->current().current_term;
   answer.applied = c.world.at(leader).node->state()->applied();

@@ -87,7 +87,8 @@ std::vector<std::pair<std::string, shared_bytes>> procedure_entries() {
 machine state(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
-  const membership::founder self{"n1", "h1", storage_id{7, 1}, {}, membership::told(build)};
+  const membership::founder self{
+    "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(build)};
   const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
   machine out;
   raft::entry first;

@@ -50,7 +50,7 @@ class full_memory : public testing::Test {
 public:
   full_memory() {
     const membership::founder self{
-      "n1", "h1", storage_id{7, 1}, {}, membership::told(membership::this_build)};
+      "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(membership::this_build)};
     const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
     raft::entry first;
     first.kind = raft::entry_kind::membership;

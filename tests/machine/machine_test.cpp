@@ -59,7 +59,7 @@ public:
     request.parked = true;
     membership::proposal want;
     want.event = lifecycle_event::register_node;
-    want.by = initiator::node;
+    want.initiated_by = initiator::node;
     want.registrations = {request};
     change(membership::make_plan(now.nodes(), want, {}).value().change);
   }

@@ -31,7 +31,7 @@ shared_bytes bytes_of(const delta& x) {
 
 TEST(agreement, is_read_as_it_was_made_and_can_be_applied) {
   for (const bool forced : {false, true}) {
-    const auto read = read_agreement(quorate::term{4}, bytes_of(founding(forced)));
+    const auto read = decode_bootstrap_entry(quorate::term{4}, bytes_of(founding(forced)));
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->members().size(), 3U);
     EXPECT_EQ(read->proposer().name, "n1");
@@ -54,7 +54,7 @@ TEST(agreement, has_the_level_that_all_know) {
   auto nodes = three();
   nodes[1].versions = {1, 1, 1, 2};
   const auto change = make_provision({fingerprint{1, 2}, "home"}, nodes, {}, false).value();
-  ASSERT_TRUE(read_agreement(quorate::term{1}, bytes_of(change)));
+  ASSERT_TRUE(decode_bootstrap_entry(quorate::term{1}, bytes_of(change)));
   nodes_config config;
   ASSERT_TRUE(config.apply(change));
   EXPECT_EQ(config.feature_level(), 2U);
@@ -62,7 +62,7 @@ TEST(agreement, has_the_level_that_all_know) {
 
 TEST(agreement, is_refused_if_it_is_anything_else) {
   const auto refused = [](const delta& x, quorate::term at = quorate::term{1}) {
-    return !read_agreement(at, bytes_of(x));
+    return !decode_bootstrap_entry(at, bytes_of(x));
   };
   EXPECT_TRUE(refused(founding(), {}));
   EXPECT_TRUE(refused(delta{}));
@@ -83,7 +83,7 @@ TEST(agreement, is_refused_if_it_is_anything_else) {
   EXPECT_TRUE(refused(x));
   const auto whole = base::encode(founding());
   for (std::size_t i = 0; i < whole.size(); ++i)
-    EXPECT_FALSE(read_agreement(quorate::term{1}, shared_bytes{whole.substr(0, i)}));
+    EXPECT_FALSE(decode_bootstrap_entry(quorate::term{1}, shared_bytes{whole.substr(0, i)}));
 }
 
 } // namespace

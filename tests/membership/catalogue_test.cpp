@@ -17,7 +17,7 @@ using e = lifecycle_event;
 void apply_whole(nodes_config& config, const proposal& want) {
   auto plan = make_plan(config, want, see(config));
   ASSERT_TRUE(plan) << to_string(plan.error());
-  ASSERT_FALSE(plan->already);
+  ASSERT_FALSE(plan->is_noop);
   ASSERT_TRUE(config.apply(plan->change));
   if (config.joint()) {
     ASSERT_TRUE(config.apply(make_leave(config)));

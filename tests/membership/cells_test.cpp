@@ -108,7 +108,7 @@ proposal asked_naturally(const golden_cell& cell) {
     want.policy->target_members = 5;
   } else if (cell.event == "register") {
     want.subjects.clear();
-    want.by = initiator::node;
+    want.initiated_by = initiator::node;
     want.registrations = {request_of(node)};
     if (cell.at != position::unknown) // Its storage isn't fresh: it has been of this cluster.
       want.registrations.front().cluster = home;
@@ -173,7 +173,7 @@ std::string real_outcome(const golden_cell& cell) {
   auto planned = make_plan(before, asked_naturally(cell), see(before, favourable(cell)));
   if (!planned)
     return std::string{to_string(planned.error().code)};
-  if (planned->already)
+  if (planned->is_noop)
     return "already";
   return outcome_of(cell, before, planned->change);
 }
@@ -184,10 +184,10 @@ std::string outcome_of_own_word(const golden_cell& cell) {
   const node_id node{number_of(cell)};
   proposal want;
   want.event = event_named(cell.event);
-  want.by = initiator::node;
+  want.initiated_by = initiator::node;
   sight what;
   if (want.event == lifecycle_event::update) {
-    want.news = {{node, {}, "elsewhere", {1, 1, 1, 2}}};
+    want.updates = {{node, {}, "elsewhere", {1, 1, 1, 2}}};
   } else {
     want.registrations = {request_of(node.value)};
     want.registrations.front().storage = disk(77);
@@ -298,7 +298,7 @@ TEST(lifecycle_cells, of_feature_level_2_are_closed_at_level_1) {
     const auto config = written_cluster{}.members({1, 2, 3, 4}).config();
     const triple move{rule.event, rule.from, rule.to};
     for (auto by : {initiator::operator_, initiator::policy, initiator::node}) {
-      if (!rule.by.has(by))
+      if (!rule.allowed_initiators.has(by))
         continue;
       EXPECT_EQ(asked_of_the_table(config, move, by), errc::feature_level_too_low)
         << describe(move);
@@ -361,7 +361,7 @@ TEST(lifecycle_cells, are_closed_to_whoever_else_asks) {
     std::uint8_t bits = 0;
     for (const auto& rule : lifecycle_table)
       if (triple{rule.event, rule.from, rule.to} == what)
-        bits = static_cast<std::uint8_t>(bits | rule.by.bits);
+        bits = static_cast<std::uint8_t>(bits | rule.allowed_initiators.bits);
     return initiators{bits};
   };
   for (auto i = 1; i <= 18; ++i)

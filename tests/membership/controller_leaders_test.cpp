@@ -219,7 +219,8 @@ TEST(leader, that_died_before_its_answer_is_asked_again_and_the_next_says_alread
 TEST(leader, refuses_a_parked_node_that_asks_to_join_by_an_old_view) {
   const auto config = written_cluster{}.members({1, 2, 3}).parked({4}).config();
   for (std::uint32_t leader : {1U, 2U}) { // The record decides, whoever leads.
-    const auto reply = judge_join(config, heartbeat(4, config_version{1}, true), node_id{leader});
+    const auto reply = make_join_reply(config, heartbeat(4, config_version{1}, true),
+                                       node_id{leader});
     EXPECT_EQ(reply.refusal.code, errc::parked);
     ASSERT_TRUE(reply.current.own); // It is told what it is.
     EXPECT_EQ(reply.current.own->state, node_state::standby);
@@ -245,20 +246,22 @@ TEST(leader, takes_a_parked_node_in_again_if_it_trusts_the_joiner) {
 
 TEST(leader, refreshes_a_node_whose_view_is_older_than_its_record) {
   const auto config = written_cluster{}.members({1, 2, 3}).outsiders({4}).parked({5}).config();
-  EXPECT_EQ(judge_join(config, heartbeat(4, config_version{1}, true), node_id{1}).refusal.code,
+  EXPECT_EQ(make_join_reply(config, heartbeat(4, config_version{1}, true), node_id{1}).refusal.code,
             errc::stale_record);
-  EXPECT_EQ(judge_join(config, heartbeat(4, config_version{5}, true), node_id{1}).refusal.code,
+  EXPECT_EQ(make_join_reply(config, heartbeat(4, config_version{5}, true), node_id{1}).refusal.code,
             errc::none);
-  EXPECT_EQ(judge_join(config, heartbeat(5, config_version{1}, false), node_id{1}).refusal.code,
-            errc::stale_record);
-  EXPECT_EQ(judge_join(config, heartbeat(5, config_version{40}, false), node_id{1}).refusal.code,
-            errc::none);
+  EXPECT_EQ(
+    make_join_reply(config, heartbeat(5, config_version{1}, false), node_id{1}).refusal.code,
+    errc::stale_record);
+  EXPECT_EQ(
+    make_join_reply(config, heartbeat(5, config_version{40}, false), node_id{1}).refusal.code,
+    errc::none);
 }
 
 TEST(leader, tells_removed_unknown_and_foreign_nodes_apart) {
   const auto config = written_cluster{}.members({1, 2, 3}).next_id(6).config();
   const auto code_for = [&config](const join_request& request) {
-    return judge_join(config, request, node_id{1}).refusal.code;
+    return make_join_reply(config, request, node_id{1}).refusal.code;
   };
   EXPECT_EQ(code_for(heartbeat(5, config_version{9}, true)), errc::node_removed);
   EXPECT_EQ(code_for(heartbeat(6, config_version{9}, true)), errc::unknown_node);

@@ -50,8 +50,9 @@ struct listeners {
   }
   void take() {
     for (const auto& x : feed.take()) {
-      const bool whole = std::holds_alternative<nodes_view>(*x.what);
-      heard[x.to].push_back((whole ? "t" : "") + std::to_string(version_of(*x.what).value));
+      const bool whole = std::holds_alternative<nodes_view>(*x.payload);
+      heard[x.receiver].push_back((whole ? "t" : "")
+                                  + std::to_string(version_of(*x.payload).value));
     }
   }
 };
@@ -112,7 +113,7 @@ TEST(event_feed, hands_over_no_more_than_was_agreed_before_some_is_taken) {
 }
 
 TEST(event_feed, collapses_what_waits_too_long_into_one_table) {
-  constexpr auto many = event_feed::waiting_max;
+  constexpr auto many = event_feed::buffered_max;
   listeners x;
   x.subscribe(one, false, 1);
   x.add(1, 1);
@@ -156,7 +157,7 @@ TEST(event_feed, forgets_who_is_gone) {
   x.subscribe(one, true);
   x.subscribe(two);
   x.feed.add(version(1));
-  x.feed.forget(one);
+  x.feed.unsubscribe(one);
   x.take();
   x.acknowledge(one, 3);
   EXPECT_FALSE(x.feed.wants_table());

@@ -95,7 +95,7 @@ void expect_policy_as_explained(const nodes_config& config, const sight& seen) {
                         && names(driver.change().op.named, x.node);
       EXPECT_EQ(report.possible, done)
         << to_string(x.node) << ": " << x.summary << " plan: " << plan.summary;
-      EXPECT_TRUE(report.possible || !failing_text(report).empty()) << x.summary;
+      EXPECT_TRUE(report.possible || !failed_guards_text(report).empty()) << x.summary;
     }
 }
 
@@ -212,7 +212,7 @@ TEST(explain, has_the_verdict_of_the_table_in_every_situation) {
   const situation_set all{written()};
   all.for_each([](const situation& x, const guard_context& context) {
     const auto report = report_moves(context);
-    EXPECT_EQ(report.refusal, x.expected) << name_of(x) << ": " << failing_text(report);
+    EXPECT_EQ(report.refusal, x.expected) << name_of(x) << ": " << failed_guards_text(report);
     EXPECT_EQ(report.possible, x.expected == errc::none) << name_of(x);
     for (const auto& g : report.guards) {
       EXPECT_FALSE(g.value.empty()) << name_of(x) << ": " << g.guard;

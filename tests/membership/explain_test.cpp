@@ -119,7 +119,7 @@ TEST(explain, says_that_a_node_was_never_heard_of_or_knows_an_old_record) {
 TEST(explain, says_of_an_outsider_that_may_be_silent_for_long_that_its_word_is_awaited) {
   const auto config = usual().config();
   observations seen;
-  seen.begin(node_id{1}, 0, 3'000);
+  seen.reset(node_id{1}, 0, 3'000);
   auto heard = report(config, {}, 0);
   heard.outsiders.front().heartbeat_ms = 10'000; // It was told to send one so seldom.
   seen.add(heard);
@@ -146,7 +146,7 @@ TEST(explain, says_that_a_parked_node_waits_for_an_operator) {
 TEST(explain, says_how_far_behind_a_learner_is_and_when_it_is_given_up) {
   const auto config = written_cluster{}.members({1, 2, 3}).learners({4}).target(5).config();
   observations seen;
-  seen.begin(node_id{1}, 0, 3'000);
+  seen.reset(node_id{1}, 0, 3'000);
   auto heard = report(config, {}, 0);
   heard.last = log_index{1'300};
   heard.replicas.back().match = log_index{100};

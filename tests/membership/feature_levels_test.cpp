@@ -25,7 +25,7 @@ constexpr auto newest = this_build.feature_level;
 written_cluster all_new_but(std::uint32_t old) {
   auto out = written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5});
   for (std::uint32_t node = 1; node <= 5; ++node)
-    out.row(node).versions = node == old ? of_release_0_1_0 : told(this_build);
+    out.row(node).versions = node == old ? of_release_0_1_0 : reported_versions(this_build);
   return out;
 }
 
@@ -42,33 +42,34 @@ stand_in_driver ready_leader(const written_cluster& cluster) {
 
 /// What the leader tells its controller of itself, whenever its row isn't as that would make it.
 void observe(stand_in_driver& driver) {
-  driver.tell(says(driver.config(), 1, told(this_build)));
+  driver.tell(says(driver.config(), 1, reported_versions(this_build)));
 }
 
 } // namespace
 
 TEST(a_build, tells_older_leaders_of_no_level_that_they_dont_know) {
-  const auto said = told(this_build);
+  const auto said = reported_versions(this_build);
   EXPECT_EQ(said.feature_level, 2U);
-  EXPECT_EQ(known_level(said), this_build.feature_level);
-  EXPECT_EQ(told(of_release_0_1_0), of_release_0_1_0);
+  EXPECT_EQ(supported_level(said), this_build.feature_level);
+  EXPECT_EQ(reported_versions(of_release_0_1_0), of_release_0_1_0);
   auto held = this_build;
   held.feature_level = 2;
-  EXPECT_EQ(told(held), of_release_0_1_0) << "held back by an option, it is as good as that";
+  EXPECT_EQ(reported_versions(held), of_release_0_1_0)
+    << "held back by an option, it is as good as that";
   held.feature_level = 3;
-  EXPECT_EQ(told(held), told_by_release_0_2_0);
+  EXPECT_EQ(reported_versions(held), told_by_release_0_2_0);
 }
 
 TEST(the_newest_feature_level, is_reached_by_way_of_that_of_release_0_2_0) {
   auto cluster = all_new_but(0);
   for (std::uint32_t node = 1; node <= 5; ++node)
-    cluster.row(node).versions = recorded(told(this_build), 3);
-  cluster.row(3).versions = recorded(told_by_release_0_2_0, 3);
+    cluster.row(node).versions = recorded_versions(reported_versions(this_build), 3);
+  cluster.row(3).versions = recorded_versions(told_by_release_0_2_0, 3);
   auto driver = ready_leader(cluster);
   ASSERT_EQ(driver.config().feature_level(), 3U);
   observe(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(says(driver.config(), 3, told(this_build)));
+  driver.tell(says(driver.config(), 3, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed());
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
@@ -78,17 +79,17 @@ TEST(the_newest_feature_level, is_written_into_all_rows_at_once_by_the_news_of_t
   auto driver = ready_leader(all_new_but(3));
   observe(driver);
   EXPECT_FALSE(driver.proposed());
-  EXPECT_EQ(names_below(driver.config(), newest), "node-3");
-  driver.tell(says(driver.config(), 3, told(this_build)));
+  EXPECT_EQ(names_below_level(driver.config(), newest), "node-3");
+  driver.tell(says(driver.config(), 3, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().changed.size(), 4U) << "members and learners";
   EXPECT_EQ(driver.change().feature_level, newest);
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
-  EXPECT_EQ(names_below(driver.config(), newest), "");
+  EXPECT_EQ(names_below_level(driver.config(), newest), "");
   observe(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(says(driver.config(), 5, told(this_build)));
+  driver.tell(says(driver.config(), 5, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed()) << "an outsider follows with its next heartbeat";
   driver.apply();
   EXPECT_EQ(driver.config().find(node_id{5})->versions, this_build);
@@ -131,7 +132,7 @@ TEST(the_newest_feature_level, is_that_of_a_node_that_registers_later) {
     cluster.row(node).versions = this_build;
   auto driver = ready_leader(cluster);
   auto request = request_of(8);
-  request.versions = told(this_build);
+  request.versions = reported_versions(this_build);
   driver.ask_to_register(request);
   request = request_of(9);
   request.versions = of_release_0_1_0;

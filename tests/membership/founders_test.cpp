@@ -72,7 +72,7 @@ private:
   struct disk {
     storage_id storage;
     std::uint64_t boots = 0;
-    std::optional<agreement> entry;
+    std::optional<bootstrap_entry> entry;
     quorate::term current{};
     node_id id{};
     fingerprint cluster;
@@ -81,13 +81,13 @@ private:
   struct node {
     disk durable;
     std::vector<std::size_t> list;
-    std::unique_ptr<founders> process;
-    std::optional<founding_write> writes;
+    std::unique_ptr<bootstrapper> process;
+    std::optional<bootstrap_write> writes;
   };
 
   struct outgoing_message {
     std::size_t from = 0;
-    founders::outgoing_message what;
+    bootstrapper::outgoing_message what;
   };
 
   static std::string name(std::size_t i) {
@@ -128,7 +128,7 @@ private:
     if (x.durable.entry)
       found.entries = {x.durable.entry->entry()};
     ++x.durable.boots;
-    x.process = std::make_unique<founders>(
+    x.process = std::make_unique<bootstrapper>(
       wants, founder{name(i), name(i), x.durable.storage, {x.durable.boots, 1}, this_build}, found,
       base::random{draw_.next()}, now_ms_);
   }
@@ -168,24 +168,24 @@ private:
   void apply(std::size_t i) {
     auto& to = nodes_[i].durable;
     const auto& what = *nodes_[i].writes;
-    if (what.what == founding_write::kind::give_up) {
+    if (what.action == bootstrap_write::kind::abandon) {
       to.entry.reset();
       return;
     }
-    to.entry = what.on;
-    to.current = std::max(to.current, what.on.attempt);
-    if (what.what != founding_write::kind::found)
+    to.entry = what.entry;
+    to.current = std::max(to.current, what.entry.attempt);
+    if (what.action != bootstrap_write::kind::decide)
       return;
     to.id = what.id;
-    to.cluster = what.on.cluster();
-    has_begun(what.on);
+    to.cluster = what.entry.cluster();
+    has_begun(what.entry);
   }
 
   void deliver(const outgoing_message& x) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      if (name(i) != x.what.to || !nodes_[i].process)
+      if (name(i) != x.what.address || !nodes_[i].process)
         continue;
-      auto copy = x.what.what;
+      auto copy = x.what.message;
       if (const auto* word = std::get_if<founder_word>(&copy))
         nodes_[i].process->on(name(x.from), *word);
       else
@@ -281,7 +281,7 @@ private:
 
   // -- promises ---------------------------------------------------------------------------------------------
 
-  std::set<std::size_t> who_has(const agreement& first) const {
+  std::set<std::size_t> who_has(const bootstrap_entry& first) const {
     std::set<std::size_t> out;
     for (std::size_t i = 0; i < nodes_.size(); ++i)
       if (nodes_[i].durable.id && nodes_[i].durable.cluster == first.cluster())
@@ -290,7 +290,7 @@ private:
   }
 
   /// Once a majority has the log, it elects a leader, and clients may write.
-  void has_begun(const agreement& first) {
+  void has_begun(const bootstrap_entry& first) {
     const auto who = who_has(first);
     if (2 * who.size() <= first.members().size())
       return;
@@ -307,7 +307,7 @@ private:
   /// Whoever has no log may register with those that have one.
   bool all_are_free() const {
     return std::none_of(nodes_.begin(), nodes_.end(),
-                        [](const node& x) { return x.process->bound(); });
+                        [](const node& x) { return x.process->has_undecided_entry(); });
   }
 
   /// A log has begun, and too many of its members' disks are gone: that is for an operator.

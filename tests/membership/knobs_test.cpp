@@ -270,7 +270,7 @@ TEST(a_pause, is_read_back_from_its_entry_and_from_a_table) {
     }
     const auto planned = make_plan(before, to_proposal({{}, {}, want}, before, seen), seen);
     ASSERT_TRUE(planned);
-    ASSERT_FALSE(planned->already);
+    ASSERT_FALSE(planned->is_noop);
     auto read = base::decode<delta>(base::encode(planned->change));
     ASSERT_TRUE(read) << to_string(read.error());
     auto after = before;

@@ -35,9 +35,9 @@ struct labels_of_a_node : testing::Test {
 
   void record(const std::string& zone, const std::optional<std::string>& url) {
     auto request = wanted(lifecycle_event::update, initiator::node, {});
-    request.news = {news(zone, url)};
+    request.updates = {news(zone, url)};
     commit(request);
-    EXPECT_FALSE(differs(config, *config.find(node), news(zone, url)));
+    EXPECT_FALSE(is_row_outdated(config, *config.find(node), news(zone, url)));
   }
 
   nodes_config config = three_members_and_a_spare().feature_level(5).config();
@@ -60,7 +60,7 @@ TEST_F(labels_of_a_node, are_removed_with_it) {
 
 TEST_F(labels_of_a_node, are_not_recorded_while_an_older_release_is_a_member) {
   config = three_members_and_a_spare().feature_level(4).config();
-  EXPECT_FALSE(differs(config, *config.find(node), news("a", "http://n4:2379")));
+  EXPECT_FALSE(is_row_outdated(config, *config.find(node), news("a", "http://n4:2379")));
 }
 
 TEST_F(labels_of_a_node, are_bounded) {

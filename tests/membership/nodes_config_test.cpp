@@ -32,7 +32,7 @@ nodes_config of_every_kind() {
 delta planned(const nodes_config& config, const proposal& want) {
   auto plan = make_plan(config, want, see(config));
   EXPECT_TRUE(plan) << (plan ? "" : to_string(plan.error()));
-  EXPECT_FALSE(plan->already);
+  EXPECT_FALSE(plan->is_noop);
   return plan->change;
 }
 

@@ -19,7 +19,7 @@ constexpr node_id outsider{4};
 
 observations beginning() {
   observations seen;
-  seen.begin(node_id{1}, 0, window_ms);
+  seen.reset(node_id{1}, 0, window_ms);
   return seen;
 }
 
@@ -70,7 +70,7 @@ TEST(a_node_that_says_goodbye_twice, was_there_in_between) {
   later.parting.clear();
   later.now_ms = 9'500;
   seen.add(later);
-  EXPECT_EQ(seen.silent_ms(outsider), 500U) << "not since its first goodbye";
+  EXPECT_EQ(seen.since_contact_ms(outsider), 500U) << "not since its first goodbye";
 }
 
 nodes_seen learner_at(std::uint64_t now_ms, std::uint64_t match, std::uint64_t snapshot_bytes) {
@@ -83,14 +83,14 @@ nodes_seen learner_at(std::uint64_t now_ms, std::uint64_t match, std::uint64_t s
 /// A leader hears of its followers before it may change anything, which can take long.
 TEST(a_member, that_fell_silent_before_its_leader_took_control_isnt_live) {
   observations seen;
-  seen.begin(node_id{1}, 10'000, window_ms);
+  seen.reset(node_id{1}, 10'000, window_ms);
   nodes_seen report;
   report.now_ms = 10'100;
   report.replicas = {{node_id{2}, log_index{7}, window_ms + 1, true},
                      {node_id{3}, log_index{7}, window_ms, true}};
   seen.add(report);
   EXPECT_FALSE(seen.live(node_id{2}));
-  EXPECT_EQ(seen.silent_ms(node_id{2}), window_ms + 1);
+  EXPECT_EQ(seen.since_contact_ms(node_id{2}), window_ms + 1);
   EXPECT_TRUE(seen.live(node_id{3}));
   EXPECT_EQ(seen.healthy_ms(node_id{3}), 100U) << "that was observed";
 }
@@ -160,7 +160,7 @@ TEST(a_heartbeat, of_a_node_that_knows_the_newest_view_is_answered_without_it) {
   request.from = {outsider, disk(4)};
   request.cluster = home;
   request.known = config.version();
-  auto reply = judge_join(config, request, node_id{1});
+  auto reply = make_join_reply(config, request, node_id{1});
   EXPECT_EQ(reply.refusal.code, errc::none);
   EXPECT_EQ(reply.current.version, config.version());
   EXPECT_EQ(reply.current.leader, node_id{1});
@@ -170,16 +170,16 @@ TEST(a_heartbeat, of_a_node_that_knows_the_newest_view_is_answered_without_it) {
   auto registering = wanted(lifecycle_event::register_node, initiator::node, {});
   registering.registrations = {request_of(9)};
   ASSERT_TRUE(grown.apply(make_plan(grown, registering, see(grown)).value().change));
-  reply = judge_join(grown, request, node_id{1});
+  reply = make_join_reply(grown, request, node_id{1});
   EXPECT_EQ(reply.current.version, grown.version());
   EXPECT_TRUE(reply.current.members.empty());
   request.known = config_version{config.version().value - 1};
-  reply = judge_join(config, request, node_id{1});
+  reply = make_join_reply(config, request, node_id{1});
   EXPECT_EQ(reply.current.members.size(), 3U);
   ASSERT_TRUE(reply.current.own);
   request.known = config.version();
   request.has_log = true; // It may drop its log by this answer: it gets all there is.
-  EXPECT_EQ(judge_join(config, request, node_id{1}).current.members.size(), 3U);
+  EXPECT_EQ(make_join_reply(config, request, node_id{1}).current.members.size(), 3U);
 }
 
 } // namespace
@@ -187,16 +187,16 @@ TEST(a_heartbeat, of_a_node_that_knows_the_newest_view_is_answered_without_it) {
 // Of a process that was suspended its own clock of waking hours knows nothing; the stamps do.
 TEST(log_time, follows_the_stamps_and_never_falls) {
   observations seen;
-  seen.begin(node_id{1}, 100, 3'000, 5'000);
+  seen.reset(node_id{1}, 100, 3'000, 5'000);
   seen.advance(200);
   EXPECT_EQ(seen.log_time_ms(), 5'100U);
-  seen.stamp(65'000);
+  seen.advance_log_time(65'000);
   EXPECT_EQ(seen.log_time_ms(), 65'000U);
   seen.advance(300);
   EXPECT_EQ(seen.log_time_ms(), 65'100U);
-  seen.stamp(60'000);
+  seen.advance_log_time(60'000);
   EXPECT_EQ(seen.log_time_ms(), 65'100U);
-  EXPECT_EQ(seen.settled_ms(), 200U);
+  EXPECT_EQ(seen.leadership_age_ms(), 200U);
 }
 
 } // namespace quorate::membership

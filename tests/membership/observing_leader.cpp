@@ -56,7 +56,7 @@ void expect_wanted(const std::optional<proposal>& want, lifecycle_event event, n
                    numbers incoming) {
   ASSERT_TRUE(want) << "nothing is wanted, not even " << to_string(event);
   EXPECT_EQ(to_string(want->event), to_string(event));
-  EXPECT_EQ(want->by, initiator::policy);
+  EXPECT_EQ(want->initiated_by, initiator::policy);
   EXPECT_EQ(want->subjects, ids(subjects));
   EXPECT_EQ(want->incoming, ids(incoming));
 }

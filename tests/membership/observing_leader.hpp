@@ -19,7 +19,7 @@ class observing_leader {
 public:
   explicit observing_leader(nodes_config config, std::uint32_t leader = 1)
     : config_(std::move(config)) {
-    seen_.begin(node_id{leader}, 0, 3 * seconds);
+    seen_.reset(node_id{leader}, 0, 3 * seconds);
   }
 
   /// Lets that time pass, in which the leader sees this.

@@ -216,15 +216,15 @@ TEST(an_outsider, that_was_forgotten_is_let_in_again_and_one_that_was_removed_is
   remove(initiator::operator_, 6);
   join_request asks;
   asks.cluster = home;
-  asks.versions = told(this_build);
+  asks.versions = reported_versions(this_build);
   const auto answer = [&](std::uint32_t node) {
     asks.from = {node_id{node}, disk(node)};
-    return judge_join(config, asks, node_id{1}).refusal.code;
+    return make_join_reply(config, asks, node_id{1}).refusal.code;
   };
   EXPECT_EQ(answer(5), errc::node_forgotten);
   EXPECT_EQ(answer(6), errc::node_removed);
   EXPECT_EQ(answer(20), errc::unknown_node);
-  asks.versions = told({1, 1, 3, 3});
+  asks.versions = reported_versions({1, 1, 3, 3});
   EXPECT_EQ(answer(5), errc::node_removed) << "an older build knows no better";
 }
 

@@ -43,7 +43,7 @@ public:
     if (!want)
       return;
     auto planned = make_plan(config_, *want, seen);
-    if (planned && !planned->already)
+    if (planned && !planned->is_noop)
       change(planned->change);
   }
 
@@ -130,7 +130,7 @@ private:
   proposal random_nonsense() {
     proposal want;
     want.event = static_cast<e>(dice_.between(3, 10));
-    want.by = static_cast<initiator>(dice_.between(1, 3));
+    want.initiated_by = static_cast<initiator>(dice_.between(1, 3));
     want.fate = static_cast<replaced_fate>(dice_.between(1, 3));
     want.force = dice_.chance(30);
     want.subjects = {random_node()};
@@ -254,7 +254,7 @@ private:
     const auto seen = see(config_);
     for (auto i = 0; i < 5; ++i) {
       auto planned = make_plan(config_, random_nonsense(), seen);
-      EXPECT_TRUE(!planned || planned->already);
+      EXPECT_TRUE(!planned || planned->is_noop);
       planned = make_plan(config_, random_registration(), seen);
       EXPECT_FALSE(planned);
     }

@@ -123,7 +123,7 @@ std::vector<node_id> ids(numbers from) {
 proposal wanted(lifecycle_event event, initiator by, numbers subjects, numbers incoming) {
   proposal want;
   want.event = event;
-  want.by = by;
+  want.initiated_by = by;
   want.subjects = ids(subjects);
   want.incoming = ids(incoming);
   return want;
@@ -148,7 +148,7 @@ nodes_seen report(const nodes_config& config, const sight& what, std::uint64_t n
 
 observations see(const nodes_config& config, const sight& what) {
   observations seen;
-  seen.begin(node_id{what.leader}, 0, what.for_ms); // As wide as that: two reports have no gap.
+  seen.reset(node_id{what.leader}, 0, what.for_ms); // As wide as that: two reports have no gap.
   seen.add(report(config, what, 0));
   seen.add(report(config, what, what.for_ms));
   return seen;

@@ -72,10 +72,10 @@ TEST(lifecycle_table, needs_the_initiators_of_every_row_and_no_others) {
   for (std::size_t i = 0; i < lifecycle_table.size(); ++i)
     for (auto by : {initiator::operator_, initiator::policy, initiator::node}) {
       auto table = full_table();
-      if (!table[i].by.has(by))
+      if (!table[i].allowed_initiators.has(by))
         continue;
-      table[i].by.bits = static_cast<std::uint8_t>(table[i].by.bits
-                                                   & ~(1U << static_cast<unsigned>(by)));
+      table[i].allowed_initiators.bits = static_cast<std::uint8_t>(
+        table[i].allowed_initiators.bits & ~(1U << static_cast<unsigned>(by)));
       EXPECT_FALSE(all().mismatches(view_of(table)).empty())
         << "nobody misses the " << to_string(by) << " at " << name_of_row(table[i]);
     }
@@ -86,7 +86,7 @@ TEST(lifecycle_table, would_be_seen_to_be_bypassed_by_the_planted_bugs) {
                    base::mutant::trust_the_joiner, base::mutant::lost_voter_counts_live,
                    base::mutant::live_name_taken_over, base::mutant::feature_level_unchecked}) {
     const planted in{bug};
-    EXPECT_FALSE(all().mismatches(table_in_force()).empty()) << "mutant " << static_cast<int>(bug);
+    EXPECT_FALSE(all().mismatches(active_table()).empty()) << "mutant " << static_cast<int>(bug);
   }
 }
 
@@ -120,7 +120,8 @@ TEST(lifecycle_table, has_rows_that_end_in_standby_or_removed_for_operators_alon
     if (rule.guards[0] == guard::disk_lost || rule.guards[2] == guard::disk_lost
         || rule.guards[1] == guard::long_gone)
       continue; // Nobody is there any more.
-    EXPECT_EQ(rule.by.bits, 1U << static_cast<unsigned>(initiator::operator_)) << name_of_row(rule);
+    EXPECT_EQ(rule.allowed_initiators.bits, 1U << static_cast<unsigned>(initiator::operator_))
+      << name_of_row(rule);
     EXPECT_EQ(rule.guards.front(), guard::named_by_operator) << name_of_row(rule);
   }
 }

@@ -44,7 +44,7 @@ std::string joined(const std::vector<F>& parts, std::string_view separator) {
 std::vector<std::string> initiators_of(const transition_rule& rule) {
   std::vector<std::string> names;
   for (auto who : all_initiators)
-    if (rule.by.has(who))
+    if (rule.allowed_initiators.has(who))
       names.emplace_back(to_string(who));
   return names;
 }

@@ -120,7 +120,7 @@ TEST(a_forced_cluster, goes_on_by_the_same_rules) {
   auto state = state_of(written(of_three_and_a_learner()));
   membership::proposal want;
   want.event = lifecycle_event::register_node;
-  want.by = initiator::node;
+  want.initiated_by = initiator::node;
   want.registrations = {situations::request_of(2)}; // By its old name, with an empty disk.
   want.registrations[0].storage = storage_id{8, 8};
   const auto plan = membership::make_plan(state.nodes(), want, {});
@@ -175,7 +175,7 @@ TEST(a_forced_cluster, keeps_its_rings_bounded) {
   for (std::size_t i = 0; i < limits::history_max; ++i) {
     membership::proposal want;
     want.event = lifecycle_event::set_target;
-    want.by = initiator::operator_;
+    want.initiated_by = initiator::operator_;
     want.policy = disk.now.nodes().policy();
     want.policy->target_members = i % 2 == 0 ? 5 : 3;
     disk.change(membership::make_plan(disk.now.nodes(), want, {}).value().change);

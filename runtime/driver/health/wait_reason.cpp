@@ -86,7 +86,7 @@ error wait_reason::explain(const driver& node, const options& settings,
 
 error wait_reason::explain_unregistered(const driver& node, const options& settings,
                                         const connections& links) const {
-  if (auto out = node.group_bootstrap().waits_for(); out.code != errc::none) {
+  if (auto out = node.group_bootstrap().wait_reason(); out.code != errc::none) {
     for (const auto& missing : node.group_bootstrap().missing())
       if (const auto link = links.find(missing.address); link != links.end())
         add_sentence(out.message, link->second.message);

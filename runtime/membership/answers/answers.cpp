@@ -33,12 +33,12 @@ namespace membership {
 namespace {
 
 /// Whether a row that takes no part in consensus is wanted for its state.
-bool of_wanted_kind(const node_record& row, const nodes_filter& wanted) {
-  return row.state == node_state::standby ? wanted.parked : wanted.waiting;
+bool matches_state(const node_record& row, const nodes_filter& filter) {
+  return row.state == node_state::standby ? filter.parked : filter.waiting;
 }
 
 /// Members, learners and whoever is leaving.
-std::set<node_id> taking_part(const nodes_config& config) {
+std::set<node_id> replica_ids(const nodes_config& config) {
   auto found = config.members();
   found.insert(config.learners().begin(), config.learners().end());
   for (const auto& voter : config.outgoing())
@@ -48,10 +48,10 @@ std::set<node_id> taking_part(const nodes_config& config) {
 
 /// If neither parked nor waiting nodes are wanted, the others are few, and are found without a look
 /// at all rows.
-std::set<node_id> few_wanted(const nodes_config& config, const nodes_filter& wanted) {
-  auto found = taking_part(config);
-  found.insert(wanted.ids.begin(), wanted.ids.end());
-  for (const auto& name : wanted.names)
+std::set<node_id> replicas_and_named(const nodes_config& config, const nodes_filter& filter) {
+  auto found = replica_ids(config);
+  found.insert(filter.ids.begin(), filter.ids.end());
+  for (const auto& name : filter.names)
     if (const auto* row = config.find_name(name))
       found.insert(row->id);
   return found;
@@ -61,7 +61,7 @@ std::set<node_id> few_wanted(const nodes_config& config, const nodes_filter& wan
 std::uint64_t count_waiting(const nodes_config& config, const observations& seen) {
   const auto& rows = config.rows();
   return static_cast<std::uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& x) {
-    return position_of(x.second) == position::auto_join_outsider && !seen.gone(x.first);
+    return position_of(x.second) == position::auto_join_outsider && !seen.is_presumed_dead(x.first);
   }));
 }
 
@@ -76,29 +76,30 @@ bool add_row(nodes_page& to, node_row row) {
   return true;
 }
 
-void add_few(nodes_page& to, const nodes_config& config, const nodes_filter& wanted) {
-  const auto few = few_wanted(config, wanted);
-  for (auto at = few.upper_bound(wanted.after); at != few.end(); ++at)
+void add_replicas_and_named(nodes_page& to, const nodes_config& config,
+                            const nodes_filter& filter) {
+  const auto selected = replicas_and_named(config, filter);
+  for (auto at = selected.upper_bound(filter.after); at != selected.end(); ++at)
     if (const auto* row = config.find(*at);
         row != nullptr && !add_row(to, {*row, config.role_of(*at)}))
       return;
 }
 
-void add_many(nodes_page& to, const nodes_config& config, const nodes_filter& wanted) {
-  const auto few = few_wanted(config, wanted);
+void add_matching_rows(nodes_page& page, const nodes_config& config, const nodes_filter& filter) {
+  const auto selected = replicas_and_named(config, filter);
   const auto& rows = config.rows();
-  for (auto at = rows.upper_bound(wanted.after); at != rows.end(); ++at) {
+  for (auto at = rows.upper_bound(filter.after); at != rows.end(); ++at) {
     const auto& row = at->second;
-    if ((of_wanted_kind(row, wanted) || few.count(row.id) != 0)
-        && !add_row(to, {row, config.role_of(row.id)}))
+    if ((matches_state(row, filter) || selected.count(row.id) != 0)
+        && !add_row(page, {row, config.role_of(row.id)}))
       return;
   }
 }
 
-bool is_wanted(const node_row& row, const nodes_filter& wanted) {
-  const auto& names = wanted.names;
-  return row.role != node_role::outsider || of_wanted_kind(row.record, wanted)
-         || contains(wanted.ids, row.record.id)
+bool matches_filter(const node_row& row, const nodes_filter& filter) {
+  const auto& names = filter.names;
+  return row.role != node_role::outsider || matches_state(row.record, filter)
+         || contains(filter.ids, row.record.id)
          || std::find(names.begin(), names.end(), row.record.name) != names.end();
 }
 
@@ -107,47 +108,48 @@ bool repeats(const refusal_record& a, const refusal_record& b) {
          && a.code == b.code;
 }
 
-bool wants(const history_filter& filter, const transition& x) {
+bool matches_history_filter(const history_filter& filter, const transition& x) {
   const bool names = !filter.node || std::count(x.nodes.begin(), x.nodes.end(), filter.node) != 0;
   return names && (!filter.event || x.event == *filter.event) && (!filter.by || x.by == *filter.by)
          && (!filter.op || x.op == filter.op) && x.version > filter.after;
 }
 
 struct refusal_visitor {
-  error why;
+  error reason;
 
   ops::question_reply operator()(const ops::explain_request&) {
-    return ops::explain_reply{std::move(why), {}};
+    return ops::explain_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::plan_request&) {
-    return ops::plan_reply{std::move(why), {}};
+    return ops::plan_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::dry_run_request&) {
-    return ops::dry_run_reply{std::move(why), {}};
+    return ops::dry_run_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::op_request&) {
-    return ops::op_reply{std::move(why), {}};
+    return ops::op_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::history_request&) {
-    return ops::history_reply{std::move(why), {}};
+    return ops::history_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::refusals_request&) {
-    return ops::refusals_reply{std::move(why), {}};
+    return ops::refusals_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::health_request&) {
-    return ops::health_reply{std::move(why), {}};
+    return ops::health_reply{std::move(reason), {}};
   }
   ops::question_reply operator()(const ops::page_request&) {
-    return ops::page_reply{std::move(why), {}};
+    return ops::page_reply{std::move(reason), {}};
   }
 };
 
 /// Returns why a node with an id gets no view of the cluster.
-error without_row(const nodes_config& config, const join_request& request) {
+error missing_row_error(const nodes_config& config, const join_request& request) {
   const auto id = request.from.id;
   if (!id || id >= config.next_id())
     return make_error(errc::unknown_node, to_string(id) + " was never registered here.");
-  if (config.find_removed(id) == nullptr && known_level(request.versions) >= forgetting_level)
+  if (config.find_removed(id) == nullptr
+      && supported_level(request.versions) >= outsider_expiry_level)
     return make_error(
       errc::node_forgotten,
       to_string(id)
@@ -174,7 +176,8 @@ view make_view(const nodes_config& config, node_id for_node, node_id leader) {
   return out;
 }
 
-join_reply judge_join(const nodes_config& config, const join_request& request, node_id leader) {
+join_reply make_join_reply(const nodes_config& config, const join_request& request,
+                           node_id leader) {
   join_reply reply;
   reply.to = request.from.id;
   reply.boot = request.boot;
@@ -197,7 +200,7 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
   }
   reply.role = config.role_of(request.from.id);
   if (row == nullptr) {
-    reply.refusal = without_row(config, request);
+    reply.refusal = missing_row_error(config, request);
     return reply;
   }
   if (row->storage != request.from.storage) {
@@ -229,8 +232,8 @@ join_reply judge_join(const nodes_config& config, const join_request& request, n
 // -- questions about nodes ------------------------------------------------------------------------
 
 result<nodes_page> page_of(const nodes_config& config, const observations& seen,
-                           const nodes_filter& wanted) {
-  if (wanted.names.size() + wanted.ids.size() > limits::nodes_per_query_max)
+                           const nodes_filter& filter) {
+  if (filter.names.size() + filter.ids.size() > limits::nodes_per_query_max)
     return make_error(errc::invalid_argument, "a query is limited to 64 nodes.");
   nodes_page out;
   auto& nodes = out.nodes;
@@ -244,15 +247,15 @@ result<nodes_page> page_of(const nodes_config& config, const observations& seen,
   nodes.joint = config.joint();
   out.parked = config.parked();
   out.waiting = count_waiting(config, seen);
-  if (wanted.parked || wanted.waiting)
-    add_many(out, config, wanted);
+  if (filter.parked || filter.waiting)
+    add_matching_rows(out, config, filter);
   else
-    add_few(out, config, wanted);
+    add_replicas_and_named(out, config, filter);
   add_labels(nodes, config);
   return out;
 }
 
-nodes_page page_of(nodes_view whole, const nodes_filter& wanted) {
+nodes_page page_of(nodes_view whole, const nodes_filter& filter) {
   nodes_page out;
   const auto rows = std::exchange(whole.rows, {});
   whole.history.clear();
@@ -260,7 +263,7 @@ nodes_page page_of(nodes_view whole, const nodes_filter& wanted) {
   for (const auto& row : rows) {
     if (row.role == node_role::outsider)
       ++(row.record.state == node_state::standby ? out.parked : out.waiting);
-    if (row.record.id > wanted.after && !out.next && is_wanted(row, wanted))
+    if (row.record.id > filter.after && !out.next && matches_filter(row, filter))
       add_row(out, row);
   }
   return out;
@@ -272,40 +275,40 @@ health_report health_of(const nodes_config& config, node_id leader, const log_se
   out.leader_term = log.leader_term;
   out.entry = log.entry;
   out.version = config.version();
-  for (const auto id : taking_part(config)) {
+  for (const auto id : replica_ids(config)) {
     const auto* row = config.find(id);
     if (row == nullptr)
       continue; // It was removed, and votes until the joint change is left.
-    member_health one;
-    one.node = id;
-    one.voter = row->state == node_state::member;
+    member_health health;
+    health.node = id;
+    health.voter = row->state == node_state::member;
     const auto seen = std::find_if(log.replicas.begin(), log.replicas.end(),
                                    [id](const replica_seen& x) { return x.id == id; });
-    auto has = id == leader ? log.durable : log_index{};
+    auto stored = id == leader ? log.durable : log_index{};
     if (seen != log.replicas.end()) {
-      has = seen->match;
-      one.silent_ms = seen->silent_ms;
+      stored = seen->match;
+      health.silent_ms = seen->silent_ms;
     }
-    one.written = has >= log.entry && !row->lost;
-    one.lacks = log.entry > has ? log.entry.value - has.value : 0;
-    out.nodes.push_back(one);
+    health.written = stored >= log.entry && !row->lost;
+    health.lacks = log.entry > stored ? log.entry.value - stored.value : 0;
+    out.nodes.push_back(health);
   }
   return out;
 }
 
 // -- the past -------------------------------------------------------------------------------------
 
-void refusal_ring::add(refusal_record x) {
+void refusal_ring::add(refusal_record record) {
   ++log_.total;
   auto& kept = log_.records;
-  if (!kept.empty() && repeats(kept.back(), x)) {
-    x.times = kept.back().times + 1;
-    kept.back() = std::move(x);
+  if (!kept.empty() && repeats(kept.back(), record)) {
+    record.times = kept.back().times + 1;
+    kept.back() = std::move(record);
     return;
   }
   if (kept.size() == limits::refusals_retained_max)
     kept.erase(kept.begin());
-  kept.push_back(std::move(x));
+  kept.push_back(std::move(record));
 }
 
 const refusal_record* refusal_ring::find(const op_id& op) const {
@@ -317,40 +320,41 @@ const refusal_record* refusal_ring::find(const op_id& op) const {
   return found != kept.rend() ? &*found : nullptr;
 }
 
-refusal_record record_of(const refused& x) {
+refusal_record record_of(const refused& refusal) {
   refusal_record out;
-  out.log_time_ms = x.log_time_ms;
-  out.event = x.event;
-  out.by = x.by;
-  out.op = x.op;
-  out.node = x.node;
-  out.who = x.who;
-  out.code = x.why.code;
-  out.sentence = x.why.message.empty() ? std::string{sentence(x.why.code)} : x.why.message;
+  out.log_time_ms = refusal.log_time_ms;
+  out.event = refusal.event;
+  out.by = refusal.by;
+  out.op = refusal.op;
+  out.node = refusal.node;
+  out.who = refusal.who;
+  out.code = refusal.why.code;
+  out.sentence = refusal.why.message.empty() ? std::string{sentence(refusal.why.code)}
+                                             : refusal.why.message;
   return out;
 }
 
-std::vector<transition> select(const nodes_config& config, const history_filter& wanted) {
+std::vector<transition> select_history(const nodes_config& config, const history_filter& filter) {
   std::vector<transition> out;
   const auto add = [&](const auto& ring) {
     std::copy_if(ring.begin(), ring.end(), std::back_inserter(out),
-                 [&wanted](const transition& x) { return wants(wanted, x); });
+                 [&filter](const transition& x) { return matches_history_filter(filter, x); });
   };
   add(config.history());
-  if (wanted.registrations || wanted.event == lifecycle_event::register_node) {
+  if (filter.registrations || filter.event == lifecycle_event::register_node) {
     add(config.registrations());
     std::sort(out.begin(), out.end(),
               [](const transition& a, const transition& b) { return a.version < b.version; });
   }
-  if (out.size() > wanted.count_max)
-    out.erase(out.begin(), out.end() - static_cast<std::ptrdiff_t>(wanted.count_max));
+  if (out.size() > filter.count_max)
+    out.erase(out.begin(), out.end() - static_cast<std::ptrdiff_t>(filter.count_max));
   return out;
 }
 
 // -- refusals of questions ------------------------------------------------------------------------
 
-ops::question_reply turn_down(const ops::question& what, error why) {
-  return std::visit(refusal_visitor{std::move(why)}, what);
+ops::question_reply reject_query(const ops::question& query, error reason) {
+  return std::visit(refusal_visitor{std::move(reason)}, query);
 }
 
 } // namespace membership

@@ -7,50 +7,50 @@
 
 namespace quorate::membership {
 
-void event_feed::subscribe(subscriber_id who, const subscription_options& how) {
-  subscriber x;
-  x.in_flight_max = std::clamp<std::size_t>(how.in_flight_max, 1, in_flight_limit);
-  x.behind = how.begin_with_snapshot;
-  if (!x.behind && newest_)
-    x.next = config_version{newest_.value + 1};
-  subscribers_[who] = x;
-  note_wait(who, x);
+void event_feed::subscribe(subscriber_id id, const subscription_options& options) {
+  subscriber state;
+  state.in_flight_max = std::clamp<std::size_t>(options.in_flight_max, 1, in_flight_limit);
+  state.needs_table = options.begin_with_snapshot;
+  if (!state.needs_table && newest_)
+    state.next = config_version{newest_.value + 1};
+  subscribers_[id] = state;
+  update_waiting(id, state);
 }
 
-void event_feed::forget(subscriber_id who) {
-  subscribers_.erase(who);
-  waiting_.erase(who);
-  ready_to_deliver_.erase(who);
-  ready_.erase(
-    std::remove_if(ready_.begin(), ready_.end(), [&](const delivery& x) { return x.to == who; }),
-    ready_.end());
+void event_feed::unsubscribe(subscriber_id id) {
+  subscribers_.erase(id);
+  waiting_.erase(id);
+  ready_to_deliver_.erase(id);
+  ready_.erase(std::remove_if(ready_.begin(), ready_.end(),
+                              [&](const delivery& x) { return x.receiver == id; }),
+               ready_.end());
 }
 
-void event_feed::acknowledge(subscriber_id who, std::size_t count) {
-  const auto found = subscribers_.find(who);
+void event_feed::acknowledge(subscriber_id id, std::size_t count) {
+  const auto found = subscribers_.find(id);
   if (found == subscribers_.end())
     return;
   auto& x = found->second;
   x.in_flight -= std::min(x.in_flight, count);
-  note_wait(who, x);
-  ready_to_deliver_.insert(who);
+  update_waiting(id, x);
+  ready_to_deliver_.insert(id);
 }
 
 void event_feed::add(transition change) {
   if (change.version <= newest_)
     return;
   if (change.version.value != newest_.value + 1)
-    kept_.clear();
+    buffered_.clear();
   newest_ = change.version;
-  for (auto& [id, one] : subscribers_) {
-    if (!one.behind && !one.next)
-      one.next = newest_;
-    if (!one.behind && one.has_room())
+  for (auto& [id, state] : subscribers_) {
+    if (!state.needs_table && !state.next)
+      state.next = newest_;
+    if (!state.needs_table && state.has_capacity())
       ready_to_deliver_.insert(ready_to_deliver_.end(), id);
   }
-  kept_.push_back(std::make_shared<const membership_event>(std::move(change)));
-  if (kept_.size() > waiting_max)
-    kept_.pop_front();
+  buffered_.push_back(std::make_shared<const membership_event>(std::move(change)));
+  if (buffered_.size() > buffered_max)
+    buffered_.pop_front();
 }
 
 void event_feed::add(nodes_view table) {
@@ -60,55 +60,55 @@ void event_feed::add(nodes_view table) {
     return;
   const auto event = std::make_shared<const membership_event>(std::move(table));
   for (const auto id : std::exchange(waiting_, {})) {
-    auto& one = subscribers_.at(id);
-    if (version >= one.heard) {
-      one.behind = false;
-      one.next = config_version{version.value + 1};
-      deliver(id, one, event);
+    auto& state = subscribers_.at(id);
+    if (version >= state.last_delivered) {
+      state.needs_table = false;
+      state.next = config_version{version.value + 1};
+      deliver(id, state, event);
       ready_to_deliver_.insert(id);
     }
-    note_wait(id, one);
+    update_waiting(id, state);
   }
 }
 
 std::vector<event_feed::delivery> event_feed::take() {
-  for (const auto who : std::exchange(ready_to_deliver_, {}))
-    go_on(who, subscribers_.at(who));
+  for (const auto id : std::exchange(ready_to_deliver_, {}))
+    deliver_buffered(id, subscribers_.at(id));
   return std::exchange(ready_, {});
 }
 
 /// The version after the newest, if nothing is kept.
 config_version event_feed::oldest() const noexcept {
-  return config_version{newest_.value + 1 - kept_.size()};
+  return config_version{newest_.value + 1 - buffered_.size()};
 }
 
-void event_feed::go_on(subscriber_id to, subscriber& x) {
-  while (!x.behind && x.next && *x.next <= newest_ && x.has_room()) {
-    if (*x.next < oldest()) {
-      x.behind = true;
-      note_wait(to, x);
+void event_feed::deliver_buffered(subscriber_id id, subscriber& state) {
+  while (!state.needs_table && state.next && *state.next <= newest_ && state.has_capacity()) {
+    if (*state.next < oldest()) {
+      state.needs_table = true;
+      update_waiting(id, state);
       return;
     }
-    const auto what = kept_[static_cast<std::size_t>(x.next->value - oldest().value)];
-    x.next = config_version{x.next->value + 1};
-    deliver(to, x, what);
+    const auto payload = buffered_[static_cast<std::size_t>(state.next->value - oldest().value)];
+    state.next = config_version{state.next->value + 1};
+    deliver(id, state, payload);
   }
 }
 
 /// Has to be called after each change of a subscriber's `behind` or `in_flight`.
-void event_feed::note_wait(subscriber_id who, const subscriber& x) {
-  if (x.behind && x.has_room())
-    waiting_.insert(who);
+void event_feed::update_waiting(subscriber_id id, const subscriber& x) {
+  if (x.needs_table && x.has_capacity())
+    waiting_.insert(id);
   else
-    waiting_.erase(who);
+    waiting_.erase(id);
 }
 
-void event_feed::deliver(subscriber_id to, subscriber& x, event what) {
-  QUORATE_CHECK(x.has_room() && version_of(*what) >= x.heard, "version", version_of(*what).value,
-                "heard", x.heard.value);
+void event_feed::deliver(subscriber_id id, subscriber& x, event payload) {
+  QUORATE_CHECK(x.has_capacity() && version_of(*payload) >= x.last_delivered, "version",
+                version_of(*payload).value, "heard", x.last_delivered.value);
   ++x.in_flight;
-  x.heard = version_of(*what);
-  ready_.push_back({to, std::move(what)});
+  x.last_delivered = version_of(*payload);
+  ready_.push_back({id, std::move(payload)});
 }
 
 } // namespace quorate::membership

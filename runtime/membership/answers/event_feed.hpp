@@ -30,21 +30,21 @@ public:
   /// How many transitions are kept for subscribers: as many as the history remembers, and more than
   /// a cluster of the largest target makes when all of its members are replaced; a reader of more
   /// is quicker with the table.
-  static constexpr std::size_t waiting_max = 256;
+  static constexpr std::size_t buffered_max = 256;
   static constexpr std::size_t in_flight_limit = 1'024; ///< How many events one subscriber may have
                                                         ///< untaken, whatever it asks for.
 
   using event = std::shared_ptr<const membership_event>;
 
   struct delivery {
-    subscriber_id to{};
-    event what;
+    subscriber_id receiver{};
+    event payload;
   };
 
-  void subscribe(subscriber_id who, const subscription_options& how);
-  void forget(subscriber_id who);
+  void subscribe(subscriber_id id, const subscription_options& options);
+  void unsubscribe(subscriber_id id);
   /// The subscriber has taken `count` events.
-  void acknowledge(subscriber_id who, std::size_t count);
+  void acknowledge(subscriber_id id, std::size_t count);
 
   /// Adds the next transition. If versions are missing before it, they never come: everybody needs
   /// a table.
@@ -65,26 +65,26 @@ private:
   struct subscriber {
     std::size_t in_flight_max = 1;
     std::size_t in_flight = 0;
-    bool behind = false;                ///< The subscriber needs a table before it can go on.
+    bool needs_table = false;           ///< The subscriber needs a table before it can go on.
     std::optional<config_version> next; ///< The version of its next event; none: whatever comes
                                         ///< next.
-    config_version heard{};
+    config_version last_delivered{};
 
-    bool has_room() const noexcept {
+    bool has_capacity() const noexcept {
       return in_flight < in_flight_max;
     }
   };
 
   config_version oldest() const noexcept;
-  void deliver(subscriber_id to, subscriber& x, event what);
-  void go_on(subscriber_id to, subscriber& x);
-  void note_wait(subscriber_id who, const subscriber& x);
+  void deliver(subscriber_id id, subscriber& x, event payload);
+  void deliver_buffered(subscriber_id id, subscriber& state);
+  void update_waiting(subscriber_id id, const subscriber& x);
 
   std::map<subscriber_id, subscriber> subscribers_;
   std::set<subscriber_id> waiting_;          ///< Subscribers that have room, and need a table.
   std::set<subscriber_id> ready_to_deliver_; ///< Subscribers that may have events which `take`
                                              ///< hasn't returned yet.
-  std::deque<event> kept_;                   ///< The newest transitions, without gaps.
+  std::deque<event> buffered_;               ///< The newest transitions, without gaps.
   config_version newest_{};
   std::vector<delivery> ready_;
 };

@@ -16,21 +16,21 @@ namespace {
 
 proposal policy_proposal(lifecycle_event event, std::vector<node_id> subjects,
                          std::vector<node_id> incoming = {}) {
-  proposal want;
-  want.event = event;
-  want.by = initiator::policy;
-  want.subjects = std::move(subjects);
-  want.incoming = std::move(incoming);
-  want.fate = replaced_fate::auto_join;
-  return want;
+  proposal proposed;
+  proposed.event = event;
+  proposed.initiated_by = initiator::policy;
+  proposed.subjects = std::move(subjects);
+  proposed.incoming = std::move(incoming);
+  proposed.fate = replaced_fate::auto_join;
+  return proposed;
 }
 
 bool is_unhealthy(const nodes_config& config, const observations& seen, node_id member) {
-  return config.find(member)->lost || seen.silent(member);
+  return config.find(member)->lost || seen.is_unresponsive(member);
 }
 
 /// The learner that would take a member's place, caught up or not.
-std::vector<node_id> substitute(const nodes_config& config, const observations& seen) {
+std::vector<node_id> likely_replacement(const nodes_config& config, const observations& seen) {
   const auto ready = candidates(config, seen);
   if (!ready.empty())
     return {ready.front()};
@@ -46,7 +46,7 @@ std::vector<node_id> replaceable_member(const nodes_config& config, const observ
       out.push_back(id);
   std::stable_sort(out.begin(), out.end(), [&](node_id a, node_id b) {
     const auto rank = [&](node_id id) {
-      return config.find(id)->lost || seen.silent_ms(id) >= config.policy().replace_after_ms;
+      return config.find(id)->lost || seen.since_contact_ms(id) >= config.policy().replace_after_ms;
     };
     return rank(a) && !rank(b);
   });
@@ -55,35 +55,37 @@ std::vector<node_id> replaceable_member(const nodes_config& config, const observ
   return out;
 }
 
-std::vector<proposal> prospects_of_a_learner(const nodes_config& config, const observations& seen,
-                                             node_id id) {
-  std::vector<proposal> all;
-  if (auto place = replaceable_member(config, seen); !place.empty())
-    all.push_back(policy_proposal(lifecycle_event::replace, std::move(place), {id}));
+std::vector<proposal> proposals_for_learner(const nodes_config& config, const observations& seen,
+                                            node_id id) {
+  std::vector<proposal> options;
+  if (auto member = replaceable_member(config, seen); !member.empty())
+    options.push_back(policy_proposal(lifecycle_event::replace, std::move(member), {id}));
   else if (const auto voter = crowded_voter(config, seen, id))
-    all.push_back(policy_proposal(lifecycle_event::replace, {voter}, {id}));
+    options.push_back(policy_proposal(lifecycle_event::replace, {voter}, {id}));
   // If no place is free, what matters is whether one becomes free.
   const bool grows = config.members().size() < config.policy().target_members;
-  all.insert(grows ? all.begin() : all.end(), policy_proposal(lifecycle_event::promote, {id}));
+  options.insert(grows ? options.begin() : options.end(),
+                 policy_proposal(lifecycle_event::promote, {id}));
   if (!seen.caught_up(id))
-    all.push_back(policy_proposal(lifecycle_event::give_up, {id}));
-  return all;
+    options.push_back(policy_proposal(lifecycle_event::give_up, {id}));
+  return options;
 }
 
-std::vector<proposal> prospects_of_a_member(const nodes_config& config, const observations& seen,
-                                            node_id id) {
-  std::vector<proposal> all;
+std::vector<proposal> proposals_for_member(const nodes_config& config, const observations& seen,
+                                           node_id id) {
+  std::vector<proposal> options;
   if (config.members().size() > config.policy().target_members)
-    all.push_back(policy_proposal(lifecycle_event::release, {id}));
+    options.push_back(policy_proposal(lifecycle_event::release, {id}));
   if (is_unhealthy(config, seen, id))
-    all.push_back(policy_proposal(lifecycle_event::replace, {id}, substitute(config, seen)));
+    options.push_back(
+      policy_proposal(lifecycle_event::replace, {id}, likely_replacement(config, seen)));
   for (const auto learner : candidates(config, seen))
-    if (all.empty() && crowded_voter(config, seen, learner) == id)
-      all.push_back(policy_proposal(lifecycle_event::replace, {id}, {learner}));
-  return all;
+    if (options.empty() && crowded_voter(config, seen, learner) == id)
+      options.push_back(policy_proposal(lifecycle_event::replace, {id}, {learner}));
+  return options;
 }
 
-bool names(const proposal& x, node_id id) {
+bool involves(const proposal& x, node_id id) {
   return std::count(x.subjects.begin(), x.subjects.end(), id) != 0
          || std::count(x.incoming.begin(), x.incoming.end(), id) != 0;
 }
@@ -94,34 +96,34 @@ std::optional<proposal> first_choice(const nodes_config& config, const observati
 }
 
 /// Returns the events that might come next for a node where it stands, the most wanted first.
-std::vector<proposal> prospects(const nodes_config& config, const observations& seen,
-                                node_id node) {
-  std::vector<proposal> all;
+std::vector<proposal> possible_proposals(const nodes_config& config, const observations& seen,
+                                         node_id node) {
+  std::vector<proposal> options;
   switch (config.position_of(node)) {
   case position::auto_join_outsider:
-    all.push_back(policy_proposal(lifecycle_event::admit, {node}));
+    options.push_back(policy_proposal(lifecycle_event::admit, {node}));
     if (!seen.live(node))
-      all.push_back(policy_proposal(lifecycle_event::remove, {node}));
+      options.push_back(policy_proposal(lifecycle_event::remove, {node}));
     break;
   case position::auto_join_learner:
-    all = prospects_of_a_learner(config, seen, node);
+    options = proposals_for_learner(config, seen, node);
     break;
   case position::member_voter:
-    all = prospects_of_a_member(config, seen, node);
+    options = proposals_for_member(config, seen, node);
     break;
   case position::standby_outsider:
-    all.push_back(policy_proposal(lifecycle_event::activate, {node}));
-    all.back().by = initiator::operator_;
+    options.push_back(policy_proposal(lifecycle_event::activate, {node}));
+    options.back().initiated_by = initiator::operator_;
     break;
   default:
     break;
   }
   // What the policy has chosen may move more than this node: that is what will be judged.
-  if (const auto first = first_choice(config, seen); first && names(*first, node))
-    for (auto& want : all)
-      if (want.event == first->event)
-        want = *first;
-  return all;
+  if (const auto first = first_choice(config, seen); first && involves(*first, node))
+    for (auto& proposed : options)
+      if (proposed.event == first->event)
+        proposed = *first;
+  return options;
 }
 
 std::string summary_of(const explanation& about) {
@@ -136,24 +138,24 @@ std::string summary_of(const explanation& about) {
     return beginning + event + " is what the controller does next.";
   if (first.by == initiator::operator_)
     return beginning + first.guards.front().value + '.';
-  return beginning + "waits for " + event + ". " + failing_text(first) + '.';
+  return beginning + "waits for " + event + ". " + failed_guards_text(first) + '.';
 }
 
-explanation removed(const nodes_config& config, node_id id) {
+explanation explain_removed(const nodes_config& config, node_id id) {
   explanation out;
   out.node = id;
   out.version = config.version();
   out.position = to_string(position::removed);
   out.settled = true;
-  const auto* stone = config.find_removed(id);
-  if (stone == nullptr) {
+  const auto* removal = config.find_removed(id);
+  if (removal == nullptr) {
     out.summary = "removed: it was unresponsive for a long time, or was removed long ago; if it "
                   "returns, it rejoins under a new id.";
     return out;
   }
-  out.name = stone->name;
+  out.name = removal->name;
   out.summary = "removed: its id is never used again; start it on empty storage to rejoin. Reason: "
-                + stone->why + '.';
+                + removal->why + '.';
   return out;
 }
 
@@ -177,10 +179,10 @@ node_id best_outsider(const nodes_config& config, const observations& seen) {
         || row.versions.kind == node_kind::worker)
       continue;
     const auto* node = seen.find(id);
-    const bool stale = node == nullptr || node->known < row.since;
+    const bool stale = node == nullptr || node->known_version < row.since;
     const auto needed_ms = config.policy().stabilization_ms;
     const auto lacks_ms = needed_ms - std::min(needed_ms, seen.healthy_ms(id));
-    const key lacks{!seen.heard_lately(id), stale, lacks_ms, row.give_ups};
+    const key lacks{!seen.has_recent_contact(id), stale, lacks_ms, row.give_ups};
     if (!best || lacks < best_key) {
       best = id;
       best_key = lacks;
@@ -195,7 +197,8 @@ std::size_t failing_count(const transition_report& x) {
 }
 
 /// Returns everything that the policy could do to mend what isn't as it should be.
-std::vector<transition_report> awaited(const nodes_config& config, const observations& seen) {
+std::vector<transition_report> pending_transitions(const nodes_config& config,
+                                                   const observations& seen) {
   const auto& policy = config.policy();
   const auto members = config.members().size();
   std::vector<node_id> nodes(config.members().begin(), config.members().end());
@@ -205,18 +208,18 @@ std::vector<transition_report> awaited(const nodes_config& config, const observa
       nodes.push_back(outsider);
   std::vector<transition_report> out;
   for (auto id : nodes)
-    for (const auto& want : prospects(config, seen, id))
-      if (want.event != lifecycle_event::remove
-          && (want.event != lifecycle_event::promote || members < policy.target_members))
-        out.push_back(report_proposal(config, seen, want, std::nullopt));
+    for (const auto& proposed : possible_proposals(config, seen, id))
+      if (proposed.event != lifecycle_event::remove
+          && (proposed.event != lifecycle_event::promote || members < policy.target_members))
+        out.push_back(report_proposal(config, seen, proposed, std::nullopt));
   return out;
 }
 
-std::string about(const transition_report& x) {
+std::string transition_text(const transition_report& x) {
   return std::string{to_string(x.event)} + " of " + list_text(x.nodes);
 }
 
-std::string standing(const nodes_config& config) {
+std::string cluster_size_text(const nodes_config& config) {
   const auto& policy = config.policy();
   return std::to_string(config.members().size()) + " of "
          + count_text(policy.target_members, "member") + ", "
@@ -228,27 +231,27 @@ void describe_next(membership_plan& out, const nodes_config& config, const obser
   if (auto planned = make_plan(config, first, seen)) {
     out.next = preview(config, planned->change, {});
     out.summary = std::string{to_string(first.event)} + " of " + list_text(first.subjects)
-                  + " is next: " + first.why + '.';
+                  + " is next: " + first.reason + '.';
     return;
   }
   out.nearest = report_proposal(config, seen, first, first);
-  out.summary = about(*out.nearest) + " is next, and is refused. " + failing_text(*out.nearest)
-                + '.';
+  out.summary = transition_text(*out.nearest) + " is next, and is refused. "
+                + failed_guards_text(*out.nearest) + '.';
 }
 
 void describe_nearest(membership_plan& out, const nodes_config& config, const observations& seen) {
-  auto all = awaited(config, seen);
+  auto all = pending_transitions(config, seen);
   const auto nearest = std::min_element(all.begin(), all.end(), [](const auto& a, const auto& b) {
     return failing_count(a) < failing_count(b);
   });
   if (nearest != all.end()) {
-    out.summary = standing(config) + "; waits for " + about(*nearest) + ". "
-                  + failing_text(*nearest) + '.';
+    out.summary = cluster_size_text(config) + "; waits for " + transition_text(*nearest) + ". "
+                  + failed_guards_text(*nearest) + '.';
     out.nearest = std::move(*nearest);
   } else if (config.members().size() < config.policy().target_members) {
-    out.summary = standing(config) + "; no other node is waiting to become a member.";
+    out.summary = cluster_size_text(config) + "; no other node is waiting to become a member.";
   } else {
-    out.summary = standing(config) + "; nothing to do.";
+    out.summary = cluster_size_text(config) + "; nothing to do.";
   }
 }
 
@@ -256,20 +259,20 @@ void describe_nearest(membership_plan& out, const nodes_config& config, const ob
 
 result<explanation> explain(const nodes_config& config, const observations& seen, node_id node,
                             const std::string& busy) {
-  const auto at = config.position_of(node);
-  if (at == position::removed)
-    return removed(config, node);
+  const auto current = config.position_of(node);
+  if (current == position::removed)
+    return explain_removed(config, node);
   const auto* row = config.find(node);
-  if (row == nullptr && !leaving(at))
+  if (row == nullptr && !leaving(current))
     return make_error(errc::unknown_node, to_string(node) + " isn't in the nodes config.");
   explanation out;
   out.node = node;
   out.name = row != nullptr ? row->name : "";
-  out.position = to_string(at);
+  out.position = to_string(current);
   out.version = config.version();
   const auto first = first_choice(config, seen);
-  for (const auto& want : prospects(config, seen, node)) {
-    out.next.push_back(report_proposal(config, seen, want, first));
+  for (const auto& proposed : possible_proposals(config, seen, node)) {
+    out.next.push_back(report_proposal(config, seen, proposed, first));
     auto& last = out.next.back();
     if (!busy.empty() && !config.joint()) {
       last.guards.insert(last.guards.begin(),
@@ -278,13 +281,13 @@ result<explanation> explain(const nodes_config& config, const observations& seen
       last.refusal = errc::transition_in_flight;
     }
   }
-  out.settled = at == position::member_voter && out.next.empty();
+  out.settled = current == position::member_voter && out.next.empty();
   out.summary = summary_of(out);
   return out;
 }
 
-std::vector<node_move> named(const std::vector<move>& moves, const nodes_config& before,
-                             const delta& change) {
+std::vector<node_move> with_node_names(const std::vector<move>& moves, const nodes_config& before,
+                                       const delta& change) {
   std::vector<node_move> out;
   for (const auto& m : moves) {
     const auto* row = m.id ? before.find(m.id) : nullptr;
@@ -315,7 +318,7 @@ change_preview preview(const nodes_config& config, const delta& change, node_id 
   out.hands_over_to = hands_over_to;
   if (change.base != config.version())
     return out;
-  out.moves = named(config.moves_of(change), config, change);
+  out.moves = with_node_names(config.moves_of(change), config, change);
   return out;
 }
 
@@ -341,10 +344,10 @@ membership_plan next_steps(const nodes_config& config, const observations& seen)
   return out;
 }
 
-std::string ignorance_text(const nodes_config& config, const observations& seen) {
-  return "this leader hasn't heard from " + list_text(unheard(config, seen))
+std::string deferral_text(const nodes_config& config, const observations& seen) {
+  return "this leader hasn't heard from " + list_text(uncontacted_replicas(config, seen))
          + " yet; the request is evaluated in "
-         + duration_text(seen.live_window_ms() - seen.settled_ms()) + " at the latest";
+         + duration_text(seen.live_window_ms() - seen.leadership_age_ms()) + " at the latest";
 }
 
 result<intent_preview> dry_run(const nodes_config& config, const observations& seen,
@@ -355,9 +358,9 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& s
     out.waits_for = "the request is evaluated after the joint change completes";
     return out;
   }
-  const auto verdict = judge_intent(config, seen, request);
-  if (verdict.held) {
-    out.waits_for = ignorance_text(config, seen);
+  const auto verdict = evaluate_intent(config, seen, request);
+  if (verdict.deferred) {
+    out.waits_for = deferral_text(config, seen);
     return out;
   }
   if (verdict.reply) {

@@ -27,13 +27,13 @@ result<intent_preview> dry_run(const nodes_config& config, const observations& s
                                const reconfigure_request& request);
 
 /// The moves of nodes, with their names, ascending by id. O(moves * log moves).
-std::vector<node_move> named(const std::vector<move>& moves, const nodes_config& before,
-                             const delta& change);
+std::vector<node_move> with_node_names(const std::vector<move>& moves, const nodes_config& before,
+                                       const delta& change);
 
 /// Shows a change; its moves are left out if it is applied already.
 change_preview preview(const nodes_config& config, const delta& change, node_id hands_over_to);
 
 /// `this leader hasn't heard of n2 and n3 yet; …`: why an intent is held.
-std::string ignorance_text(const nodes_config& config, const observations& seen);
+std::string deferral_text(const nodes_config& config, const observations& seen);
 
 } // namespace quorate::membership

@@ -12,8 +12,8 @@ namespace quorate::membership {
 
 /// A refusal on its way to the service.
 struct reported_refusal {
-  refusal_record what;
-  std::uint64_t left_out = 0; ///< How many refusals were left out since the last reported one.
+  refusal_record record;
+  std::uint64_t suppressed = 0; ///< How many refusals were left out since the last reported one.
 };
 
 /// Lets `limits::refusals_reported_per_second_max` refusals through in each second; a second begins
@@ -23,12 +23,12 @@ struct reported_refusal {
 class refusal_gate {
 public:
   /// Returns the refusals that are to be reported.
-  std::vector<reported_refusal> pass(const std::vector<refused>& all, std::uint64_t now_ms);
+  std::vector<reported_refusal> filter(const std::vector<refused>& all, std::uint64_t now_ms);
 
 private:
-  std::uint64_t second_until_ms_ = 0;
-  std::size_t told_ = 0; ///< Refusals reported in the present second.
-  std::uint64_t left_out_ = 0;
+  std::uint64_t window_end_ms_ = 0;
+  std::size_t reported_ = 0; ///< Refusals reported in the present second.
+  std::uint64_t suppressed_ = 0;
 };
 
 } // namespace quorate::membership

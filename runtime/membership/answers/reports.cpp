@@ -15,10 +15,11 @@ std::string contact_text(const observations& seen, node_id id) {
   if (id == seen.leader())
     return "it leads";
   if (node == nullptr || !node->contacted)
-    return "no contact since this leader was elected, " + duration_text(seen.settled_ms()) + " ago";
-  if (node->gone)
-    return "shut down gracefully " + duration_text(seen.silent_ms(id)) + " ago";
-  return "last contact " + duration_text(seen.silent_ms(id)) + " ago";
+    return "no contact since this leader was elected, " + duration_text(seen.leadership_age_ms())
+           + " ago";
+  if (node->has_shut_down)
+    return "shut down gracefully " + duration_text(seen.since_contact_ms(id)) + " ago";
+  return "last contact " + duration_text(seen.since_contact_ms(id)) + " ago";
 }
 
 std::string progress_text(const observations& seen, node_id id) {
@@ -32,9 +33,9 @@ std::string progress_text(const observations& seen, node_id id) {
 }
 
 std::string quorum_text(const std::set<node_id>& voters, const guard_context& context,
-                        std::string_view when) {
-  return std::to_string(live_among(voters, *context.config, *context.seen)) + " of "
-         + count_text(voters.size(), "voter") + " live " + std::string{when} + " it, "
+                        std::string_view phase) {
+  return std::to_string(count_live(voters, *context.config, *context.observed)) + " of "
+         + count_text(voters.size(), "voter") + " live " + std::string{phase} + " it, "
          + std::to_string(voters.size() / 2 + 1) + " needed";
 }
 
@@ -96,7 +97,7 @@ std::string structural_text(guard g, const move& subject, const guard_context& c
     return "a target of " + std::to_string(policy.target_members)
            + (policy.allow_even ? ", even ones are allowed" : "");
   case guard::policy_in_range: {
-    const auto valid = validate_knobs(policy);
+    const auto valid = validate_settings(policy);
     return valid ? "every setting is in its range" : valid.error().message;
   }
   case guard::lease_same:
@@ -108,11 +109,11 @@ std::string structural_text(guard g, const move& subject, const guard_context& c
 }
 
 std::string record_text(const move& subject, const guard_context& context) {
-  const auto* node = context.seen->find(subject.id);
+  const auto* node = context.observed->find(subject.id);
   const auto* row = context.config->find(subject.id);
   if (node == nullptr || row == nullptr)
     return "its view isn't known yet";
-  return "its view is of version " + std::to_string(node->known.value) + ", its record of "
+  return "its view is of version " + std::to_string(node->known_version.value) + ", its record of "
          + std::to_string(row->since.value);
 }
 
@@ -123,14 +124,14 @@ std::string stable_text(const observations& seen, node_id id, std::uint64_t need
 }
 
 std::string dead_text(const move& subject, const guard_context& context) {
-  const auto& seen = *context.seen;
+  const auto& seen = *context.observed;
   const auto* row = context.config->find(subject.id);
   if (row != nullptr && row->lost)
     return "its disk is lost";
-  if (!seen.silent(subject.id))
+  if (!seen.is_unresponsive(subject.id))
     return holds(guard::dead, subject, context) ? "it is live, but its zone has too many voters"
                                                 : contact_text(seen, subject.id);
-  return "silent for " + duration_text(seen.silent_ms(subject.id)) + " of "
+  return "silent for " + duration_text(seen.since_contact_ms(subject.id)) + " of "
          + duration_text(context.config->policy().replace_after_ms);
 }
 
@@ -144,9 +145,9 @@ std::string absence_text(const observations& seen, node_id id, std::uint64_t for
 std::string stuck_text(const observations& seen, node_id id, std::uint64_t timeout_ms) {
   if (seen.caught_up(id))
     return "caught up";
-  const bool silent = seen.silent(id) && seen.silent_ms(id) > seen.stuck_ms(id);
+  const bool silent = seen.is_unresponsive(id) && seen.since_contact_ms(id) > seen.stuck_ms(id);
   return (silent ? "silent for " : "without progress for ")
-         + duration_text(silent ? seen.silent_ms(id) : seen.stuck_ms(id)) + " of "
+         + duration_text(silent ? seen.since_contact_ms(id) : seen.stuck_ms(id)) + " of "
          + duration_text(timeout_ms) + ", " + progress_text(seen, id);
 }
 
@@ -160,7 +161,7 @@ std::string budget_text(const nodes_config& config, const observations& seen) {
 std::string observed_text(guard g, const move& subject, const guard_context& context) {
   const auto& config = *context.config;
   const auto& policy = config.policy();
-  const auto& seen = *context.seen;
+  const auto& seen = *context.observed;
   switch (g) {
   case guard::stable:
     return stable_text(seen, subject.id, policy.stabilization_ms);
@@ -182,7 +183,7 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
     return policy.replace_after_ms != 0 ? "after " + duration_text(policy.replace_after_ms)
                                         : "replace_after is off";
   case guard::leader_settled:
-    return "this leader has observed for " + duration_text(seen.settled_ms()) + " of "
+    return "this leader has observed for " + duration_text(seen.leadership_age_ms()) + " of "
            + duration_text(policy.leader_settle_ms);
   case guard::budget_left:
     return budget_text(config, seen);
@@ -192,7 +193,7 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
     return paused_ms(config, seen) == 0 ? "automation isn't paused" : pause_text(config, seen);
   case guard::long_gone:
     return absence_text(seen, subject.id,
-                        forget_after_ms(policy, context.config->find(subject.id)));
+                        outsider_expiry_ms(policy, context.config->find(subject.id)));
   case guard::not_a_worker:
     return holds(g, subject, context) ? "its role is server" : "its role is worker";
   case guard::durability_kept:
@@ -204,7 +205,7 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
 }
 
 /// Whether the guard is about the whole change, so that it is told once, however many nodes move.
-bool about_all(guard g) {
+bool applies_to_whole_change(guard g) {
   switch (g) {
   case guard::one_for_one:
   case guard::room:
@@ -229,63 +230,65 @@ bool about_all(guard g) {
   }
 }
 
-void add(transition_report& to, guard_report x) {
-  const bool known = std::any_of(to.guards.begin(), to.guards.end(), [&x](const auto& other) {
-    return other.guard == x.guard && other.node == x.node;
-  });
+void add(transition_report& report, guard_report entry) {
+  const bool known = std::any_of(
+    report.guards.begin(), report.guards.end(),
+    [&entry](const auto& other) { return other.guard == entry.guard && other.node == entry.node; });
   if (known)
     return;
-  if (!x.holds && to.refusal == errc::none)
-    to.refusal = x.refusal;
-  to.possible &= x.holds;
-  to.guards.push_back(std::move(x));
+  if (!entry.holds && report.refusal == errc::none)
+    report.refusal = entry.refusal;
+  report.possible &= entry.holds;
+  report.guards.push_back(std::move(entry));
 }
 
 /// The table has no row for it, or none that is open: no guard is asked.
-void add_closed(transition_report& to, const move& subject, errc refusal) {
+void add_missing_rule(transition_report& to, const move& subject, errc refusal) {
   add(to, {"row", false, refusal, subject.id, std::string{sentence(refusal)}});
 }
 
-void add_guards(transition_report& to, const move& subject, const guard_context& context) {
-  const auto row = row_for(subject, context);
+void add_guards(transition_report& report, const move& subject, const guard_context& context) {
+  const auto row = match_rule(subject, context);
   if (row.refusal != errc::none)
-    return add_closed(to, subject, row.refusal);
+    return add_missing_rule(report, subject, row.refusal);
   for (auto g : row.rule->guards) {
     if (g == guard::none)
       continue;
-    add(to, {std::string{to_string(g)}, holds(g, subject, context), refusal_of(g),
-             about_all(g) ? node_id{} : subject.id, value_of(g, subject, context)});
+    add(report, {std::string{to_string(g)}, holds(g, subject, context), refusal_of(g),
+                 applies_to_whole_change(g) ? node_id{} : subject.id,
+                 guard_value_text(g, subject, context)});
   }
 }
 
 /// What the policy asks of a node before it admits it, beside the table.
-void add_waits_of_admit(transition_report& to, const nodes_config& config, const observations& seen,
-                        node_id id) {
+void add_admission_conditions(transition_report& report, const nodes_config& config,
+                              const observations& seen, node_id id) {
   const auto* row = config.find(id);
   if (row != nullptr && row->lost)
-    add(to, {"disk_kept", false, errc::none, id, "its disk is lost; it comes back under a new id"});
-  add(to,
-      {"heard_lately", seen.heard_lately(id), errc::none, id,
-       seen.find(id) == nullptr ? "no contact since this leader was elected"
-                                : "last contact " + duration_text(seen.silent_ms(id)) + " ago, of "
-                                    + duration_text(seen.live_window_ms()) + " allowed"});
+    add(report,
+        {"disk_kept", false, errc::none, id, "its disk is lost; it comes back under a new id"});
+  add(report, {"heard_lately", seen.has_recent_contact(id), errc::none, id,
+               seen.find(id) == nullptr
+                 ? "no contact since this leader was elected"
+                 : "last contact " + duration_text(seen.since_contact_ms(id)) + " ago, of "
+                     + duration_text(seen.live_window_ms()) + " allowed"});
 }
 
 /// Two voters tolerate no failure, so a second candidate is worth a short wait.
-void add_wait_for_a_pair(transition_report& to, const nodes_config& config,
-                         const observations& seen, const proposal& want) {
+void add_pairing_wait(transition_report& report, const nodes_config& config,
+                      const observations& seen, const proposal& proposed) {
   const auto ready = candidates(config, seen);
-  if (want.subjects.size() != 1 || !contains(ready, want.subjects.front())
-      || !waits_for_a_second(config, seen, ready))
+  if (proposed.subjects.size() != 1 || !contains(ready, proposed.subjects.front())
+      || !waits_for_pair(config, seen, ready))
     return;
-  add(to, {"pairing_wait",
-           false,
-           errc::none,
-           {},
-           "waits for a second candidate, because alone it would make "
-             + std::to_string(config.members().size() + 1) + " members: for "
-             + duration_text(seen.caught_up_ms(ready.front())) + " of "
-             + duration_text(config.policy().pairing_wait_ms)});
+  add(report, {"pairing_wait",
+               false,
+               errc::none,
+               {},
+               "waits for a second candidate, because alone it would make "
+                 + std::to_string(config.members().size() + 1) + " members: for "
+                 + duration_text(seen.caught_up_ms(ready.front())) + " of "
+                 + duration_text(config.policy().pairing_wait_ms)});
 }
 
 bool same(const proposal& a, const proposal& b) {
@@ -320,32 +323,32 @@ transition_report report_moves(const guard_context& context) {
 }
 
 transition_report report_proposal(const nodes_config& config, const observations& seen,
-                                  const proposal& want, const std::optional<proposal>& first) {
-  auto op = operation_of(want);
-  if (want.by == initiator::operator_)
+                                  const proposal& proposed, const std::optional<proposal>& first) {
+  auto op = operation_of(proposed);
+  if (proposed.initiated_by == initiator::operator_)
     op.named.clear(); // It would be possible if one asked; nobody has.
-  const auto moves = moves_of(config, want);
+  const auto moves = moves_of(config, proposed);
   if (!moves) {
     transition_report out;
-    out.event = want.event;
-    out.by = want.by;
+    out.event = proposed.event;
+    out.by = proposed.initiated_by;
     add(out, {"row", false, moves.error().code, {}, moves.error().message});
     return out;
   }
   auto context = context_of(config, *moves, op);
-  context.seen = &seen;
+  context.observed = &seen;
   auto out = report_moves(context);
-  if (want.by != initiator::policy)
+  if (proposed.initiated_by != initiator::policy)
     return out;
-  if (want.event == lifecycle_event::admit)
-    add_waits_of_admit(out, config, seen, want.subjects.front());
-  if (want.event == lifecycle_event::promote)
-    add_wait_for_a_pair(out, config, seen, want);
+  if (proposed.event == lifecycle_event::admit)
+    add_admission_conditions(out, config, seen, proposed.subjects.front());
+  if (proposed.event == lifecycle_event::promote)
+    add_pairing_wait(out, config, seen, proposed);
   for (const auto& subject : *moves)
     if (subject.to == position::member_voter && seen.awaits_promotion(subject.id))
       add(out, {"member_promote", false, errc::none, subject.id,
                 "it was added as a learner, and waits for `etcdctl member promote`"});
-  if (out.possible && first && !same(want, *first))
+  if (out.possible && first && !same(proposed, *first))
     add(out, {"turn",
               false,
               errc::none,
@@ -355,7 +358,7 @@ transition_report report_proposal(const nodes_config& config, const observations
   return out;
 }
 
-std::string failing_text(const transition_report& x) {
+std::string failed_guards_text(const transition_report& x) {
   std::string text;
   for (const auto& g : x.guards)
     if (!g.holds)
@@ -365,9 +368,9 @@ std::string failing_text(const transition_report& x) {
 
 // -- a guard --------------------------------------------------------------------------------------
 
-std::string value_of(guard g, const move& subject, const guard_context& context) {
-  return structural(g) || context.seen == nullptr ? structural_text(g, subject, context)
-                                                  : observed_text(g, subject, context);
+std::string guard_value_text(guard g, const move& subject, const guard_context& context) {
+  return structural(g) || context.observed == nullptr ? structural_text(g, subject, context)
+                                                      : observed_text(g, subject, context);
 }
 
 std::string duration_text(std::uint64_t ms) {
@@ -387,9 +390,9 @@ std::string pause_text(const nodes_config& config, const observations& seen) {
   const auto left_ms = paused_ms(config, seen);
   if (left_ms == 0)
     return {};
-  const auto& by = config.pause().by;
+  const auto& paused_by = config.pause().by;
   return "automation is paused for another " + duration_text(left_ms) + " ("
-         + (by.empty() ? "by an operator" : "by " + by) + ')';
+         + (paused_by.empty() ? "by an operator" : "by " + paused_by) + ')';
 }
 
 std::string list_text(const std::vector<node_id>& ids) {
@@ -399,8 +402,8 @@ std::string list_text(const std::vector<node_id>& ids) {
   return text;
 }
 
-std::string count_text(std::size_t count, std::string_view what) {
-  return std::to_string(count) + ' ' + std::string{what} + (count == 1 ? "" : "s");
+std::string count_text(std::size_t count, std::string_view noun) {
+  return std::to_string(count) + ' ' + std::string{noun} + (count == 1 ? "" : "s");
 }
 
 } // namespace quorate::membership

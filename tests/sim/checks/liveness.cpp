@@ -147,8 +147,8 @@ std::string outdated_row(const process& p, const membership::nodes_config& nodes
   if (nodes.feature_level() >= 5
       && (labels.zone != p.options.zone || labels.client_url != p.options.client_url.value_or("")))
     return "the labels of " + p.options.name + " aren't recorded";
-  const auto versions = membership::recorded(membership::told(p.options.versions),
-                                             nodes.feature_level());
+  const auto versions = membership::recorded_versions(
+    membership::reported_versions(p.options.versions), nodes.feature_level());
   return row->address == p.options.address && row->versions == versions
            ? ""
            : "the row of " + p.options.name + " says what it was";
