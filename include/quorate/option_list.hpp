@@ -149,7 +149,7 @@ QUORATE_EXPORT std::vector<policy_knob> knobs_of(const membership_policy& policy
 
 /// Turns one knob. Errors: `invalid_argument`, with the nearest name there is, or with how its
 /// values are written. Whether a value is in its range is for the cluster to say.
-QUORATE_EXPORT result<void> turn(policy_change& change, std::string_view knob,
+QUORATE_EXPORT result<void> turn(policy_change& change, std::string_view setting,
                                  std::string_view value);
 
 extern template class QUORATE_EXPORT option_list<node_options>;

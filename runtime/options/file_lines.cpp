@@ -9,7 +9,7 @@ namespace quorate::options {
 
 namespace {
 
-error refusal(std::string why) {
+error file_error(std::string why) {
   return make_error(errc::invalid_argument, std::move(why));
 }
 
@@ -29,35 +29,36 @@ bool is_utf16(std::string_view text) {
 
 result<file_line> parse_line(std::string_view line, std::size_t number) {
   if (line.front() == '[')
-    return refusal("sections aren't supported; write each option as a line name = value.");
+    return file_error("sections aren't supported; write each option as a line name = value.");
   const auto sign = line.find('=');
   if (sign == std::string_view::npos)
-    return refusal(in_quotes(line) + " has no '='; an option is written name = value.");
+    return file_error(in_quotes(line) + " has no '='; an option is written name = value.");
   const auto name = trimmed(line.substr(0, sign));
   const auto value = trimmed(line.substr(sign + 1));
   if (name.empty())
-    return refusal(in_quotes(line) + " has no name before its '='.");
+    return file_error(in_quotes(line) + " has no name before its '='.");
   return file_line{name, value, number};
 }
 
 } // namespace
 
-file_lines::file_lines(std::string_view text) : left_(text) {
+file_lines::file_lines(std::string_view text) : remaining_(text) {
   // nop
 }
 
 result<std::optional<file_line>> file_lines::next() {
-  while (!left_.empty()) {
-    const bool is_wide = number_ == 0 && is_utf16(left_);
-    const auto end = left_.find_first_of("\r\n");
-    auto line = left_.substr(0, end);
-    const auto is_double = left_.substr(line.size(), 2) == "\r\n";
-    left_.remove_prefix(end == std::string_view::npos ? left_.size() : end + (is_double ? 2 : 1));
+  while (!remaining_.empty()) {
+    const bool is_wide = number_ == 0 && is_utf16(remaining_);
+    const auto end = remaining_.find_first_of("\r\n");
+    auto line = remaining_.substr(0, end);
+    const auto is_crlf = remaining_.substr(line.size(), 2) == "\r\n";
+    remaining_.remove_prefix(end == std::string_view::npos ? remaining_.size()
+                                                           : end + (is_crlf ? 2 : 1));
     ++number_;
     if (is_wide)
-      return refusal("this is UTF-16; save it as UTF-8.");
+      return file_error("this is UTF-16; save it as UTF-8.");
     if (line.size() > limits::option_bytes_max)
-      return refusal("the line is longer than 32 KiB.");
+      return file_error("the line is longer than 32 KiB.");
     line = trimmed(without_comment(line));
     if (line.empty())
       continue;
@@ -76,10 +77,10 @@ result<std::string> read_options_file(const std::string& path) {
   if (in)
     in.read(content.data(), static_cast<std::streamsize>(content.size()));
   if (!in.is_open() || in.bad() || (in.fail() && !in.eof()))
-    return refusal("The configuration file " + in_quotes(path) + " can't be read.");
+    return file_error("The configuration file " + in_quotes(path) + " can't be read.");
   content.resize(static_cast<std::size_t>(in.gcount()));
   if (content.size() > limits::options_file_bytes_max)
-    return refusal("The configuration file " + in_quotes(path) + " is longer than 1 MiB.");
+    return file_error("The configuration file " + in_quotes(path) + " is longer than 1 MiB.");
   return content;
 }
 

@@ -34,7 +34,7 @@ public:
   }
 
 private:
-  std::string_view left_;
+  std::string_view remaining_;
   std::size_t number_ = 0;
 };
 

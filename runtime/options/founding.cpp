@@ -24,12 +24,12 @@ result<membership::initial_node> parse_initial_node(std::string_view text) {
   const auto address = trimmed(text.substr(sign + 1));
   if (name.empty() || name.size() > limits::name_bytes_max || !base::is_utf8(name))
     return wrong("has no name of 1 to 255 bytes before its '='.");
-  if (auto why = misaddressed(text_form::seed, std::string{address}))
+  if (auto why = address_syntax_error(text_form::seed, std::string{address}))
     return make_error(errc::invalid_argument, std::move(*why));
   return membership::initial_node{std::string{name}, std::string{address}};
 }
 
-result<void> turn_knob(policy_change& change, std::string_view text) {
+result<void> parse_policy_setting(policy_change& change, std::string_view text) {
   const auto sign = text.find('=');
   if (sign == std::string_view::npos)
     return make_error(errc::invalid_argument,
@@ -47,12 +47,12 @@ std::vector<membership::initial_node> initial_nodes_of(const node_options& x) {
 
 /// All initial nodes become members, so as many are wanted, and an odd number unless somebody says
 /// otherwise.
-membership_policy initial_policy_of(const node_options& x) {
+membership_policy initial_policy_of(const node_options& config) {
   policy_change change;
-  for (const auto& text : x.initial_policy)
-    static_cast<void>(turn_knob(change, text));
+  for (const auto& text : config.initial_policy)
+    static_cast<void>(parse_policy_setting(change, text));
   auto out = change.applied_to({});
-  const auto nodes = static_cast<std::uint32_t>(x.initial_nodes.size());
+  const auto nodes = static_cast<std::uint32_t>(config.initial_nodes.size());
   if (out.target_members < nodes)
     out.target_members = out.allow_even ? nodes : nodes | 1U;
   return out;
@@ -64,30 +64,30 @@ bool is_initial_node(const node_options& options) {
                      [&](const auto& node) { return node.name == options.name; });
 }
 
-result<void> check_founding(const node_options& options, const naming& called) {
-  const auto list = called("initial-nodes");
+result<void> check_bootstrap(const node_options& options, const option_namer& name_of) {
+  const auto list = name_of("initial-nodes");
   const auto nodes = initial_nodes_of(options);
   if (nodes.empty())
     return options.initial_policy.empty()
              ? result<void>{}
-             : disagreement(called("initial-policy") + " applies only to a cluster that " + list
-                            + " bootstraps.");
+             : conflict_error(name_of("initial-policy") + " applies only to a cluster that " + list
+                              + " bootstraps.");
   for (auto i = nodes.begin(); i != nodes.end(); ++i)
     for (auto other = nodes.begin(); other != i; ++other)
       if (i->name == other->name || i->address == other->address)
-        return disagreement(list + " has "
-                            + in_quotes(i->name == other->name ? i->name : i->address) + " twice.");
+        return conflict_error(
+          list + " has " + in_quotes(i->name == other->name ? i->name : i->address) + " twice.");
   const bool is_listed = is_initial_node(options);
   for (const auto& node : nodes) // Probably a misspelled name, which would block the bootstrap.
     if (!is_listed && node.address == options.advertised_address())
-      return disagreement(list + " doesn't contain " + in_quotes(options.name)
-                          + ", the name of this node, but has its address under the name "
-                          + in_quotes(node.name) + '.');
+      return conflict_error(list + " doesn't contain " + in_quotes(options.name)
+                            + ", the name of this node, but has its address under the name "
+                            + in_quotes(node.name) + '.');
   if (options.parked && is_listed)
-    return disagreement(called("parked") + " and " + list
-                        + " contradict each other: initial nodes are members.");
+    return conflict_error(name_of("parked") + " and " + list
+                          + " contradict each other: initial nodes are members.");
   return check_all(initial_policy_of(options), [&](std::string_view knob) {
-    return called("initial-policy") + ": " + std::string{knob};
+    return name_of("initial-policy") + ": " + std::string{knob};
   });
 }
 
@@ -117,23 +117,23 @@ std::string node_options::advertised_address() const {
 process_options presets_beside(const node_options& node) {
   process_options out;
   const auto listed = options::listed_address(node);
-  const auto own = listed ? parse_endpoint(*listed) : make_error(errc::address_unusable, "");
-  if (!own)
+  const auto local = listed ? parse_endpoint(*listed) : make_error(errc::address_unusable, "");
+  if (!local)
     return out;
-  std::set<std::uint16_t> of_nodes;
+  std::set<std::uint16_t> node_ports;
   std::size_t before = 0; // Counts the nodes on the same host that stand before it in the list.
   bool passed = false;
-  for (const auto& each : options::initial_nodes_of(node)) {
-    const auto there = parse_endpoint(each.address);
-    if (!there || there->host != own->host)
+  for (const auto& initial : options::initial_nodes_of(node)) {
+    const auto other = parse_endpoint(initial.address);
+    if (!other || other->host != local->host)
       continue;
-    of_nodes.insert(there->port);
-    passed = passed || each.name == node.name;
+    node_ports.insert(other->port);
+    passed = passed || initial.name == node.name;
     before += passed ? 0 : 1;
   }
   auto http = *parse_endpoint(out.http);
-  for (; of_nodes.count(http.port) != 0 || before > 0; ++http.port)
-    before -= of_nodes.count(http.port) != 0 ? 0 : 1;
+  for (; node_ports.count(http.port) != 0 || before > 0; ++http.port)
+    before -= node_ports.count(http.port) != 0 ? 0 : 1;
   out.http = to_string(http);
   return out;
 }

@@ -53,9 +53,10 @@ const std::vector<row<local_cluster_options>>& table() {
   return found;
 }
 
-result<void> check_together(const local_cluster_options& x, const naming& called) {
+result<void> check_consistency(const local_cluster_options& x, const option_namer& name_of) {
   if (x.make_storage && !x.data_dir.empty())
-    return disagreement(called("make_storage") + ": either that or " + called("data_dir") + '.');
+    return conflict_error(name_of("make_storage") + ": either that or " + name_of("data_dir")
+                          + '.');
   return check_procedures(x.procedures);
 }
 

@@ -19,7 +19,7 @@ using node_rows = std::vector<row<node_options>>;
 // Help texts: the header explains an option in one line, and these say what people need to choose a
 // value.
 
-node_rows who_and_where() {
+node_rows identity_rows() {
   return {
     option<&node_options::name>(
       {"name", "name",
@@ -51,7 +51,7 @@ node_rows who_and_where() {
       {"role", "role",
        "server: the node may become a learner and a voter; worker: it never does, and its row is "
        "removed soon after it stops."},
-      word(text_form::node_role)),
+      choice(text_form::node_role)),
     option<&node_options::zone>(
       {"zone", "zone",
        "The node's failure domain, such as an availability zone or a rack; voters are spread over "
@@ -61,15 +61,15 @@ node_rows who_and_where() {
       {"initial-nodes", "initial_nodes",
        "The nodes that bootstrap the cluster together; the same list on all of them "
        "(docs/founding.md). After the bootstrap, and for a node that isn't listed, they are seeds."},
-      texts(0, limits::members_max, text_form::initial_node)),
+      text_list(0, limits::members_max, text_form::initial_node)),
     option<&node_options::initial_policy>(
       {"initial-policy", "initial_policy",
        "Policy settings for the bootstrapped cluster; the same on all initial nodes."},
-      texts(0, 32, text_form::knob)),
+      text_list(0, 32, text_form::policy_setting)),
   };
 }
 
-node_rows security() {
+node_rows security_rows() {
   auto out = tls_rows<node_options>(
     "PEM file with this node's certificate, followed by any intermediate certificates.");
   out.push_back(option<&node_options::insecure>(
@@ -80,7 +80,7 @@ node_rows security() {
   return out;
 }
 
-node_rows data() {
+node_rows data_rows() {
   return {
     option<&node_options::data_dir>(
       {"data-dir", "data_dir",
@@ -104,7 +104,7 @@ node_rows data() {
   };
 }
 
-node_rows timing() {
+node_rows timing_rows() {
   return {
     tick_row<node_options>(),
     election_ticks_row<node_options>(),
@@ -118,7 +118,7 @@ node_rows timing() {
   };
 }
 
-node_rows connections() {
+node_rows connection_rows() {
   return {
     option<&node_options::connections_max>(
       {"connections-max", "connections_max",
@@ -136,11 +136,11 @@ node_rows connections() {
 
 node_rows all_node_rows() {
   node_rows out;
-  add_group(out, "Identity and addresses", who_and_where());
-  add_group(out, "Security", security());
-  add_group(out, "Data", data());
-  add_group(out, "Timing", timing());
-  add_group(out, "Connections and threads", connections());
+  add_group(out, "Identity and addresses", identity_rows());
+  add_group(out, "Security", security_rows());
+  add_group(out, "Data", data_rows());
+  add_group(out, "Timing", timing_rows());
+  add_group(out, "Connections and threads", connection_rows());
   return out;
 }
 
@@ -152,16 +152,16 @@ const std::vector<row<node_options>>& table() {
   return found;
 }
 
-error disagreement(const std::string& sentence) {
-  return make_error(errc::invalid_argument, sentence);
+error conflict_error(const std::string& message) {
+  return make_error(errc::invalid_argument, message);
 }
 
 result<void> check_tls(const tls_options& tls, const std::string& secret_file,
-                       const naming& called) {
+                       const option_namer& name_of) {
   if (tls.wanted() && !secret_file.empty())
-    return disagreement(called("tls-secret") + " replaces " + called("tls-ca") + ", "
-                        + called("tls-cert") + " and " + called("tls-key")
-                        + "; give either the secret or the certificates.");
+    return conflict_error(name_of("tls-secret") + " replaces " + name_of("tls-ca") + ", "
+                          + name_of("tls-cert") + " and " + name_of("tls-key")
+                          + "; give either the secret or the certificates.");
   struct part {
     const char* option;
     const std::string* file;
@@ -170,59 +170,59 @@ result<void> check_tls(const tls_options& tls, const std::string& secret_file,
        {part{"tls-ca", &tls.ca_file}, part{"tls-cert", &tls.certificate_file},
         part{"tls-key", &tls.key_file}})
     if (tls.wanted() && file->empty())
-      return disagreement(called(name) + " is missing: TLS needs all of " + called("tls-ca") + ", "
-                          + called("tls-cert") + " and " + called("tls-key")
-                          + ", or none of them.");
+      return conflict_error(name_of(name) + " is missing: TLS needs all of " + name_of("tls-ca")
+                            + ", " + name_of("tls-cert") + " and " + name_of("tls-key")
+                            + ", or none of them.");
   return {};
 }
 
-result<void> check_silence(milliseconds link_heartbeat, milliseconds link_timeout,
-                           const naming& called) {
+result<void> check_link_timeout(milliseconds link_heartbeat, milliseconds link_timeout,
+                                const option_namer& name_of) {
   if (link_timeout > 2 * link_heartbeat)
     return {};
-  return disagreement(called("link-timeout") + " is "
-                      + spell_value(option_kind::duration, link_timeout)
-                      + ": it must be more than twice " + called("link-heartbeat") + ", which is "
-                      + spell_value(option_kind::duration, link_heartbeat)
-                      + ", or healthy connections would time out.");
+  return conflict_error(name_of("link-timeout") + " is "
+                        + format_for_message(option_kind::duration, link_timeout)
+                        + ": it must be more than twice " + name_of("link-heartbeat")
+                        + ", which is " + format_for_message(option_kind::duration, link_heartbeat)
+                        + ", or healthy connections would time out.");
 }
 
-result<void> check_together(const node_options& options, const naming& called) {
+result<void> check_consistency(const node_options& options, const option_namer& name_of) {
   if (options.storage && !options.data_dir.empty())
-    return disagreement("storage: either that or " + called("data-dir") + '.');
+    return conflict_error("storage: either that or " + name_of("data-dir") + '.');
   if (auto valid = check_procedures(options.procedures); !valid)
     return valid;
-  if (auto valid = check_tls(options.tls, options.tls_secret_file, called); !valid)
+  if (auto valid = check_tls(options.tls, options.tls_secret_file, name_of); !valid)
     return valid;
-  if (auto valid = check_founding(options, called); !valid)
+  if (auto valid = check_bootstrap(options, name_of); !valid)
     return valid;
   if (options.role == "worker" && (options.parked || is_initial_node(options)))
-    return disagreement(called("role") + " is worker, which never becomes a member; give "
-                        + called("seeds") + ", and neither " + called("initial-nodes") + " nor "
-                        + called("parked") + '.');
+    return conflict_error(name_of("role") + " is worker, which never becomes a member; give "
+                          + name_of("seeds") + ", and neither " + name_of("initial-nodes") + " nor "
+                          + name_of("parked") + '.');
   const auto address = options.listen_address();
   const auto listen = parse_endpoint(address);
   if (!listen)
     return listen.error();
   if (is_every_address(*listen) && options.advertise.empty() && !is_initial_node(options))
-    return disagreement(
-      called("listen") + " is " + in_quotes(address)
+    return conflict_error(
+      name_of("listen") + " is " + in_quotes(address)
       + ", which names no host that other nodes could connect to; give that address with "
-      + called("advertise") + '.');
+      + name_of("advertise") + '.');
   if (!is_loopback(*listen) && !options.tls.wanted() && options.tls_secret_file.empty()
       && !options.insecure)
-    return disagreement(called(address == options.listen ? "listen" : "initial-nodes") + " is "
-                        + in_quotes(address)
-                        + ", and without TLS everyone who reaches it has full access; give "
-                        + called("tls-ca") + ", " + called("tls-cert") + " and " + called("tls-key")
-                        + ", or listen on 127.0.0.1, or add " + called("insecure") + '.');
-  return check_silence(options.link_heartbeat, options.link_timeout, called);
+    return conflict_error(
+      name_of(address == options.listen ? "listen" : "initial-nodes") + " is " + in_quotes(address)
+      + ", and without TLS everyone who reaches it has full access; give " + name_of("tls-ca")
+      + ", " + name_of("tls-cert") + " and " + name_of("tls-key")
+      + ", or listen on 127.0.0.1, or add " + name_of("insecure") + '.');
+  return check_link_timeout(options.link_heartbeat, options.link_timeout, name_of);
 }
 
 } // namespace options
 
 result<void> node_options::validate() const {
-  return options::check_all(*this, options::as_member<node_options>);
+  return options::check_all(*this, options::member_name_of<node_options>);
 }
 
 } // namespace quorate

@@ -20,21 +20,21 @@ using options::row;
 using options::table;
 
 /// One value as somebody wrote it.
-struct written {
+struct raw_value {
   std::string text;
-  std::string where; ///< `QUORATE_TICK`, `--tick` or `quorate.conf:3: tick`.
+  std::string origin; ///< `QUORATE_TICK`, `--tick` or `quorate.conf:3: tick`.
 };
 
-constexpr auto nowhere = static_cast<std::size_t>(-1);
+constexpr auto not_found = static_cast<std::size_t>(-1);
 
-std::string variable_of(std::string_view prefix, std::string_view name) {
+std::string environment_variable_of(std::string_view prefix, std::string_view name) {
   std::string out{prefix};
   for (const char c : name)
     out += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   return out;
 }
 
-std::string on_command_line(std::string_view name) {
+std::string flag_name_of(std::string_view name) {
   return "--" + std::string{name};
 }
 
@@ -43,17 +43,17 @@ option_info info_of(const row<Options>& r) {
   static const Options presets;
   const auto preset = r.read(presets);
   option_info out;
-  out.name = r.words.name;
-  out.alias = r.words.alias;
-  out.environment = variable_of(options::environment_prefix<Options>, r.words.name);
-  out.member = r.words.member;
+  out.name = r.labels.name;
+  out.alias = r.labels.alias;
+  out.environment = environment_variable_of(options::environment_prefix<Options>, r.labels.name);
+  out.member = r.labels.member;
   out.group = r.group;
   out.kind = r.allowed.kind;
   out.placeholder = options::placeholder_of(r.allowed);
   out.range = options::range_of(r.allowed);
-  out.preset = options::show_value(out.kind, preset);
-  out.required = options::complaint(r.allowed, preset).has_value();
-  out.help = r.words.help;
+  out.preset = options::format_value(out.kind, preset);
+  out.required = options::validation_error(r.allowed, preset).has_value();
+  out.help = r.labels.help;
   return out;
 }
 
@@ -61,9 +61,9 @@ template <class Options>
 std::size_t position_of(std::string_view name) {
   const auto& rows = table<Options>();
   for (std::size_t i = 0; i < rows.size(); ++i)
-    if (!name.empty() && (rows[i].words.name == name || rows[i].words.alias == name))
+    if (!name.empty() && (rows[i].labels.name == name || rows[i].labels.alias == name))
       return i;
-  return nowhere;
+  return not_found;
 }
 
 /// The other struct whose options may stand in the same file.
@@ -80,48 +80,48 @@ struct shares_file_with<process_options> {
   using type = node_options;
 };
 template <class Options>
-using neighbour = typename shares_file_with<Options>::type;
+using sibling_options = typename shares_file_with<Options>::type;
 
 template <class Options>
 void add_names(std::vector<std::string>& to) {
   for (const auto& r : table<Options>())
-    for (const auto known : {r.words.name, r.words.alias})
+    for (const auto known : {r.labels.name, r.labels.alias})
       if (!known.empty())
         to.emplace_back(known);
 }
 
 /// The sentence begins with `where`, which is empty or ends with a colon.
 template <class Options>
-error unknown(std::string_view name, const std::string& where) {
+error unknown_option_error(std::string_view name, const std::string& location) {
   std::vector<std::string> names;
   add_names<Options>(names);
-  if (!where.empty() && !std::is_same_v<neighbour<Options>, Options>)
-    add_names<neighbour<Options>>(names);
+  if (!location.empty() && !std::is_same_v<sibling_options<Options>, Options>)
+    add_names<sibling_options<Options>>(names);
   const auto nearest = nearest_option(name, names);
   return make_error(errc::invalid_argument,
-                    where + "there is no option " + in_quotes(name)
+                    location + "there is no option " + in_quotes(name)
                       + (nearest.empty() ? "." : "; did you mean " + in_quotes(nearest) + "?"));
 }
 
-error refusal(const written& from, const std::string& why) {
-  return make_error(errc::invalid_argument, from.where + ": " + why);
+error value_error(const raw_value& from, const std::string& why) {
+  return make_error(errc::invalid_argument, from.origin + ": " + why);
 }
 
 /// Reads all values that one source gives to one option.
 template <class Options>
-result<option_value> gather(const row<Options>& r, const std::vector<written>& from) {
+result<option_value> parse_values(const row<Options>& r, const std::vector<raw_value>& from) {
   const auto is_list = r.allowed.kind == option_kind::list;
   if (from.size() > 1 && !is_list)
-    return refusal(from.back(), "it is given more than once, and only lists may be.");
+    return value_error(from.back(), "it is given more than once, and only lists may be.");
   option_value value = r.read(Options{});
   std::vector<std::string> elements;
-  for (const auto& each : from) {
-    auto found = options::read_value(r.allowed, each.text);
+  for (const auto& raw : from) {
+    auto found = options::read_value(r.allowed, raw.text);
     if (!found)
-      return refusal(each, found.error().message);
+      return value_error(raw, found.error().message);
     value = std::move(*found);
-    if (auto reason = options::misformed(r.allowed, value))
-      return refusal(each, *reason);
+    if (auto reason = options::syntax_error(r.allowed, value))
+      return value_error(raw, *reason);
     if (auto* list = std::get_if<std::vector<std::string>>(&value))
       elements.insert(elements.end(), list->begin(), list->end());
     if (elements.size() > r.allowed.max && is_list)
@@ -129,8 +129,8 @@ result<option_value> gather(const row<Options>& r, const std::vector<written>& f
   }
   if (is_list)
     value = std::move(elements);
-  if (auto reason = options::complaint(r.allowed, value, from.back().text))
-    return refusal(from.back(), *reason);
+  if (auto reason = options::validation_error(r.allowed, value, from.back().text))
+    return value_error(from.back(), *reason);
   return value;
 }
 
@@ -140,24 +140,25 @@ constexpr std::size_t compared_bytes_max = 64;
 
 /// Counts the letters to insert, drop, replace or swap with the next one, to make one text of the
 /// other.
-std::size_t distance(std::string_view a, std::string_view b) {
+std::size_t edit_distance(std::string_view a, std::string_view b) {
   const auto width = b.size() + 1;
   std::vector<std::size_t> cells((a.size() + 1) * width);
-  const auto at = [&](std::size_t i, std::size_t j) -> std::size_t& {
+  const auto cell = [&](std::size_t i, std::size_t j) -> std::size_t& {
     return cells[i * width + j];
   };
   for (std::size_t i = 0; i <= a.size(); ++i)
     for (std::size_t j = 0; j <= b.size(); ++j) {
       if (i == 0 || j == 0) {
-        at(i, j) = i + j;
+        cell(i, j) = i + j;
         continue;
       }
       const std::size_t replaced = a[i - 1] == b[j - 1] ? 0 : 1;
-      at(i, j) = std::min({at(i - 1, j) + 1, at(i, j - 1) + 1, at(i - 1, j - 1) + replaced});
+      cell(i,
+           j) = std::min({cell(i - 1, j) + 1, cell(i, j - 1) + 1, cell(i - 1, j - 1) + replaced});
       if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-        at(i, j) = std::min(at(i, j), at(i - 2, j - 2) + 1);
+        cell(i, j) = std::min(cell(i, j), cell(i - 2, j - 2) + 1);
     }
-  return at(a.size(), b.size());
+  return cell(a.size(), b.size());
 }
 
 } // namespace
@@ -177,7 +178,7 @@ std::string nearest_option(std::string_view name, const std::vector<std::string>
     const auto [less, more] = std::minmax({name.size(), candidate.size()});
     if (candidate.empty() || candidate.size() > compared_bytes_max || more - less >= least)
       continue; // The texts differ by that many letters at least.
-    const auto d = distance(name, candidate);
+    const auto d = edit_distance(name, candidate);
     if (d < least) {
       least = d;
       best = candidate;
@@ -192,28 +193,28 @@ result<std::chrono::milliseconds> parse_duration(std::string_view text) {
   const auto found = options::read_value(allowed, text);
   if (!found)
     return found.error();
-  if (auto why = options::complaint(allowed, *found, text))
+  if (auto why = options::validation_error(allowed, *found, text))
     return make_error(errc::invalid_argument, *why);
   return std::get<std::chrono::milliseconds>(*found);
 }
 
 std::string duration_text(std::chrono::milliseconds x) {
-  return options::show_value(option_kind::duration, x);
+  return options::format_value(option_kind::duration, x);
 }
 
 namespace {
 
 /// The values of one source, by the option's position in the table.
-using from_source = std::map<std::size_t, std::vector<written>>;
+using source_values = std::map<std::size_t, std::vector<raw_value>>;
 
 template <class Options>
-result<void> apply(const from_source& from, option_source source, Options& values,
+result<void> apply(const source_values& from, option_source source, Options& values,
                    std::vector<option_source>& sources) {
   auto next = values;
   auto next_sources = sources;
   for (const auto& [position, texts] : from) {
     const auto& r = table<Options>()[position];
-    auto value = gather(r, texts);
+    auto value = parse_values(r, texts);
     if (!value)
       return value.error();
     if (source < next_sources[position])
@@ -251,11 +252,11 @@ result<void> option_list<Options>::set_from(option_source source, std::string_vi
                                             const std::vector<std::string>& values,
                                             const std::string& called) {
   const auto position = position_of<Options>(name);
-  if (position == nowhere)
-    return unknown<Options>(name, "");
+  if (position == not_found)
+    return unknown_option_error<Options>(name, "");
   if (values.empty())
     return {};
-  std::vector<written> texts;
+  std::vector<raw_value> texts;
   texts.reserve(values.size());
   for (const auto& value : values)
     texts.push_back({value, called});
@@ -270,18 +271,18 @@ result<void> option_list<Options>::set(std::string_view name, std::string_view v
 template <class Options>
 result<void> option_list<Options>::set_from_command_line(std::string_view name,
                                                          const std::vector<std::string>& values) {
-  return set_from(option_source::command_line, name, values, on_command_line(name));
+  return set_from(option_source::command_line, name, values, flag_name_of(name));
 }
 
 template <class Options>
 result<void> option_list<Options>::read_environment(const environment_lookup& lookup) {
-  from_source found;
+  source_values found;
   const auto& rows = table<Options>();
   for (std::size_t i = 0; i < rows.size(); ++i)
-    for (const auto name : {rows[i].words.name, rows[i].words.alias}) {
+    for (const auto name : {rows[i].labels.name, rows[i].labels.alias}) {
       if (name.empty())
         continue;
-      auto variable = variable_of(options::environment_prefix<Options>, name);
+      auto variable = environment_variable_of(options::environment_prefix<Options>, name);
       auto value = lookup(variable);
       if (value && !options::trimmed(*value).empty())
         found[i].push_back({std::move(*value), std::move(variable)});
@@ -299,45 +300,46 @@ result<void> option_list<Options>::read_file(const std::string& path) {
 
 template <class Options>
 result<void> option_list<Options>::read_text(std::string_view content, const std::string& name) {
-  from_source found;
+  source_values found;
   options::file_lines lines{content};
   for (;;) {
     auto line = lines.next();
-    const auto place = name + ':' + std::to_string(lines.number()) + ": ";
+    const auto location = name + ':' + std::to_string(lines.number()) + ": ";
     if (!line)
-      return make_error(errc::invalid_argument, place + line.error().message);
+      return make_error(errc::invalid_argument, location + line.error().message);
     if (!*line)
       return apply(found, option_source::file, values_, sources_);
     const auto position = position_of<Options>((*line)->name);
-    if (position == nowhere && position_of<neighbour<Options>>((*line)->name) != nowhere)
+    if (position == not_found && position_of<sibling_options<Options>>((*line)->name) != not_found)
       continue;
-    if (position == nowhere)
-      return unknown<Options>((*line)->name, place);
+    if (position == not_found)
+      return unknown_option_error<Options>((*line)->name, location);
     auto& texts = found[position];
-    texts.push_back({std::string{(*line)->value}, place + std::string{(*line)->name}});
+    texts.push_back({std::string{(*line)->value}, location + std::string{(*line)->name}});
     // Stops at once, so that a file of a million seeds isn't kept in memory.
     const auto& allowed = table<Options>()[position].allowed;
     const auto most = allowed.kind == option_kind::list ? allowed.max : 1;
     if (texts.size() > most)
-      return refusal(texts.back(), most == 1 ? "it is given more than once, and only lists may be."
-                                             : "it is given too often; the limit is "
-                                                 + options::range_of(allowed) + '.');
+      return value_error(texts.back(), most == 1
+                                         ? "it is given more than once, and only lists may be."
+                                         : "it is given too often; the limit is "
+                                             + options::range_of(allowed) + '.');
   }
 }
 
 template <class Options>
 std::string option_list<Options>::text(std::string_view name) const {
   const auto position = position_of<Options>(name);
-  if (position == nowhere)
+  if (position == not_found)
     return {};
   const auto& r = table<Options>()[position];
-  return options::show_value(r.allowed.kind, r.read(values_));
+  return options::format_value(r.allowed.kind, r.read(values_));
 }
 
 template <class Options>
 option_source option_list<Options>::source(std::string_view name) const {
   const auto position = position_of<Options>(name);
-  return position == nowhere ? option_source::preset : sources_[position];
+  return position == not_found ? option_source::preset : sources_[position];
 }
 
 template <class Options>
@@ -345,14 +347,14 @@ result<Options> option_list<Options>::finish() const {
   const auto& known = all();
   for (std::size_t i = 0; i < known.size(); ++i) {
     const auto& r = table<Options>()[i];
-    const auto nobody_gave_it = sources_[i] == option_source::preset && text(known[i].name).empty();
-    if (known[i].required && nobody_gave_it)
+    const auto is_unset = sources_[i] == option_source::preset && text(known[i].name).empty();
+    if (known[i].required && is_unset)
       return make_error(errc::invalid_argument,
-                        on_command_line(known[i].name) + " is missing; it can also be set in "
+                        flag_name_of(known[i].name) + " is missing; it can also be set in "
                           + known[i].environment + ", or in a configuration file as "
                           + known[i].name + ". Allowed is " + options::range_of(r.allowed) + '.');
   }
-  if (auto valid = options::check_all(values_, on_command_line); !valid)
+  if (auto valid = options::check_all(values_, flag_name_of); !valid)
     return valid.error();
   return values_;
 }

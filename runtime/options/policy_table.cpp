@@ -14,39 +14,39 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::string_view ms_ending = "_ms";
+constexpr std::string_view ms_suffix = "_ms";
 
 constexpr bool is_duration(std::string_view member) {
-  return member.size() > ms_ending.size()
-         && member.substr(member.size() - ms_ending.size()) == ms_ending;
+  return member.size() > ms_suffix.size()
+         && member.substr(member.size() - ms_suffix.size()) == ms_suffix;
 }
 
 /// `replace_after` of `replace_after_ms`.
-constexpr std::string_view knob_name(std::string_view member) {
-  return is_duration(member) ? member.substr(0, member.size() - ms_ending.size()) : member;
+constexpr std::string_view setting_name(std::string_view member) {
+  return is_duration(member) ? member.substr(0, member.size() - ms_suffix.size()) : member;
 }
 
 template <std::size_t I>
-row<membership_policy> option_of_knob() {
-  constexpr auto knob = std::get<I>(policy_rows);
-  const row_words words{knob.option, knob.member, knob.help};
-  if constexpr (is_duration(knob.member)) {
-    return option_in_ms<knob.value>(
-      words, duration_between(milliseconds{knob.least}, milliseconds{knob.most}));
-  } else if constexpr (std::is_same_v<decltype(knob.value), bool membership_policy::*>) {
-    return option<knob.value>(words, flag());
+row<membership_policy> option_for_setting() {
+  constexpr auto setting = std::get<I>(policy_rows);
+  const row_labels labels{setting.option, setting.member, setting.help};
+  if constexpr (is_duration(setting.member)) {
+    return option_in_ms<setting.value>(
+      labels, duration_between(milliseconds{setting.least}, milliseconds{setting.most}));
+  } else if constexpr (std::is_same_v<decltype(setting.value), bool membership_policy::*>) {
+    return option<setting.value>(labels, flag());
   } else {
-    auto allowed = count_between(knob.least, knob.most);
-    if (knob.member == "min_members")
+    auto allowed = count_between(setting.least, setting.most);
+    if (setting.member == "min_members")
       allowed.note = "0 to the target";
-    return option<knob.value>(words, allowed);
+    return option<setting.value>(labels, allowed);
   }
 }
 
 template <std::size_t... I>
-std::vector<row<membership_policy>> options_of_knobs(std::index_sequence<I...>) {
+std::vector<row<membership_policy>> options_for_settings(std::index_sequence<I...>) {
   std::vector<row<membership_policy>> out;
-  add_group(out, "Members and automation", {option_of_knob<I>()...});
+  add_group(out, "Members and automation", {option_for_setting<I>()...});
   return out;
 }
 
@@ -62,21 +62,21 @@ std::uint64_t number_of(const option_value& value) {
 
 template <>
 const std::vector<row<membership_policy>>& table() {
-  static const auto found = options_of_knobs(
+  static const auto found = options_for_settings(
     std::make_index_sequence<std::tuple_size_v<decltype(policy_rows)>>{});
   return found;
 }
 
-result<void> check_together(const membership_policy& x, const naming& called) {
-  if (x.target_members % 2 == 0 && !x.allow_even)
-    return disagreement(called("target") + " is " + std::to_string(x.target_members)
-                        + ", which tolerates no more failures than "
-                        + std::to_string(x.target_members - 1) + "; add " + called("allow-even")
-                        + " if this is intended.");
-  if (x.min_members > x.target_members)
-    return disagreement(called("min-members") + " is " + std::to_string(x.min_members)
-                        + ", and can't be more than " + called("target") + ", which is "
-                        + std::to_string(x.target_members) + '.');
+result<void> check_consistency(const membership_policy& policy, const option_namer& name_of) {
+  if (policy.target_members % 2 == 0 && !policy.allow_even)
+    return conflict_error(name_of("target") + " is " + std::to_string(policy.target_members)
+                          + ", which tolerates no more failures than "
+                          + std::to_string(policy.target_members - 1) + "; add "
+                          + name_of("allow-even") + " if this is intended.");
+  if (policy.min_members > policy.target_members)
+    return conflict_error(name_of("min-members") + " is " + std::to_string(policy.min_members)
+                          + ", and can't be more than " + name_of("target") + ", which is "
+                          + std::to_string(policy.target_members) + '.');
   return {};
 }
 
@@ -86,38 +86,39 @@ std::vector<policy_knob> knobs_of(const membership_policy& policy) {
   std::vector<policy_knob> out;
   for (const auto& r : options::table<membership_policy>()) {
     const auto value = r.read(policy);
-    out.push_back({options::knob_name(r.words.member), r.words.member, r.words.help, r.allowed.kind,
-                   options::number_of(value), options::show_value(r.allowed.kind, value)});
+    out.push_back({options::setting_name(r.labels.member), r.labels.member, r.labels.help,
+                   r.allowed.kind, options::number_of(value),
+                   options::format_value(r.allowed.kind, value)});
   }
   return out;
 }
 
-result<void> turn(policy_change& change, std::string_view knob, std::string_view value) {
+result<void> turn(policy_change& change, std::string_view setting, std::string_view value) {
   const auto refusal = [&](const std::string& why) {
-    return make_error(errc::invalid_argument, std::string{knob} + ": " + why);
+    return make_error(errc::invalid_argument, std::string{setting} + ": " + why);
   };
   std::vector<std::string> names;
   for (const auto& r : options::table<membership_policy>()) {
-    names.emplace_back(options::knob_name(r.words.member));
-    if (names.back() != knob)
+    names.emplace_back(options::setting_name(r.labels.member));
+    if (names.back() != setting)
       continue;
     auto wanted = options::read_value(r.allowed, value);
     if (!wanted)
       return refusal(wanted.error().message);
     if (r.allowed.kind == option_kind::count && options::number_of(*wanted) > UINT32_MAX)
-      return refusal(options::out_of_range(r.allowed, *wanted, value));
-    membership_policy turned;
-    r.write(turned, std::move(*wanted));
+      return refusal(options::out_of_range_message(r.allowed, *wanted, value));
+    membership_policy updated;
+    r.write(updated, std::move(*wanted));
     for_each_knob([&](const auto& row) {
-      if (row.member == r.words.member)
-        change.*row.change = turned.*row.value;
+      if (row.member == r.labels.member)
+        change.*row.change = updated.*row.value;
     });
     return {};
   }
-  const auto nearest = nearest_option(knob, names);
+  const auto nearest = nearest_option(setting, names);
   return make_error(
     errc::invalid_argument,
-    "there is no setting " + options::in_quotes(knob)
+    "there is no setting " + options::in_quotes(setting)
       + (nearest.empty() ? "." : "; did you mean " + options::in_quotes(nearest) + "?"));
 }
 

@@ -21,10 +21,10 @@ void add_monitoring_rows(process_rows& out) {
         address(text_form::listen_or_off)),
       option<&process_options::log_format>(
         {"log-format", "log_format", "The format of the log on standard error."},
-        word(text_form::log_format)),
+        choice(text_form::log_format)),
       option<&process_options::log_level>(
         {"log-level", "log_level", "The lowest severity that is logged."},
-        word(text_form::log_level)),
+        choice(text_form::log_level)),
       option<&process_options::metrics_without_auth>(
         {"metrics-without-auth", "metrics_without_auth",
          "Serve /metrics without credentials, even when auth is enabled."},
@@ -53,7 +53,7 @@ void add_etcd_rows(process_rows& out) {
         {"etcd-tls", "etcd_tls",
          "TLS on the etcd port, if the port or the node has a certificate. mutual: clients need "
          "a certificate; server: clients may log in with a password instead; off: plaintext."},
-        word(text_form::tls_mode)),
+        choice(text_form::tls_mode)),
       option<&process_options::etcd_tls_files, &tls_options::certificate_file>(
         {"etcd-cert", "etcd_tls_files.certificate_file",
          "PEM file with the etcd port's own certificate, from any CA; allows TLS 1.2. By default "
@@ -85,7 +85,7 @@ void add_etcd_rows(process_rows& out) {
         path()),
       option<&process_options::etcd_jwt_method>(
         {"etcd-jwt-method", "etcd_jwt_method", "The JWT signing method."},
-        word(text_form::jwt_method)),
+        choice(text_form::jwt_method)),
       option<&process_options::etcd_progress_interval>(
         {"etcd-progress-interval", "etcd_progress_interval",
          "The interval of progress notifications for idle watches that request them."},
@@ -109,22 +109,23 @@ process_rows all_process_rows() {
   return out;
 }
 
-result<void> check_etcd_tls(const process_options& options, const naming& called) {
+result<void> check_etcd_tls(const process_options& options, const option_namer& name_of) {
   const auto& files = options.etcd_tls_files;
   if (options.etcd_common_name_auth && files.ca_file.empty())
-    return disagreement(called("etcd-common-name-auth") + " needs " + called("etcd-ca") + '.');
+    return conflict_error(name_of("etcd-common-name-auth") + " needs " + name_of("etcd-ca") + '.');
   if (!files.wanted())
     return {};
   if (files.certificate_file.empty() || files.key_file.empty())
-    return disagreement("The etcd port's own TLS needs both " + called("etcd-cert") + " and "
-                        + called("etcd-key") + '.');
+    return conflict_error("The etcd port's own TLS needs both " + name_of("etcd-cert") + " and "
+                          + name_of("etcd-key") + '.');
   if (options.etcd_tls == "off")
-    return disagreement(called("etcd-cert") + " is given, but " + called("etcd-tls") + " is off.");
+    return conflict_error(name_of("etcd-cert") + " is given, but " + name_of("etcd-tls")
+                          + " is off.");
   if (options.etcd_tls == "mutual" && files.ca_file.empty())
-    return disagreement(called("etcd-ca")
-                        + " is missing: it verifies client certificates. To "
-                          "accept clients without one, set "
-                        + called("etcd-tls") + " to server.");
+    return conflict_error(name_of("etcd-ca")
+                          + " is missing: it verifies client certificates. To "
+                            "accept clients without one, set "
+                          + name_of("etcd-tls") + " to server.");
   return {};
 }
 
@@ -136,26 +137,26 @@ const std::vector<row<process_options>>& table() {
   return found;
 }
 
-result<void> check_together(const process_options& options, const naming& called) {
+result<void> check_consistency(const process_options& options, const option_namer& name_of) {
   if (options.etcd == "off")
     return {};
-  if (auto valid = check_etcd_tls(options, called); !valid)
+  if (auto valid = check_etcd_tls(options, name_of); !valid)
     return valid;
   const auto listen = parse_endpoint(options.etcd);
   if (!listen)
     return listen.error();
   if (is_every_address(*listen) && options.etcd_advertise.empty())
-    return disagreement(
-      called("etcd") + " is " + in_quotes(options.etcd)
+    return conflict_error(
+      name_of("etcd") + " is " + in_quotes(options.etcd)
       + ", which names no host that clients could connect to; give that address with "
-      + called("etcd-advertise") + '.');
+      + name_of("etcd-advertise") + '.');
   return {};
 }
 
 } // namespace options
 
 result<void> process_options::validate() const {
-  return options::check_all(*this, options::as_member<process_options>);
+  return options::check_all(*this, options::member_name_of<process_options>);
 }
 
 } // namespace quorate

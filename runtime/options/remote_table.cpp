@@ -71,16 +71,16 @@ const std::vector<row<remote_options>>& table() {
   return found;
 }
 
-result<void> check_together(const remote_options& x, const naming& called) {
-  if (auto valid = check_tls(x.tls, x.tls_secret_file, called); !valid)
+result<void> check_consistency(const remote_options& x, const option_namer& name_of) {
+  if (auto valid = check_tls(x.tls, x.tls_secret_file, name_of); !valid)
     return valid;
-  return check_silence(x.link_heartbeat, x.link_timeout, called);
+  return check_link_timeout(x.link_heartbeat, x.link_timeout, name_of);
 }
 
 } // namespace options
 
 result<void> remote_options::validate() const {
-  return options::check_all(*this, options::as_member<remote_options>);
+  return options::check_all(*this, options::member_name_of<remote_options>);
 }
 
 } // namespace quorate

@@ -14,12 +14,12 @@ namespace quorate::options {
 namespace {
 
 /// How a number of the rule's unit is spelled.
-std::string spelled(const rule& x, std::uint64_t number) {
+std::string format_bound(const rule& x, std::uint64_t number) {
   if (x.kind == option_kind::duration)
-    return spell_value(x.kind, std::chrono::milliseconds{static_cast<std::int64_t>(number)});
+    return format_for_message(x.kind, std::chrono::milliseconds{static_cast<std::int64_t>(number)});
   if (x.kind == option_kind::size)
-    return spell_value(x.kind, number);
-  return spell_value(option_kind::count, number);
+    return format_for_message(x.kind, number);
+  return format_for_message(option_kind::count, number);
 }
 
 /// Returns the number that a rule's range limits: bytes, elements, or the value itself; none if it
@@ -37,12 +37,12 @@ std::optional<std::uint64_t> measure_of(const option_value& value) {
   return 0;
 }
 
-std::string sentence_of(const rule& x, const std::string& what, const std::string& why) {
+std::string error_message(const rule& x, const std::string& what, const std::string& why) {
   return what + ' ' + why + "; allowed is " + range_of(x) + '.';
 }
 
 /// The few words that are of that form; none for other forms.
-std::vector<std::string> words_of(text_form form) {
+std::vector<std::string> choices_of(text_form form) {
   if (form == text_form::log_format)
     return {"text", "json"};
   if (form == text_form::log_level)
@@ -56,37 +56,37 @@ std::vector<std::string> words_of(text_form form) {
   return {};
 }
 
-std::string one_of(const std::vector<std::string>& words) {
-  auto out = words.front();
-  for (std::size_t i = 1; i < words.size(); ++i)
-    out += (i + 1 < words.size() ? ", " : " or ") + words[i];
+std::string join_choices(const std::vector<std::string>& choices) {
+  auto out = choices.front();
+  for (std::size_t i = 1; i < choices.size(); ++i)
+    out += (i + 1 < choices.size() ? ", " : " or ") + choices[i];
   return out;
 }
 
 /// Returns why the text isn't of that form; none if it is.
-std::optional<std::string> misformed(text_form form, const std::string& text) {
+std::optional<std::string> syntax_error(text_form form, const std::string& text) {
   if (form == text_form::listen_or_off && (text.empty() || text == "off"))
     return std::nullopt;
-  if (const auto words = words_of(form); !words.empty()) {
-    if (std::find(words.begin(), words.end(), text) != words.end())
+  if (const auto choices = choices_of(form); !choices.empty()) {
+    if (std::find(choices.begin(), choices.end(), text) != choices.end())
       return std::nullopt;
     return in_quotes(text)
            + (form == text_form::log_format ? " isn't a log format" : " isn't known")
-           + "; allowed is " + one_of(words) + '.';
+           + "; allowed is " + join_choices(choices) + '.';
   }
   if (form == text_form::initial_node) {
     const auto found = parse_initial_node(text);
     return found ? std::nullopt : std::optional{found.error().message};
   }
-  if (form == text_form::knob) {
+  if (form == text_form::policy_setting) {
     policy_change change;
-    const auto turned = turn_knob(change, text);
-    return turned ? std::nullopt : std::optional{turned.error().message};
+    const auto parsed = parse_policy_setting(change, text);
+    return parsed ? std::nullopt : std::optional{parsed.error().message};
   }
   if (form == text_form::any && !base::is_utf8(text))
     return in_quotes(text) + " isn't UTF-8.";
   const auto is_address = form != text_form::any && form != text_form::path;
-  return is_address ? misaddressed(form, text) : std::nullopt;
+  return is_address ? address_syntax_error(form, text) : std::nullopt;
 }
 
 /// Addresses may be typed as URLs, but nodes store, send and compare them as `host:port`.
@@ -101,14 +101,14 @@ void strip_url_scheme(text_form form, std::string& text) {
 }
 
 /// The value as it stands in a sentence about its range.
-std::string shown_value(const rule& x, const option_value& value,
-                        std::optional<std::string_view> as_written) {
+std::string describe_value(const rule& allowed, const option_value& value,
+                           std::optional<std::string_view> as_written) {
   if (const auto* list = std::get_if<std::vector<std::string>>(&value))
     return "a list of " + std::to_string(list->size());
-  const auto is_long_text = x.kind == option_kind::text && *measure_of(value) > x.max;
+  const auto is_long_text = allowed.kind == option_kind::text && *measure_of(value) > allowed.max;
   if (is_long_text)
     return "a text of " + std::to_string(*measure_of(value)) + " bytes";
-  return in_quotes(as_written ? std::string{*as_written} : show_value(x.kind, value));
+  return in_quotes(as_written ? std::string{*as_written} : format_value(allowed.kind, value));
 }
 
 } // namespace
@@ -125,7 +125,7 @@ rule address(text_form form) {
   return {option_kind::text, 0, limits::name_bytes_max + 10, form};
 }
 
-rule word(text_form form) {
+rule choice(text_form form) {
   return {option_kind::text, 0, limits::name_bytes_max, form};
 }
 
@@ -133,7 +133,7 @@ rule addresses(std::uint64_t min, std::uint64_t max) {
   return {option_kind::list, min, max, text_form::seed};
 }
 
-rule texts(std::uint64_t min, std::uint64_t max, text_form form) {
+rule text_list(std::uint64_t min, std::uint64_t max, text_form form) {
   return {option_kind::list, min, max, form};
 }
 
@@ -158,11 +158,11 @@ rule flag() {
 std::string placeholder_of(const rule& allowed) {
   switch (allowed.kind) {
   case option_kind::text:
-    return allowed.form == text_form::any || !words_of(allowed.form).empty() ? "TEXT"
-           : allowed.form == text_form::path                                 ? "PATH"
-                                                                             : "ADDRESS";
+    return allowed.form == text_form::any || !choices_of(allowed.form).empty() ? "TEXT"
+           : allowed.form == text_form::path                                   ? "PATH"
+                                                                               : "ADDRESS";
   case option_kind::list:
-    return allowed.form == text_form::knob           ? "SETTINGS"
+    return allowed.form == text_form::policy_setting ? "SETTINGS"
            : allowed.form == text_form::initial_node ? "NODES"
                                                      : "ADDRESSES";
   case option_kind::count:
@@ -190,33 +190,33 @@ std::string range_of(const rule& allowed) {
   case text_form::tls_mode:
   case text_form::jwt_method:
   case text_form::node_role:
-    return one_of(words_of(allowed.form));
+    return join_choices(choices_of(allowed.form));
   case text_form::reachable:
     return "host:port or [ipv6]:port";
   case text_form::seed:
-    return spelled(allowed, allowed.min) + " to " + spelled(allowed, allowed.max)
+    return format_bound(allowed, allowed.min) + " to " + format_bound(allowed, allowed.max)
            + " addresses, host:port or [ipv6]:port";
   case text_form::initial_node:
-    return spelled(allowed, allowed.min) + " to " + spelled(allowed, allowed.max)
+    return format_bound(allowed, allowed.min) + " to " + format_bound(allowed, allowed.max)
            + " nodes, name=host:port each";
-  case text_form::knob:
+  case text_form::policy_setting:
     return "setting=value, as for 'quorate policy set'";
   case text_form::path:
-    return "a path of up to " + spelled(allowed, allowed.max) + " bytes";
+    return "a path of up to " + format_bound(allowed, allowed.max) + " bytes";
   case text_form::any:
     break;
   }
   if (allowed.kind == option_kind::flag)
     return "true or false";
   if (allowed.max == UINT64_MAX)
-    return spelled(allowed, allowed.min) + " or more";
+    return format_bound(allowed, allowed.min) + " or more";
   if (allowed.kind == option_kind::text)
-    return (allowed.min == 0 ? "up " : spelled(allowed, allowed.min) + ' ') + "to "
-           + spelled(allowed, allowed.max) + " bytes";
-  return spelled(allowed, allowed.min) + " to " + spelled(allowed, allowed.max);
+    return (allowed.min == 0 ? "up " : format_bound(allowed, allowed.min) + ' ') + "to "
+           + format_bound(allowed, allowed.max) + " bytes";
+  return format_bound(allowed, allowed.min) + " to " + format_bound(allowed, allowed.max);
 }
 
-std::optional<std::string> misaddressed(text_form form, const std::string& text) {
+std::optional<std::string> address_syntax_error(text_form form, const std::string& text) {
   if (form == text_form::reachable && text.empty())
     return std::nullopt;
   const auto found = parse_endpoint(text);
@@ -231,39 +231,39 @@ std::optional<std::string> misaddressed(text_form form, const std::string& text)
   return std::nullopt;
 }
 
-std::optional<std::string> misformed(const rule& x, const option_value& value) {
+std::optional<std::string> syntax_error(const rule& allowed, const option_value& value) {
   if (const auto* text = std::get_if<std::string>(&value))
-    return misformed(x.form, *text);
+    return syntax_error(allowed.form, *text);
   if (const auto* list = std::get_if<std::vector<std::string>>(&value))
     for (const auto& element : *list)
-      if (auto why = misformed(x.form, element))
+      if (auto why = syntax_error(allowed.form, element))
         return why;
   return std::nullopt;
 }
 
-std::optional<std::string> complaint(const rule& x, const option_value& value,
-                                     std::optional<std::string_view> as_written) {
+std::optional<std::string> validation_error(const rule& allowed, const option_value& value,
+                                            std::optional<std::string_view> as_written) {
   const auto measured = measure_of(value);
-  if (!measured || *measured < x.min || *measured > x.max)
-    return out_of_range(x, value, as_written);
-  return misformed(x, value);
+  if (!measured || *measured < allowed.min || *measured > allowed.max)
+    return out_of_range_message(allowed, value, as_written);
+  return syntax_error(allowed, value);
 }
 
-std::string out_of_range(const rule& x, const option_value& value,
-                         std::optional<std::string_view> as_written) {
-  return sentence_of(x, shown_value(x, value, as_written), "is out of range");
+std::string out_of_range_message(const rule& x, const option_value& value,
+                                 std::optional<std::string_view> as_written) {
+  return error_message(x, describe_value(x, value, as_written), "is out of range");
 }
 
-result<option_value> read_value(const rule& x, std::string_view text) {
-  auto found = parse_value(x.kind, text);
+result<option_value> read_value(const rule& allowed, std::string_view text) {
+  auto found = parse_value(allowed.kind, text);
   if (!found)
     return make_error(errc::invalid_argument,
-                      sentence_of(x, in_quotes(text), found.error().message));
+                      error_message(allowed, in_quotes(text), found.error().message));
   if (auto* single = std::get_if<std::string>(&*found))
-    strip_url_scheme(x.form, *single);
+    strip_url_scheme(allowed.form, *single);
   if (auto* list = std::get_if<std::vector<std::string>>(&*found))
     for (auto& element : *list)
-      strip_url_scheme(x.form, element);
+      strip_url_scheme(allowed.form, element);
   return found;
 }
 

@@ -19,12 +19,12 @@ namespace quorate::options {
 /// They have no row, because no text can name one.
 inline result<void> check_procedures(const procedure_table& all) {
   if (all.size() > limits::procedures_max)
-    return disagreement("procedures: " + std::to_string(limits::procedures_max) + " at most.");
+    return conflict_error("procedures: " + std::to_string(limits::procedures_max) + " at most.");
   for (const auto& [name, function] : all) {
     if (!base::is_procedure_name(name))
-      return disagreement("procedures: each has " + base::procedure_name_rule());
+      return conflict_error("procedures: each has " + base::procedure_name_rule());
     if (!function)
-      return disagreement("procedures: " + name + " is an empty function.");
+      return conflict_error("procedures: " + name + " is an empty function.");
   }
   return {};
 }

@@ -20,7 +20,7 @@
 
 namespace quorate::options {
 
-struct row_words {
+struct row_labels {
   std::string_view name;   ///< As in `option_info`.
   std::string_view member; ///< With its path: `tls.ca_file`.
   std::string_view help;
@@ -29,7 +29,7 @@ struct row_words {
 
 template <class Options>
 struct row {
-  row_words words;
+  row_labels labels;
   rule allowed;
   option_value (*read)(const Options& from);
   void (*write)(Options& to, option_value value); ///< `value` has to be one that `allowed` allows.
@@ -59,53 +59,54 @@ template <>
 inline constexpr std::string_view environment_prefix<membership_policy> = "QUORATE_POLICY_";
 
 /// Makes of an option's name what a sentence calls it: `--tls-ca`, or `tls.ca_file`.
-using naming = std::function<std::string(std::string_view name)>;
+using option_namer = std::function<std::string(std::string_view name)>;
 
 /// Checks options against each other, once each is in its range.
-result<void> check_together(const node_options& options, const naming& called);
-result<void> check_together(const process_options& options, const naming& called);
-result<void> check_together(const remote_options& x, const naming& called);
-result<void> check_together(const membership_policy& x, const naming& called);
-result<void> check_together(const local_cluster_options& x, const naming& called);
+result<void> check_consistency(const node_options& options, const option_namer& name_of);
+result<void> check_consistency(const process_options& options, const option_namer& name_of);
+result<void> check_consistency(const remote_options& x, const option_namer& name_of);
+result<void> check_consistency(const membership_policy& policy, const option_namer& name_of);
+result<void> check_consistency(const local_cluster_options& x, const option_namer& name_of);
 
 /// A node as `--initial-nodes` names it: `n1=host:port`. Errors: `invalid_argument`.
 result<membership::initial_node> parse_initial_node(std::string_view text);
 /// Sets one knob: `target_members=5`. Errors: `invalid_argument`.
-result<void> turn_knob(policy_change& change, std::string_view text);
+result<void> parse_policy_setting(policy_change& change, std::string_view text);
 
 /// Checks whether the options can found a cluster together with other nodes, if they ask for that.
-result<void> check_founding(const node_options& options, const naming& called);
+result<void> check_bootstrap(const node_options& options, const option_namer& name_of);
 
 /// The initial nodes and the initial policy of these options, unchecked.
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x);
-membership_policy initial_policy_of(const node_options& x);
+membership_policy initial_policy_of(const node_options& config);
 /// Returns whether the node is listed in its initial nodes. Other nodes use the list as seeds.
 bool is_initial_node(const node_options& options);
 
 /// The rules that nodes and clients have in common.
 result<void> check_tls(const tls_options& tls, const std::string& secret_file,
-                       const naming& called);
-result<void> check_silence(std::chrono::milliseconds link_heartbeat,
-                           std::chrono::milliseconds link_timeout, const naming& called);
+                       const option_namer& name_of);
+result<void> check_link_timeout(std::chrono::milliseconds link_heartbeat,
+                                std::chrono::milliseconds link_timeout,
+                                const option_namer& name_of);
 
 /// Makes the error about options that contradict each other.
-error disagreement(const std::string& sentence);
+error conflict_error(const std::string& message);
 
 /// Returns the first error of the options, in the table's order.
 template <class Options>
-result<void> check_all(const Options& x, const naming& called) {
+result<void> check_all(const Options& x, const option_namer& name_of) {
   for (const auto& r : table<Options>())
-    if (auto why = complaint(r.allowed, r.read(x)))
-      return make_error(errc::invalid_argument, called(r.words.name) + ": " + *why);
-  return check_together(x, called);
+    if (auto problem = validation_error(r.allowed, r.read(x)))
+      return make_error(errc::invalid_argument, name_of(r.labels.name) + ": " + *problem);
+  return check_consistency(x, name_of);
 }
 
 /// Names options as the members of their struct.
 template <class Options>
-std::string as_member(std::string_view name) {
+std::string member_name_of(std::string_view name) {
   for (const auto& r : table<Options>())
-    if (r.words.name == name)
-      return std::string{r.words.member};
+    if (r.labels.name == name)
+      return std::string{r.labels.member};
   return std::string{name};
 }
 
@@ -124,12 +125,12 @@ using owner_of = typename owner<decltype(Member)>::type;
 
 /// The member of a member, if there is a second.
 template <auto First, auto... Second, class Object>
-auto& member(Object& x) {
+auto& member(Object& object) {
   static_assert(sizeof...(Second) <= 1, "no option lies deeper");
   if constexpr (sizeof...(Second) == 0)
-    return x.*First;
+    return object.*First;
   else
-    return member<Second...>(x.*First);
+    return member<Second...>(object.*First);
 }
 
 template <class Member>
@@ -139,12 +140,12 @@ inline constexpr bool is_number = std::is_integral_v<Member> && !std::is_same_v<
 
 /// A row about a member, or about one of a member.
 template <auto First, auto... Second>
-row<detail::owner_of<First>> option(const row_words& words, const rule& allowed) {
+row<detail::owner_of<First>> option(const row_labels& labels, const rule& allowed) {
   using owner = detail::owner_of<First>;
   using content = std::decay_t<decltype(detail::member<First, Second...>(std::declval<owner&>()))>;
   using held = std::conditional_t<detail::is_number<content>, std::uint64_t, content>;
   return {
-    words, allowed,
+    labels, allowed,
     [](const owner& from) -> option_value { return held{detail::member<First, Second...>(from)}; },
     [](owner& to, option_value value) {
       auto& target = detail::member<First, Second...>(to);
@@ -154,10 +155,10 @@ row<detail::owner_of<First>> option(const row_words& words, const rule& allowed)
 
 /// A row about a duration that is kept as a number of milliseconds.
 template <auto Member>
-row<detail::owner_of<Member>> option_in_ms(const row_words& words, const rule& allowed) {
+row<detail::owner_of<Member>> option_in_ms(const row_labels& labels, const rule& allowed) {
   using owner = detail::owner_of<Member>;
   using std::chrono::milliseconds;
-  return {words, allowed,
+  return {labels, allowed,
           [](const owner& from) -> option_value {
             const auto most = static_cast<std::uint64_t>(milliseconds::max().count());
             const auto ms = from.*Member;

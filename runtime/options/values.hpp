@@ -27,11 +27,11 @@ using option_value = std::variant<std::string, std::vector<std::string>, std::ui
 result<option_value> parse_value(option_kind kind, std::string_view text);
 
 /// The shortest text that `parse_value` reads as `value`: `250ms`, `128MiB`, `true`.
-std::string show_value(option_kind kind, const option_value& value);
+std::string format_value(option_kind kind, const option_value& value);
 
 /// The same for sentences: `250 ms`, `5 min`, `128 MiB`, `65,536`. `parse_value` reads durations
 /// and sizes written so, too, because people type what they are shown.
-std::string spell_value(option_kind kind, const option_value& value);
+std::string format_for_message(option_kind kind, const option_value& value);
 
 /// `text` between quotes, for sentences: what is unprintable as `?`, what is long cut off.
 std::string in_quotes(std::string_view text);

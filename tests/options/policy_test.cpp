@@ -50,19 +50,19 @@ TEST(policy_options, have_the_ranges_that_the_cluster_goes_by) {
       else
         r.write(x, number);
       x.allow_even = true;
-      x.min_members = r.words.name == "target" ? 0 : x.min_members;
-      const auto said = options::check_all(x, options::as_member<membership_policy>);
+      x.min_members = r.labels.name == "target" ? 0 : x.min_members;
+      const auto said = options::check_all(x, options::member_name_of<membership_policy>);
       EXPECT_EQ(static_cast<bool>(said), static_cast<bool>(membership::validate(x)))
-        << r.words.name << ' ' << number;
+        << r.labels.name << ' ' << number;
       return static_cast<bool>(said);
     };
     if (r.allowed.kind == option_kind::flag)
       continue;
-    EXPECT_TRUE(agrees(r.allowed.min)) << r.words.name;
-    EXPECT_TRUE(agrees(r.allowed.max)) << r.words.name;
-    EXPECT_FALSE(agrees(r.allowed.max + 1)) << r.words.name;
+    EXPECT_TRUE(agrees(r.allowed.min)) << r.labels.name;
+    EXPECT_TRUE(agrees(r.allowed.max)) << r.labels.name;
+    EXPECT_FALSE(agrees(r.allowed.max + 1)) << r.labels.name;
     if (r.allowed.min > 0) {
-      EXPECT_FALSE(agrees(r.allowed.min - 1)) << r.words.name;
+      EXPECT_FALSE(agrees(r.allowed.min - 1)) << r.labels.name;
     }
   }
 }

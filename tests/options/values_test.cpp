@@ -24,8 +24,8 @@ void expect_read(option_kind kind, const std::vector<read_case>& cases) {
     const auto found = parse_value(kind, x.text);
     ASSERT_TRUE(found) << x.text << ' ' << found.error().message;
     EXPECT_EQ(*found, x.value) << x.text;
-    const auto again = parse_value(kind, show_value(kind, *found));
-    ASSERT_TRUE(again) << show_value(kind, *found);
+    const auto again = parse_value(kind, format_value(kind, *found));
+    ASSERT_TRUE(again) << format_value(kind, *found);
     EXPECT_EQ(*again, x.value) << x.text;
   }
 }
@@ -74,9 +74,9 @@ TEST(durations, are_shown_in_the_largest_unit_that_leaves_no_rest) {
     {0, "0s"},       {1, "1ms"},     {999, "999ms"},    {1'000, "1s"},      {1'001, "1001ms"},
     {90'000, "90s"}, {60'000, "1m"}, {3'600'000, "1h"}, {5'400'000, "90m"}, {86'400'000, "1d"}};
   for (const auto& [ms, text] : cases)
-    EXPECT_EQ(show_value(option_kind::duration, milliseconds{ms}), text);
-  EXPECT_EQ(show_value(option_kind::duration, milliseconds{-5}), "-5ms");
-  EXPECT_EQ(spell_value(option_kind::duration, milliseconds{300'000}), "5 min");
+    EXPECT_EQ(format_value(option_kind::duration, milliseconds{ms}), text);
+  EXPECT_EQ(format_value(option_kind::duration, milliseconds{-5}), "-5ms");
+  EXPECT_EQ(format_for_message(option_kind::duration, milliseconds{300'000}), "5 min");
 }
 
 TEST(sizes, are_numbers_with_units) {
@@ -96,8 +96,8 @@ TEST(sizes, are_numbers_with_units) {
                                   {"99999999999TiB", UINT64_MAX}});
   expect_refused(option_kind::size, {"", "5", "00", "B", "5Mb", "5M", "5mib", "-5B", "1.5B",
                                      "1GiB1B", "5ms", "5  MiB"});
-  EXPECT_EQ(show_value(option_kind::size, std::uint64_t{1536}), "1536B");
-  EXPECT_EQ(spell_value(option_kind::size, std::uint64_t{3} << 20), "3 MiB");
+  EXPECT_EQ(format_value(option_kind::size, std::uint64_t{1536}), "1536B");
+  EXPECT_EQ(format_for_message(option_kind::size, std::uint64_t{3} << 20), "3 MiB");
 }
 
 TEST(counts, are_digits) {
@@ -108,7 +108,7 @@ TEST(counts, are_digits) {
                                    {"99999999999999999999999", UINT64_MAX}});
   expect_refused(option_kind::count,
                  {"", " ", "-1", "+1", "1.0", "1,000", "0x10", "1e3", "ten", "1s"});
-  EXPECT_EQ(spell_value(option_kind::count, std::uint64_t{1'234'567}), "1,234,567");
+  EXPECT_EQ(format_for_message(option_kind::count, std::uint64_t{1'234'567}), "1,234,567");
 }
 
 TEST(flags, are_words) {
@@ -172,7 +172,7 @@ TEST(values, of_random_letters_are_refused_or_read_the_same_again) {
       const auto found = parse_value(kind, text);
       if (!found)
         continue;
-      const auto again = parse_value(kind, show_value(kind, *found));
+      const auto again = parse_value(kind, format_value(kind, *found));
       ASSERT_TRUE(again) << text;
       EXPECT_EQ(*again, *found) << text;
     }
