@@ -22,7 +22,7 @@ public:
   /// take for one of its own.
   struct ended {};
 
-  explicit state(procedures::turn& in) : turn(in) {
+  explicit state(procedures::execution_context& in) : turn(in) {
     // nop
   }
 
@@ -45,7 +45,7 @@ public:
     throw ended{};
   }
 
-  procedures::turn& turn;
+  procedures::execution_context& turn;
 
 private:
   static std::uintptr_t stack_position() noexcept {
@@ -103,7 +103,8 @@ void procedure_call::erase(std::string key) {
 
 namespace {
 
-procedures::timed_answer run_procedure(const procedure& function, procedures::turn& in) {
+procedures::timed_result run_procedure(const procedure& function,
+                                       procedures::execution_context& in) {
   const auto began = std::chrono::steady_clock::now();
   std::optional<result<std::string>> answer;
   api::call_user(api::callback_kind::procedure, [&] {
@@ -147,7 +148,8 @@ std::shared_ptr<const procedures::table> api::runnable(const procedure_table& al
     return nullptr;
   auto out = std::make_shared<procedures::table>();
   for (const auto& [name, function] : all)
-    out->emplace(name, [own = function](procedures::turn& in) { return run_procedure(own, in); });
+    out->emplace(
+      name, [own = function](procedures::execution_context& in) { return run_procedure(own, in); });
   return out;
 }
 

@@ -49,7 +49,8 @@ public:
     sem_destroy(&wakeup_);
   }
 
-  procedures::timed_answer run(const procedures::function& function, procedures::turn& turn) {
+  procedures::timed_result run(const procedures::function& function,
+                               procedures::execution_context& turn) {
     struct registration {
       procedure_watchdog& watchdog;
       ~registration() {
@@ -63,7 +64,7 @@ public:
   }
 
 private:
-  void set_running(const procedures::turn* turn) {
+  void set_running(const procedures::execution_context* turn) {
     const std::lock_guard guard{mutex_};
     running_ = turn;
     checks_ = 0;
@@ -113,7 +114,7 @@ private:
   std::atomic<bool> has_crashed_{false}; ///< And the report hasn't been sent yet.
   std::atomic<bool> is_stopping_{false};
   std::mutex mutex_; ///< Guards `running_` and `checks_`.
-  const procedures::turn* running_ = nullptr;
+  const procedures::execution_context* running_ = nullptr;
   std::int64_t checks_ = 0;
   std::thread thread_;
 };
@@ -129,9 +130,10 @@ std::shared_ptr<const procedures::table> with_watchdog(
   const auto watchdog = std::make_shared<procedure_watchdog>(std::move(network), election_timeout);
   auto out = std::make_shared<procedures::table>();
   for (const auto& entry : *all)
-    out->emplace(entry.first, [watchdog, function = entry.second](procedures::turn& turn) {
-      return watchdog->run(function, turn);
-    });
+    out->emplace(entry.first,
+                 [watchdog, function = entry.second](procedures::execution_context& turn) {
+                   return watchdog->run(function, turn);
+                 });
   return out;
 }
 

@@ -199,8 +199,8 @@ void driver::tick(std::uint64_t now_ms) {
   contact_leader();
   if (leads()) {
     leadership_->tick();
-    leadership_->calls().unapplied.applied(replica_->state.applied().index,
-                                           replica_->state.sessions().last_refused_procedure());
+    leadership_->calls().unapplied.on_applied(replica_->state.applied().index,
+                                              replica_->state.sessions().last_refused_procedure());
     if (leadership_->is_report_due(now_ms_, options_.report_interval_ms))
       report_to_controller();
     send_hints_to_silent_outsiders();

@@ -51,7 +51,7 @@ void driver::take_turn(procedures::waiting_call call) {
   if (!has_started
       && !replica_->state.sessions().would_execute(call.request.session, call.request.sequence))
     return propose(std::move(call), {}, procedures::failure_of(make_error(errc::session_expired)));
-  if (const auto allowed = replica_->state.authorizer_for(call.by).require_user(); !allowed)
+  if (const auto allowed = replica_->state.authorizer_for(call.caller).require_user(); !allowed)
     return refuse(call.token, name_of_call(call.request), allowed.error());
   if (!procedures_.has(name)) {
     auto outcome = procedures::failure_of(unknown_procedure(name));
@@ -61,8 +61,8 @@ void driver::take_turn(procedures::waiting_call call) {
     return record_start(std::move(call));
   const log_index readable{applied.value + (replica_->state.is_applying() ? 1 : 0)};
   const auto until = std::max(
-    {call.until, leadership_->calls().waiting.wanted_until(call.reads), readable});
-  if (until > applied || !procedures_.has_time(name))
+    {call.awaited_index, leadership_->calls().waiting.blocked_until(call.reads), readable});
+  if (until > applied || !procedures_.has_time_budget(name))
     return postpone(std::move(call), std::max(until, applied));
   run(std::move(call));
 }
@@ -83,29 +83,29 @@ void driver::record_start(procedures::waiting_call call) {
 void driver::follow_log() {
   auto& ahead = leadership_->calls().unapplied;
   const auto& state = replica_->state;
-  ahead.applied(state.applied().index, state.sessions().last_refused_procedure());
+  ahead.on_applied(state.applied().index, state.sessions().last_refused_procedure());
   const auto& log = replica_->core.entries();
   while (ahead.last() < log.last().index) {
     const auto& next = log.at(log_index{ahead.last().value + 1});
     ahead.add_uncertain(next.index, next.kind == raft::entry_kind::command
                                       ? procedures::writes_of(next.payload)
-                                      : procedures::footprint{});
+                                      : procedures::key_set{});
   }
 }
 
 void driver::run(procedures::waiting_call call) {
   const auto& calls = leadership_->calls();
-  const auto authorizer = replica_->state.authorizer_for(call.by);
-  procedures::turn context{replica_->state.store(), calls.unapplied, authorizer,
-                           call.request.content.input};
+  const auto authorizer = replica_->state.authorizer_for(call.caller);
+  procedures::execution_context context{replica_->state.store(), calls.unapplied, authorizer,
+                                        call.request.content.input};
   context.fault_report = [this, &call](bool crashed) {
     return report_fault(call.request, crashed);
   };
   auto outcome = procedures_.run(call.request, context);
   const auto writes = outcome.failure == errc::none ? context.writes() : kv::txn{};
-  auto until = context.waits_for();
+  auto until = context.awaited_index();
   if (!calls.waiting.empty())
-    until = std::max(until, calls.waiting.wanted_until(procedures::writes_of(writes)));
+    until = std::max(until, calls.waiting.blocked_until(procedures::writes_of(writes)));
   if (until) {
     procedures_.count_wait(call.request.content.name);
     call.reads = context.take_reads();
@@ -127,7 +127,7 @@ void driver::propose(procedures::waiting_call call, const kv::txn& writes,
     kv::make_procedure_entry({invocation.session, invocation.sequence, invocation.ack_below,
                               replica_->state.applied().index, writes, std::move(outcome),
                               call.start == procedures::start_record::committed}),
-    call.by);
+    call.caller);
   if (!index)
     return refuse(call.token, name_of_call(invocation), index.error());
   auto& calls = leadership_->calls();
@@ -186,7 +186,7 @@ void driver::postpone(procedures::waiting_call call, log_index until) {
   if (waiting.is_full())
     return refuse(call.token, name_of_call(call.request), make_error(errc::overloaded));
   replica_->writes.reserve(name_of_call(call.request), call.token);
-  call.until = until;
+  call.awaited_index = until;
   waiting.add(std::move(call));
 }
 
@@ -197,7 +197,7 @@ bool driver::hold_back(request_token token, const kv::write_id& name, const shar
     return false;
   auto& waiting = leadership_->calls().waiting;
   procedures::held_write write{token, name, command, procedures::writes_of(command), 0, caller};
-  if (!waiting.holds_back(write))
+  if (!waiting.blocks(write))
     return false;
   if (waiting.is_full()) {
     refuse(token, name, make_error(errc::overloaded));
@@ -221,14 +221,15 @@ bool driver::has_calls_due() const noexcept {
 
 /// With every turn of the node. All calls run before any write that they have held back.
 void driver::resume_calls() {
-  procedures_.begin_turn();
+  procedures_.begin_iteration();
   if (!has_calls_due())
     return;
   auto& waiting = leadership_->calls().waiting;
   for (auto& call : waiting.take_calls())
     take_turn(std::move(call));
-  for (auto& write : waiting.take_free_writes())
-    if (const auto at = append(write.token, write.name, std::move(write.command), write.by); !at)
+  for (auto& write : waiting.take_unblocked_writes())
+    if (const auto at = append(write.token, write.name, std::move(write.command), write.caller);
+        !at)
       refuse(write.token, write.name, at.error());
   process_ready();
 }
@@ -238,7 +239,7 @@ void driver::refuse_backlog() {
   auto& waiting = leadership_->calls().waiting;
   for (const auto& call : waiting.take_calls())
     refuse(call.token, name_of_call(call.request), make_error(errc::no_leader));
-  for (const auto& write : waiting.take_free_writes())
+  for (const auto& write : waiting.take_unblocked_writes())
     refuse(write.token, write.name, make_error(errc::no_leader));
 }
 

@@ -12,35 +12,35 @@ bool backlog::is_full() const noexcept {
          || call_bytes_ + write_bytes_ >= limits::procedure_backlog_bytes_max;
 }
 
-bool backlog::holds_back(const held_write& what) const {
-  return sessions_.count(what.name.session) != 0 || wanted_.of(what.writes);
+bool backlog::blocks(const held_write& write) const {
+  return sessions_.count(write.name.session) != 0 || read_keys_.marked_until(write.writes);
 }
 
-void backlog::add(waiting_call what) {
-  if (what.arrival == 0)
-    what.arrival = ++arrivals_;
-  due_at_ = calls_.empty() ? what.until : std::min(due_at_, what.until);
-  wanted_.mark(what.reads, what.until);
-  call_bytes_ += what.request.content.input.size() + what.reads.bytes();
-  calls_.push_back(std::move(what));
+void backlog::add(waiting_call call) {
+  if (call.arrival == 0)
+    call.arrival = ++arrivals_;
+  due_at_ = calls_.empty() ? call.awaited_index : std::min(due_at_, call.awaited_index);
+  read_keys_.mark(call.reads, call.awaited_index);
+  call_bytes_ += call.request.content.input.size() + call.reads.bytes();
+  calls_.push_back(std::move(call));
 }
 
-void backlog::add(held_write what) {
-  if (what.arrival == 0)
-    what.arrival = ++arrivals_;
-  sessions_.insert(what.name.session);
-  write_bytes_ += what.command.size() + what.writes.bytes();
-  writes_.push_back(std::move(what));
+void backlog::add(held_write write) {
+  if (write.arrival == 0)
+    write.arrival = ++arrivals_;
+  sessions_.insert(write.name.session);
+  write_bytes_ += write.command.size() + write.writes.bytes();
+  writes_.push_back(std::move(write));
 }
 
 std::vector<waiting_call> backlog::take_calls() {
-  wanted_ = {};
+  read_keys_ = {};
   call_bytes_ = 0;
   return std::exchange(calls_, {});
 }
 
 /// Goes through all that wait as they came, so that each write meets only what was before it.
-std::vector<held_write> backlog::take_free_writes() {
+std::vector<held_write> backlog::take_unblocked_writes() {
   std::vector<held_write> out;
   if (writes_.empty())
     return out;
@@ -51,7 +51,7 @@ std::vector<held_write> backlog::take_free_writes() {
   for (auto& write : std::exchange(writes_, {})) {
     for (; next != calls.end() && next->arrival < write.arrival; ++next)
       add(std::move(*next));
-    if (holds_back(write))
+    if (blocks(write))
       add(std::move(write));
     else
       out.push_back(std::move(write));

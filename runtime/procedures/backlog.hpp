@@ -29,10 +29,10 @@ enum class start_record : std::uint8_t { none, proposed, committed };
 struct waiting_call {
   membership::request_token token{};
   kv::procedure_request request;
-  footprint reads;           ///< Of its last run.
-  log_index until{};         ///< It runs when that is applied.
+  key_set reads;             ///< Of its last run.
+  log_index awaited_index{}; ///< It runs when that is applied.
   std::uint64_t arrival = 0; ///< Its place in the backlog; 0: it hasn't had one.
-  principal by{};
+  principal caller{};
   start_record start = start_record::none;
 };
 
@@ -40,9 +40,9 @@ struct held_write {
   membership::request_token token{};
   kv::write_id name;
   shared_bytes command;
-  footprint writes;
+  key_set writes;
   std::uint64_t arrival = 0;
-  principal by{};
+  principal caller{};
 };
 
 class backlog {
@@ -59,25 +59,25 @@ public:
   }
 
   /// Until when calls wait that have read some of these keys; 0: none has.
-  log_index wanted_until(const footprint& keys) const {
-    return wanted_.of(keys);
+  log_index blocked_until(const key_set& keys) const {
+    return read_keys_.marked_until(keys);
   }
   /// Whether it has to wait: for a call, or because an earlier write of its session does.
-  bool holds_back(const held_write& what) const;
+  bool blocks(const held_write& write) const;
 
-  void add(waiting_call what);
-  void add(held_write what);
+  void add(waiting_call call);
+  void add(held_write write);
 
   /// All calls, in order. Those that still have to wait are added again in this order, and then
   /// `take_free_writes` is due.
   std::vector<waiting_call> take_calls();
   /// The writes that nothing holds back any more, in order.
-  std::vector<held_write> take_free_writes();
+  std::vector<held_write> take_unblocked_writes();
 
 private:
   std::vector<waiting_call> calls_;
   std::vector<held_write> writes_;
-  marked_keys wanted_;                ///< What the calls have read.
+  marked_keys read_keys_;             ///< What the calls have read.
   std::set<kv::session_id> sessions_; ///< Of the writes.
   log_index due_at_{};                ///< The first `until` of the calls.
   std::size_t call_bytes_ = 0;

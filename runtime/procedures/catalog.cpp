@@ -12,15 +12,16 @@ namespace quorate::procedures {
 namespace {
 
 /// For each procedure in a turn of the node: hundreds of usual runs, and about a write's own time.
-constexpr std::uint64_t turn_us_max = 2'000;
+constexpr std::uint64_t iteration_budget_us = 2'000;
 /// A busy machine takes the processor away for less.
 constexpr std::uint64_t slow_us = 50'000;
 /// Each takes an election timeout, and clients repeat them for some seconds.
 constexpr std::size_t fatal_calls_max = 64;
 
-kv::procedure_answer answer_of(result<std::string> returned, const turn& in) {
-  if (in.failure().code != errc::none)
-    return failure_of(in.failure());
+kv::procedure_answer to_procedure_reply(result<std::string> returned,
+                                        const execution_context& context) {
+  if (context.failure().code != errc::none)
+    return failure_of(context.failure());
   if (!returned)
     return failure_of(returned.error());
   if (returned->size() > limits::procedure_reply_bytes_max)
@@ -33,46 +34,46 @@ kv::procedure_answer answer_of(result<std::string> returned, const turn& in) {
 
 } // namespace
 
-kv::procedure_answer failure_of(const error& why) {
+kv::procedure_answer failure_of(const error& reason) {
   // These would tell the caller that it has succeeded, or may have.
-  const bool misleads = why.code == errc::none || why.code == errc::outcome_unknown
-                        || why.code == errc::answer_forgotten;
-  return {misleads ? errc::procedure_failed : why.code,
-          why.message.substr(0, limits::procedure_reply_bytes_max)};
+  const bool misleads = reason.code == errc::none || reason.code == errc::outcome_unknown
+                        || reason.code == errc::answer_forgotten;
+  return {misleads ? errc::procedure_failed : reason.code,
+          reason.message.substr(0, limits::procedure_reply_bytes_max)};
 }
 
-catalog::catalog(std::shared_ptr<const table> all, std::uint64_t fatal_us)
-  : all_(std::move(all)),
+catalog::catalog(std::shared_ptr<const table> functions, std::uint64_t fatal_us)
+  : functions_(std::move(functions)),
     fatal_us_(fatal_us) {
   // nop
 }
 
 std::vector<std::string> catalog::names() const {
   std::vector<std::string> out;
-  if (all_ != nullptr)
-    for (const auto& each : *all_)
+  if (functions_ != nullptr)
+    for (const auto& each : *functions_)
       out.push_back(each.first);
   return out;
 }
 
-bool catalog::has_time(const std::string& name) const {
-  const auto known = records_.find(name);
-  return known == records_.end() || known->second.turn != turn_
-         || known->second.turn_us < turn_us_max;
+bool catalog::has_time_budget(const std::string& name) const {
+  const auto known = stats_.find(name);
+  return known == stats_.end() || known->second.iteration != iteration_
+         || known->second.iteration_us < iteration_budget_us;
 }
 
-kv::procedure_answer catalog::run(const kv::procedure_request& call, turn& in) {
+kv::procedure_answer catalog::run(const kv::procedure_request& call, execution_context& context) {
   const kv::write_id name{call.session, call.sequence};
   if (const auto* fatal = find_fatal(name))
     return failure_of(
       make_error(errc::procedure_failed, "This call " + fatal->reason + ", and isn't run again."));
-  auto [returned, took_us] = all_->at(call.content.name)(in);
+  auto [returned, took_us] = functions_->at(call.content.name)(context);
   if (took_us >= fatal_us_)
     add_fatal(name, "blocked its node for longer than an election timeout");
-  auto out = answer_of(std::move(returned), in);
-  auto& of = records_[call.content.name];
-  count_run(of, took_us);
-  of.failures += out.failure != errc::none && !in.waits_for() ? 1 : 0;
+  auto out = to_procedure_reply(std::move(returned), context);
+  auto& stats = stats_[call.content.name];
+  count_run(stats, took_us);
+  stats.failures += out.failure != errc::none && !context.awaited_index() ? 1 : 0;
   return out;
 }
 
@@ -100,39 +101,42 @@ void catalog::add_fatal(const kv::write_id& name, std::string reason) {
   fatal_calls_.push_back({name, std::move(reason)});
 }
 
-void catalog::count_run(record& of, std::uint64_t took_us) const {
-  ++of.runs;
-  of.slow_runs += took_us > slow_us ? 1 : 0;
-  of.total_us += took_us;
-  of.longest_us = std::max(of.longest_us, took_us);
-  of.turn_us = (std::exchange(of.turn, turn_) == turn_ ? of.turn_us : 0) + took_us;
+void catalog::count_run(run_stats& stats, std::uint64_t took_us) const {
+  ++stats.runs;
+  stats.slow_runs += took_us > slow_us ? 1 : 0;
+  stats.total_us += took_us;
+  stats.longest_us = std::max(stats.longest_us, took_us);
+  stats.iteration_us = (std::exchange(stats.iteration, iteration_) == iteration_
+                          ? stats.iteration_us
+                          : 0)
+                       + took_us;
 }
 
 void catalog::count_wait(const std::string& name) {
-  ++records_[name].waits;
+  ++stats_[name].waits;
 }
 
-void catalog::add_counters(std::vector<counter>& to) const {
+void catalog::add_counters(std::vector<counter>& counters) const {
   using base::metric;
-  constexpr std::pair<metric, std::uint64_t record::*> columns[] = {
-    {metric::procedure_failures_total, &record::failures},
-    {metric::procedure_longest_us, &record::longest_us},
-    {metric::procedure_runs_total, &record::runs},
-    {metric::procedure_us_total, &record::total_us},
-    {metric::procedure_waits_total, &record::waits},
+  constexpr std::pair<metric, std::uint64_t run_stats::*> columns[] = {
+    {metric::procedure_failures_total, &run_stats::failures},
+    {metric::procedure_longest_us, &run_stats::longest_us},
+    {metric::procedure_runs_total, &run_stats::runs},
+    {metric::procedure_us_total, &run_stats::total_us},
+    {metric::procedure_waits_total, &run_stats::waits},
   };
-  for (const auto& [which, value] : columns)
-    for (const auto& [name, of] : records_)
-      add(to, which, of.*value, name);
+  for (const auto& [id, value] : columns)
+    for (const auto& [name, stats] : stats_)
+      add(counters, id, stats.*value, name);
   for (const auto& [name, faults] : faults_)
-    add(to, metric::procedure_faults_total, faults.calls, name);
+    add(counters, metric::procedure_faults_total, faults.calls, name);
 }
 
 std::vector<slow_procedure> catalog::slow() const {
   std::vector<slow_procedure> out;
-  for (const auto& [name, of] : records_)
-    if (of.slow_runs != 0)
-      out.push_back({name, of.slow_runs, of.longest_us / 1'000});
+  for (const auto& [name, stats] : stats_)
+    if (stats.slow_runs != 0)
+      out.push_back({name, stats.slow_runs, stats.longest_us / 1'000});
   return out;
 }
 

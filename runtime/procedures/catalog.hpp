@@ -22,58 +22,58 @@
 
 namespace quorate::procedures {
 
-class turn;
+class execution_context;
 
 /// Whoever calls the user's function has the clock.
-struct timed_answer {
-  result<std::string> answer;
+struct timed_result {
+  result<std::string> output;
   std::uint64_t took_us = 0;
 };
 
-using function = std::function<timed_answer(turn&)>;
+using function = std::function<timed_result(execution_context&)>;
 using table = std::map<std::string, function>;
 
 class catalog {
 public:
   /// `all` may be null. A run of `fatal_us` costs its node the leadership.
-  catalog(std::shared_ptr<const table> all, std::uint64_t fatal_us);
+  catalog(std::shared_ptr<const table> functions, std::uint64_t fatal_us);
 
   bool empty() const noexcept {
-    return all_ == nullptr || all_->empty();
+    return functions_ == nullptr || functions_->empty();
   }
   bool has(const std::string& name) const {
-    return all_ != nullptr && all_->count(name) != 0;
+    return functions_ != nullptr && functions_->count(name) != 0;
   }
   std::vector<std::string> names() const;
 
-  void begin_turn() noexcept {
-    ++turn_;
+  void begin_iteration() noexcept {
+    ++iteration_;
   }
   /// Whether it may run again in this turn of the node.
-  bool has_time(const std::string& name) const;
+  bool has_time_budget(const std::string& name) const;
 
   /// Runs one that it has. A call that has cost the leadership once fails without a run: its client
   /// repeats it, and it would do so again.
-  kv::procedure_answer run(const kv::procedure_request& call, turn& in);
+  kv::procedure_answer run(const kv::procedure_request& call, execution_context& context);
   /// Another node has reported that this call crashed or blocked it: `run` fails the call.
   void quarantine(const faulty_call& report, const std::string& node);
   /// Its last run didn't count.
   void count_wait(const std::string& name);
 
-  void add_counters(std::vector<counter>& to) const;
+  void add_counters(std::vector<counter>& counters) const;
   std::vector<slow_procedure> slow() const;
   std::vector<faulty_procedure> faulty() const;
 
 private:
-  struct record {
+  struct run_stats {
     std::uint64_t runs = 0;
     std::uint64_t failures = 0;
     std::uint64_t waits = 0;
     std::uint64_t slow_runs = 0;
     std::uint64_t total_us = 0;
     std::uint64_t longest_us = 0;
-    std::uint64_t turn = 0;    ///< The last in which it ran,
-    std::uint64_t turn_us = 0; ///< and for how long.
+    std::uint64_t iteration = 0;    ///< The last in which it ran,
+    std::uint64_t iteration_us = 0; ///< and for how long.
   };
 
   struct fatal_call {
@@ -81,18 +81,18 @@ private:
     std::string reason;
   };
 
-  void count_run(record& of, std::uint64_t took_us) const;
+  void count_run(run_stats& stats, std::uint64_t took_us) const;
   const fatal_call* find_fatal(const kv::write_id& name) const;
   void add_fatal(const kv::write_id& name, std::string reason);
 
-  std::shared_ptr<const table> all_;
+  std::shared_ptr<const table> functions_;
   std::uint64_t fatal_us_;
-  std::map<std::string, record> records_;          ///< Of those that have run.
+  std::map<std::string, run_stats> stats_;         ///< Of those that have run.
   std::vector<fatal_call> fatal_calls_;            ///< The latest ones.
   std::map<std::string, faulty_procedure> faults_; ///< As reported by other nodes.
-  std::uint64_t turn_ = 0;
+  std::uint64_t iteration_ = 0;
 };
 
-kv::procedure_answer failure_of(const error& why);
+kv::procedure_answer failure_of(const error& reason);
 
 } // namespace quorate::procedures

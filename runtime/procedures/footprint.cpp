@@ -17,18 +17,18 @@ bool overlap(const kv::key_range& a, const kv::key_range& b) {
   return kv::in_range(a, later) && kv::in_range(b, later);
 }
 
-footprint writes_of_change(const kv::change& what) {
-  if (const auto* all = std::get_if<kv::txn>(&what))
-    return writes_of(*all);
-  if (const auto* grant = std::get_if<kv::lease_grant>(&what))
+key_set writes_of_change(const kv::change& change) {
+  if (const auto* transaction = std::get_if<kv::txn>(&change))
+    return writes_of(*transaction);
+  if (const auto* grant = std::get_if<kv::lease_grant>(&change))
     return {{}, {}, {grant->lease}};
-  if (const auto* end = std::get_if<kv::lease_revocation>(&what))
-    return {{}, {}, {end->lease}};
+  if (const auto* revocation = std::get_if<kv::lease_revocation>(&change))
+    return {{}, {}, {revocation->lease}};
   return {};
 }
 
-footprint writes_of_dispatch(const kv::dispatch& changes) {
-  footprint out;
+key_set writes_of_dispatch(const kv::dispatch& changes) {
+  key_set out;
   for (const auto& transaction : changes.transactions) { // These write single keys only.
     auto keys = writes_of(transaction).keys;
     std::move(keys.begin(), keys.end(), std::back_inserter(out.keys));
@@ -40,14 +40,14 @@ footprint writes_of_dispatch(const kv::dispatch& changes) {
 
 } // namespace
 
-void footprint::add(const kv::key_range& more) {
+void key_set::add(const kv::key_range& more) {
   if (kv::is_one_key(more))
     keys.push_back(more.from);
   else
     ranges.push_back(more);
 }
 
-std::size_t footprint::bytes() const noexcept {
+std::size_t key_set::bytes() const noexcept {
   auto out = leases.size() * sizeof(lease_id);
   for (const auto& each : keys)
     out += sizeof(std::string) + each.size();
@@ -56,9 +56,9 @@ std::size_t footprint::bytes() const noexcept {
   return out;
 }
 
-footprint writes_of(const kv::txn& what) {
-  footprint out;
-  for (const auto& block : what.blocks)
+key_set writes_of(const kv::txn& transaction) {
+  key_set out;
+  for (const auto& block : transaction.blocks)
     for (const auto* branch : {&block.then, &block.otherwise})
       for (const auto& step : *branch)
         if (const auto* put = std::get_if<kv::put_step>(&step))
@@ -68,7 +68,7 @@ footprint writes_of(const kv::txn& what) {
   return out;
 }
 
-footprint writes_of(const shared_bytes& command) {
+key_set writes_of(const shared_bytes& command) {
   auto read = kv::read_command(command);
   QUORATE_CHECK(read, "why", to_string(read.error()));
   if (auto* write = std::get_if<kv::session_write>(&read->content))
@@ -86,21 +86,22 @@ footprint writes_of(const shared_bytes& command) {
 
 // -- marks ----------------------------------------------------------------------------------------
 
-void marked_keys::mark(const footprint& what, log_index until) {
-  for (const auto& key : what.keys)
+void marked_keys::mark(const key_set& accessed, log_index until) {
+  for (const auto& key : accessed.keys)
     if (auto& known = keys_[key]; known < until) {
       known = until;
-      in_order_.emplace_back(until, key);
+      keys_by_index_.emplace_back(until, key);
     }
-  for (const auto& keys : what.ranges)
+  for (const auto& keys : accessed.ranges)
     ranges_.emplace_back(until, keys);
-  for (const auto lease : what.leases)
+  for (const auto lease : accessed.leases)
     leases_[lease] = std::max(leases_[lease], until);
 }
 
-void marked_keys::forget_up_to(log_index applied) {
-  for (; !in_order_.empty() && in_order_.front().first <= applied; in_order_.pop_front())
-    if (const auto known = keys_.find(in_order_.front().second);
+void marked_keys::remove_up_to(log_index applied) {
+  for (; !keys_by_index_.empty() && keys_by_index_.front().first <= applied;
+       keys_by_index_.pop_front())
+    if (const auto known = keys_.find(keys_by_index_.front().second);
         known != keys_.end() && known->second <= applied)
       keys_.erase(known);
   while (!ranges_.empty() && ranges_.front().first <= applied)
@@ -109,7 +110,7 @@ void marked_keys::forget_up_to(log_index applied) {
     next = next->second <= applied ? leases_.erase(next) : std::next(next);
 }
 
-log_index marked_keys::of(std::string_view key) const {
+log_index marked_keys::marked_until(std::string_view key) const {
   const auto known = keys_.find(key);
   auto out = known != keys_.end() ? known->second : log_index{};
   for (const auto& [until, keys] : ranges_)
@@ -118,7 +119,7 @@ log_index marked_keys::of(std::string_view key) const {
   return out;
 }
 
-log_index marked_keys::of(const kv::key_range& keys) const {
+log_index marked_keys::marked_until(const kv::key_range& keys) const {
   log_index out{};
   for (auto [next, end] = kv::find_range(keys_, keys); next != end; ++next)
     out = std::max(out, next->second);
@@ -128,19 +129,19 @@ log_index marked_keys::of(const kv::key_range& keys) const {
   return out;
 }
 
-log_index marked_keys::of(lease_id lease) const {
+log_index marked_keys::marked_until(lease_id lease) const {
   const auto known = leases_.find(lease);
   return known != leases_.end() ? known->second : log_index{};
 }
 
-log_index marked_keys::of(const footprint& what) const {
+log_index marked_keys::marked_until(const key_set& accessed) const {
   log_index out{};
-  for (const auto& key : what.keys)
-    out = std::max(out, of(key));
-  for (const auto& keys : what.ranges)
-    out = std::max(out, of(keys));
-  for (const auto lease : what.leases)
-    out = std::max(out, of(lease));
+  for (const auto& key : accessed.keys)
+    out = std::max(out, marked_until(key));
+  for (const auto& keys : accessed.ranges)
+    out = std::max(out, marked_until(keys));
+  for (const auto lease : accessed.leases)
+    out = std::max(out, marked_until(lease));
   return out;
 }
 

@@ -19,7 +19,7 @@
 
 namespace quorate::procedures {
 
-struct footprint {
+struct key_set {
   std::vector<std::string> keys;
   std::vector<kv::key_range> ranges;
   std::vector<lease_id> leases; ///< Of a write: those that begin or end by it.
@@ -30,9 +30,9 @@ struct footprint {
 };
 
 /// All that it may write, in whichever branch. O(size).
-footprint writes_of(const kv::txn& what);
+key_set writes_of(const kv::txn& transaction);
 /// Likewise, of the payload of an entry.
-footprint writes_of(const shared_bytes& command);
+key_set writes_of(const shared_bytes& command);
 
 /// Footprints, each until an entry is applied. What is asked for gets the latest of those entries
 /// that touch it; 0: none does.
@@ -40,20 +40,20 @@ footprint writes_of(const shared_bytes& command);
 /// Complexity: O(log keys + ranges), and for a range the keys in it. Few writes are of ranges.
 class marked_keys {
 public:
-  void mark(const footprint& what, log_index until);
+  void mark(const key_set& accessed, log_index until);
   /// Forgets the marks up to there, if they were made in ascending order.
-  void forget_up_to(log_index applied);
+  void remove_up_to(log_index applied);
 
-  log_index of(std::string_view key) const;
-  log_index of(const kv::key_range& keys) const;
-  log_index of(lease_id lease) const;
-  log_index of(const footprint& what) const;
+  log_index marked_until(std::string_view key) const;
+  log_index marked_until(const kv::key_range& keys) const;
+  log_index marked_until(lease_id lease) const;
+  log_index marked_until(const key_set& accessed) const;
 
 private:
   using key_map = std::map<std::string, log_index, std::less<>>;
 
   key_map keys_;
-  std::deque<std::pair<log_index, std::string>> in_order_;
+  std::deque<std::pair<log_index, std::string>> keys_by_index_;
   std::deque<std::pair<log_index, kv::key_range>> ranges_;
   std::map<lease_id, log_index> leases_;
 };

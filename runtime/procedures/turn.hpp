@@ -28,11 +28,11 @@
 
 namespace quorate::procedures {
 
-class turn {
+class execution_context {
 public:
   /// All four outlive it, and don't change meanwhile.
-  turn(const kv::store& applied, const unapplied_writes& ahead, const auth::authorizer& caller,
-       const std::string& input);
+  execution_context(const kv::store& applied, const unapplied_writes& unapplied,
+                    const auth::authorizer& authorizer, const std::string& input);
 
   // -- for the procedure --------------------------------------------------------------------------
 
@@ -44,11 +44,11 @@ public:
   std::vector<std::pair<std::string, shared_bytes>> range(const kv::key_range& keys,
                                                           std::size_t limit);
   /// As in a transaction: before any write of its own.
-  bool holds(const kv::comparison& what);
+  bool holds(const kv::comparison& condition);
   void put(std::string key, shared_bytes value, lease_id lease);
   void erase(std::string key);
   /// The first reason counts.
-  void fail(error why);
+  void fail(error reason);
 
   // -- what came of it ----------------------------------------------------------------------------
 
@@ -57,10 +57,10 @@ public:
     return failure_;
   }
   /// The entry that has to be applied before it runs again; 0: this run counts.
-  log_index waits_for() const noexcept {
-    return waits_for_;
+  log_index awaited_index() const noexcept {
+    return awaited_index_;
   }
-  footprint take_reads() {
+  key_set take_reads() {
     return std::move(reads_);
   }
   /// As `kv::session_procedure` has them.
@@ -71,28 +71,28 @@ public:
   std::function<std::vector<node_mail>(bool crashed)> fault_report;
 
 private:
-  struct own_write {
+  struct buffered_write {
     std::optional<shared_bytes> value; ///< None: the key is erased.
     lease_id lease{};
   };
 
-  const kv::content* look_at(const std::string& key);
-  const std::string* first_from(const std::string& from, const kv::key_range& keys) const;
+  const kv::content* find_content(const std::string& key);
+  const std::string* first_key_from(const std::string& from, const kv::key_range& keys) const;
   void depend_on(const kv::key_range& keys);
   void wait_for(log_index entry);
-  bool may(const result<void>& verdict);
-  bool take_step(std::size_t read_bytes);
-  bool has_room_on(lease_id lease);
-  void write(std::string key, own_write what);
-  static std::size_t bytes_of(const std::string& key, const own_write& what);
+  bool require(const result<void>& allowed);
+  bool count_operation(std::size_t read_bytes);
+  bool can_attach_to(lease_id lease);
+  void write(std::string key, buffered_write update);
+  static std::size_t bytes_of(const std::string& key, const buffered_write& update);
 
   const kv::store& applied_;
-  const unapplied_writes& ahead_;
-  const auth::authorizer& caller_;
+  const unapplied_writes& unapplied_;
+  const auth::authorizer& authorizer_;
   const std::string& input_;
-  std::map<std::string, own_write> own_;
-  footprint reads_;
-  log_index waits_for_{};
+  std::map<std::string, buffered_write> buffered_;
+  key_set reads_;
+  log_index awaited_index_{};
   error failure_;
   std::size_t steps_ = 0;
   std::size_t read_bytes_ = 0;

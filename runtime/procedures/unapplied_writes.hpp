@@ -25,17 +25,17 @@ class unapplied_writes {
 public:
   /// What a key will have. Revisions and version are as if the log had procedures only.
   struct write {
-    kv::content has;
-    log_index by{};
+    kv::content content;
+    log_index index{};
   };
   using write_map = std::map<std::string, write, std::less<>>;
 
   /// Forgets what is applied. If a procedure's entry was refused meanwhile, all that are behind it
   /// will be, too.
-  void applied(log_index up_to, log_index last_refused_procedure);
+  void on_applied(log_index up_to, log_index last_refused_procedure);
   /// The next entry, which is one of a procedure, and the next that isn't.
-  void add_known(log_index at, const kv::txn& writes, const kv::store& applied);
-  void add_uncertain(log_index at, const footprint& writes);
+  void add_known(log_index index, const kv::txn& writes, const kv::store& applied);
+  void add_uncertain(log_index index, const key_set& writes);
 
   /// The last entry that was applied or added.
   log_index last() const noexcept {
@@ -52,12 +52,12 @@ public:
 
 private:
   write_map known_;
-  std::deque<std::pair<log_index, write_map::iterator>> in_order_;
+  std::deque<std::pair<log_index, write_map::iterator>> known_by_index_;
   marked_keys uncertain_;
   log_index applied_{};
   log_index last_{};
   log_index last_refused_{};
-  revision newest_{}; ///< Of `known_`.
+  revision newest_revision_{}; ///< Of `known_`.
 };
 
 } // namespace quorate::procedures

@@ -28,14 +28,14 @@ protected:
 
   /// `append` adds a `+` to the key that its input names, and answers with all that is there.
   a_called_leader() {
-    const auto append = [this](procedures::turn& in) {
+    const auto append = [this](procedures::execution_context& in) {
       ++runs_;
       const auto value = std::string{in.get(in.input()).value_or("").view()} + '+';
       in.put(in.input(), value, {});
-      return procedures::timed_answer{value, 1};
+      return procedures::timed_result{value, 1};
     };
-    const auto dawdle = [this, append](procedures::turn& in) {
-      return procedures::timed_answer{append(in).answer, slow_us_};
+    const auto dawdle = [this, append](procedures::execution_context& in) {
+      return procedures::timed_result{append(in).output, slow_us_};
     };
     c_.defaults.procedures = std::make_shared<procedures::table>(
       procedures::table{{"append", append}, {"dawdle", dawdle}});
@@ -245,10 +245,10 @@ TEST_F(a_called_leader, runs_nothing_while_a_member_wouldnt_know_the_entry) {
 
 TEST_F(a_called_leader, fails_a_call_that_has_crashed_the_previous_leader) {
   std::vector<node_mail> reports;
-  const auto crash = [&](procedures::turn& in) {
+  const auto crash = [&](procedures::execution_context& in) {
     ++runs_;
     reports = in.fault_report(true);
-    return procedures::timed_answer{std::string{}, 1};
+    return procedures::timed_result{std::string{}, 1};
   };
   c_.defaults.procedures = std::make_shared<procedures::table>(procedures::table{{"crash", crash}});
   found();

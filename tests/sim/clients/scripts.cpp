@@ -129,9 +129,9 @@ kv::txn_step draw_script_step(base::random& from, workload& in) {
 } // namespace
 
 std::shared_ptr<const procedures::table> script_procedures() {
-  const auto run = [](procedures::turn& in) {
+  const auto run = [](procedures::execution_context& in) {
     const auto what = base::decode<script>(in.input()).value();
-    return procedures::timed_answer{play_script(what, in), what.takes_us};
+    return procedures::timed_result{play_script(what, in), what.takes_us};
   };
   return std::make_shared<procedures::table>(procedures::table{{"script", run}});
 }
