@@ -49,7 +49,7 @@ queues::leader_state driver::dispatcher_view() const {
     // Results may take half of the reserve. Processes and shards need the other half.
     const auto output_limit = limit + machine::internal_keys_reserve(limit) / 2;
     out.is_store_full = used >= limit;
-    out.output_room_bytes = output_limit - std::min(output_limit, used);
+    out.output_budget_bytes = output_limit - std::min(output_limit, used);
   }
   return out;
 }
@@ -117,11 +117,11 @@ void driver::update_dispatcher(log_index applied) {
     leadership_->leases().extend(granted.lease, granted.ttl_ms, awake_ms_);
     granted_done_leases_.erase(granted_done_leases_.begin());
   }
-  dispatcher_->follow(dispatcher_view());
+  dispatcher_->index_changes(dispatcher_view());
 }
 
 void driver::answer_polls() {
-  for (auto& each : dispatcher_->take_answers())
+  for (auto& each : dispatcher_->take_replies())
     if (each.reply)
       respond(each.token, kv::store_reply{std::move(*each.reply)});
     else

@@ -56,7 +56,7 @@ std::vector<std::string> split_at(std::string_view text, std::string_view separa
   return out;
 }
 
-std::vector<std::string> words_of(std::string_view text) {
+std::vector<std::string> split_whitespace(std::string_view text) {
   return split_at(text, " \t\r\n", false);
 }
 
@@ -74,7 +74,7 @@ std::string lower_case(std::string text) {
   return text;
 }
 
-std::optional<int> number_in(std::string_view text) {
+std::optional<int> parse_cron_number(std::string_view text) {
   int out = 0;
   const auto read = std::from_chars(text.data(), text.data() + text.size(), out);
   return read.ec == std::errc{} && read.ptr == text.data() + text.size() ? std::optional{out}
@@ -82,11 +82,11 @@ std::optional<int> number_in(std::string_view text) {
 }
 
 /// `text` is in lower case.
-std::optional<int> value_in(const cron_field& field, std::string_view text) {
+std::optional<int> parse_cron_value(const cron_field& field, std::string_view text) {
   for (std::size_t i = 0; i < field.names.size(); i += 3)
     if (field.names.substr(i, 3) == text)
       return field.lowest + static_cast<int>(i / 3);
-  const auto number = number_in(text);
+  const auto number = parse_cron_number(text);
   return number && *number >= field.lowest && *number <= field.highest ? number : std::nullopt;
 }
 
@@ -96,18 +96,18 @@ struct value_range {
 };
 
 /// `5`, `1-5` or `*`, each with an optional step. Among days, a range may end with `l`.
-std::optional<value_range> range_in(const cron_field& field, std::string_view part) {
+std::optional<value_range> parse_cron_range(const cron_field& field, std::string_view part) {
   const auto slash = part.find('/');
   const bool has_step = slash != std::string_view::npos;
-  const auto step = has_step ? number_in(part.substr(slash + 1)) : 1;
+  const auto step = has_step ? parse_cron_number(part.substr(slash + 1)) : 1;
   const auto range = part.substr(0, slash);
   const auto dash = range.find('-');
-  const auto first = range == "*" ? field.lowest : value_in(field, range.substr(0, dash));
+  const auto first = range == "*" ? field.lowest : parse_cron_value(field, range.substr(0, dash));
   auto last = range == "*" || has_step ? field.highest : first;
   if (dash != std::string_view::npos)
     last = field.name == "day" && range.substr(dash + 1) == "l"
              ? field.highest
-             : value_in(field, range.substr(dash + 1));
+             : parse_cron_value(field, range.substr(dash + 1));
   if (!first || !last || !step || *step < 1)
     return std::nullopt;
   value_range out;
@@ -123,10 +123,10 @@ bool add_special_weekdays(cron_fields& fields, std::string_view part) {
   constexpr int weeks_max = 5;
   const auto hash = part.find('#');
   const bool is_last = hash == std::string_view::npos;
-  const auto week = is_last ? 1 : number_in(part.substr(hash + 1));
+  const auto week = is_last ? 1 : parse_cron_number(part.substr(hash + 1));
   if (is_last)
     part = part.front() == 'l' ? part.substr(1) : part.substr(0, part.size() - 1);
-  const auto weekdays = range_in(cron_field_table[weekday_field], part.substr(0, hash));
+  const auto weekdays = parse_cron_range(cron_field_table[weekday_field], part.substr(0, hash));
   if (!weekdays || !week || *week < 1 || *week > weeks_max)
     return false;
   for (const auto weekday : weekdays->values)
@@ -140,7 +140,7 @@ bool add_part(cron_fields& fields, std::size_t number, const std::string& part) 
     return fields.has_last_day = true;
   if (number == weekday_field && part.find_first_of("#l") != std::string::npos)
     return add_special_weekdays(fields, part);
-  const auto range = range_in(cron_field_table[number], part);
+  const auto range = parse_cron_range(cron_field_table[number], part);
   if (!range)
     return false;
   const std::array bits{&fields.minutes, &fields.hours, &fields.days, &fields.months,
@@ -169,7 +169,7 @@ std::string portable_field(const cron_field& field, const std::string& text) {
   auto parts = split_at(text, ",", true);
   for (auto& part : parts) {
     const auto lower = lower_case(part);
-    const auto range = range_in(field, lower);
+    const auto range = parse_cron_range(field, lower);
     if (!range || (!range->wraps && lower.find("-l") == std::string::npos))
       continue;
     std::vector<std::string> values;
@@ -191,39 +191,39 @@ result<std::string> canonical_interval(const std::string& typed) {
 }
 
 /// Removes a leading `CRON_TZ=ZONE` or `TZ=ZONE`, and `cron` before or after it. Returns the zone.
-std::string take_prefixes(std::vector<std::string>& words) {
+std::string take_prefixes(std::vector<std::string>& tokens) {
   std::string zone;
-  while (!words.empty()) {
-    const auto& word = words.front();
-    const auto equals = word.find('=');
-    const auto variable = word.substr(0, equals);
+  while (!tokens.empty()) {
+    const auto& token = tokens.front();
+    const auto equals = token.find('=');
+    const auto variable = token.substr(0, equals);
     if (equals != std::string::npos && zone.empty() && (variable == "CRON_TZ" || variable == "TZ"))
-      zone = word.substr(equals + 1);
-    else if (lower_case(word) != "cron")
+      zone = token.substr(equals + 1);
+    else if (lower_case(token) != "cron")
       break;
-    words.erase(words.begin());
+    tokens.erase(tokens.begin());
   }
   return zone;
 }
 
-result<void> expand_macro(std::vector<std::string>& words) {
-  const auto name = lower_case(words.front());
+result<void> expand_macro(std::vector<std::string>& tokens) {
+  const auto name = lower_case(tokens.front());
   for (const auto& [macro, fields] : cron_macros)
     if (macro == name) {
-      words.erase(words.begin());
-      const auto expanded = words_of(fields);
-      words.insert(words.begin(), expanded.begin(), expanded.end());
+      tokens.erase(tokens.begin());
+      const auto expanded = split_whitespace(fields);
+      tokens.insert(tokens.begin(), expanded.begin(), expanded.end());
       return {};
     }
-  return invalid_rule("'" + words.front()
+  return invalid_rule("'" + tokens.front()
                       + "' isn't supported; use @hourly, @daily, @weekly, @monthly, @yearly or "
                         "@every.");
 }
 
 /// Whether the sixth word is a field, as in Quartz and Spring, instead of a time zone.
-bool has_seconds_field(const std::vector<std::string>& words) {
+bool has_seconds_field(const std::vector<std::string>& tokens) {
   cron_fields ignored;
-  const auto first_part = lower_case(words[5].substr(0, words[5].find(',')));
+  const auto first_part = lower_case(tokens[5].substr(0, tokens[5].find(',')));
   return first_part.find_first_of("0123456789*?") == 0
          || (!first_part.empty() && add_part(ignored, weekday_field, first_part));
 }
@@ -235,44 +235,44 @@ result<std::string> canonical_rule(std::string_view text) {
     return invalid_rule("A schedule's rule is limited to 4,096 bytes.");
   if (text.substr(0, 3) == "\xef\xbb\xbf") // A byte order mark.
     text.remove_prefix(3);
-  auto words = words_of(text);
-  const auto zone = take_prefixes(words);
-  const auto first = words.empty() ? std::string{} : lower_case(words.front());
+  auto tokens = split_whitespace(text);
+  const auto zone = take_prefixes(tokens);
+  const auto first = tokens.empty() ? std::string{} : lower_case(tokens.front());
   if (first == "every" || first == "@every")
-    return canonical_interval(joined({words.begin() + 1, words.end()}, ' '));
+    return canonical_interval(joined({tokens.begin() + 1, tokens.end()}, ' '));
   if (!first.empty() && first.front() == '@')
-    if (auto expanded = expand_macro(words); !expanded)
+    if (auto expanded = expand_macro(tokens); !expanded)
       return expanded.error();
-  if (words.size() > 5 && has_seconds_field(words))
+  if (tokens.size() > 5 && has_seconds_field(tokens))
     return invalid_rule("Cron rules with six or seven fields, for seconds or years, aren't "
                         "supported: use five fields, or a rule such as 'every 30s'.");
-  if (words.size() == 6 && !zone.empty())
+  if (tokens.size() == 6 && !zone.empty())
     return invalid_rule("The rule names a time zone twice.");
-  if (words.size() < 5 || words.size() > 6)
+  if (tokens.size() < 5 || tokens.size() > 6)
     return invalid_rule(
       "A schedule must be 'every TIME', or five cron fields, MINUTE HOUR DAY MONTH "
       "WEEKDAY, and an optional time zone; not '"
       + std::string{text} + "'.");
   for (std::size_t i = 0; i < cron_field_table.size(); ++i)
-    words[i] = portable_field(cron_field_table[i], words[i]);
+    tokens[i] = portable_field(cron_field_table[i], tokens[i]);
   if (!zone.empty())
-    words.push_back(zone);
-  return "cron " + joined(words, ' ');
+    tokens.push_back(zone);
+  return "cron " + joined(tokens, ' ');
 }
 
 result<cron_fields> parse_cron(std::string_view text) {
-  const auto words = words_of(text);
-  if (words.size() < cron_field_table.size())
+  const auto tokens = split_whitespace(text);
+  if (tokens.size() < cron_field_table.size())
     return invalid_rule("A cron rule needs five fields.");
   cron_fields out;
   for (std::size_t i = 0; i < cron_field_table.size(); ++i)
-    for (const auto& part : split_at(lower_case(words[i]), ",", true))
+    for (const auto& part : split_at(lower_case(tokens[i]), ",", true))
       if (!add_part(out, i, part))
-        return invalid_field(i, words[i]);
-  out.any_hour = words[hour_field].front() == '*';
-  out.any_day = words[day_field].front() == '*';
-  out.any_weekday = words[weekday_field].front() == '*';
-  out.zone = words.size() > cron_field_table.size() ? words.back() : "UTC";
+        return invalid_field(i, tokens[i]);
+  out.any_hour = tokens[hour_field].front() == '*';
+  out.any_day = tokens[day_field].front() == '*';
+  out.any_weekday = tokens[weekday_field].front() == '*';
+  out.zone = tokens.size() > cron_field_table.size() ? tokens.back() : "UTC";
   return out;
 }
 

@@ -24,7 +24,7 @@ struct leader_state {
   std::uint64_t wall_ms = 0; ///< Unix time.
   bool is_store_full = false;
   /// The memory that results may still add. It includes a reserve above the store's limit.
-  std::uint64_t output_room_bytes = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t output_budget_bytes = std::numeric_limits<std::uint64_t>::max();
 };
 
 class dispatch_entry {
@@ -32,7 +32,7 @@ public:
   /// `done_lease` is the lease for the names of completed jobs.
   dispatch_entry(const leader_state& leader, lease_id done_lease)
     : done_lease_(done_lease),
-      output_room_bytes_(leader.output_room_bytes) {}
+      output_budget_bytes_(leader.output_budget_bytes) {}
 
   void add(txn_builder batch) {
     if (batch.empty())
@@ -41,7 +41,7 @@ public:
     transactions_.push_back(std::move(batch).take());
   }
   /// Whether another block may be added, beside `pending_bytes` in unfinished batches.
-  bool has_room(std::size_t pending_bytes = 0) const noexcept {
+  bool has_capacity(std::size_t pending_bytes = 0) const noexcept {
     return bytes_ + pending_bytes < limits::job_batch_bytes;
   }
   /// Returns the lease for one more completed job.
@@ -50,11 +50,11 @@ public:
     return done_lease_;
   }
   /// Returns false if the store has no room for that many more bytes of results.
-  bool take_output_room(std::uint64_t bytes) noexcept {
+  bool reserve_output_bytes(std::uint64_t bytes) noexcept {
     const auto memory_bytes = 2 * bytes; // A value is in the store and in its snapshot.
-    if (memory_bytes > output_room_bytes_)
+    if (memory_bytes > output_budget_bytes_)
       return false;
-    output_room_bytes_ -= memory_bytes;
+    output_budget_bytes_ -= memory_bytes;
     return true;
   }
 
@@ -70,7 +70,7 @@ private:
   std::size_t bytes_ = 0;
   lease_id done_lease_;
   std::size_t completed_ = 0;
-  std::uint64_t output_room_bytes_;
+  std::uint64_t output_budget_bytes_;
 };
 
 } // namespace quorate::queues

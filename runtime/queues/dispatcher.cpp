@@ -12,7 +12,7 @@ namespace {
 /// The expiry of a lease erases all its keys in one entry.
 constexpr std::size_t keys_per_done_lease_max = 10'000;
 /// A lease accepts keys for this fraction of the retention, and lives that much longer.
-constexpr std::uint64_t done_lease_share = 10;
+constexpr std::uint64_t done_lease_window_divisor = 10;
 constexpr std::uint64_t sweep_interval_ms = 1'000;
 /// A larger step of the wall clock into the past is a correction, not jitter.
 constexpr std::uint64_t clock_step_ms_min = 1'000;
@@ -29,14 +29,14 @@ dispatcher::dispatcher(dispatcher_options options, base::random rng, const leade
 
 queue_dispatcher& dispatcher::queue(const std::string& name) {
   changed_.insert(name);
-  return queues_.try_emplace(name, name, options_.zones, answers_).first->second;
+  return queues_.try_emplace(name, name, options_.zones, replies_).first->second;
 }
 
 // -- polls ----------------------------------------------------------------------------------------
 
 void dispatcher::poll(membership::request_token token, kv::poll_request request,
                       const leader_state& leader) {
-  const auto refuse = [&](error reason) { answers_.push_back({token, std::move(reason)}); };
+  const auto refuse = [&](error reason) { replies_.push_back({token, std::move(reason)}); };
   if (leader.store.current() < request.received) // A newer leader has answered this worker.
     return refuse(make_error(errc::no_leader));
   if (leader.store.leases().find(request.lease) == nullptr)
@@ -64,7 +64,7 @@ key_feed::receiver dispatcher::receiver(const leader_state& leader) {
   };
 }
 
-void dispatcher::follow(const leader_state& leader) {
+void dispatcher::index_changes(const leader_state& leader) {
   // An entry of the dispatcher changes up to four keys of each job.
   constexpr std::size_t events_per_key = 4;
   if (feed_.feed_events(leader.store, events_per_key * options_.keys_per_step, receiver(leader)))
@@ -78,14 +78,14 @@ void dispatcher::follow(const leader_state& leader) {
 // -- steps ----------------------------------------------------------------------------------------
 
 bool dispatcher::has_work(const kv::store& store) const {
-  return !answers_.empty()
+  return !replies_.empty()
          || (!store.is_erasing() && (!changed_.empty() || !feed_.is_current(store)));
 }
 
 void dispatcher::step(const leader_state& leader, const proposer& propose) {
   if (leader.store.is_erasing())
     return;
-  follow(leader);
+  index_changes(leader);
   if (!feed_.has_scanned()) {
     feed_.scan(leader.store, options_.keys_per_step, receiver(leader));
     if (feed_.has_scanned())
@@ -108,19 +108,19 @@ void dispatcher::tick(const leader_state& leader) {
   if (sweeps)
     swept_ms_ = leader.now_ms;
   for (auto next = queues_.begin(); next != queues_.end();) {
-    auto& [name, each] = *next;
+    auto& [name, entry] = *next;
     if (clock_was_set_back)
-      each.state().recheck_schedules();
+      entry.state().recheck_schedules();
     if (sweeps) {
-      known_workers_ -= each.known_workers();
-      each.forget_dead_workers(leader.store);
-      known_workers_ += each.known_workers();
+      known_workers_ -= entry.known_workers();
+      entry.remove_dead_workers(leader.store);
+      known_workers_ += entry.known_workers();
     }
     if (!feed_.is_current(leader.store))
-      each.expire_polls(leader.now_ms);
-    else if (each.is_due(leader))
+      entry.expire_polls(leader.now_ms);
+    else if (entry.is_due(leader))
       changed_.insert(name);
-    next = sweeps && each.empty() ? queues_.erase(next) : std::next(next);
+    next = sweeps && entry.empty() ? queues_.erase(next) : std::next(next);
   }
 }
 
@@ -132,7 +132,7 @@ void dispatcher::renew_done_lease(const leader_state& leader) {
     done_lease_ = {kv::random_lease_id(rng_.next()),
                    {},
                    0,
-                   leader.now_ms + options_.done_retention_ms / done_lease_share};
+                   leader.now_ms + options_.done_retention_ms / done_lease_window_divisor};
 }
 
 void dispatcher::step_queue(const std::string& name, const leader_state& leader,
@@ -147,8 +147,9 @@ void dispatcher::step_queue(const std::string& name, const leader_state& leader,
   kv::dispatch changes{{}, entry.take_transactions()};
   const bool grants = entry.completed() != 0 && !done_lease_.granted_at;
   if (grants)
-    changes.done_lease = {done_lease_.id, options_.done_retention_ms
-                                            + options_.done_retention_ms / done_lease_share};
+    changes.done_lease = {done_lease_.id,
+                          options_.done_retention_ms
+                            + options_.done_retention_ms / done_lease_window_divisor};
   const auto index = changes.transactions.empty() ? result<log_index>{log_index{}}
                                                   : propose(std::move(changes));
   if (index && *index) {
@@ -157,8 +158,8 @@ void dispatcher::step_queue(const std::string& name, const leader_state& leader,
     if (grants)
       done_lease_.granted_at = *index;
   }
-  stepped.proposed(index, leader.wall_ms);
-  stepped.answer(leader);
+  stepped.on_proposed(index, leader.wall_ms);
+  stepped.send_replies(leader);
   if (index && stepped.has_backlog(leader)) // After a refusal, the next tick tries again.
     changed_.insert(name);
 }

@@ -41,13 +41,13 @@ public:
   void refuse_polls(const error& reason);
 
   /// Indexes what was applied. Called after each entry, before the store can drop its events.
-  void follow(const leader_state& leader);
+  void index_changes(const leader_state& leader);
   /// Proposes entries and answers polls. Called once per event-loop iteration.
   void step(const leader_state& leader, const proposer& propose);
   /// Whether `step` has work that waits for no event.
   bool has_work(const kv::store& store) const;
-  std::vector<poll_answer> take_answers() noexcept {
-    return std::exchange(answers_, {});
+  std::vector<completed_poll> take_replies() noexcept {
+    return std::exchange(replies_, {});
   }
 
   /// Errors: `no_leader` while the index is being built.
@@ -79,7 +79,7 @@ private:
   key_feed feed_;
   std::uint64_t scan_started_ms_;
   std::uint64_t index_build_ms_ = 0;
-  std::vector<poll_answer> answers_;
+  std::vector<completed_poll> replies_;
   std::map<std::string, queue_dispatcher> queues_;
   std::set<std::string> changed_; ///< The queues that the next step visits.
   std::deque<std::pair<log_index, std::string>> in_flight_; ///< Unapplied entries, by queue.

@@ -13,10 +13,10 @@ namespace quorate::queues {
 namespace {
 
 /// A worker counts as present for this long after its last poll.
-constexpr std::uint64_t worker_silence_ms_max = 3'000;
+constexpr std::uint64_t worker_timeout_ms = 3'000;
 
 /// The number of claims that the worker hasn't acknowledged.
-std::size_t count_newer(const queue_index::claim_set& claims, revision received) {
+std::size_t count_unacknowledged(const queue_index::claim_set& claims, revision received) {
   std::size_t out = 0;
   for (auto next = claims.rbegin(); next != claims.rend() && next->first > received; ++next)
     ++out;
@@ -26,9 +26,9 @@ std::size_t count_newer(const queue_index::claim_set& claims, revision received)
 } // namespace
 
 queue_dispatcher::queue_dispatcher(const std::string& name, zone_source zones,
-                                   std::vector<poll_answer>& answers)
+                                   std::vector<completed_poll>& replies)
   : state_(name, std::move(zones)),
-    answers_(answers) {
+    replies_(replies) {
   // nop
 }
 
@@ -43,31 +43,31 @@ void queue_dispatcher::add_poll(membership::request_token token, kv::poll_reques
   added.request = std::move(request);
   auto& sender = workers_[lease];
   if (added.request.sequence < sender.sequence)
-    return answer_without_news(added);
+    return send_empty_reply(added);
   if (const auto old = polls_.find(lease); old != polls_.end()) {
     // The client may be waiting for either attempt of a repeated poll.
     if (added.request.sequence == sender.sequence)
-      answers_.push_back(
+      replies_.push_back(
         {old->second.token, make_error(errc::no_leader, "The poll was repeated.")});
     else
-      answer_without_news(old->second);
+      send_empty_reply(old->second);
     polls_.erase(old);
   }
   sender.sequence = added.request.sequence;
-  sender.active_until_ms = added.request.is_draining ? 0 : now_ms + worker_silence_ms_max;
+  sender.active_until_ms = added.request.is_draining ? 0 : now_ms + worker_timeout_ms;
   active_until_ms_ = std::max(active_until_ms_, sender.active_until_ms);
   polls_.emplace(lease, std::move(added));
 }
 
-void queue_dispatcher::answer_without_news(const open_poll& poll) {
+void queue_dispatcher::send_empty_reply(const open_poll& poll) {
   kv::poll_reply reply;
   reply.results.assign(poll.request.results.size(), kv::result_status::postponed);
-  answers_.push_back({poll.token, std::move(reply)});
+  replies_.push_back({poll.token, std::move(reply)});
 }
 
 void queue_dispatcher::refuse_polls(const error& reason) {
   for (const auto& [lease, poll] : std::exchange(polls_, {}))
-    answers_.push_back({poll.token, reason});
+    replies_.push_back({poll.token, reason});
 }
 
 void queue_dispatcher::expire_polls(std::uint64_t now_ms) {
@@ -77,13 +77,13 @@ void queue_dispatcher::expire_polls(std::uint64_t now_ms) {
       ++next;
       continue;
     }
-    answers_.push_back({next->second.token,
+    replies_.push_back({next->second.token,
                         make_error(errc::no_leader, "The leader is still indexing the queues.")});
     next = polls_.erase(next);
   }
 }
 
-void queue_dispatcher::forget_dead_workers(const kv::store& store) {
+void queue_dispatcher::remove_dead_workers(const kv::store& store) {
   for (auto next = workers_.begin(); next != workers_.end();) {
     const bool is_needed = store.leases().find(next->first) != nullptr
                            || polls_.count(next->first) != 0 || next->second.unapplied_claims != 0;
@@ -95,15 +95,15 @@ void queue_dispatcher::forget_dead_workers(const kv::store& store) {
 
 void queue_dispatcher::plan(const leader_state& leader, base::random& rng, dispatch_entry& entry) {
   for (; !in_flight_.empty() && in_flight_.front().index <= leader.applied; in_flight_.pop_front())
-    end_reservation(in_flight_.front(), leader.wall_ms);
+    release_reservation(in_flight_.front(), leader.wall_ms);
   for (auto next = polls_.begin(); next != polls_.end();) {
     auto& poll = next->second;
     if (leader.store.leases().find(next->first) == nullptr) {
-      answers_.push_back({poll.token, make_error(errc::lease_unknown)});
+      replies_.push_back({poll.token, make_error(errc::lease_unknown)});
       next = polls_.erase(next);
       continue;
     }
-    if (!poll.is_planned && entry.has_room())
+    if (!poll.is_planned && entry.has_capacity())
       plan_results(leader, rng, poll, entry);
     ++next;
   }
@@ -120,7 +120,7 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
   poll.statuses.assign(request.results.size(), kv::result_status::postponed);
   txn_builder batch;
   std::set<std::string_view> changed; // A transaction may change a key only once.
-  for (std::size_t i = 0; i < request.results.size() && entry.has_room(batch.bytes()); ++i) {
+  for (std::size_t i = 0; i < request.results.size() && entry.has_capacity(batch.bytes()); ++i) {
     const auto& attempt = request.results[i];
     auto& status = poll.statuses[i];
     const bool holds_claim = state_.index().has_claim(attempt.claim, request.lease)
@@ -139,7 +139,7 @@ void queue_dispatcher::plan_results(const leader_state& leader, base::random& rn
     } else {
       const auto growth = attempt.text.size()
                           - std::min(attempt.text.size(), job->record.value.size());
-      const bool keeps_output = entry.take_output_room(growth);
+      const bool keeps_output = entry.reserve_output_bytes(growth);
       if (!keeps_output)
         status = kv::result_status::output_dropped;
       batch.add(complete_job(keys, attempt.claim, keeps_output ? attempt.text : shared_bytes{},
@@ -164,7 +164,8 @@ std::size_t queue_dispatcher::free_slots_of(const open_poll& poll) const {
   if (!poll.is_planned || request.is_draining || request.free_slots == 0)
     return 0;
   const auto taken = workers_.at(request.lease).unapplied_claims
-                     + count_newer(state_.index().claims_of(request.lease), request.received);
+                     + count_unacknowledged(state_.index().claims_of(request.lease),
+                                            request.received);
   return request.free_slots - std::min<std::size_t>(request.free_slots, taken);
 }
 
@@ -184,16 +185,16 @@ std::deque<queue_dispatcher::candidate> queue_dispatcher::candidates() const {
 
 void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng,
                                    dispatch_entry& entry) {
-  auto all = candidates();
+  auto available = candidates();
   std::deque<candidate*> order;
-  for (auto& each : all)
+  for (auto& each : available)
     order.push_back(&each);
   auto& index = state_.index();
   txn_builder poison_jobs;
   std::size_t claim_bytes = 0;
   for (std::size_t i = 0;
        i < limits::jobs_per_batch_max && !order.empty() && index.best_ready() != nullptr
-       && entry.has_room(claim_bytes + poison_jobs.bytes());
+       && entry.has_capacity(claim_bytes + poison_jobs.bytes());
        ++i) {
     const auto& name = planned_.jobs.emplace_back(*index.best_ready());
     index.set_reserved(name, true, leader.wall_ms);
@@ -218,16 +219,16 @@ void queue_dispatcher::plan_claims(const leader_state& leader, base::random& rng
       order.push_back(&chosen);
   }
   entry.add(std::move(poison_jobs));
-  for (auto& each : all) {
-    if (each.claimed == 0)
+  for (auto& assignee : available) {
+    if (assignee.claimed == 0)
       continue;
-    workers_.at(each.request->lease).unapplied_claims += each.claimed;
-    planned_.claims.emplace_back(each.request->lease, each.claimed);
-    entry.add(std::move(each.batch));
+    workers_.at(assignee.request->lease).unapplied_claims += assignee.claimed;
+    planned_.claims.emplace_back(assignee.request->lease, assignee.claimed);
+    entry.add(std::move(assignee.batch));
   }
 }
 
-void queue_dispatcher::proposed(const result<log_index>& index, std::uint64_t wall_ms) {
+void queue_dispatcher::on_proposed(const result<log_index>& index, std::uint64_t wall_ms) {
   auto planned = std::exchange(planned_, {});
   planned.index = index.value_or(log_index{});
   if (planned.index)
@@ -238,7 +239,7 @@ void queue_dispatcher::proposed(const result<log_index>& index, std::uint64_t wa
     auto& sender = workers_.at(next->first);
     if (std::exchange(poll.is_in_plan, false)) {
       if (!index) {
-        answers_.push_back({poll.token, index.error()});
+        replies_.push_back({poll.token, index.error()});
         next = polls_.erase(next);
         continue;
       }
@@ -251,10 +252,10 @@ void queue_dispatcher::proposed(const result<log_index>& index, std::uint64_t wa
   if (planned.index)
     in_flight_.push_back(std::move(planned));
   else
-    end_reservation(planned, wall_ms);
+    release_reservation(planned, wall_ms);
 }
 
-void queue_dispatcher::end_reservation(const reservation& ended, std::uint64_t wall_ms) {
+void queue_dispatcher::release_reservation(const reservation& ended, std::uint64_t wall_ms) {
   for (const auto& name : ended.jobs)
     state_.index().set_reserved(name, false, wall_ms);
   for (const auto& [lease, count] : ended.claims)
@@ -263,7 +264,7 @@ void queue_dispatcher::end_reservation(const reservation& ended, std::uint64_t w
 
 // -- answers --------------------------------------------------------------------------------------
 
-void queue_dispatcher::answer(const leader_state& leader) {
+void queue_dispatcher::send_replies(const leader_state& leader) {
   for (auto next = polls_.begin(); next != polls_.end();) {
     const auto& poll = next->second;
     auto reply = poll.barrier && *poll.barrier <= leader.applied ? reply_to(poll, leader)
@@ -272,7 +273,7 @@ void queue_dispatcher::answer(const leader_state& leader) {
       ++next;
       continue;
     }
-    answers_.push_back({poll.token, std::move(*reply)});
+    replies_.push_back({poll.token, std::move(*reply)});
     next = polls_.erase(next);
   }
 }
@@ -282,7 +283,7 @@ std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
                                                          const leader_state& leader) const {
   const auto& request = poll.request;
   const auto& claims = state_.index().claims_of(request.lease);
-  const auto unacknowledged = count_newer(claims, request.received);
+  const auto unacknowledged = count_unacknowledged(claims, request.received);
   kv::poll_reply reply;
   reply.results = poll.statuses;
   std::size_t held = request.held;

@@ -19,7 +19,7 @@
 
 namespace quorate::queues {
 
-struct poll_answer {
+struct completed_poll {
   membership::request_token token{};
   result<kv::poll_reply> reply;
 };
@@ -27,7 +27,8 @@ struct poll_answer {
 class queue_dispatcher {
 public:
   /// Answers are appended to `answers`, which must outlive the dispatcher.
-  queue_dispatcher(const std::string& name, zone_source zones, std::vector<poll_answer>& answers);
+  queue_dispatcher(const std::string& name, zone_source zones,
+                   std::vector<completed_poll>& replies);
 
   queue_state& state() noexcept {
     return state_;
@@ -46,8 +47,8 @@ public:
 
   void plan(const leader_state& leader, base::random& rng, dispatch_entry& entry);
   /// The index of the planned entry; zero if the entry was empty; or why it was refused.
-  void proposed(const result<log_index>& index, std::uint64_t wall_ms);
-  void answer(const leader_state& leader);
+  void on_proposed(const result<log_index>& index, std::uint64_t wall_ms);
+  void send_replies(const leader_state& leader);
 
   /// Whether the last step has left work that needs no further event.
   bool has_backlog(const leader_state& leader) const;
@@ -55,7 +56,7 @@ public:
   bool is_due(const leader_state& leader) const;
 
   /// Forgets the workers whose lease has ended.
-  void forget_dead_workers(const kv::store& store);
+  void remove_dead_workers(const kv::store& store);
   std::size_t known_workers() const noexcept {
     return workers_.size();
   }
@@ -94,7 +95,7 @@ private:
     return now_ms < active_until_ms_;
   }
   std::size_t free_slots_of(const open_poll& poll) const;
-  void end_reservation(const reservation& ended, std::uint64_t wall_ms);
+  void release_reservation(const reservation& ended, std::uint64_t wall_ms);
   void plan_results(const leader_state& leader, base::random& rng, open_poll& poll,
                     dispatch_entry& entry);
   std::deque<candidate> candidates() const;
@@ -102,10 +103,10 @@ private:
   std::optional<kv::poll_reply> reply_to(const open_poll& poll, const leader_state& leader) const;
   void add_new_claims(const kv::poll_request& request, const kv::store& store,
                       kv::poll_reply& reply) const;
-  void answer_without_news(const open_poll& poll);
+  void send_empty_reply(const open_poll& poll);
 
   queue_state state_;
-  std::vector<poll_answer>& answers_;
+  std::vector<completed_poll>& replies_;
   std::map<lease_id, worker> workers_;
   std::map<lease_id, open_poll> polls_;
   std::uint64_t active_until_ms_ = 0; ///< The latest of the workers' times.

@@ -24,7 +24,7 @@ void queue_index::set_job(const std::string& name, const kv::content& now, std::
   auto found = jobs_.lower_bound(name);
   const bool is_known = found != jobs_.end() && found->first == name;
   if (is_known)
-    unlist(*found);
+    dequeue_job(*found);
   if (!record) {
     if (is_known) {
       name_bytes_ -= name.size();
@@ -41,7 +41,7 @@ void queue_index::set_job(const std::string& name, const kv::content& now, std::
   changed.priority = record->priority;
   changed.has_delay = record->due_ms != 0;
   changed.due_ms = changed.has_delay ? record->due_ms : wall_ms;
-  list(*found, wall_ms);
+  enqueue_job(*found, wall_ms);
 }
 
 void queue_index::set_claim(const std::string& name, const kv::content& now,
@@ -58,8 +58,8 @@ void queue_index::set_claim(const std::string& name, const kv::content& now,
     claims_by_lease_[now.lease].emplace(now.created, added->first);
   }
   if (const auto found = jobs_.find(name); found != jobs_.end()) {
-    unlist(*found);
-    list(*found, wall_ms);
+    dequeue_job(*found);
+    enqueue_job(*found, wall_ms);
   }
 }
 
@@ -70,7 +70,7 @@ void queue_index::set_failed(const std::string& name, const kv::content& now) {
     name_bytes_ += name.size();
 }
 
-void queue_index::list(entry& listed, std::uint64_t wall_ms) {
+void queue_index::enqueue_job(entry& listed, std::uint64_t wall_ms) {
   auto& [name, job] = listed;
   QUORATE_CHECK(job.state == job_state::unlisted, "job", name);
   if (job.is_reserved || claims_.count(name) != 0)
@@ -82,19 +82,19 @@ void queue_index::list(entry& listed, std::uint64_t wall_ms) {
   }
   job.state = job_state::ready;
   ready_.insert(ready_.end(), &listed); // New jobs usually belong at the end.
-  ++ready_per_second_[job.due_ms / 1'000];
+  ++ready_count_by_second_[job.due_ms / 1'000];
 }
 
-void queue_index::unlist(entry& listed) {
+void queue_index::dequeue_job(entry& listed) {
   const auto state = std::exchange(listed.second.state, job_state::unlisted);
   if (state == job_state::delayed)
     delayed_.erase(&listed);
   if (state != job_state::ready)
     return;
   ready_.erase(&listed);
-  const auto second = ready_per_second_.find(listed.second.due_ms / 1'000);
+  const auto second = ready_count_by_second_.find(listed.second.due_ms / 1'000);
   if (--second->second == 0)
-    ready_per_second_.erase(second);
+    ready_count_by_second_.erase(second);
 }
 
 // -- dispatching ----------------------------------------------------------------------------------
@@ -106,8 +106,8 @@ bool queue_index::has_due_delayed(std::uint64_t wall_ms) const noexcept {
 void queue_index::wake_delayed(std::uint64_t wall_ms, std::size_t count_max) {
   for (; count_max > 0 && has_due_delayed(wall_ms); --count_max) {
     auto& woken = **delayed_.begin();
-    unlist(woken);
-    list(woken, wall_ms);
+    dequeue_job(woken);
+    enqueue_job(woken, wall_ms);
   }
 }
 
@@ -119,9 +119,9 @@ void queue_index::set_reserved(const std::string& name, bool is_reserved, std::u
   const auto found = jobs_.find(name);
   if (found == jobs_.end())
     return;
-  unlist(*found);
+  dequeue_job(*found);
   found->second.is_reserved = is_reserved;
-  list(*found, wall_ms);
+  enqueue_job(*found, wall_ms);
 }
 
 // -- observers ------------------------------------------------------------------------------------
@@ -149,9 +149,10 @@ void queue_index::summarize(kv::queue_summary& summary, std::uint64_t wall_ms) c
   summary.delayed = delayed_.size();
   summary.running = jobs_.size() - ready_.size() - delayed_.size();
   summary.failed = failed_.size();
-  if (!ready_per_second_.empty()) {
+  if (!ready_count_by_second_.empty()) {
     const auto wall_s = wall_ms / 1'000;
-    summary.oldest_ready_ms = (wall_s - std::min(wall_s, ready_per_second_.begin()->first)) * 1'000;
+    summary.oldest_ready_ms = (wall_s - std::min(wall_s, ready_count_by_second_.begin()->first))
+                              * 1'000;
   }
 }
 

@@ -87,13 +87,13 @@ private:
     revision token{};
   };
 
-  void list(entry& listed, std::uint64_t wall_ms);
-  void unlist(entry& listed);
+  void enqueue_job(entry& listed, std::uint64_t wall_ms);
+  void dequeue_job(entry& listed);
 
   job_map jobs_;
   std::set<entry*, by_priority> ready_;
   std::set<entry*, by_due_time> delayed_;
-  std::map<std::uint64_t, std::size_t> ready_per_second_; ///< By `due_ms`, for the oldest age.
+  std::map<std::uint64_t, std::size_t> ready_count_by_second_; ///< By `due_ms`, for the oldest age.
   std::map<std::string, claim, std::less<>> claims_;
   std::map<lease_id, claim_set> claims_by_lease_;
   std::set<std::string> failed_;

@@ -47,7 +47,7 @@ void queue_state::update(const parsed_key& key, const kv::content& now, const kv
     if (now)
       return schedules_.set(name, 0);
     schedules_.erase(name);
-    return firing_.forget(name);
+    return firing_.remove(name);
   case key_kind::details:
     return now ? details_.set(name, 0) : details_.erase(name);
   case key_kind::paused:
@@ -74,7 +74,8 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
   index_.wake_delayed(leader.wall_ms, woken_jobs_max);
   txn_builder batch;
   for (std::size_t i = 0;
-       i < limits::jobs_per_batch_max && !crashed_.empty() && entry.has_room(batch.bytes()); ++i) {
+       i < limits::jobs_per_batch_max && !crashed_.empty() && entry.has_capacity(batch.bytes());
+       ++i) {
     auto crash = crashed_.extract(crashed_.begin());
     if (const auto job = find_job(leader.store, crash.key()))
       batch.add(count_crash(context(leader, rng), *job, crash.mapped()));
@@ -82,13 +83,14 @@ void queue_state::maintain(const leader_state& leader, base::random& rng, bool h
     reserved.push_back(std::move(crash.key()));
   }
   entry.add(std::exchange(batch, txn_builder{}));
-  for (std::size_t i = 0;
-       i < checked_details_max && details_.has_due(leader.wall_ms) && entry.has_room(batch.bytes());
+  for (std::size_t i = 0; i < checked_details_max && details_.has_due(leader.wall_ms)
+                          && entry.has_capacity(batch.bytes());
        ++i)
     check_details(leader, batch);
   entry.add(std::exchange(batch, txn_builder{}));
-  for (std::size_t i = 0; i < checked_schedules_max && has_worker
-                          && schedules_.has_due(leader.wall_ms) && entry.has_room(batch.bytes());
+  for (std::size_t i = 0;
+       i < checked_schedules_max && has_worker && schedules_.has_due(leader.wall_ms)
+       && entry.has_capacity(batch.bytes());
        ++i)
     fire_schedule(leader, batch);
   entry.add(std::move(batch));
@@ -146,7 +148,7 @@ std::optional<stored_job> queue_state::find_job(const kv::store& store,
 write_context queue_state::context(const leader_state& leader, base::random& rng) const {
   if (!leader.is_store_full)
     return {keys_, rng, leader.wall_ms, limits::job_cause_bytes_max};
-  return {keys_, rng, leader.wall_ms, leader.output_room_bytes != 0 ? cause_bytes_when_full : 0};
+  return {keys_, rng, leader.wall_ms, leader.output_budget_bytes != 0 ? cause_bytes_when_full : 0};
 }
 
 bool queue_state::empty() const noexcept {

@@ -7,8 +7,8 @@ namespace quorate::queues {
 
 namespace {
 
-constexpr std::string_view all_missed_word = "all ";
-constexpr std::string_view skip_overlap_word = "skip ";
+constexpr std::string_view all_missed_flag = "all ";
+constexpr std::string_view skip_overlap_flag = "skip ";
 
 /// Removes a number and the following space from the front of `text`.
 template <class Number>
@@ -21,10 +21,10 @@ bool take_number(std::string_view& text, Number& number) {
   return true;
 }
 
-bool take_word(std::string_view& text, std::string_view word) {
-  if (text.substr(0, word.size()) != word)
+bool consume_flag(std::string_view& text, std::string_view flag) {
+  if (text.substr(0, flag.size()) != flag)
     return false;
-  text.remove_prefix(word.size());
+  text.remove_prefix(flag.size());
   return true;
 }
 
@@ -85,9 +85,9 @@ job_details read_details(std::string_view text) {
 std::string to_text(const schedule_record& schedule) {
   auto out = numbers_text(schedule.due_ms);
   if (schedule.runs_all_missed)
-    out += all_missed_word;
+    out += all_missed_flag;
   if (schedule.skips_overlap)
-    out += skip_overlap_word;
+    out += skip_overlap_flag;
   out.append(schedule.rule).append("\n").append(numbers_text(schedule.priority));
   out += schedule.value;
   return out;
@@ -102,8 +102,8 @@ std::optional<schedule_record> read_schedule(std::string_view text) {
   out.value = text.substr(line_end + 1);
   if (!take_number(out.rule, out.due_ms) || !take_number(out.value, out.priority))
     return std::nullopt;
-  out.runs_all_missed = take_word(out.rule, all_missed_word);
-  out.skips_overlap = take_word(out.rule, skip_overlap_word);
+  out.runs_all_missed = consume_flag(out.rule, all_missed_flag);
+  out.skips_overlap = consume_flag(out.rule, skip_overlap_flag);
   return out;
 }
 

@@ -85,7 +85,7 @@ std::uint64_t schedule_firing::report(const std::string& name, const std::string
   return retry_ms;
 }
 
-void schedule_firing::forget(const std::string& name) {
+void schedule_firing::remove(const std::string& name) {
   problems_.erase(name);
   substitute_due_ms_.erase(name);
 }

@@ -40,7 +40,7 @@ public:
   std::uint64_t check(const queue_keys& keys, const schedule_state& schedule, std::uint64_t wall_ms,
                       txn_builder& batch);
   /// The schedule was removed.
-  void forget(const std::string& name);
+  void remove(const std::string& name);
 
   /// Why a schedule doesn't fire as declared, for operators. Empty: all schedules do.
   std::string problem() const;

@@ -10,7 +10,7 @@ namespace quorate::queues {
 namespace {
 
 /// A leap day that is a given day of the week comes within 40 years.
-constexpr int days_looked_at = 366 * 41;
+constexpr int search_days_max = 366 * 41;
 /// An interval below that is a loop, and no schedule.
 constexpr std::chrono::milliseconds interval_min{1'000};
 
@@ -48,7 +48,7 @@ result<schedule_rule> schedule_rule::parse(std::string_view text, const zone_sou
   return out;
 }
 
-bool schedule_rule::has_day(const cctz::civil_second& date) const {
+bool schedule_rule::matches_day(const cctz::civil_second& date) const {
   if (!cron_.months[static_cast<std::size_t>(date.month())])
     return false;
   const cctz::civil_day today{date};
@@ -61,12 +61,12 @@ bool schedule_rule::has_day(const cctz::civil_second& date) const {
 }
 
 /// Looks at each day by its clocks.
-std::optional<std::int64_t> schedule_rule::next_fixed(std::int64_t after_s) const {
+std::optional<std::int64_t> schedule_rule::next_at_fixed_hour(std::int64_t after_s) const {
   const auto local = after_s + zone_->offset_at(after_s);
   const cctz::civil_day day{civil_of(local)};
   auto start = seconds_of(day) - day_s; // The clocks may have been set back since.
-  for (int i = 0; i < days_looked_at; ++i, start += day_s) {
-    if (!has_day(civil_of(start)))
+  for (int i = 0; i < search_days_max; ++i, start += day_s) {
+    if (!matches_day(civil_of(start)))
       continue;
     std::optional<std::int64_t> earliest;
     for (std::size_t hour = 0; hour < 24; ++hour)
@@ -86,18 +86,18 @@ std::optional<std::int64_t> schedule_rule::next_fixed(std::int64_t after_s) cons
 
 /// Looks at each minute as it passes, on days that may have one.
 std::optional<std::int64_t> schedule_rule::next_in_any_hour(std::int64_t after_s) const {
-  const auto until = after_s + std::int64_t{days_looked_at} * day_s;
-  for (auto at = after_s / 60 * 60 + 60; at < until;) {
-    const auto local = at + zone_->offset_at(at);
-    const auto shown = civil_of(local);
-    if (!has_day(shown)) {
-      at = std::max(at + 60, zone_->utc_of((local / day_s + 1) * day_s));
+  const auto until = after_s + std::int64_t{search_days_max} * day_s;
+  for (auto candidate_s = after_s / 60 * 60 + 60; candidate_s < until;) {
+    const auto local = candidate_s + zone_->offset_at(candidate_s);
+    const auto local_time = civil_of(local);
+    if (!matches_day(local_time)) {
+      candidate_s = std::max(candidate_s + 60, zone_->utc_of((local / day_s + 1) * day_s));
       continue;
     }
-    if (cron_.hours[static_cast<std::size_t>(shown.hour())]
-        && cron_.minutes[static_cast<std::size_t>(shown.minute())])
-      return at;
-    at += 60;
+    if (cron_.hours[static_cast<std::size_t>(local_time.hour())]
+        && cron_.minutes[static_cast<std::size_t>(local_time.minute())])
+      return candidate_s;
+    candidate_s += 60;
   }
   return std::nullopt;
 }
@@ -106,7 +106,7 @@ std::optional<std::uint64_t> schedule_rule::next_after(std::uint64_t ms) const {
   if (interval_ms_ > 0)
     return ms + interval_ms_;
   const auto after_s = static_cast<std::int64_t>(ms / 1'000);
-  const auto next = cron_.any_hour ? next_in_any_hour(after_s) : next_fixed(after_s);
+  const auto next = cron_.any_hour ? next_in_any_hour(after_s) : next_at_fixed_hour(after_s);
   return next ? std::optional{static_cast<std::uint64_t>(*next) * 1'000} : std::nullopt;
 }
 

@@ -43,8 +43,8 @@ public:
   std::uint64_t last_missed(std::uint64_t due_ms, std::uint64_t now_ms) const;
 
 private:
-  bool has_day(const cctz::civil_second& date) const;
-  std::optional<std::int64_t> next_fixed(std::int64_t after_s) const;
+  bool matches_day(const cctz::civil_second& date) const;
+  std::optional<std::int64_t> next_at_fixed_hour(std::int64_t after_s) const;
   std::optional<std::int64_t> next_in_any_hour(std::int64_t after_s) const;
 
   std::string text_;

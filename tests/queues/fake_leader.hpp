@@ -29,7 +29,7 @@ public:
   }
   kv::change_result execute(kv::change change) {
     auto out = store.execute(std::move(change));
-    dispatcher_->follow(view());
+    dispatcher_->index_changes(view());
     return out;
   }
   void add(const std::string& name, job_record record = {0, 0, 0, "x"}) {
@@ -76,14 +76,14 @@ public:
     for (auto& entry : std::exchange(unapplied_, {})) {
       store.execute(std::move(entry));
       ++applied_.value;
-      dispatcher_->follow(view());
+      dispatcher_->index_changes(view());
     }
     dispatcher_->step(view(), [this](kv::dispatch entry) -> result<log_index> {
       unapplied_.push_back(std::move(entry));
       ++entries;
       return log_index{applied_.value + unapplied_.size()};
     });
-    for (auto& each : dispatcher_->take_answers())
+    for (auto& each : dispatcher_->take_replies())
       replies.emplace(each.token.value, std::move(each.reply));
   }
   void run_for(std::uint64_t ms) {
