@@ -20,13 +20,13 @@ void disk_space::set_peer(const raft::configuration& active, const raft::replica
                           disk_room space) {
   if (space == disk_room::enough)
     short_of_space_.erase(from.id);
-  else if (raft::names(active, from))
+  else if (raft::has_replica(active, from))
     short_of_space_[from.id] = from;
 }
 
 void disk_space::retain_peers_in(const raft::configuration& active) {
   for (auto it = short_of_space_.begin(); it != short_of_space_.end();)
-    it = raft::names(active, it->second) ? std::next(it) : short_of_space_.erase(it);
+    it = raft::has_replica(active, it->second) ? std::next(it) : short_of_space_.erase(it);
 }
 
 bool disk_space::quorum_has_enough(const raft::configuration& active, node_id self) const {

@@ -47,7 +47,7 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
   from.self = self();
   from.boot = boot_;
   from.state = saved_hard_state_;
-  from.lowest = floor_;
+  from.config_floor = floor_;
   from.last_sequence = writes_.newest();
   from.read_requests = mutated(mutant::read_requests_count_anew) ? 0 : saved_read_requests_;
   replica_ = std::make_unique<replica>(options_, std::move(from), std::move(state),
@@ -137,7 +137,7 @@ bool driver::is_waiting_for_disk() const noexcept {
 /// Only counts, for the node's status: what a disk that hangs means for consensus is decided by the
 /// core.
 void driver::check_disk_stall() {
-  const auto timeout_ms = raft::disk_silent_timeouts_max * election_timeout_ms();
+  const auto timeout_ms = raft::disk_stuck_timeouts * election_timeout_ms();
   if (writes_.update_stall_state(is_waiting_for_disk(), awake_ms_, timeout_ms))
     counters_.count_disk_stall(writes_.is_stalled());
   // It can't apply the entries that these reads need. The leader can, so callers get its address.
@@ -200,7 +200,7 @@ void driver::handle_ready(raft::ready& ready) {
   for (auto token : ready.failed_reads)
     fail(replica_->reads.take(token), not_leader());
   serve_confirmed_reads();
-  replica_->snapshot_wanted |= ready.image_wanted;
+  replica_->snapshot_wanted |= ready.snapshot_needed;
 }
 
 void driver::serve_confirmed_reads() {

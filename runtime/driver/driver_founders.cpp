@@ -76,9 +76,9 @@ void driver::on_bootstrap_write_durable() {
     bootstrap_node_count_ = first.members().size();
     raft::boot_state from;
     from.entries = {first.entry()};
-    from.campaign_within = first.proposer().storage == marker_.storage
-                             ? proposer_campaign_ticks
-                             : options_.consensus.election_ticks;
+    from.campaign_within_ticks = first.proposer().storage == marker_.storage
+                                   ? proposer_campaign_ticks
+                                   : options_.consensus.election_ticks;
     start_replica(std::move(from), machine::machine{});
     reply_to_bootstrap_waiters(ops::provision_reply{{}, true, marker_.cluster});
   }

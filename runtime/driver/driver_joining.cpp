@@ -137,7 +137,8 @@ void driver::contact_leader() {
 bool driver::lost_contact() const {
   if (replica_ == nullptr || replica_->core.current().role == raft::role_kind::leader)
     return false;
-  if (!raft::names(replica_->core.active_config(), self()) && replica_->core.current().last.index)
+  if (!raft::has_replica(replica_->core.active_config(), self())
+      && replica_->core.current().last.index)
     return true;
   return now_ms_ - last_leader_contact_.received_ms
          > leaderless_timeouts_max * election_timeout_ms();

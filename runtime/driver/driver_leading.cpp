@@ -181,7 +181,7 @@ result<membership::log_seen> driver::probe_replication(const ops::health_request
   if (query.leader_term != now.current_term || !query.entry) {
     out.entry = now.last.index;
     if (check_disk_space().code == errc::none) {
-      const auto at = replica_->core.propose_nothing();
+      const auto at = replica_->core.propose_noop();
       if (!at)
         return at.error();
       out.entry = at->index;
@@ -210,7 +210,7 @@ void driver::on(const std::string& from, membership::join_request& m) {
   // A voter may have moved that can't campaign, and so says nothing else to those who wait for it.
   if (replica_ != nullptr && m.cluster == marker_.cluster
       && (replica_->addresses.count(m.from.id) != 0
-          || raft::names(replica_->core.active_config(), m.from)))
+          || raft::has_replica(replica_->core.active_config(), m.from)))
     replica_->addresses[m.from.id] = from;
   if (!leads()) {
     membership::join_reply reply;

@@ -151,7 +151,7 @@ void driver::serve(const client_read& content) {
 void driver::serve(const join_confirmation& confirmation) {
   // An admission that is under way counts on the log already, which this node may have forgotten:
   // it acknowledged the beginning, and crashed before the rest came. It asks again.
-  if (raft::names(replica_->core.active_config(), confirmation.request.from)
+  if (raft::has_replica(replica_->core.active_config(), confirmation.request.from)
       && replica_->state.nodes().role_of(confirmation.request.from.id) == node_role::outsider
       && !mutated(mutant::confirms_against_admission))
     return;

@@ -30,7 +30,7 @@ std::vector<node_id> driver::successors(bool only_with_space) const {
   };
   peers.erase(std::remove_if(peers.begin(), peers.end(), is_ineligible), peers.end());
   const auto rank = [this](const raft::peer_status& x) {
-    return std::tuple{!x.stands_still, space_.has_enough(x.peer.id), x.match};
+    return std::tuple{!x.is_stalled, space_.has_enough(x.peer.id), x.match};
   };
   std::stable_sort(peers.begin(), peers.end(),
                    [&](const auto& a, const auto& b) { return rank(a) > rank(b); });
@@ -122,8 +122,8 @@ void driver::on_disk_space_changed(disk_room space) {
 
 void driver::report_disk_space_to_core() {
   if (replica_ != nullptr)
-    replica_->core.take_entries(space_.local() != disk_room::none
-                                || mutated(mutant::full_follower_stores));
+    replica_->core.set_accepts_entries(space_.local() != disk_room::none
+                                       || mutated(mutant::full_follower_stores));
 }
 
 void driver::hand_over_if_disk_full() {

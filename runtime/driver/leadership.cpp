@@ -97,7 +97,7 @@ std::vector<const node_record*> leadership::next_silent_outsiders(
     const auto found = last_contact_ms_.find(id);
     const auto last_contact_ms = found != last_contact_ms_.end() ? found->second : since_ms_;
     const auto silence_ms = now_ms - last_contact_ms;
-    if (silence_ms < silent_ms || row.lost || raft::names(active, {id, row.storage}))
+    if (silence_ms < silent_ms || row.lost || raft::has_replica(active, {id, row.storage}))
       continue;
     auto& next_ms = next_hint_ms_[id];
     if (now_ms < next_ms)

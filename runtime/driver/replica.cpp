@@ -52,7 +52,7 @@ void replica::tick(std::uint64_t now_ms) {
 }
 
 std::uint64_t replica::read_lease_expiry_ms() const {
-  const auto basis = core.lease_basis();
+  const auto basis = core.lease_start_tick();
   if (!basis || state.applied().index != core.current().commit)
     return 0;
   const auto began_ms = ticks.ms_of(*basis);

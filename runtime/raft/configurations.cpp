@@ -38,17 +38,17 @@ bool agree_on_storage(const configuration& a, const configuration& b) noexcept {
 
 } // namespace
 
-bool lists(const std::vector<replica>& list, const replica& who) noexcept {
-  auto found = std::lower_bound(list.begin(), list.end(), who);
-  return found != list.end() && *found == who;
+bool contains_replica(const std::vector<replica>& list, const replica& node) noexcept {
+  auto found = std::lower_bound(list.begin(), list.end(), node);
+  return found != list.end() && *found == node;
 }
 
-bool names_voter(const configuration& config, const replica& who) noexcept {
-  return lists(config.voters, who) || lists(config.outgoing, who);
+bool has_voter(const configuration& config, const replica& node) noexcept {
+  return contains_replica(config.voters, node) || contains_replica(config.outgoing, node);
 }
 
-bool names(const configuration& config, const replica& who) noexcept {
-  return names_voter(config, who) || lists(config.learners, who);
+bool has_replica(const configuration& config, const replica& node) noexcept {
+  return has_voter(config, node) || contains_replica(config.learners, node);
 }
 
 std::vector<replica> voters_of(const configuration& config) {
@@ -59,7 +59,7 @@ std::vector<replica> voters_of(const configuration& config) {
   return all;
 }
 
-std::size_t difference(const std::vector<replica>& a, const std::vector<replica>& b) {
+std::size_t count_differences(const std::vector<replica>& a, const std::vector<replica>& b) {
   std::vector<replica> differing;
   std::set_symmetric_difference(a.begin(), a.end(), b.begin(), b.end(),
                                 std::back_inserter(differing));
@@ -79,17 +79,17 @@ bool may_follow(const configuration& active, const configuration& next) {
     return !next.joint() && next.voters == active.voters;
   if (next.joint()) // Entering: all of the old voters keep their say.
     return next.outgoing == active.voters;
-  return difference(active.voters, next.voters) <= 1;
+  return count_differences(active.voters, next.voters) <= 1;
 }
 
 configurations::configurations() {
   reset(log_index{}, std::make_shared<const configuration>());
 }
 
-void configurations::reset(log_index at, std::shared_ptr<const configuration> config) {
+void configurations::reset(log_index index, std::shared_ptr<const configuration> config) {
   QUORATE_CHECK(config != nullptr);
   list_.clear();
-  list_.push_back({at, std::move(config)});
+  list_.push_back({index, std::move(config)});
 }
 
 void configurations::activate(const entry& x) {
@@ -110,31 +110,31 @@ bool configurations::truncate_from(log_index from) {
   return changed;
 }
 
-void configurations::forget_before(log_index at) {
-  list_.erase(list_.begin(), list_.begin() + position_of(at));
+void configurations::discard_before(log_index index) {
+  list_.erase(list_.begin(), list_.begin() + position_of(index));
 }
 
 const configuration& configurations::at(log_index index) const {
   return *list_[static_cast<std::size_t>(position_of(index))].config;
 }
 
-std::shared_ptr<const configuration> configurations::share(log_index index) const {
+std::shared_ptr<const configuration> configurations::shared_at(log_index index) const {
   return list_[static_cast<std::size_t>(position_of(index))].config;
 }
 
 std::vector<replica> configurations::members_since(log_index from) const {
-  std::vector<replica> all;
+  std::vector<replica> replicas;
   for (auto i = list_.begin() + position_of(from); i != list_.end(); ++i)
     for (const auto* part : {&i->config->voters, &i->config->outgoing, &i->config->learners})
-      all.insert(all.end(), part->begin(), part->end());
-  std::sort(all.begin(), all.end());
-  all.erase(std::unique(all.begin(), all.end()), all.end());
-  return all;
+      replicas.insert(replicas.end(), part->begin(), part->end());
+  std::sort(replicas.begin(), replicas.end());
+  replicas.erase(std::unique(replicas.begin(), replicas.end()), replicas.end());
+  return replicas;
 }
 
 std::ptrdiff_t configurations::position_of(log_index index) const {
   auto after = std::upper_bound(list_.begin(), list_.end(), index,
-                                [](log_index i, const in_effect& x) { return i < x.since; });
+                                [](log_index i, const config_entry& x) { return i < x.since; });
   QUORATE_CHECK(after != list_.begin(), "index", index.value, "oldest", list_.front().since.value);
   return std::distance(list_.begin(), after) - 1;
 }

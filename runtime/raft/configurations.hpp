@@ -23,15 +23,15 @@ namespace quorate::raft {
 // -- one configuration ----------------------------------------------------------------------------
 
 /// Whether `list` (sorted by id) has exactly this replica: id and storage.
-bool lists(const std::vector<replica>& list, const replica& who) noexcept;
+bool contains_replica(const std::vector<replica>& list, const replica& node) noexcept;
 /// A voter of either half.
-bool names_voter(const configuration& config, const replica& who) noexcept;
+bool has_voter(const configuration& config, const replica& node) noexcept;
 /// A voter of either half, or a learner.
-bool names(const configuration& config, const replica& who) noexcept;
+bool has_replica(const configuration& config, const replica& node) noexcept;
 /// The voters of both halves, sorted, each once.
 std::vector<replica> voters_of(const configuration& config);
 /// In how many replicas two sorted lists differ.
-std::size_t difference(const std::vector<replica>& a, const std::vector<replica>& b);
+std::size_t count_differences(const std::vector<replica>& a, const std::vector<replica>& b);
 /// Sorted lists, at least one voter, no voter that is a learner too, one storage for each id.
 bool well_formed(const configuration& config) noexcept;
 /// Whether `next` may follow `active`: every quorum of the one meets every quorum of the other.
@@ -46,13 +46,13 @@ public:
   configurations();
 
   /// Everything goes: `config` is in effect at `at`.
-  void reset(log_index at, std::shared_ptr<const configuration> config);
+  void reset(log_index index, std::shared_ptr<const configuration> config);
   /// A membership entry was appended: its configuration is active from here on.
   void activate(const entry& x);
   /// The log was truncated. Returns whether another configuration is active now.
   bool truncate_from(log_index from);
   /// Nobody will ask for what was in effect before `at`.
-  void forget_before(log_index at);
+  void discard_before(log_index index);
 
   const configuration& active() const noexcept {
     return *list_.back().config;
@@ -63,7 +63,7 @@ public:
   }
   /// The one in effect at `index`.
   const configuration& at(log_index index) const;
-  std::shared_ptr<const configuration> share(log_index index) const;
+  std::shared_ptr<const configuration> shared_at(log_index index) const;
   /// How many are kept.
   std::size_t size() const noexcept {
     return list_.size();
@@ -73,7 +73,7 @@ public:
   template <class Predicate>
   bool any_since(log_index from, Predicate accepts) const {
     return std::any_of(list_.begin() + position_of(from), list_.end(),
-                       [&](const in_effect& x) { return accepts(*x.config); });
+                       [&](const config_entry& x) { return accepts(*x.config); });
   }
   /// Everyone whom one of those from the one in effect at `from` on names. Sorted, each once.
   std::vector<replica> members_since(log_index from) const;
@@ -81,7 +81,7 @@ public:
 private:
   friend class invariants;
 
-  struct in_effect {
+  struct config_entry {
     log_index since{};
     std::shared_ptr<const configuration> config;
   };
@@ -89,7 +89,7 @@ private:
   /// Of the one in effect at `index`.
   std::ptrdiff_t position_of(log_index index) const;
 
-  std::deque<in_effect> list_; ///< Never empty; `since` rises strictly.
+  std::deque<config_entry> list_; ///< Never empty; `since` rises strictly.
 };
 
 } // namespace quorate::raft

@@ -54,7 +54,7 @@ configurations recover_configurations(const boot_state& from, const log& entries
 }
 
 /// Only a leader says these.
-bool speaks_as_leader(const body& content) {
+bool is_leader_message(const body& content) {
   return std::holds_alternative<append>(content) || std::holds_alternative<heartbeat>(content)
          || std::holds_alternative<install_snapshot>(content)
          || std::holds_alternative<timeout_now>(content);
@@ -67,13 +67,13 @@ core::core(settings options, boot_state from, base::random rng)
     cluster_(from.cluster),
     self_(from.self),
     boot_(from.boot),
-    floor_(from.lowest),
+    floor_(from.config_floor),
     rng_(rng),
-    hard_(from.state),
+    hard_state_(from.state),
     log_(recover_log(from)),
     configs_(recover_configurations(from, log_)),
     persistence_(from.last_sequence, log_.last().index, options.writes_in_flight_max),
-    image_(std::move(from.image)),
+    snapshot_(std::move(from.image)),
     read_requests_(from.read_requests) {
   QUORATE_CHECK(options.election_ticks >= 3, "election_ticks", options.election_ticks);
   QUORATE_CHECK(options.heartbeat_ticks >= 1 && options.heartbeat_ticks < options.election_ticks,
@@ -82,18 +82,18 @@ core::core(settings options, boot_state from, base::random rng)
                 && options.inflight_bytes_max > 0 && options.writes_in_flight_max > 0);
   QUORATE_CHECK(options.tick_ms > 0);
   QUORATE_CHECK(self_.id && self_.storage, "id", self_.id.value);
-  QUORATE_CHECK(hard_.current_term >= log_.last().entry_term, "term", hard_.current_term.value,
-                "last_term", log_.last().entry_term.value);
-  if (image_)
-    applied_ = image_->last.index;
+  QUORATE_CHECK(hard_state_.current_term >= log_.last().entry_term, "term",
+                hard_state_.current_term.value, "last_term", log_.last().entry_term.value);
+  if (snapshot_)
+    applied_ = snapshot_->last.index;
   compacted_ = log_.before().index;
   promise_at_boot();
   // A hint only: it may be ahead of a log that was dropped, and behind what was committed.
-  commit_ = std::max(applied_, std::min(hard_.commit, log_.last().index));
-  hard_.commit = commit_;
+  commit_ = std::max(applied_, std::min(hard_state_.commit, log_.last().index));
+  hard_state_.commit = commit_;
   restart_timer();
-  if (from.campaign_within != 0)
-    campaign_soon(from.campaign_within);
+  if (from.campaign_within_ticks != 0)
+    campaign_soon(from.campaign_within_ticks);
   checks_.check(*this);
 }
 
@@ -102,37 +102,37 @@ core::core(settings options, boot_state from, base::random rng)
 void core::step(envelope message) {
   checked_call guard{*this};
   if (!accepts(message))
-    return drop();
+    return count_dropped();
   if (std::holds_alternative<not_member>(message.content))
     return on(message, std::get<not_member>(message.content)); // Carries no term that counts.
-  if (answer_stranger(message) || refuses_leader(message) || !settle_term(message))
+  if (reject_non_member(message) || refuses_leader(message) || !handle_term(message))
     return;
   std::visit([&](auto& x) { on(message, x); }, message.content);
 }
 
 /// The term rule (thesis, 3.3). Returns false if it has dealt with the message.
-bool core::settle_term(const envelope& m) {
-  if (m.sender_term > hard_.current_term)
-    return settle_newer_term(m);
-  if (m.sender_term < hard_.current_term)
-    return settle_older_term(m);
+bool core::handle_term(const envelope& m) {
+  if (m.sender_term > hard_state_.current_term)
+    return handle_newer_term(m);
+  if (m.sender_term < hard_state_.current_term)
+    return handle_older_term(m);
   return true;
 }
 
-bool core::settle_newer_term(const envelope& m) {
+bool core::handle_newer_term(const envelope& m) {
   if (std::holds_alternative<pre_vote>(m.content))
     return true; // A question about a term isn't the term.
-  if (const auto* answer = std::get_if<pre_vote_reply>(&m.content); answer && answer->granted)
+  if (const auto* response = std::get_if<pre_vote_reply>(&m.content); response && response->granted)
     return true;
-  if (const auto* asks = std::get_if<vote>(&m.content);
-      asks && !asks->transfer && (sticky() || promised())
+  if (const auto* vote_request = std::get_if<vote>(&m.content);
+      vote_request && !vote_request->transfer && (has_live_leader() || is_bound_by_lease())
       && !mutated(mutant::vote_disturbs_followers))
     return false; // Not even the term: whoever hears a leader isn't disturbed (thesis, 4.2.3).
-  become_follower(m.sender_term, speaks_as_leader(m.content) ? m.from : replica{});
+  become_follower(m.sender_term, is_leader_message(m.content) ? m.from : replica{});
   return true;
 }
 
-bool core::settle_older_term(const envelope& m) {
+bool core::handle_older_term(const envelope& m) {
   if (std::holds_alternative<pre_vote>(m.content))
     return true; // Is refused with our term, or its sender would never learn it (canonical/raft
                  // #279).
@@ -140,7 +140,7 @@ bool core::settle_older_term(const envelope& m) {
     return true; // A grant for our next term, by one that hasn't reached the present one.
   if (std::holds_alternative<vote>(m.content)) {
     reply(m, vote_reply{false});
-  } else if (speaks_as_leader(m.content)) {
+  } else if (is_leader_message(m.content)) {
     // Tells a leader of the past that it is one.
     reply(m, append_rejected{log_index{}, log_.last(), 0});
   }
@@ -154,13 +154,13 @@ void core::tick() {
   if (auto* self = std::get_if<leader>(&role_))
     tick_leader(*self);
   else
-    tick_others();
+    tick_non_leader();
 }
 
 void core::tick_leader(leader& self) {
   // Check-quorum (thesis, 6.2): others may have a leader already.
   if (!has_quorum_contact(self) && !mutated(mutant::quorum_contact_unchecked))
-    return become_follower(hard_.current_term, replica{});
+    return become_follower(hard_state_.current_term, replica{});
   for (auto& [id, peer] : self.peers)
     peer.observe_log(log_.last().index, now_);
   if (!step_down_if_disk_stalls(self))
@@ -170,20 +170,20 @@ void core::tick_leader(leader& self) {
     send_heartbeats(self);
 }
 
-void core::tick_others() {
+void core::tick_non_leader() {
   ++election_elapsed_;
   if (auto* self = std::get_if<follower>(&role_))
-    give_up_old_reads(*self);
+    expire_forwarded_reads(*self);
   // A sole voter waits for nobody, unless it follows a leader that is being dismissed: that one may
   // lead until it knows, and hold a lease.
   bool alone = std::holds_alternative<follower>(role_) && sole_voter() && !leader_.id;
-  if (promised() || (election_elapsed_ < election_timeout_ && !alone))
+  if (is_bound_by_lease() || (election_elapsed_ < election_timeout_ && !alone))
     return;
   // Its request hasn't left: on a slow disk, a new term each time would never be waited for.
   if (const auto* self = std::get_if<candidate>(&role_);
       self && !persistence_.is_durable(self->own_vote_after))
     return;
-  if (eligible() && !disk_hangs()) {
+  if (may_campaign() && !is_disk_stuck()) {
     campaign();
   } else if (leader_.id || !std::holds_alternative<follower>(role_)) {
     set_role(follower{}, replica{}); // A learner's way to notice.
@@ -192,8 +192,8 @@ void core::tick_others() {
 
 void core::campaign_now() {
   checked_call guard{*this};
-  if (std::holds_alternative<follower>(role_) && !leader_.id && eligible() && !promised()
-      && !disk_hangs())
+  if (std::holds_alternative<follower>(role_) && !leader_.id && may_campaign()
+      && !is_bound_by_lease() && !is_disk_stuck())
     campaign();
 }
 
@@ -217,7 +217,7 @@ void core::persisted(storage::write_sequence sequence) {
   auto done = persistence_.persisted(sequence);
   disk_stall_.update(persistence_.last_durable().value, persistence_.last_taken().value, now_);
   if (done.received)
-    installed(std::move(done.received));
+    finish_install(std::move(done.received));
   else if (done.taken)
     drop_prefix(*done.taken);
   if (auto* self = std::get_if<candidate>(&role_))
@@ -231,10 +231,10 @@ void core::persisted(storage::write_sequence sequence) {
 bool core::has_ready() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
   bool round_due = self && may_begin_round(*self);
-  const auto* waits = std::get_if<follower>(&role_);
-  round_due |= waits && !waits->reads_waiting.empty();
-  return to_install_ || applicable() > applied_ || replication_due_ || round_due
-         || leadership_changed_ || (persistence_.may_write() && !holds_write())
+  const auto* as_follower = std::get_if<follower>(&role_);
+  round_due |= as_follower && !as_follower->reads_waiting.empty();
+  return to_install_ || applicable_index() > applied_ || replication_due_ || round_due
+         || leadership_changed_ || (persistence_.may_write() && !defers_write())
          || persistence_.has_messages() || !confirmed_reads_.empty() || !failed_reads_.empty();
 }
 
@@ -249,15 +249,15 @@ ready core::take_ready() {
   if (auto* self = std::get_if<leader>(&role_)) {
     begin_round(*self);
     replicate(*self);
-  } else if (auto* waits = std::get_if<follower>(&role_)) {
-    request_read_index(*waits);
+  } else if (auto* as_follower = std::get_if<follower>(&role_)) {
+    request_read_index(*as_follower);
   }
-  if (!holds_write())
-    out.write = persistence_.take(log_, hard_);
+  if (!defers_write())
+    out.write = persistence_.take(log_, hard_state_);
   out.messages = persistence_.take_messages();
   out.reads = std::exchange(confirmed_reads_, {});
   out.failed_reads = std::exchange(failed_reads_, {});
-  out.image_wanted = image_wanted_ && is_leader();
+  out.snapshot_needed = snapshot_needed_ && is_leader();
   out.leadership_changed = std::exchange(leadership_changed_, false);
   return out;
 }
@@ -268,46 +268,46 @@ status core::current() const {
   const auto* self = std::get_if<leader>(&role_);
   status now;
   now.role = static_cast<role_kind>(role_.index() + 1);
-  now.current_term = hard_.current_term;
+  now.current_term = hard_state_.current_term;
   now.leader = leader_.id;
   now.commit = commit_;
   now.applied = applied_;
   now.durable = persistence_.durable();
   now.last = log_.last();
   now.first = log_.first();
-  now.snapshot = image_ != nullptr ? image_->last.index : log_index{};
+  now.snapshot = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
   now.own_term_committed = self && own_term_committed(*self);
   now.transferring = self && self->transferring;
   now.active_config = configs_.active().version;
   now.joint = configs_.active().joint();
   now.now = now_;
-  now.quiet = quiet_;
+  now.campaign_suppressed = campaign_suppressed_;
   now.election_elapsed = election_elapsed_;
   now.election_timeout = election_timeout_;
-  now.disk_hangs = disk_hangs();
+  now.is_disk_stuck = is_disk_stuck();
   return now;
 }
 
 std::vector<peer_status> core::peers() const {
-  std::vector<peer_status> all;
+  std::vector<peer_status> statuses;
   const auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
-    return all;
-  all.reserve(self->peers.size());
+    return statuses;
+  statuses.reserve(self->peers.size());
   for (const auto& [id, peer] : self->peers) {
-    peer_status one;
-    one.peer = peer.peer();
-    one.learner = !names_voter(configs_.active(), peer.peer());
-    one.match = peer.match();
-    one.ticks_since_contact = peer.ticks_since_contact(now_);
-    one.contacted = peer.contacted();
-    one.caught_up = peer.caught_up(log_.last().index, now_, options_.election_ticks,
-                                   options_.catch_up_lag_max);
-    one.stands_still = peer.is_stalled(now_, options_.election_ticks);
-    one.snapshot_bytes = peer.snapshot_bytes();
-    all.push_back(one);
+    peer_status info;
+    info.peer = peer.peer();
+    info.learner = !has_voter(configs_.active(), peer.peer());
+    info.match = peer.match();
+    info.ticks_since_contact = peer.ticks_since_contact(now_);
+    info.contacted = peer.contacted();
+    info.caught_up = peer.caught_up(log_.last().index, now_, options_.election_ticks,
+                                    options_.catch_up_lag_max);
+    info.is_stalled = peer.is_stalled(now_, options_.election_ticks);
+    info.snapshot_bytes = peer.snapshot_bytes();
+    statuses.push_back(info);
   }
-  return all;
+  return statuses;
 }
 
 const configuration& core::active_config() const noexcept {
@@ -331,7 +331,7 @@ const counters& core::counts() const noexcept {
 }
 
 const storage::hard_state& core::hard_state() const noexcept {
-  return hard_;
+  return hard_state_;
 }
 
 const replica& core::self() const noexcept {

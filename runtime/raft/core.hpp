@@ -74,7 +74,7 @@ public:
 
   /// Appends an entry that does nothing: whoever acknowledges it has been there since, and has
   /// everything before it on its disk. Refused like a command.
-  result<log_position> propose_nothing();
+  result<log_position> propose_noop();
 
   /// Appends one membership entry. `next.version` must be the active version plus one. If `next`
   /// isn't joint, it must differ by at most one voter from the active configuration, or leave a
@@ -90,7 +90,7 @@ public:
 
   /// Hands leadership to a voter: brings it up to date, tells it to campaign, gives up after an
   /// election timeout. Refused: `not_leader`, `unknown_node`, `transfer_in_progress`.
-  result<void> transfer(node_id to);
+  result<void> transfer(node_id target);
 
   /// All writes up to `sequence` are durable. Acknowledgements may come late and merged, never
   /// early.
@@ -109,19 +109,19 @@ public:
   /// The machine's state at `at` (applied, and not older than the last snapshot) is `image`.
   /// Becomes the snapshot that late followers get; the log before it is dropped, but for
   /// `retained_entries`, once the snapshot is durable.
-  void compact(log_index at, shared_bytes image);
+  void compact(log_index index, shared_bytes image);
 
   /// Lets go of what only a late follower would need: the last snapshot's bytes, which are as many
   /// as the machine's own, and the entries up to `to`, which is applied; on disk both stay. If a
   /// follower needs them later, `ready::image_wanted` asks for `compact`, also at the same index.
   /// Nothing happens for `image_kept_ticks` after a snapshot was taken for a peer or sent. To be
   /// called now and then, and not between the moment that a snapshot is of and its `compact`.
-  void free_memory(log_index to);
+  void free_memory(log_index up_to);
 
   /// Whether this node's disk has room for what a leader sends. Without, its appends and snapshots
   /// are words of a leader as before, but what they carry is as good as lost. At first it has.
-  void take_entries(bool now) noexcept {
-    takes_entries_ = now;
+  void set_accepts_entries(bool enabled) noexcept {
+    accepts_entries_ = enabled;
   }
 
   // -- effects ------------------------------------------------------------------------------------
@@ -129,7 +129,7 @@ public:
   /// Whether this leader may answer reads at `current().commit` from its own state, and since when:
   /// no other leader is elected before `lease_ms` have passed since that tick, by the clocks of the
   /// voters. None: ask for a round.
-  std::optional<std::uint64_t> lease_basis() const;
+  std::optional<std::uint64_t> lease_start_tick() const;
 
   bool has_ready() const noexcept;
 
@@ -172,40 +172,40 @@ private:
 
   bool accepts(const envelope& m);
   bool boot_is_current(const envelope& m);
-  void forget_strangers();
-  bool answer_stranger(const envelope& m);
+  void evict_non_member_boot();
+  bool reject_non_member(const envelope& m);
   bool below_floor(const envelope& m);
   bool refuses_leader(const envelope& m);
-  envelope make(const replica& to, body content) const;
+  envelope make_envelope(const replica& to, body content) const;
   void send(const replica& to, body content);
   void send_after(storage::write_sequence after, const replica& to, body content);
   void reply(const envelope& to, body content);
   void reply_after(storage::write_sequence after, const envelope& to, body content);
-  void drop() noexcept {
+  void count_dropped() noexcept {
     ++counts_.messages_dropped;
   }
 
   // -- core.cpp: dispatch -------------------------------------------------------------------------
 
-  bool settle_term(const envelope& m);
-  bool settle_newer_term(const envelope& m);
-  bool settle_older_term(const envelope& m);
+  bool handle_term(const envelope& m);
+  bool handle_newer_term(const envelope& m);
+  bool handle_older_term(const envelope& m);
   void tick_leader(leader& self);
-  void tick_others();
+  void tick_non_leader();
 
   void on(const envelope& m, const pre_vote& request);
-  void on(const envelope& m, const pre_vote_reply& answer);
+  void on(const envelope& m, const pre_vote_reply& response);
   void on(const envelope& m, const vote& request);
-  void on(const envelope& m, const vote_reply& answer);
+  void on(const envelope& m, const vote_reply& response);
   void on(const envelope& m, append& request);
-  void on(const envelope& m, const append_accepted& answer);
-  void on(const envelope& m, const append_rejected& answer);
+  void on(const envelope& m, const append_accepted& response);
+  void on(const envelope& m, const append_rejected& response);
   void on(const envelope& m, const heartbeat& request);
-  void on(const envelope& m, const heartbeat_reply& answer);
+  void on(const envelope& m, const heartbeat_reply& response);
   void on(const envelope& m, const install_snapshot& part);
-  void on(const envelope& m, const install_snapshot_reply& answer);
+  void on(const envelope& m, const install_snapshot_reply& response);
   void on(const envelope& m, const read_request& request);
-  void on(const envelope& m, const read_reply& answer);
+  void on(const envelope& m, const read_reply& response);
   void on(const envelope& m, const timeout_now& x);
   void on(const envelope& m, const not_member& x);
 
@@ -215,21 +215,21 @@ private:
   bool is_leader() const noexcept {
     return std::holds_alternative<leader>(role_);
   }
-  bool eligible() const;
+  bool may_campaign() const;
   bool sole_voter() const;
-  bool sticky() const;
+  bool has_live_leader() const;
   bool has_quorum_contact(const leader& self) const;
-  bool is_new_enough(log_position last) const noexcept;
+  bool is_log_up_to_date(log_position last) const noexcept;
   void campaign();
-  pre_vote own_pre_vote() const;
-  void ask_again_if_refused(const replica& voter);
-  void campaign_for_real(bool transfer);
+  pre_vote make_pre_vote() const;
+  void retry_refused_pre_vote(const replica& voter);
+  void start_election(bool transfer);
   void campaign_soon(std::uint64_t ticks_max);
   void count_own_vote(candidate& self);
-  void become_follower(term t, const replica& of);
+  void become_follower(term t, const replica& known_leader);
   void become_leader();
   void set_term(term t);
-  void set_vote(const replica& who);
+  void set_vote(const replica& node);
   void set_role(role next, const replica& known_leader);
   void restart_timer();
   ballot_result outcome_of(const std::map<node_id, bool>& ballots) const;
@@ -244,24 +244,24 @@ private:
   progress* peer_of(leader& self, const envelope& m, std::uint64_t round);
   void replicate(leader& self);
   void replicate_to(leader& self, progress& peer);
-  bool is_worth_an_append(const progress& to) const;
-  bool holds_write() const noexcept;
+  bool should_send_append(const progress& to) const;
+  bool defers_write() const noexcept;
   void send_append(leader& self, progress& peer, std::vector<entry> entries);
   void send_heartbeats(leader& self);
   void send_heartbeat(leader& self, progress& peer);
   result<void> check_entry_size(const shared_bytes& payload);
-  result<leader*> taker_of(std::size_t bytes);
-  log_index append_own(leader& self, entry added);
+  result<leader*> admit_proposal(std::size_t bytes);
+  log_index append_as_leader(leader& self, entry added);
 
   // -- commit.cpp ---------------------------------------------------------------------------------
 
-  log_index own_match() const;
+  log_index local_match() const;
   bool own_term_committed(const leader& self) const noexcept {
     return commit_ >= self.term_start;
   }
   void maybe_commit(leader& self);
-  void advance_commit(log_index to);
-  log_index applicable() const noexcept;
+  void advance_commit(log_index index);
+  log_index applicable_index() const noexcept;
   std::vector<entry> take_committed();
 
   // -- reads.cpp ----------------------------------------------------------------------------------
@@ -270,48 +270,48 @@ private:
   void begin_round(leader& self);
   void next_round(leader& self);
   void confirm_reads(leader& self);
-  void answer_read(const waiting_read& to, bool confirmed, log_index index);
+  void complete_read(const waiting_read& read, bool confirmed, log_index index);
   void fail_reads(leader& self);
   void request_read_index(follower& self);
-  void give_up_old_reads(follower& self);
+  void expire_forwarded_reads(follower& self);
   void fail_reads(follower& self);
 
   // -- read_lease.cpp -----------------------------------------------------------------------------
 
   std::uint64_t promise_ticks(std::uint64_t lease_ms) const noexcept;
-  void promise();
+  void extend_lease_promise();
   void promise_at_boot();
-  bool promised() const noexcept {
+  bool is_bound_by_lease() const noexcept {
     return now_ < promised_until_;
   }
 
   // -- reconfigure.cpp ----------------------------------------------------------------------------
 
-  quorate::error may_change(const leader& self, const configuration& next) const;
-  quorate::error unfinished_change(const configuration& next) const;
+  quorate::error check_config_change(const leader& self, const configuration& next) const;
+  quorate::error check_previous_change(const configuration& next) const;
   void configuration_changed(leader& self);
   void configuration_applied();
-  void match_peers(leader& self);
+  void sync_peers(leader& self);
   void reset_peer(leader& self, node_id peer);
   void send_last_append(leader& self, progress& peer);
-  void abdicate(leader& self);
+  void step_down_after_removal(leader& self);
 
   // -- snapshot.cpp -------------------------------------------------------------------------------
 
   void offer_snapshot(leader& self, progress& peer);
   void continue_snapshot(leader& self, progress& peer);
   void install(const envelope& m, std::uint64_t round);
-  void installed(std::shared_ptr<const snapshot> image);
+  void finish_install(std::shared_ptr<const snapshot> image);
   void drop_prefix(const snapshot& durable);
 
   // -- transfer.cpp -------------------------------------------------------------------------------
 
-  bool may_succeed(const progress& peer) const;
+  bool is_transfer_candidate(const progress& peer) const;
   void continue_transfer(leader& self);
 
   // -- stalled_disk.cpp ---------------------------------------------------------------------------
 
-  bool disk_hangs() const noexcept;
+  bool is_disk_stuck() const noexcept;
   bool stalls_commits() const noexcept;
   bool step_down_if_disk_stalls(leader& self);
 
@@ -324,15 +324,15 @@ private:
   storage::floor floor_;
   base::random rng_;
 
-  storage::hard_state hard_;
+  storage::hard_state hard_state_;
   raft::log log_;
   configurations configs_;
   persistence persistence_;
-  std::shared_ptr<const snapshot> image_; ///< The newest one; null: none.
-  bool image_released_ = false;           ///< It has no bytes any more.
-  bool image_wanted_ = false;             ///< A peer needs one that the log continues.
-  std::uint64_t image_needed_ = 0; ///< In ticks: when one was last taken for a peer, or on its way
-                                   ///< to it; 0: never.
+  std::shared_ptr<const snapshot> snapshot_; ///< The newest one; null: none.
+  bool snapshot_released_ = false;           ///< It has no bytes any more.
+  bool snapshot_needed_ = false;             ///< A peer needs one that the log continues.
+  std::uint64_t snapshot_used_tick_ = 0; ///< In ticks: when one was last taken for a peer, or on
+                                         ///< its way to it; 0: never.
   std::unique_ptr<snapshot_receiver> receiving_; ///< A part of one; null: none.
   std::shared_ptr<const snapshot> installing_;   ///< Received, not durable yet.
   std::shared_ptr<const snapshot> to_install_;   ///< Received and durable, for the next ready.
@@ -342,8 +342,8 @@ private:
 
   role role_;
   replica leader_; ///< None: unknown.
-  bool quiet_ = false;
-  bool takes_entries_ = true;
+  bool campaign_suppressed_ = false;
+  bool accepts_entries_ = true;
   std::uint64_t now_ = 0;            ///< In ticks since boot.
   base::stall_timer disk_stall_;     ///< In ticks: with the writes that it was given.
   std::uint64_t promised_until_ = 0; ///< In ticks: nobody else is elected before, with this vote.

@@ -107,16 +107,17 @@ std::string describe(const configuration& config) {
 
 std::string core::describe() const {
   static constexpr const char* names[] = {"follower", "pre_candidate", "candidate", "leader"};
-  auto out = to_string(self_.id) + ' ' + names[role_.index()] + " term " + text(hard_.current_term)
-             + " vote " + to_string(hard_.voted_for.id) + " leader " + to_string(leader_.id)
-             + (quiet_ ? " quiet" : "") + "\n  log " + text(log_.before()) + " to "
-             + text(log_.last()) + " commit " + text(commit_) + " applied " + text(applied_)
-             + " durable " + text(persistence_.durable()) + "\n  config "
-             + raft::describe(configs_.active()) + " since " + text(configs_.active_since());
+  auto out = to_string(self_.id) + ' ' + names[role_.index()] + " term "
+             + text(hard_state_.current_term) + " vote " + to_string(hard_state_.voted_for.id)
+             + " leader " + to_string(leader_.id) + (campaign_suppressed_ ? " quiet" : "")
+             + "\n  log " + text(log_.before()) + " to " + text(log_.last()) + " commit "
+             + text(commit_) + " applied " + text(applied_) + " durable "
+             + text(persistence_.durable()) + "\n  config " + raft::describe(configs_.active())
+             + " since " + text(configs_.active_since());
   if (floor_)
     out += " floor v" + text(floor_.version);
-  if (image_)
-    out += " image " + text(image_->last);
+  if (snapshot_)
+    out += " image " + text(snapshot_->last);
   if (receiving_)
     out += " receiving " + text(receiving_->last()) + " at " + std::to_string(receiving_->size());
   if (installing_)

@@ -16,7 +16,7 @@ namespace quorate::raft {
 namespace {
 
 /// A grant is a fact: a refusal of a repeated request doesn't take it back.
-void record(std::map<node_id, bool>& ballots, node_id from, bool granted) {
+void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted) {
   auto& ballot = ballots[from];
   ballot = ballot || granted;
 }
@@ -27,8 +27,8 @@ void record(std::map<node_id, bool>& ballots, node_id from, bool granted) {
 
 /// A voter, of the active configuration or of one that isn't known to be superseded: a leader that
 /// removed itself and crashed may be the only one with the newest log (thesis, 4.2.2).
-bool core::eligible() const {
-  if (installing_ || quiet_)
+bool core::may_campaign() const {
+  if (installing_ || campaign_suppressed_)
     return false;
   // A node that was dismissed and taken in again first holds an old prefix of the log in which it
   // was a voter.
@@ -37,7 +37,7 @@ bool core::eligible() const {
   if (by_floor && configs_.active().version <= lowest)
     return false;
   return configs_.any_since(commit_, [&](const configuration& x) {
-    return x.version > lowest && (names_voter(x, self_) || mutated(mutant::learner_campaigns));
+    return x.version > lowest && (has_voter(x, self_) || mutated(mutant::learner_campaigns));
   });
 }
 
@@ -48,25 +48,25 @@ bool core::sole_voter() const {
 
 /// Whether this node has reason to believe in a leader. The leader itself has to be sticky too, or
 /// a rejoined follower could depose it (braft #154, jraft #15).
-bool core::sticky() const {
+bool core::has_live_leader() const {
   if (const auto* self = std::get_if<leader>(&role_))
     return has_quorum_contact(*self) && !mutated(mutant::leader_grants_pre_votes);
   return leader_.id && election_elapsed_ < options_.election_ticks;
 }
 
 bool core::has_quorum_contact(const leader& self) const {
-  return is_quorum(configs_.active(), [&](const replica& who) {
-    if (who == self_)
+  return is_quorum(configs_.active(), [&](const replica& node) {
+    if (node == self_)
       return true;
-    auto found = self.peers.find(who.id);
+    auto found = self.peers.find(node.id);
     return found != self.peers.end()
            && found->second.ticks_since_contact(now_) < options_.election_ticks;
   });
 }
 
 ballot_result core::outcome_of(const std::map<node_id, bool>& ballots) const {
-  return quorum_ballot(configs_.active(), [&](const replica& who) -> std::optional<bool> {
-    auto found = ballots.find(who.id);
+  return quorum_ballot(configs_.active(), [&](const replica& node) -> std::optional<bool> {
+    auto found = ballots.find(node.id);
     if (found == ballots.end())
       return std::nullopt;
     return found->second;
@@ -76,45 +76,45 @@ ballot_result core::outcome_of(const std::map<node_id, bool>& ballots) const {
 // -- campaigning ----------------------------------------------------------------------------------
 
 void core::campaign() {
-  QUORATE_CHECK(eligible(), describe());
+  QUORATE_CHECK(may_campaign(), describe());
   pre_candidate next;
   // Who isn't a voter of the active configuration may win, but never counts itself.
-  if (names_voter(configs_.active(), self_))
+  if (has_voter(configs_.active(), self_))
     next.ballots[self_.id] = true;
   if (outcome_of(next.ballots) == ballot_result::won)
-    return campaign_for_real(false);
+    return start_election(false);
   set_role(std::move(next), replica{});
   restart_timer();
   for (const auto& voter : voters_of(configs_.active()))
     if (voter != self_)
-      send(voter, own_pre_vote());
+      send(voter, make_pre_vote());
 }
 
-pre_vote core::own_pre_vote() const {
-  return {term{hard_.current_term.value + 1}, log_.last()};
+pre_vote core::make_pre_vote() const {
+  return {term{hard_state_.current_term.value + 1}, log_.last()};
 }
 
 /// A voter that refused this node and now campaigns itself has lost the leader meanwhile. Only for
 /// one that has to let this node go first, or two would ask each other without end.
-void core::ask_again_if_refused(const replica& voter) {
+void core::retry_refused_pre_vote(const replica& voter) {
   const auto* self = std::get_if<pre_candidate>(&role_);
   if (self == nullptr)
     return;
   const auto ballot = self->ballots.find(voter.id);
   if (ballot != self->ballots.end() && !ballot->second)
-    send(voter, own_pre_vote());
+    send(voter, make_pre_vote());
 }
 
-void core::campaign_for_real(bool transfer) {
-  QUORATE_CHECK(eligible(), describe());
+void core::start_election(bool transfer) {
+  QUORATE_CHECK(may_campaign(), describe());
   ++counts_.elections;
-  set_term(term{hard_.current_term.value + 1});
+  set_term(term{hard_state_.current_term.value + 1});
   set_vote(self_);
   candidate next;
   // Waits for term and vote, and for the log that the request boasts of: else a candidate that
   // loses both in a crash could win the same term a second time with a shorter log, by a delayed
   // grant.
-  next.own_vote_after = persistence_.covering_all();
+  next.own_vote_after = persistence_.write_covering_all();
   auto after = next.own_vote_after;
   if (mutated(mutant::candidate_asks_before_durable))
     after = {};
@@ -132,7 +132,7 @@ void core::campaign_soon(std::uint64_t ticks_max) {
 }
 
 void core::count_own_vote(candidate& self) {
-  if (!persistence_.is_durable(self.own_vote_after) || !names_voter(configs_.active(), self_))
+  if (!persistence_.is_durable(self.own_vote_after) || !has_voter(configs_.active(), self_))
     return;
   self.ballots[self_.id] = true;
   if (outcome_of(self.ballots) == ballot_result::won)
@@ -142,68 +142,70 @@ void core::count_own_vote(candidate& self) {
 // -- answering ------------------------------------------------------------------------------------
 
 /// Whether a candidate whose log ends there has all that is committed (thesis, 3.6.1).
-bool core::is_new_enough(log_position last) const noexcept {
+bool core::is_log_up_to_date(log_position last) const noexcept {
   return log_.is_covered_by(last) || mutated(mutant::vote_without_log_check);
 }
 
 void core::on(const envelope& m, const pre_vote& request) {
-  bool free = request.next_term > hard_.current_term
-              || (request.next_term == hard_.current_term
-                  && (!hard_.voted_for.id || hard_.voted_for == m.from));
+  bool can_vote = request.next_term > hard_state_.current_term
+                  || (request.next_term == hard_state_.current_term
+                      && (!hard_state_.voted_for.id || hard_state_.voted_for == m.from));
   // Of two that began in the same tick with equal logs, as survivors of a closed connection do, the
   // lower id goes first; else each would vote for itself. Only for that tick, so it delays nobody
   // for ever.
-  bool goes_first = std::holds_alternative<pre_candidate>(role_) && election_elapsed_ == 0
-                    && request.last == log_.last() && self_ < m.from;
-  bool granted = free && is_new_enough(request.last) && !goes_first && !sticky() && !promised()
-                 && !disk_hangs() && !below_floor(m);
+  bool wins_tie = std::holds_alternative<pre_candidate>(role_) && election_elapsed_ == 0
+                  && request.last == log_.last() && self_ < m.from;
+  bool granted = can_vote && is_log_up_to_date(request.last) && !wins_tie && !has_live_leader()
+                 && !is_bound_by_lease() && !is_disk_stuck() && !below_floor(m);
   if (granted && mutated(mutant::pre_vote_resets_timer))
     restart_timer();
   reply(m, pre_vote_reply{request.next_term, granted});
-  if (goes_first || !is_new_enough(request.last))
-    ask_again_if_refused(m.from);
+  if (wins_tie || !is_log_up_to_date(request.last))
+    retry_refused_pre_vote(m.from);
 }
 
 void core::on(const envelope& m, const vote& request) {
-  bool repeated = hard_.voted_for == m.from; // The first answer may have been lost (nebula #2419).
-  bool free = repeated || (!hard_.voted_for.id && !leader_.id);
-  bool bound = promised() && !request.transfer && !repeated; // By a lease, whatever the term.
-  if (!free || !is_new_enough(request.last) || bound || below_floor(m))
+  bool repeated = hard_state_.voted_for == m.from; // The first answer may have been lost (nebula
+                                                   // #2419).
+  bool can_vote = repeated || (!hard_state_.voted_for.id && !leader_.id);
+  bool bound = is_bound_by_lease() && !request.transfer && !repeated; // By a lease, whatever the
+                                                                      // term.
+  if (!can_vote || !is_log_up_to_date(request.last) || bound || below_floor(m))
     return reply(m, vote_reply{false});
   QUORATE_CHECK(!is_leader() && !std::holds_alternative<candidate>(role_), describe());
   set_role(follower{}, replica{});
   restart_timer();
   if (!repeated)
     set_vote(m.from);
-  auto after = persistence_.covering_state();
+  auto after = persistence_.write_covering_state();
   if (mutated(mutant::vote_before_durable))
     after = {};
   reply_after(after, m, vote_reply{true});
 }
 
-void core::on(const envelope& m, const pre_vote_reply& answer) {
+void core::on(const envelope& m, const pre_vote_reply& response) {
   auto* self = std::get_if<pre_candidate>(&role_);
-  if (self == nullptr || answer.next_term.value != hard_.current_term.value + 1)
+  if (self == nullptr || response.next_term.value != hard_state_.current_term.value + 1)
     return;
-  record(self->ballots, m.from.id, answer.granted);
+  record_ballot(self->ballots, m.from.id, response.granted);
   auto result = outcome_of(self->ballots);
   if (result == ballot_result::won)
-    campaign_for_real(false);
+    start_election(false);
   else if (result == ballot_result::lost)
-    become_follower(hard_.current_term, replica{});
+    become_follower(hard_state_.current_term, replica{});
 }
 
-void core::on(const envelope& m, const vote_reply& answer) {
+void core::on(const envelope& m, const vote_reply& response) {
   auto* self = std::get_if<candidate>(&role_);
   if (self == nullptr)
     return;
-  record(self->ballots, m.from.id, answer.granted);
+  record_ballot(self->ballots, m.from.id, response.granted);
   auto result = outcome_of(self->ballots);
   if (result == ballot_result::won)
     become_leader();
   else if (result == ballot_result::lost)
-    become_follower(hard_.current_term, replica{});
-  else if (!answer.granted)
+    become_follower(hard_state_.current_term, replica{});
+  else if (!response.granted)
     // It voted for itself, most probably: both won their pre-votes, as survivors may whose
     // connections to each other took longer than a tick. Nobody needs a whole timeout to see that.
     campaign_soon(std::max<std::uint64_t>(2, options_.election_ticks / 2));
@@ -211,41 +213,41 @@ void core::on(const envelope& m, const vote_reply& answer) {
 
 // -- roles ----------------------------------------------------------------------------------------
 
-void core::become_follower(term t, const replica& of) {
-  QUORATE_CHECK(t >= hard_.current_term, "term", t.value, describe());
-  if (t > hard_.current_term)
+void core::become_follower(term t, const replica& known_leader) {
+  QUORATE_CHECK(t >= hard_state_.current_term, "term", t.value, describe());
+  if (t > hard_state_.current_term)
     set_term(t);
-  set_role(follower{}, of);
+  set_role(follower{}, known_leader);
   restart_timer();
 }
 
 void core::become_leader() {
-  QUORATE_CHECK(hard_.voted_for == self_, describe());
+  QUORATE_CHECK(hard_state_.voted_for == self_, describe());
   QUORATE_CHECK(persistence_.state_durable(), describe());
   ++counts_.leaderships;
   set_role(leader{}, self_);
   auto& self = std::get<leader>(role_);
   for (const auto& uncommitted : log_.slice(log_index{commit_.value + 1}, log_.last().index))
     self.uncommitted_bytes += cost_of(uncommitted);
-  match_peers(self);
+  sync_peers(self);
   // Before an entry of its own term is committed, a leader can't tell what is (thesis, 3.6.2
   // and 6.4).
   entry first;
   first.kind = entry_kind::noop;
-  self.term_start = append_own(self, std::move(first));
+  self.term_start = append_as_leader(self, std::move(first));
 }
 
 void core::set_term(term t) {
-  QUORATE_CHECK(t > hard_.current_term, "term", t.value);
-  hard_.current_term = t;
-  hard_.voted_for = replica{};
+  QUORATE_CHECK(t > hard_state_.current_term, "term", t.value);
+  hard_state_.current_term = t;
+  hard_state_.voted_for = replica{};
   leadership_changed_ = true;
   persistence_.state_changed();
 }
 
-void core::set_vote(const replica& who) {
-  QUORATE_CHECK(!hard_.voted_for.id, describe());
-  hard_.voted_for = who;
+void core::set_vote(const replica& node) {
+  QUORATE_CHECK(!hard_state_.voted_for.id, describe());
+  hard_state_.voted_for = node;
   persistence_.state_changed();
 }
 

@@ -11,7 +11,7 @@ namespace quorate::raft {
 namespace {
 
 /// Senders that no configuration names and whose boots are remembered nevertheless.
-constexpr std::size_t strangers_max = 32;
+constexpr std::size_t non_members_max = 32;
 
 template <class... Bodies>
 bool is_one_of(const body& content) {
@@ -24,10 +24,10 @@ bool is_reply(const body& content) {
 }
 
 /// Whether `config` knows this id with another storage: a disk that was lost, or a copy.
-bool contradicts(const configuration& config, const replica& who) {
+bool has_different_storage(const configuration& config, const replica& node) {
   for (const auto* part : {&config.voters, &config.outgoing, &config.learners}) {
-    auto found = std::lower_bound(part->begin(), part->end(), who);
-    if (found != part->end() && found->id == who.id && *found != who)
+    auto found = std::lower_bound(part->begin(), part->end(), node);
+    if (found != part->end() && found->id == node.id && *found != node)
       return true;
   }
   return false;
@@ -39,7 +39,8 @@ bool core::accepts(const envelope& m) {
   if (m.cluster != cluster_ || m.to != self_ || !m.from.id || m.from == self_)
     return false;
   // What another disk promised under this id says nothing about this one (etcd #3504, KAFKA-12181).
-  if (configs_.any_since(applied_, [&](const configuration& x) { return contradicts(x, m.from); }))
+  if (configs_.any_since(applied_,
+                         [&](const configuration& x) { return has_different_storage(x, m.from); }))
     return false;
   if (mutated(mutant::old_boot_accepted))
     return true;
@@ -54,7 +55,7 @@ bool core::boot_is_current(const envelope& m) {
   auto [seen, fresh] = boots_.try_emplace({m.from.id, m.from.storage}, m.from_boot);
   auto& newest = seen->second;
   if (fresh) {
-    forget_strangers();
+    evict_non_member_boot();
     return true;
   }
   if (m.from_boot.counter < newest.counter)
@@ -68,12 +69,12 @@ bool core::boot_is_current(const envelope& m) {
 }
 
 /// Keeps the memory of boots bounded by the members and a few others.
-void core::forget_strangers() {
+void core::evict_non_member_boot() {
   auto members = configs_.members_since(applied_);
-  if (boots_.size() <= members.size() + strangers_max)
+  if (boots_.size() <= members.size() + non_members_max)
     return;
   for (auto i = boots_.begin(); i != boots_.end(); ++i) {
-    if (!lists(members, replica{i->first.first, i->first.second})) {
+    if (!contains_replica(members, replica{i->first.first, i->first.second})) {
       boots_.erase(i);
       return;
     }
@@ -82,25 +83,26 @@ void core::forget_strangers() {
 
 /// Tells a campaigner that no configuration names any more, and that can't know it yet, to be
 /// quiet. Returns false if the message is to be handled as any other.
-bool core::answer_stranger(const envelope& m) {
-  const auto* asks = std::get_if<vote>(&m.content);
+bool core::reject_non_member(const envelope& m) {
+  const auto* vote_request = std::get_if<vote>(&m.content);
   const auto since = mutated(mutant::uncommitted_removal_silences) ? log_.last().index : applied_;
-  bool campaigns = std::holds_alternative<pre_vote>(m.content) || (asks && !asks->transfer);
+  bool campaigns = std::holds_alternative<pre_vote>(m.content)
+                   || (vote_request && !vote_request->transfer);
   // Only whoever leads or hears a leader may say so, of a config that has been applied: else a lone
   // survivor with an uncommitted removal could silence the one that is needed.
-  if (!campaigns || !sticky() || m.config >= configs_.active().version
-      || configs_.any_since(since, [&](const configuration& x) { return names(x, m.from); }))
+  if (!campaigns || !has_live_leader() || m.config >= configs_.active().version
+      || configs_.any_since(since, [&](const configuration& x) { return has_replica(x, m.from); }))
     return false;
   reply(m, not_member{configs_.active().version});
   return true;
 }
 
 void core::on(const envelope&, const not_member& x) {
-  if (x.version <= configs_.active().version || is_leader() || quiet_)
+  if (x.version <= configs_.active().version || is_leader() || campaign_suppressed_)
     return; // We know better, or a quorum follows us.
-  quiet_ = true;
+  campaign_suppressed_ = true;
   if (!std::holds_alternative<follower>(role_))
-    become_follower(hard_.current_term, replica{});
+    become_follower(hard_state_.current_term, replica{});
 }
 
 /// Whether this node has dropped its log and `m` was sent under a configuration that may still
@@ -119,33 +121,34 @@ bool core::refuses_leader(const envelope& m) {
 
 // -- sending --------------------------------------------------------------------------------------
 
-envelope core::make(const replica& to, body content) const {
-  return {cluster_,          self_, boot_, to, {}, configs_.active().version, hard_.current_term,
-          std::move(content)};
+envelope core::make_envelope(const replica& to, body content) const {
+  return {
+    cluster_,          self_, boot_, to, {}, configs_.active().version, hard_state_.current_term,
+    std::move(content)};
 }
 
 /// No message leaves before the term that it carries is durable.
 void core::send(const replica& to, body content) {
-  send_after(persistence_.covering_state(), to, std::move(content));
+  send_after(persistence_.write_covering_state(), to, std::move(content));
 }
 
 void core::send_after(storage::write_sequence after, const replica& to, body content) {
-  if (!persistence_.send_after(after, make(to, std::move(content))))
-    drop();
+  if (!persistence_.send_after(after, make_envelope(to, std::move(content))))
+    count_dropped();
 }
 
 void core::reply(const envelope& to, body content) {
-  auto after = persistence_.covering_state();
+  auto after = persistence_.write_covering_state();
   if (mutated(mutant::term_said_before_durable))
     after = {};
   reply_after(after, to, std::move(content));
 }
 
 void core::reply_after(storage::write_sequence after, const envelope& to, body content) {
-  auto answer = make(to.from, std::move(content));
-  answer.request_boot = to.from_boot;
-  if (!persistence_.send_after(after, std::move(answer)))
-    drop();
+  auto response = make_envelope(to.from, std::move(content));
+  response.request_boot = to.from_boot;
+  if (!persistence_.send_after(after, std::move(response)))
+    count_dropped();
 }
 
 } // namespace quorate::raft

@@ -21,15 +21,15 @@ void invariants::check_positions(const core& self) const {
   QUORATE_CHECK(self.applied_ <= self.commit_, self.describe());
   QUORATE_CHECK(self.commit_ <= self.log_.last().index, self.describe());
   QUORATE_CHECK(self.log_.before().index <= self.applied_, self.describe());
-  QUORATE_CHECK(!self.image_ || self.image_->last.index <= self.applied_, self.describe());
-  QUORATE_CHECK(!self.is_leader() || self.hard_.voted_for == self.self_, self.describe());
+  QUORATE_CHECK(!self.snapshot_ || self.snapshot_->last.index <= self.applied_, self.describe());
+  QUORATE_CHECK(!self.is_leader() || self.hard_state_.voted_for == self.self_, self.describe());
 }
 
 void invariants::check_deeply(const core& self) {
   QUORATE_CHECK(self.applied_ <= self.persistence_.durable(), self.describe());
   QUORATE_CHECK(self.persistence_.durable() <= self.log_.last().index, self.describe());
-  QUORATE_CHECK(self.hard_.current_term >= self.log_.last().entry_term, self.describe());
-  QUORATE_CHECK(self.hard_.commit == self.commit_, self.describe());
+  QUORATE_CHECK(self.hard_state_.current_term >= self.log_.last().entry_term, self.describe());
+  QUORATE_CHECK(self.hard_state_.commit == self.commit_, self.describe());
   check_changes(self);
   check_role(self);
   if (self.is_leader())
@@ -39,16 +39,18 @@ void invariants::check_deeply(const core& self) {
                                                            // call.
   if (++calls_ % calls_between_whole_checks == 0)
     check_whole_log(self);
-  remember(self);
+  save_state(self);
 }
 
 /// What may differ from the call before (numbers 7, 8, 9, 26).
 void invariants::check_changes(const core& self) const {
-  const auto& now = self.hard_;
+  const auto& now = self.hard_state_;
   QUORATE_CHECK(now.current_term >= state_.current_term, self.describe());
   QUORATE_CHECK(self.commit_ >= commit_, "before", commit_.value, self.describe());
   QUORATE_CHECK(self.applied_ >= applied_, "before", applied_.value, self.describe());
-  QUORATE_CHECK(!image_ || (self.image_ && self.image_->last.index >= image_), self.describe());
+  QUORATE_CHECK(!snapshot_index_
+                  || (self.snapshot_ && self.snapshot_->last.index >= snapshot_index_),
+                self.describe());
   QUORATE_CHECK(self.persistence_.last_durable() >= durable_, self.describe());
   if (now.current_term != state_.current_term)
     return;
@@ -67,10 +69,10 @@ void invariants::check_changes(const core& self) const {
 void invariants::check_role(const core& self) const {
   bool campaigns = std::holds_alternative<pre_candidate>(self.role_)
                    || std::holds_alternative<candidate>(self.role_);
-  QUORATE_CHECK(!campaigns || self.eligible(), self.describe());
+  QUORATE_CHECK(!campaigns || self.may_campaign(), self.describe());
   QUORATE_CHECK(!campaigns || !self.leader_.id, self.describe());
   QUORATE_CHECK(!std::holds_alternative<candidate>(self.role_)
-                  || self.hard_.voted_for == self.self_,
+                  || self.hard_state_.voted_for == self.self_,
                 self.describe());
   QUORATE_CHECK(!self.installing_ || std::holds_alternative<follower>(self.role_), self.describe());
   QUORATE_CHECK(!self.installing_ || self.installing_->last.index > self.commit_, self.describe());
@@ -78,38 +80,40 @@ void invariants::check_role(const core& self) const {
 
 /// Numbers 13 and 24.
 void invariants::check_leader(const core& self) const {
-  const auto& own = std::get<leader>(self.role_);
+  const auto& leader_state = std::get<leader>(self.role_);
   QUORATE_CHECK(self.leader_ == self.self_, self.describe());
   QUORATE_CHECK(self.persistence_.state_durable(), self.describe());
-  QUORATE_CHECK(own.term_start.value > 0, self.describe());
-  QUORATE_CHECK(self.log_.term_at(own.term_start).value_or(self.hard_.current_term)
-                  == self.hard_.current_term,
+  QUORATE_CHECK(leader_state.term_start.value > 0, self.describe());
+  QUORATE_CHECK(self.log_.term_at(leader_state.term_start).value_or(self.hard_state_.current_term)
+                  == self.hard_state_.current_term,
                 self.describe());
   std::size_t own_changes = 0;
   for (const auto& change : self.configs_.list_)
-    if (change.since > self.commit_ && *self.log_.term_at(change.since) == self.hard_.current_term)
+    if (change.since > self.commit_
+        && *self.log_.term_at(change.since) == self.hard_state_.current_term)
       ++own_changes;
   QUORATE_CHECK(own_changes <= 1, "uncommitted changes", own_changes, self.describe());
   std::size_t bytes = 0;
   for (auto i = self.commit_.value + 1; i <= self.log_.last().index.value; ++i)
     bytes += cost_of(self.log_.at(log_index{i}));
-  QUORATE_CHECK(bytes == own.uncommitted_bytes, "bytes", bytes, "counted", own.uncommitted_bytes);
-  std::size_t reads = own.reads_waiting.size();
-  for (const auto& batch : own.reads_asked)
+  QUORATE_CHECK(bytes == leader_state.uncommitted_bytes, "bytes", bytes, "counted",
+                leader_state.uncommitted_bytes);
+  std::size_t reads = leader_state.reads_waiting.size();
+  for (const auto& batch : leader_state.reads_in_flight)
     reads += batch.reads.size();
-  QUORATE_CHECK(reads == own.reads, "reads", reads, "counted", own.reads);
+  QUORATE_CHECK(reads == leader_state.reads, "reads", reads, "counted", leader_state.reads);
   check_peers(self);
 }
 
 /// Number 11, and that exactly the targets are fed (correction (g)).
 void invariants::check_peers(const core& self) const {
-  const auto& own = std::get<leader>(self.role_);
+  const auto& leader_state = std::get<leader>(self.role_);
   auto targets = self.configs_.members_since(self.applied_);
-  auto others = std::count_if(targets.begin(), targets.end(),
-                              [&](const replica& who) { return who != self.self_; });
-  QUORATE_CHECK(own.peers.size() == static_cast<std::size_t>(others), self.describe());
-  for (const auto& [id, peer] : own.peers) {
-    QUORATE_CHECK(id == peer.peer().id && lists(targets, peer.peer()), self.describe());
+  auto peer_count = std::count_if(targets.begin(), targets.end(),
+                                  [&](const replica& who) { return who != self.self_; });
+  QUORATE_CHECK(leader_state.peers.size() == static_cast<std::size_t>(peer_count), self.describe());
+  for (const auto& [id, peer] : leader_state.peers) {
+    QUORATE_CHECK(id == peer.peer().id && contains_replica(targets, peer.peer()), self.describe());
     QUORATE_CHECK(peer.match() <= self.log_.last().index, self.describe());
     QUORATE_CHECK(peer.next() > peer.match(), self.describe());
     QUORATE_CHECK(peer.next().value <= self.log_.last().index.value + 1, self.describe());
@@ -119,10 +123,12 @@ void invariants::check_peers(const core& self) const {
     QUORATE_CHECK((peer.state() == progress_state::snapshot)
                     == (peer.pending_snapshot().value != 0),
                   self.describe());
-    QUORATE_CHECK(peer.acked_round() <= own.round, self.describe());
-    bool same_reign = role_ == self.role_.index() && state_.current_term == self.hard_.current_term;
+    QUORATE_CHECK(peer.acked_round() <= leader_state.round, self.describe());
+    bool same_leadership = role_ == self.role_.index()
+                           && state_.current_term == self.hard_state_.current_term;
     auto before = matches_.find(id);
-    bool comparable = same_reign && before != matches_.end() && before->second.born == peer.born();
+    bool comparable = same_leadership && before != matches_.end()
+                      && before->second.first_round == peer.first_round();
     QUORATE_CHECK(!comparable || peer.match() >= before->second.match, "match falls from",
                   before->second.match.value, self.describe());
   }
@@ -147,7 +153,7 @@ void invariants::check_configurations(const core& self) const {
 }
 
 void invariants::check_whole_log(const core& self) const {
-  auto image_end = self.image_ ? self.image_->last.index : log_index{};
+  auto image_end = self.snapshot_ ? self.snapshot_->last.index : log_index{};
   auto expected = self.configs_.list_.begin();
   auto before = self.log_.before();
   for (auto i = self.log_.first().value; i <= self.log_.last().index.value; ++i) {
@@ -166,18 +172,18 @@ void invariants::check_whole_log(const core& self) const {
   }
 }
 
-void invariants::remember(const core& self) {
-  state_ = self.hard_;
+void invariants::save_state(const core& self) {
+  state_ = self.hard_state_;
   commit_ = self.commit_;
   applied_ = self.applied_;
-  image_ = self.image_ ? self.image_->last.index : log_index{};
+  snapshot_index_ = self.snapshot_ ? self.snapshot_->last.index : log_index{};
   last_ = self.log_.last().index;
   durable_ = self.persistence_.last_durable();
   role_ = self.role_.index();
   matches_.clear();
-  if (const auto* own = std::get_if<leader>(&self.role_))
-    for (const auto& [id, peer] : own->peers)
-      matches_[id] = {peer.born(), peer.match()};
+  if (const auto* leader_state = std::get_if<leader>(&self.role_))
+    for (const auto& [id, peer] : leader_state->peers)
+      matches_[id] = {peer.first_round(), peer.match()};
 }
 
 } // namespace quorate::raft

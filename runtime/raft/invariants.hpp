@@ -31,19 +31,19 @@ private:
   void check_peers(const core& self) const;
   void check_configurations(const core& self) const;
   void check_whole_log(const core& self) const;
-  void remember(const core& self);
+  void save_state(const core& self);
 
   // What the previous call left behind. Always here: layouts don't depend on how a file is
   // compiled.
   storage::hard_state state_;
   log_index commit_{};
   log_index applied_{};
-  log_index image_{};
+  log_index snapshot_index_{};
   log_index last_{};
   storage::write_sequence durable_{};
   std::size_t role_ = 0;
   struct known_match {
-    std::uint64_t born = 0;
+    std::uint64_t first_round = 0;
     log_index match{};
   };
   std::map<node_id, known_match> matches_; ///< Of the leader of `state_.current_term`.

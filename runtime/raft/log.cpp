@@ -8,13 +8,14 @@
 
 namespace quorate::raft {
 
-std::size_t cost_of(const entry& x) noexcept {
+std::size_t cost_of(const entry& item) noexcept {
   constexpr std::size_t fixed = 32;
   constexpr std::size_t each_replica = 20;
-  std::size_t cost = fixed + x.payload.size();
-  if (x.config)
+  std::size_t cost = fixed + item.payload.size();
+  if (item.config)
     cost += each_replica
-            * (x.config->voters.size() + x.config->outgoing.size() + x.config->learners.size());
+            * (item.config->voters.size() + item.config->outgoing.size()
+               + item.config->learners.size());
   return cost;
 }
 
@@ -22,8 +23,8 @@ namespace {
 
 /// Compacted entries that are freed for each one that is appended, and for each compaction: they
 /// are gone long before as many again have come.
-constexpr std::size_t freed_for_each = 4;
-constexpr std::size_t freed_at_once = 1'024;
+constexpr std::size_t freed_per_append = 4;
+constexpr std::size_t freed_per_compaction = 1'024;
 
 } // namespace
 
@@ -57,13 +58,13 @@ const entry& log::at(log_index index) const {
 }
 
 bool log::is_covered_by(log_position other) const noexcept {
-  auto own = last();
-  if (other.entry_term != own.entry_term)
-    return other.entry_term > own.entry_term;
-  return other.index >= own.index;
+  auto local = last();
+  if (other.entry_term != local.entry_term)
+    return other.entry_term > local.entry_term;
+  return other.index >= local.index;
 }
 
-log_position log::agreement_below(log_position limit) const noexcept {
+log_position log::last_possible_match(log_position limit) const noexcept {
   if (limit.index < before_.index)
     return limit;
   // Terms never fall, so the entries with a term that is low enough are a prefix.
@@ -90,27 +91,27 @@ std::vector<entry> log::slice_bounded(log_index from, std::size_t entries_max,
   if (from > end)
     return {};
   std::size_t bytes = cost_of(at(from));
-  auto to = from;
+  auto last_index = from;
   // One entry always goes, however large: else it would never be replicated.
-  while (to < end && to.value - from.value + 1 < entries_max) {
-    bytes += cost_of(at(log_index{to.value + 1}));
+  while (last_index < end && last_index.value - from.value + 1 < entries_max) {
+    bytes += cost_of(at(log_index{last_index.value + 1}));
     if (bytes > bytes_max)
       break;
-    ++to.value;
+    ++last_index.value;
   }
-  return slice(from, to);
+  return slice(from, last_index);
 }
 
-void log::append_entry(entry x) {
+void log::append_entry(entry item) {
   auto end = last();
-  QUORATE_CHECK(x.index.value == end.index.value + 1, "index", x.index.value, "last",
+  QUORATE_CHECK(item.index.value == end.index.value + 1, "index", item.index.value, "last",
                 end.index.value);
-  QUORATE_CHECK(x.entry_term >= end.entry_term, "index", x.index.value, "term", x.entry_term.value,
-                "last_term", end.entry_term.value);
-  QUORATE_CHECK((x.kind == entry_kind::membership) == (x.config != nullptr), "index",
-                x.index.value);
-  entries_.push_back(std::move(x));
-  free_some(freed_for_each);
+  QUORATE_CHECK(item.entry_term >= end.entry_term, "index", item.index.value, "term",
+                item.entry_term.value, "last_term", end.entry_term.value);
+  QUORATE_CHECK((item.kind == entry_kind::membership) == (item.config != nullptr), "index",
+                item.index.value);
+  entries_.push_back(std::move(item));
+  free_some(freed_per_append);
 }
 
 void log::truncate_from(log_index from) {
@@ -119,24 +120,24 @@ void log::truncate_from(log_index from) {
     entries_.pop_back();
 }
 
-void log::compact_to(log_index to) {
-  QUORATE_CHECK(to <= last().index, "to", to.value, "last", last().index.value);
-  if (to < first())
+void log::compact_to(log_index index) {
+  QUORATE_CHECK(index <= last().index, "to", index.value, "last", last().index.value);
+  if (index < first())
     return;
-  const auto count = static_cast<std::size_t>(to.value - before_.index.value);
-  before_ = {to, find(to)->entry_term};
-  gone_ += count;
-  free_some(freed_at_once);
+  const auto count = static_cast<std::size_t>(index.value - before_.index.value);
+  before_ = {index, find(index)->entry_term};
+  unfreed_ += count;
+  free_some(freed_per_compaction);
 }
 
-void log::free_some(std::size_t at_most) {
-  for (; gone_ > 0 && at_most > 0; --at_most, --gone_)
+void log::free_some(std::size_t count_max) {
+  for (; unfreed_ > 0 && count_max > 0; --count_max, --unfreed_)
     entries_.pop_front();
 }
 
 void log::reset(log_position before) {
   entries_.clear();
-  gone_ = 0;
+  unfreed_ = 0;
   before_ = before;
 }
 

@@ -17,7 +17,7 @@ namespace quorate::raft {
 
 /// What an entry costs on the wire and in memory, roughly; the constant stands for its fixed
 /// fields.
-std::size_t cost_of(const entry& x) noexcept;
+std::size_t cost_of(const entry& item) noexcept;
 
 class log {
 public:
@@ -41,7 +41,7 @@ public:
     return size() == 0;
   }
   std::size_t size() const noexcept {
-    return entries_.size() - gone_;
+    return entries_.size() - unfreed_;
   }
   /// Known from `before().index` to `last().index`.
   std::optional<term> term_at(log_index index) const noexcept;
@@ -55,7 +55,7 @@ public:
   bool is_covered_by(log_position other) const noexcept;
   /// The largest position up to `limit.index` whose term is at most `limit.entry_term`: two logs
   /// can't agree beyond it. `limit` itself where this log doesn't reach back so far.
-  log_position agreement_below(log_position limit) const noexcept;
+  log_position last_possible_match(log_position limit) const noexcept;
   /// The entries from `from` to `to`, both included.
   std::vector<entry> slice(log_index from, log_index to) const;
   /// As many entries from `from` on as fit; always one, if there is one.
@@ -64,12 +64,12 @@ public:
 
   // -- changes ------------------------------------------------------------------------------------
 
-  void append_entry(entry x);
+  void append_entry(entry item);
   /// Entries from `from` on go.
   void truncate_from(log_index from);
   /// Entries up to and including `to` go, from memory. O(1) at once: a hundred thousand entries
   /// take tens of milliseconds to free, so each of the next changes frees some of them.
-  void compact_to(log_index to);
+  void compact_to(log_index index);
   /// Everything goes: the log continues after `before`.
   void reset(log_position before);
 
@@ -77,16 +77,16 @@ private:
   using iterator = std::deque<entry>::const_iterator;
 
   iterator begin() const {
-    return entries_.begin() + static_cast<std::ptrdiff_t>(gone_);
+    return entries_.begin() + static_cast<std::ptrdiff_t>(unfreed_);
   }
   iterator find(log_index index) const {
     return begin() + static_cast<std::ptrdiff_t>(index.value - before_.index.value - 1);
   }
-  void free_some(std::size_t at_most);
+  void free_some(std::size_t count_max);
 
   log_position before_;
   std::deque<entry> entries_; ///< Those that are gone, then those that are there.
-  std::size_t gone_ = 0;      ///< Compacted, and not freed yet.
+  std::size_t unfreed_ = 0;   ///< Compacted, and not freed yet.
 };
 
 } // namespace quorate::raft

@@ -38,21 +38,21 @@ void persistence::log_truncated(log_index from) {
   }
   if (!mutated(mutant::durable_ignores_truncation))
     durable_ = std::min(durable_, log_index{from.value - 1});
-  auto untrue = [from](const held_message& x) {
+  auto is_invalidated = [from](const held_message& x) {
     const auto* accepted = std::get_if<append_accepted>(&x.message.content);
     return accepted != nullptr && accepted->match >= from;
   };
-  held_messages_.erase(std::remove_if(held_messages_.begin(), held_messages_.end(), untrue),
+  held_messages_.erase(std::remove_if(held_messages_.begin(), held_messages_.end(), is_invalidated),
                        held_messages_.end());
 }
 
-void persistence::image_taken(std::shared_ptr<const snapshot> image) {
+void persistence::snapshot_taken(std::shared_ptr<const snapshot> image) {
   QUORATE_CHECK(image != nullptr && !install_end_);
-  image_ = std::move(image);
-  image_received_ = false;
+  snapshot_ = std::move(image);
+  snapshot_received_ = false;
 }
 
-void persistence::image_received(std::shared_ptr<const snapshot> image) {
+void persistence::snapshot_received(std::shared_ptr<const snapshot> image) {
   QUORATE_CHECK(image != nullptr && !install_end_);
   // What wasn't written yet would be wiped at once. No acknowledgement may speak of it either; the
   // leader repeats itself.
@@ -66,8 +66,8 @@ void persistence::image_received(std::shared_ptr<const snapshot> image) {
   compact_to_ = log_index{};
   install_end_ = image->last.index;
   written_to_ = install_end_;
-  image_ = std::move(image);
-  image_received_ = true;
+  snapshot_ = std::move(image);
+  snapshot_received_ = true;
 }
 
 void persistence::log_compacted(log_index to) noexcept {
@@ -82,8 +82,8 @@ std::optional<storage::write_batch> persistence::take(const log& entries,
   taken_sequence_ = open_sequence();
   batch.sequence = taken_sequence_;
   batch.state = state; // A few bytes, and they carry the newest commit hint.
-  batch.image = image_;
-  batch.image_replaces_log = image_received_;
+  batch.image = snapshot_;
+  batch.image_replaces_log = snapshot_received_;
   auto last = entries.last().index;
   if (install_end_) { // The log in memory is on its way out.
     last = install_end_;
@@ -93,13 +93,13 @@ std::optional<storage::write_batch> persistence::take(const log& entries,
     batch.compact_to = compact_to_;
     written_to_ = last;
   }
-  pending_.push_back({batch.sequence, last, batch.truncate_from, image_, image_received_});
+  pending_.push_back({batch.sequence, last, batch.truncate_from, snapshot_, snapshot_received_});
   state_changed_ = false;
   log_changed_ = false;
   truncate_from_ = log_index{};
   compact_to_ = log_index{};
-  image_ = nullptr;
-  image_received_ = false;
+  snapshot_ = nullptr;
+  snapshot_received_ = false;
   return batch;
 }
 
@@ -140,12 +140,12 @@ void persistence::recompute_durable(log_index last_written) {
     durable_ = std::min(durable_, log_index{truncate_from_.value - 1});
 }
 
-storage::write_sequence persistence::covering_all() const noexcept {
+storage::write_sequence persistence::write_covering_all() const noexcept {
   return has_write() ? open_sequence() : taken_sequence_;
 }
 
-storage::write_sequence persistence::covering_log(log_index index) const noexcept {
-  return index <= durable_ ? state_sequence_ : covering_all();
+storage::write_sequence persistence::write_covering_log(log_index index) const noexcept {
+  return index <= durable_ ? state_sequence_ : write_covering_all();
 }
 
 // -- messages -------------------------------------------------------------------------------------

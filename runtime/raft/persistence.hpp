@@ -40,9 +40,9 @@ public:
   }
   /// The log was truncated in memory: what was acknowledged and not yet sent isn't true any more.
   void log_truncated(log_index from);
-  void image_taken(std::shared_ptr<const snapshot> image);
+  void snapshot_taken(std::shared_ptr<const snapshot> image);
   /// Replaces the log on disk. The log in memory stands still until this is durable.
-  void image_received(std::shared_ptr<const snapshot> image);
+  void snapshot_received(std::shared_ptr<const snapshot> image);
   void log_compacted(log_index to) noexcept;
 
   /// What is to be written, if anything is and storage isn't busy with too many.
@@ -69,13 +69,13 @@ public:
   }
 
   /// The write that covers everything done so far.
-  storage::write_sequence covering_all() const noexcept;
+  storage::write_sequence write_covering_all() const noexcept;
   /// The write that covers term and vote.
-  storage::write_sequence covering_state() const noexcept {
+  storage::write_sequence write_covering_state() const noexcept {
     return state_sequence_;
   }
   /// A write that covers term and vote and the log up to `index`.
-  storage::write_sequence covering_log(log_index index) const noexcept;
+  storage::write_sequence write_covering_log(log_index index) const noexcept;
 
   // -- messages -----------------------------------------------------------------------------------
 
@@ -93,14 +93,14 @@ public:
   }
   /// Nothing has to be written but new entries.
   bool has_entries_only() const noexcept {
-    return !state_changed_ && !truncate_from_ && !image_ && !compact_to_;
+    return !state_changed_ && !truncate_from_ && !snapshot_ && !compact_to_;
   }
   /// Storage has been given the entries up to here.
   log_index written_to() const noexcept {
     return written_to_;
   }
   bool has_write() const noexcept {
-    return state_changed_ || log_changed_ || truncate_from_ || image_ || compact_to_;
+    return state_changed_ || log_changed_ || truncate_from_ || snapshot_ || compact_to_;
   }
   storage::write_sequence last_durable() const noexcept {
     return durable_sequence_;
@@ -111,7 +111,7 @@ public:
 
 private:
   /// A write that storage has been given.
-  struct pending {
+  struct pending_write {
     storage::write_sequence sequence{};
     log_index last{}; ///< Where the log on disk ends after it.
     log_index truncate_from{};
@@ -137,8 +137,8 @@ private:
   bool log_changed_ = false;
   log_index truncate_from_{};
   log_index written_to_{}; ///< Entries up to here have been given to storage.
-  std::shared_ptr<const snapshot> image_;
-  bool image_received_ = false;
+  std::shared_ptr<const snapshot> snapshot_;
+  bool snapshot_received_ = false;
   log_index compact_to_{};
 
   storage::write_sequence taken_sequence_{};
@@ -146,7 +146,7 @@ private:
   storage::write_sequence state_sequence_{};
   log_index durable_{};
   log_index install_end_{}; ///< A received image that isn't durable yet ends here. Zero: none.
-  std::deque<pending> pending_;
+  std::deque<pending_write> pending_;
   std::deque<held_message> held_messages_;
   std::vector<envelope> outbox_;
 };

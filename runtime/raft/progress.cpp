@@ -10,8 +10,8 @@ namespace quorate::raft {
 
 // -- inflight_window ------------------------------------------------------------------------------
 
-inflight_window::inflight_window(bounds most) : most_(most) {
-  QUORATE_CHECK(most_.messages_max > 0 && most_.bytes_max > 0);
+inflight_window::inflight_window(bounds capacity) : capacity_(capacity) {
+  QUORATE_CHECK(capacity_.messages_max > 0 && capacity_.bytes_max > 0);
 }
 
 void inflight_window::add(log_index last, std::size_t bytes) {
@@ -30,10 +30,10 @@ void inflight_window::free_to(log_index match) {
 
 // -- progress -------------------------------------------------------------------------------------
 
-progress::progress(replica peer, const beginning& from)
+progress::progress(replica peer, const initial_state& from)
   : peer_(peer),
     next_(from.next),
-    born_(from.round),
+    first_round_(from.round),
     last_contact_(from.now),
     window_(from.inflight),
     round_end_(from.last),
@@ -56,7 +56,7 @@ bool progress::may_send_entries() const noexcept {
 
 void progress::append_sent(log_index last, log_index commit, std::size_t bytes) {
   QUORATE_CHECK(state_ != progress_state::snapshot, describe());
-  nudged_ = false;
+  heartbeat_acked_ = false;
   commit_sent(commit);
   if (state_ == progress_state::probe) {
     probe_sent_ = true;
@@ -74,12 +74,12 @@ void progress::commit_sent(log_index commit) noexcept {
 void progress::begin_snapshot(snapshot_sender image) {
   state_ = progress_state::snapshot;
   sending_ = std::move(image);
-  nudged_ = false;
+  heartbeat_acked_ = false;
   probe_sent_ = false;
   window_.clear();
 }
 
-void progress::answered(std::uint64_t now, std::uint64_t round) noexcept {
+void progress::record_reply(std::uint64_t now, std::uint64_t round) noexcept {
   contacted_ = true;
   last_contact_ = now;
   acked_round_ = std::max(acked_round_, round);
@@ -123,9 +123,9 @@ bool progress::rejected(log_index previous, log_index agreement) {
   return true;
 }
 
-void progress::nudge() noexcept {
+void progress::on_heartbeat_reply() noexcept {
   probe_sent_ = false;
-  nudged_ = true;
+  heartbeat_acked_ = true;
 }
 
 void progress::unreachable() noexcept {

@@ -48,7 +48,7 @@ public:
     std::size_t bytes_max = SIZE_MAX;
   };
 
-  explicit inflight_window(bounds most);
+  explicit inflight_window(bounds capacity);
 
   /// An append with entries up to `last`.
   void add(log_index last, std::size_t bytes);
@@ -59,7 +59,7 @@ public:
     bytes_ = 0;
   }
   bool full() const noexcept {
-    return sent_.size() >= most_.messages_max || bytes_ >= most_.bytes_max;
+    return sent_.size() >= capacity_.messages_max || bytes_ >= capacity_.bytes_max;
   }
   std::size_t size() const noexcept {
     return sent_.size();
@@ -69,20 +69,20 @@ public:
   }
 
 private:
-  struct unanswered {
+  struct sent_append {
     log_index last{};
     std::size_t bytes = 0;
   };
 
-  bounds most_;
-  std::deque<unanswered> sent_;
+  bounds capacity_;
+  std::deque<sent_append> sent_;
   std::size_t bytes_ = 0; ///< Of all in it.
 };
 
 class progress {
 public:
   /// What a record begins with.
-  struct beginning {
+  struct initial_state {
     log_index next{};        ///< Where to try first.
     log_index last{};        ///< Of the leader's log: the end of the first round of catching up.
     std::uint64_t now = 0;   ///< In ticks.
@@ -90,7 +90,7 @@ public:
     inflight_window::bounds inflight;
   };
 
-  progress(replica peer, const beginning& from);
+  progress(replica peer, const initial_state& from);
 
   // -- what is known ------------------------------------------------------------------------------
 
@@ -109,8 +109,8 @@ public:
   log_index sent_commit() const noexcept {
     return sent_commit_;
   }
-  std::uint64_t born() const noexcept {
-    return born_;
+  std::uint64_t first_round() const noexcept {
+    return first_round_;
   }
   std::uint64_t acked_round() const noexcept {
     return acked_round_;
@@ -135,8 +135,8 @@ public:
   const inflight_window& inflight() const noexcept {
     return window_;
   }
-  bool nudged() const noexcept {
-    return nudged_;
+  bool heartbeat_acked() const noexcept {
+    return heartbeat_acked_;
   }
 
   // -- what may be sent ---------------------------------------------------------------------------
@@ -156,9 +156,9 @@ public:
   // -- what came back -----------------------------------------------------------------------------
 
   /// An answer of any kind to `round`.
-  void answered(std::uint64_t now, std::uint64_t round) noexcept;
+  void record_reply(std::uint64_t now, std::uint64_t round) noexcept;
   /// The answer to `round` came with the promise of the present configuration.
-  void promised(std::uint64_t round) noexcept {
+  void record_promise(std::uint64_t round) noexcept {
     promised_round_ = std::max(promised_round_, round);
   }
   /// The peer's durable log agrees up to `match`. `first` is the oldest entry that the leader still
@@ -168,7 +168,7 @@ public:
   /// if that is old news.
   bool rejected(log_index previous, log_index agreement);
   /// The peer lives: permits the next probe, and one append that finds out what was lost.
-  void nudge() noexcept;
+  void on_heartbeat_reply() noexcept;
   /// What was in flight is probably lost.
   void unreachable() noexcept;
 
@@ -197,13 +197,13 @@ private:
   log_index match_{};
   log_index next_{};
   log_index sent_commit_{};
-  std::uint64_t born_ = 0;
+  std::uint64_t first_round_ = 0;
   std::uint64_t acked_round_ = 0;
   std::uint64_t promised_round_ = 0;
   std::uint64_t last_contact_ = 0;
   bool contacted_ = false;
   bool probe_sent_ = false;
-  bool nudged_ = false;
+  bool heartbeat_acked_ = false;
   inflight_window window_;
   std::optional<snapshot_sender> sending_; ///< Set exactly in the state `snapshot`.
   log_index round_end_{};

@@ -11,7 +11,7 @@ std::size_t majority_of(std::size_t voters) noexcept {
   return mutated(mutant::half_is_a_majority) ? (voters + 1) / 2 : voters / 2 + 1;
 }
 
-bool asks_both_halves(const configuration& config) noexcept {
+bool needs_both_majorities(const configuration& config) noexcept {
   return config.joint() && !mutated(mutant::joint_counts_one_half);
 }
 
@@ -19,9 +19,9 @@ std::uint64_t majority_value(std::vector<std::uint64_t> reached) {
   if (reached.empty())
     return 0;
   // With the values in falling order, the one at place `majority - 1` is reached by a majority.
-  auto place = reached.begin() + static_cast<std::ptrdiff_t>(majority_of(reached.size()) - 1);
-  std::nth_element(reached.begin(), place, reached.end(), std::greater<>{});
-  return *place;
+  auto nth = reached.begin() + static_cast<std::ptrdiff_t>(majority_of(reached.size()) - 1);
+  std::nth_element(reached.begin(), nth, reached.end(), std::greater<>{});
+  return *nth;
 }
 
 ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t no) noexcept {
@@ -35,7 +35,7 @@ ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t n
   return ballot_result::pending;
 }
 
-ballot_result both(ballot_result a, ballot_result b) noexcept {
+ballot_result joint_outcome(ballot_result a, ballot_result b) noexcept {
   if (a == ballot_result::lost || b == ballot_result::lost)
     return ballot_result::lost;
   if (a == ballot_result::won && b == ballot_result::won)

@@ -22,7 +22,7 @@ enum class ballot_result : std::uint8_t { pending = 1, won = 2, lost = 3 };
 std::size_t majority_of(std::size_t voters) noexcept;
 
 /// Whether the outgoing half decides, too.
-bool asks_both_halves(const configuration& config) noexcept;
+bool needs_both_majorities(const configuration& config) noexcept;
 
 /// The largest value that a majority of the voters has reached. Zero without voters: nobody decides
 /// nothing.
@@ -32,28 +32,28 @@ std::uint64_t majority_value(std::vector<std::uint64_t> reached);
 ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t no) noexcept;
 
 /// What the outcome in both halves is together.
-ballot_result both(ballot_result a, ballot_result b) noexcept;
+ballot_result joint_outcome(ballot_result a, ballot_result b) noexcept;
 
 /// The largest value that a quorum has reached; `reached` maps a replica to its value.
 template <class Reached>
 std::uint64_t quorum_value(const configuration& config, Reached reached) {
-  auto of_half = [&](const std::vector<replica>& half) {
+  auto tally = [&](const std::vector<replica>& half) {
     std::vector<std::uint64_t> values;
     values.reserve(half.size());
     for (const auto& voter : half)
       values.push_back(reached(voter));
     return majority_value(std::move(values));
   };
-  auto incoming = of_half(config.voters);
-  if (!asks_both_halves(config))
+  auto incoming = tally(config.voters);
+  if (!needs_both_majorities(config))
     return incoming;
-  return std::min(incoming, of_half(config.outgoing));
+  return std::min(incoming, tally(config.outgoing));
 }
 
 /// The outcome of an election; `ballot` maps a replica to its answer, or nothing.
 template <class Ballot>
 ballot_result quorum_ballot(const configuration& config, Ballot ballot) {
-  auto of_half = [&](const std::vector<replica>& half) {
+  auto tally = [&](const std::vector<replica>& half) {
     std::size_t yes = 0;
     std::size_t no = 0;
     for (const auto& voter : half)
@@ -61,16 +61,16 @@ ballot_result quorum_ballot(const configuration& config, Ballot ballot) {
         ++(*answer ? yes : no);
     return majority_ballot(half.size(), yes, no);
   };
-  auto incoming = of_half(config.voters);
-  if (!asks_both_halves(config))
+  auto incoming = tally(config.voters);
+  if (!needs_both_majorities(config))
     return incoming;
-  return both(incoming, of_half(config.outgoing));
+  return joint_outcome(incoming, tally(config.outgoing));
 }
 
 /// Whether those for whom `holds` is true are a quorum.
 template <class Holds>
 bool is_quorum(const configuration& config, Holds holds) {
-  return quorum_value(config, [&](const replica& who) { return holds(who) ? 1U : 0U; }) == 1;
+  return quorum_value(config, [&](const replica& voter) { return holds(voter) ? 1U : 0U; }) == 1;
 }
 
 } // namespace quorate::raft

@@ -21,7 +21,7 @@ std::uint64_t core::promise_ticks(std::uint64_t lease_ms) const noexcept {
 }
 
 /// After a word of the leader.
-void core::promise() {
+void core::extend_lease_promise() {
   promised_until_ = std::max(promised_until_, now_ + promise_ticks(configs_.active().lease_ms));
 }
 
@@ -45,17 +45,17 @@ void core::next_round(leader& self) {
   }
   self.rounds.push_back({self.round, now_});
   // Older rounds can't be the basis of a lease any more.
-  while (self.rounds.front().at + promise_ticks(configs_.active().lease_ms) < now_)
+  while (self.rounds.front().tick + promise_ticks(configs_.active().lease_ms) < now_)
     self.rounds.pop_front();
 }
 
-std::optional<std::uint64_t> core::lease_basis() const {
+std::optional<std::uint64_t> core::lease_start_tick() const {
   const auto* self = std::get_if<leader>(&role_);
   const auto& active = configs_.active();
   if (self == nullptr || active.lease_ms == 0 || self->lease_given_up || self->transferring
       || !own_term_committed(*self))
     return std::nullopt;
-  auto asked_at = [&](const replica& voter) -> std::uint64_t {
+  auto acked_send_tick = [&](const replica& voter) -> std::uint64_t {
     if (voter == self_)
       return now_ + 1;
     auto found = self->peers.find(voter.id);
@@ -64,9 +64,9 @@ std::optional<std::uint64_t> core::lease_basis() const {
     auto after = std::upper_bound(
       self->rounds.begin(), self->rounds.end(), found->second.promised_round(),
       [](std::uint64_t round, const round_start& x) { return round < x.round; });
-    return after == self->rounds.begin() ? 0 : std::prev(after)->at + 1;
+    return after == self->rounds.begin() ? 0 : std::prev(after)->tick + 1;
   };
-  auto basis = quorum_value(active, asked_at); // Counted from one: zero means no answer.
+  auto basis = quorum_value(active, acked_send_tick); // Counted from one: zero means no answer.
   if (basis == 0)
     return std::nullopt;
   return basis - 1;

@@ -47,52 +47,53 @@ void core::begin_round(leader& self) {
     return;
   if (!mutated(mutant::read_joins_old_round))
     next_round(self);
-  self.reads_asked.push_back({self.round, commit_, std::exchange(self.reads_waiting, {})});
+  self.reads_in_flight.push_back({self.round, commit_, std::exchange(self.reads_waiting, {})});
   send_heartbeats(self);
   confirm_reads(self);
 }
 
 void core::confirm_reads(leader& self) {
-  if (self.reads_asked.empty())
+  if (self.reads_in_flight.empty())
     return;
-  auto answered = quorum_value(configs_.active(), [&](const replica& voter) -> std::uint64_t {
-    if (voter == self_)
-      return self.round;
-    auto found = self.peers.find(voter.id);
-    return found == self.peers.end() ? 0 : found->second.acked_round();
-  });
+  auto confirmed_round = quorum_value(
+    configs_.active(), [&](const replica& voter) -> std::uint64_t {
+      if (voter == self_)
+        return self.round;
+      auto found = self.peers.find(voter.id);
+      return found == self.peers.end() ? 0 : found->second.acked_round();
+    });
   if (mutated(mutant::read_without_round))
-    answered = self.round;
-  while (!self.reads_asked.empty() && self.reads_asked.front().round <= answered) {
-    auto batch = std::move(self.reads_asked.front());
-    self.reads_asked.pop_front();
+    confirmed_round = self.round;
+  while (!self.reads_in_flight.empty() && self.reads_in_flight.front().round <= confirmed_round) {
+    auto batch = std::move(self.reads_in_flight.front());
+    self.reads_in_flight.pop_front();
     self.reads -= batch.reads.size();
     for (const auto& read : batch.reads)
-      answer_read(read, true, batch.index);
+      complete_read(read, true, batch.index);
   }
 }
 
-void core::answer_read(const waiting_read& to, bool confirmed, log_index index) {
-  if (to.asker.id) {
-    auto answer = make(to.asker, read_reply{to.token.value, confirmed, index});
-    answer.request_boot = to.asker_boot;
-    if (!persistence_.send_after(persistence_.covering_state(), std::move(answer)))
-      drop();
+void core::complete_read(const waiting_read& read, bool confirmed, log_index index) {
+  if (read.requester.id) {
+    auto response = make_envelope(read.requester, read_reply{read.token.value, confirmed, index});
+    response.request_boot = read.requester_boot;
+    if (!persistence_.send_after(persistence_.write_covering_state(), std::move(response)))
+      count_dropped();
   } else if (confirmed) {
-    confirmed_reads_.push_back({to.token, index});
+    confirmed_reads_.push_back({read.token, index});
   } else {
-    failed_reads_.push_back(to.token);
+    failed_reads_.push_back(read.token);
   }
 }
 
 /// Leadership is gone. Each is failed exactly once: the leader's data ends right after this.
 void core::fail_reads(leader& self) {
-  for (const auto& batch : self.reads_asked)
+  for (const auto& batch : self.reads_in_flight)
     for (const auto& read : batch.reads)
-      answer_read(read, false, {});
+      complete_read(read, false, {});
   for (const auto& read : self.reads_waiting)
-    answer_read(read, false, {});
-  self.reads_asked.clear();
+    complete_read(read, false, {});
+  self.reads_in_flight.clear();
   self.reads_waiting.clear();
   self.reads = 0;
 }
@@ -100,10 +101,10 @@ void core::fail_reads(leader& self) {
 void core::on(const envelope& m, const read_request& request) {
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr || self->peers.count(m.from.id) == 0)
-    return drop();
+    return count_dropped();
   const waiting_read read{read_token{request.id}, m.from, m.from_boot};
   if (self->reads >= limits::reads_waiting_max)
-    return answer_read(read, false, {});
+    return complete_read(read, false, {});
   self->reads_waiting.push_back(read);
   ++self->reads;
 }
@@ -115,41 +116,41 @@ void core::request_read_index(follower& self) {
     return;
   forwarded_reads next{++read_requests_, now_, std::exchange(self.reads_waiting, {})};
   send(leader_, read_request{next.id});
-  self.reads_asked.push_back(std::move(next));
+  self.reads_in_flight.push_back(std::move(next));
 }
 
-void core::on(const envelope& m, const read_reply& answer) {
+void core::on(const envelope& m, const read_reply& response) {
   auto* self = std::get_if<follower>(&role_);
   if (self == nullptr || leader_ != m.from)
     return;
-  auto asked = std::find_if(self->reads_asked.begin(), self->reads_asked.end(),
-                            [&](const forwarded_reads& one) { return one.id == answer.id; });
-  if (asked == self->reads_asked.end())
+  auto batch = std::find_if(self->reads_in_flight.begin(), self->reads_in_flight.end(),
+                            [&](const forwarded_reads& one) { return one.id == response.id; });
+  if (batch == self->reads_in_flight.end())
     return; // It was given up, or this is the second answer.
-  for (auto token : asked->tokens) {
-    if (answer.confirmed)
-      confirmed_reads_.push_back({token, answer.index});
+  for (auto token : batch->tokens) {
+    if (response.confirmed)
+      confirmed_reads_.push_back({token, response.index});
     else
       failed_reads_.push_back(token);
   }
-  self->reads -= asked->tokens.size();
-  self->reads_asked.erase(asked);
+  self->reads -= batch->tokens.size();
+  self->reads_in_flight.erase(batch);
 }
 
 /// The request or its answer was lost.
-void core::give_up_old_reads(follower& self) {
-  while (!self.reads_asked.empty()
-         && now_ - self.reads_asked.front().asked_at >= options_.election_ticks) {
-    const auto& tokens = self.reads_asked.front().tokens;
+void core::expire_forwarded_reads(follower& self) {
+  while (!self.reads_in_flight.empty()
+         && now_ - self.reads_in_flight.front().sent_at >= options_.election_ticks) {
+    const auto& tokens = self.reads_in_flight.front().tokens;
     failed_reads_.insert(failed_reads_.end(), tokens.begin(), tokens.end());
     self.reads -= tokens.size();
-    self.reads_asked.pop_front();
+    self.reads_in_flight.pop_front();
   }
 }
 
 /// Another leader, or none.
 void core::fail_reads(follower& self) {
-  for (const auto& batch : self.reads_asked)
+  for (const auto& batch : self.reads_in_flight)
     failed_reads_.insert(failed_reads_.end(), batch.tokens.begin(), batch.tokens.end());
   failed_reads_.insert(failed_reads_.end(), self.reads_waiting.begin(), self.reads_waiting.end());
   self = {};

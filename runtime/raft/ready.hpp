@@ -39,13 +39,13 @@ struct ready {
   std::vector<read_token> failed_reads;
   /// A follower is too late for the log, and the last snapshot was released: take one. Said again
   /// until there is one.
-  bool image_wanted = false;
+  bool snapshot_needed = false;
   /// Role, term or known leader changed: look at `core::current`.
   bool leadership_changed = false;
 
   bool empty() const noexcept {
     return !install && committed.empty() && !write && messages.empty() && reads.empty()
-           && failed_reads.empty() && !image_wanted && !leadership_changed;
+           && failed_reads.empty() && !snapshot_needed && !leadership_changed;
   }
 };
 

@@ -12,7 +12,7 @@ namespace quorate::raft {
 result<log_position> core::propose_membership(configuration next, shared_bytes payload) {
   checked_call guard{*this};
   auto* self = std::get_if<leader>(&role_);
-  auto refusal = self ? may_change(*self, next) : make_error(errc::not_leader);
+  auto refusal = self ? check_config_change(*self, next) : make_error(errc::not_leader);
   if (refusal.code != errc::none) {
     refusal.leader = leader_.id;
     ++counts_.proposals_refused;
@@ -25,18 +25,18 @@ result<log_position> core::propose_membership(configuration next, shared_bytes p
   added.kind = entry_kind::membership;
   added.payload = std::move(payload);
   added.config = std::make_shared<const configuration>(std::move(next));
-  auto index = append_own(*self, std::move(added));
-  return log_position{index, hard_.current_term};
+  auto index = append_as_leader(*self, std::move(added));
+  return log_position{index, hard_state_.current_term};
 }
 
-quorate::error core::may_change(const leader& self, const configuration& next) const {
+quorate::error core::check_config_change(const leader& self, const configuration& next) const {
   if (self.transferring)
     return make_error(errc::transfer_in_progress);
   // Before that, another leader's change of one voter may still be committed beside this one, and
   // the two quorums needn't meet: the single-server bug (raft-dev, July 2015).
   if (!own_term_committed(self) && !mutated(mutant::change_before_own_term))
     return make_error(errc::transition_in_flight, "no entry of this term is committed yet");
-  if (auto open = unfinished_change(next);
+  if (auto open = check_previous_change(next);
       open.code != errc::none && !mutated(mutant::second_change_in_flight))
     return open;
   const auto& active = configs_.active();
@@ -49,7 +49,7 @@ quorate::error core::may_change(const leader& self, const configuration& next) c
 }
 
 /// Why `next` doesn't follow the last change yet.
-quorate::error core::unfinished_change(const configuration& next) const {
+quorate::error core::check_previous_change(const configuration& next) const {
   // Applied, not only committed: whoever is dropped is fed until then, and an id that is taken in
   // again has to begin anew.
   if (configs_.active_since() > applied_)
@@ -61,24 +61,24 @@ quorate::error core::unfinished_change(const configuration& next) const {
 
 /// A membership entry was appended by this leader: it decides from now on.
 void core::configuration_changed(leader& self) {
-  match_peers(self);
+  sync_peers(self);
   confirm_reads(self);
-  if (self.transferring && !names_voter(configs_.active(), self.transferring->to))
+  if (self.transferring && !has_voter(configs_.active(), self.transferring->target))
     self.transferring.reset();
 }
 
 /// Feeds exactly the members of the configurations from the last applied one on.
-void core::match_peers(leader& self) {
+void core::sync_peers(leader& self) {
   auto targets = configs_.members_since(applied_);
   for (auto i = self.peers.begin(); i != self.peers.end();) {
-    if (lists(targets, i->second.peer())) {
+    if (contains_replica(targets, i->second.peer())) {
       ++i;
     } else {
       send_last_append(self, i->second);
       i = self.peers.erase(i);
     }
   }
-  progress::beginning fresh;
+  progress::initial_state fresh;
   fresh.last = log_.last().index;
   fresh.next.value = fresh.last.value + 1;
   fresh.now = now_;
@@ -98,7 +98,7 @@ void core::match_peers(leader& self) {
 void core::reset_peer(leader& self, node_id peer) {
   if (self.peers.erase(peer) == 0)
     return;
-  match_peers(self);
+  sync_peers(self);
   replication_due_ = true;
 }
 
@@ -119,26 +119,26 @@ void core::configuration_applied() {
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
     return;
-  match_peers(*self);
+  sync_peers(*self);
   bool settled = configs_.active_since() <= applied_ && !configs_.active().joint();
-  if (settled && !names_voter(configs_.active(), self_))
-    abdicate(*self);
+  if (settled && !has_voter(configs_.active(), self_))
+    step_down_after_removal(*self);
 }
 
 /// The change that removes this leader is committed: its work is done (thesis, 4.2.2). The others
 /// hear of the commit before it falls silent, and the best of them doesn't have to wait for a
 /// timeout.
-void core::abdicate(leader& self) {
+void core::step_down_after_removal(leader& self) {
   replication_due_ = true;
   replicate(self);
   const progress* best = nullptr;
   for (const auto& [id, peer] : self.peers)
-    if (names_voter(configs_.active(), peer.peer())
+    if (has_voter(configs_.active(), peer.peer())
         && (best == nullptr || peer.match() > best->match()))
       best = &peer;
   if (best != nullptr)
     send(best->peer(), timeout_now{});
-  become_follower(hard_.current_term, replica{});
+  become_follower(hard_state_.current_term, replica{});
 }
 
 } // namespace quorate::raft

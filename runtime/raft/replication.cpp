@@ -22,11 +22,11 @@ constexpr std::size_t long_entry_bytes = std::size_t{16} << 10;
 /// What a correct leader of `sender_term` sends: consecutive entries with terms that never fall.
 bool well_formed(const append& request, term sender_term) {
   auto end = request.previous;
-  for (const auto& one : request.entries) {
-    if (one.index.value != end.index.value + 1 || one.entry_term < end.entry_term
-        || (one.kind == entry_kind::membership) != (one.config != nullptr))
+  for (const auto& item : request.entries) {
+    if (item.index.value != end.index.value + 1 || item.entry_term < end.entry_term
+        || (item.kind == entry_kind::membership) != (item.config != nullptr))
       return false;
-    end = {one.index, one.entry_term};
+    end = {item.index, item.entry_term};
   }
   return end.entry_term <= sender_term;
 }
@@ -40,15 +40,15 @@ void core::on_leader_contact(const envelope& m) {
   QUORATE_CHECK(!is_leader() && (!leader_.id || leader_ == m.from), "from", m.from.id.value,
                 describe());
   if (!std::holds_alternative<follower>(role_) || leader_ != m.from)
-    become_follower(hard_.current_term, m.from);
+    become_follower(hard_state_.current_term, m.from);
   election_elapsed_ = 0;
-  quiet_ = false;
-  promise();
+  campaign_suppressed_ = false;
+  extend_lease_promise();
 }
 
 void core::on(const envelope& m, append& request) {
   if (!well_formed(request, m.sender_term))
-    return drop();
+    return count_dropped();
   on_leader_contact(m);
   if (installing_) // The log stands still until the image is durable; the leader will ask again.
     return;
@@ -59,29 +59,29 @@ void core::on(const envelope& m, append& request) {
     request.entries.erase(request.entries.begin(),
                           request.entries.begin() + static_cast<std::ptrdiff_t>(known));
     if (request.entries.empty())
-      return reply_after(persistence_.covering_log(commit_), m,
+      return reply_after(persistence_.write_covering_log(commit_), m,
                          append_accepted{commit_, request.round});
     request.previous = {commit_, *log_.term_at(commit_)};
   }
-  if (!takes_entries_ && !request.entries.empty())
-    return drop();
+  if (!accepts_entries_ && !request.entries.empty())
+    return count_dropped();
   accept_entries(m, request);
 }
 
 void core::accept_entries(const envelope& m, append& request) {
   if (!log_.contains(request.previous))
-    return reply(m, append_rejected{request.previous.index, log_.agreement_below(request.previous),
-                                    request.round});
+    return reply(m, append_rejected{request.previous.index,
+                                    log_.last_possible_match(request.previous), request.round});
   log_index verified{request.previous.index.value + request.entries.size()};
   store_entries(std::move(request.entries));
   if (mutated(mutant::truncate_without_conflict))
     truncate_from(log_index{std::max(verified, commit_).value + 1});
-  promise(); // Under the configuration that is active now: the answer will name it.
+  extend_lease_promise(); // Under the configuration that is active now: the answer will name it.
   // Not by the end of the own log: beyond `verified` it may still differ from the leader's.
   auto limit = mutated(mutant::commit_beyond_verified) ? log_.last().index : verified;
   if (auto commit = std::min(request.commit, limit); commit > commit_)
     advance_commit(commit);
-  auto after = persistence_.covering_log(verified);
+  auto after = persistence_.write_covering_log(verified);
   if (mutated(mutant::append_acked_before_durable))
     after = {};
   reply_after(after, m, append_accepted{verified, request.round});
@@ -90,13 +90,13 @@ void core::accept_entries(const envelope& m, append& request) {
 /// Keeps what is there already: only a real conflict shortens the log, or an append that was
 /// overtaken by a later one would take back what was acknowledged (CCF #5991).
 void core::store_entries(std::vector<entry> entries) {
-  for (auto& x : entries) {
-    auto here = log_.term_at(x.index);
-    if (here && (*here == x.entry_term || mutated(mutant::conflict_kept)))
+  for (auto& item : entries) {
+    auto local_term = log_.term_at(item.index);
+    if (local_term && (*local_term == item.entry_term || mutated(mutant::conflict_kept)))
       continue;
-    if (here)
-      truncate_from(x.index);
-    store_entry(std::move(x));
+    if (local_term)
+      truncate_from(item.index);
+    store_entry(std::move(item));
   }
 }
 
@@ -122,7 +122,7 @@ void core::truncate_from(log_index from) {
 void core::on(const envelope& m, const heartbeat& request) {
   on_leader_contact(m);
   if (request.commit > log_.last().index) {
-    drop(); // The sender knew an earlier log of ours, which is gone.
+    count_dropped(); // The sender knew an earlier log of ours, which is gone.
   } else if (request.commit > commit_ && !installing_) {
     advance_commit(request.commit); // Bounded by what this log is known to share with the leader's.
   }
@@ -140,30 +140,30 @@ result<log_position> core::propose(std::vector<shared_bytes> commands, std::uint
       return fits.error();
     bytes += payload.size();
   }
-  const auto self = taker_of(bytes);
+  const auto self = admit_proposal(bytes);
   if (!self)
     return self.error();
-  log_position first{log_index{log_.last().index.value + 1}, hard_.current_term};
+  log_position first{log_index{log_.last().index.value + 1}, hard_state_.current_term};
   for (auto& payload : commands) {
     ++counts_.proposals;
     entry added;
     added.kind = entry_kind::command;
     added.payload = std::move(payload);
     added.log_time_ms = log_time_ms;
-    append_own(**self, std::move(added));
+    append_as_leader(**self, std::move(added));
   }
   return first;
 }
 
-result<log_position> core::propose_nothing() {
+result<log_position> core::propose_noop() {
   checked_call guard{*this};
-  const auto self = taker_of(0);
+  const auto self = admit_proposal(0);
   if (!self)
     return self.error();
   ++counts_.proposals;
   entry x;
   x.kind = entry_kind::noop;
-  return log_position{append_own(**self, std::move(x)), hard_.current_term};
+  return log_position{append_as_leader(**self, std::move(x)), hard_state_.current_term};
 }
 
 /// An entry that no frame can carry would block all entries after it.
@@ -177,7 +177,7 @@ result<void> core::check_entry_size(const shared_bytes& payload) {
 }
 
 /// This node as the leader that takes so many bytes of commands now.
-result<leader*> core::taker_of(std::size_t bytes) {
+result<leader*> core::admit_proposal(std::size_t bytes) {
   auto refuse = [this](errc code) {
     ++counts_.proposals_refused;
     return refusal(code);
@@ -194,9 +194,9 @@ result<leader*> core::taker_of(std::size_t bytes) {
   return self;
 }
 
-log_index core::append_own(leader& self, entry added) {
+log_index core::append_as_leader(leader& self, entry added) {
   added.index.value = log_.last().index.value + 1;
-  added.entry_term = hard_.current_term;
+  added.entry_term = hard_state_.current_term;
   auto index = added.index;
   self.uncommitted_bytes += cost_of(added);
   bool changes = added.config != nullptr;
@@ -211,47 +211,47 @@ log_index core::append_own(leader& self, entry added) {
 progress* core::peer_of(leader& self, const envelope& m, std::uint64_t round) {
   auto found = self.peers.find(m.from.id);
   if (found == self.peers.end() || found->second.peer() != m.from
-      || (round < found->second.born() && !mutated(mutant::old_answers_count)))
+      || (round < found->second.first_round() && !mutated(mutant::old_answers_count)))
     return nullptr;
-  found->second.answered(now_, round);
+  found->second.record_reply(now_, round);
   if (m.config == configs_.active().version)
-    found->second.promised(round);
+    found->second.record_promise(round);
   return &found->second;
 }
 
-void core::on(const envelope& m, const append_accepted& answer) {
+void core::on(const envelope& m, const append_accepted& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, answer.round) : nullptr;
+  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
-  if (answer.match > log_.last().index)
-    return drop(); // It follows another history.
-  peer->accepted(answer.match, log_.first());
+  if (response.match > log_.last().index)
+    return count_dropped(); // It follows another history.
+  peer->accepted(response.match, log_.first());
   peer->measure_round(log_.last().index, now_);
   replication_due_ = true;
   maybe_commit(*self);
   confirm_reads(*self);
-  if (self->transferring && self->transferring->to == m.from)
+  if (self->transferring && self->transferring->target == m.from)
     continue_transfer(*self);
 }
 
-void core::on(const envelope& m, const append_rejected& answer) {
+void core::on(const envelope& m, const append_rejected& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, answer.round) : nullptr;
+  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   // Whole terms are skipped: beyond what both logs could share, every index differs.
-  if (peer->rejected(answer.previous, log_.agreement_below(answer.hint).index))
+  if (peer->rejected(response.previous, log_.last_possible_match(response.hint).index))
     replication_due_ = true;
   confirm_reads(*self);
 }
 
-void core::on(const envelope& m, const heartbeat_reply& answer) {
+void core::on(const envelope& m, const heartbeat_reply& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, answer.round) : nullptr;
+  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
-  peer->nudge();
+  peer->on_heartbeat_reply();
   replication_due_ |= peer->match() < log_.last().index
                       || peer->state() != progress_state::replicate;
   confirm_reads(*self);
@@ -265,7 +265,7 @@ void core::replicate(leader& self) {
   bool alone = true;
   for (auto& [id, peer] : self.peers) {
     replicate_to(self, peer);
-    if (!names_voter(configs_.active(), peer.peer()))
+    if (!has_voter(configs_.active(), peer.peer()))
       continue;
     alone = false;
     const bool busy = peer.state() == progress_state::replicate;
@@ -277,7 +277,7 @@ void core::replicate(leader& self) {
 
 /// A leader writes entries when it sends them, not before: until a voter has them, they can't
 /// count, and what comes meanwhile shares the sync.
-bool core::holds_write() const noexcept {
+bool core::defers_write() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
   return self != nullptr && persistence_.has_entries_only()
          && self->sent_to <= persistence_.written_to();
@@ -291,7 +291,7 @@ void core::replicate_to(leader& self, progress& peer) {
   auto last = log_.last().index;
   std::size_t sent = 0;
   while (sent < limits::appends_per_burst_max && peer.may_send_entries() && peer.next() <= last
-         && is_worth_an_append(peer)) {
+         && should_send_append(peer)) {
     send_append(
       self, peer,
       log_.slice_bounded(peer.next(), options_.append_entries_max, options_.append_bytes_max));
@@ -299,20 +299,20 @@ void core::replicate_to(leader& self, progress& peer) {
   }
   bool replicating = peer.state() == progress_state::replicate;
   bool probes = !replicating && peer.may_send_entries();
-  bool tells_commit = replicating && peer.may_send_entries() && peer.sent_commit() < commit_;
+  bool sends_commit = replicating && peer.may_send_entries() && peer.sent_commit() < commit_;
   // An answer to a heartbeat and still something missing: asks for it, as a whole window may be
   // lost.
-  bool asks = replicating && peer.nudged() && peer.match() < last;
-  if (sent == 0 && (probes || tells_commit || asks))
+  bool checks_for_loss = replicating && peer.heartbeat_acked() && peer.match() < last;
+  if (sent == 0 && (probes || sends_commit || checks_for_loss))
     send_append(self, peer, {});
 }
 
 /// While a peer is busy with an append, small ones wait and travel together: each costs it a sync,
 /// and both sides a wake-up, which is most of what a small write takes.
-bool core::is_worth_an_append(const progress& to) const {
+bool core::should_send_append(const progress& to) const {
   const auto last = log_.last().index;
   return to.inflight().size() == 0
-         || last.value - to.next().value + 1 >= options_.gathered_entries_max
+         || last.value - to.next().value + 1 >= options_.append_batch_entries
          || cost_of(log_.at(last)) >= long_entry_bytes;
 }
 

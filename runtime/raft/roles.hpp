@@ -23,20 +23,20 @@ namespace quorate::raft {
 /// A read that waits for a word of a quorum, and who asked for it.
 struct waiting_read {
   read_token token{};
-  replica asker; ///< None: this node itself.
-  boot_number asker_boot;
+  replica requester; ///< None: this node itself.
+  boot_number requester_boot;
 };
 
 /// A follower's reads that its leader was asked about together.
 struct forwarded_reads {
   std::uint64_t id = 0;
-  std::uint64_t asked_at = 0; ///< In ticks.
+  std::uint64_t sent_at = 0; ///< In ticks.
   std::vector<read_token> tokens;
 };
 
 struct follower {
   std::vector<read_token> reads_waiting; ///< For the next request to the leader.
-  std::deque<forwarded_reads> reads_asked;
+  std::deque<forwarded_reads> reads_in_flight;
   std::size_t reads = 0; ///< In both.
 };
 
@@ -63,12 +63,12 @@ struct read_batch {
 /// that time or later.
 struct round_start {
   std::uint64_t round = 0;
-  std::uint64_t at = 0; ///< In ticks.
+  std::uint64_t tick = 0; ///< In ticks.
 };
 
 /// Leadership on its way to another voter (thesis, 3.10).
 struct handover {
-  replica to;
+  replica target;
   std::uint64_t started_at = 0; ///< In ticks.
 };
 
@@ -86,7 +86,7 @@ struct leader {
   std::deque<round_start> rounds;          ///< The newest ones, while there are leases.
   log_index sent_to{};                     ///< As far as any voter has been sent entries.
   std::vector<waiting_read> reads_waiting; ///< For their round to begin.
-  std::deque<read_batch> reads_asked;      ///< For their round's answers.
+  std::deque<read_batch> reads_in_flight;  ///< For their round's answers.
   std::size_t reads = 0;                   ///< In both.
 };
 

@@ -12,7 +12,7 @@ namespace quorate::raft {
 
 /// Election timeouts in which a disk that has something to do says nothing: then it hangs. One
 /// isn't enough: disks that are shared, or that tidy up, do that now and then.
-inline constexpr std::uint64_t disk_silent_timeouts_max = 2;
+inline constexpr std::uint64_t disk_stuck_timeouts = 2;
 
 struct settings {
   /// A follower that hears nothing for E to E+J-1 ticks campaigns; a leader that hears nothing of a
@@ -30,7 +30,7 @@ struct settings {
   /// next one.
   std::size_t writes_in_flight_max = limits::writes_in_flight_max;
   /// A peer that hasn't answered an append gets the next one for so many entries; 1: at once.
-  std::uint64_t gathered_entries_max = 32;
+  std::uint64_t append_batch_entries = 32;
   std::size_t append_entries_max = limits::append_entries_max;
   std::size_t append_bytes_max = limits::append_bytes_max;
   std::size_t snapshot_chunk_bytes = limits::snapshot_chunk_bytes;
@@ -40,7 +40,7 @@ struct settings {
   std::uint64_t retained_entries = 1'000;
   /// So long after a snapshot was taken for a follower or sent, it and the log behind it stay in
   /// memory: a connection that broke may come back, and the transfer goes on where it was.
-  std::uint64_t image_kept_ticks = 600;
+  std::uint64_t snapshot_retention_ticks = 600;
   /// A learner counts as caught up if one round of catching up took less than E ticks, or it lacks
   /// at most this many entries.
   std::uint64_t catch_up_lag_max = 64;
@@ -52,14 +52,14 @@ struct boot_state {
   replica self;
   boot_number boot;
   storage::hard_state state;
-  storage::floor lowest;
+  storage::floor config_floor;
   std::shared_ptr<const snapshot> image;   ///< Null: none.
   std::vector<entry> entries;              ///< After the image, or after a compacted prefix of it.
   storage::write_sequence last_sequence{}; ///< Of the writes before this core began (identity,
                                            ///< boot).
   /// Where no leader can be expected, the core doesn't wait a whole election timeout for one, but
   /// so many ticks at most. Zero: it does.
-  std::uint64_t campaign_within = 0;
+  std::uint64_t campaign_within_ticks = 0;
   /// `core::read_requests` of the core that this boot had before: the leader's answer to one of
   /// those may still come, and must not fit a request of this one.
   std::uint64_t read_requests = 0;

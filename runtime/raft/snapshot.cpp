@@ -12,46 +12,47 @@ namespace quorate::raft {
 
 // -- taking ---------------------------------------------------------------------------------------
 
-void core::compact(log_index at, shared_bytes image) {
+void core::compact(log_index index, shared_bytes image) {
   checked_call guard{*this};
-  QUORATE_CHECK(at <= applied_, "at", at.value, describe());
-  const auto before = image_ != nullptr ? image_->last.index : log_index{};
+  QUORATE_CHECK(index <= applied_, "at", index.value, describe());
+  const auto before = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
   // While a received image is on its way, or after it, an own older one is of no use.
-  if (installing_ || at.value == 0 || at < before || (at == before && !image_released_))
+  if (installing_ || index.value == 0 || index < before || (index == before && !snapshot_released_))
     return;
-  image_released_ = false;
-  if (std::exchange(image_wanted_, false) && is_leader()) {
+  snapshot_released_ = false;
+  if (std::exchange(snapshot_needed_, false) && is_leader()) {
     replication_due_ = true;
-    image_needed_ = now_; // Whoever it is for may be away just now.
+    snapshot_used_tick_ = now_; // Whoever it is for may be away just now.
   }
-  if (at == before) { // It is on disk.
-    image_ = std::make_shared<const snapshot>(
-      snapshot{image_->last, image_->config, std::move(image)});
+  if (index == before) { // It is on disk.
+    snapshot_ = std::make_shared<const snapshot>(
+      snapshot{snapshot_->last, snapshot_->config, std::move(image)});
     return;
   }
-  auto at_term = log_.term_at(at);
-  QUORATE_CHECK(at_term.has_value(), "at", at.value, describe());
+  auto at_term = log_.term_at(index);
+  QUORATE_CHECK(at_term.has_value(), "at", index.value, describe());
   auto taken = std::make_shared<snapshot>();
-  taken->last = {at, *at_term};
+  taken->last = {index, *at_term};
   // What is in effect *there*: a later change may not be committed, or never be (NuRaft #111,
   // canonical #250).
-  taken->config = mutated(mutant::snapshot_of_active_config) ? configs_.active() : configs_.at(at);
+  taken->config = mutated(mutant::snapshot_of_active_config) ? configs_.active()
+                                                             : configs_.at(index);
   taken->image = std::move(image);
-  image_ = std::move(taken);
-  configs_.forget_before(at);
-  persistence_.image_taken(image_);
+  snapshot_ = std::move(taken);
+  configs_.discard_before(index);
+  persistence_.snapshot_taken(snapshot_);
 }
 
-void core::free_memory(log_index to) {
+void core::free_memory(log_index up_to) {
   checked_call guard{*this};
-  QUORATE_CHECK(to <= applied_, "to", to.value, describe());
-  if (image_needed_ != 0 && now_ - image_needed_ < options_.image_kept_ticks)
+  QUORATE_CHECK(up_to <= applied_, "to", up_to.value, describe());
+  if (snapshot_used_tick_ != 0 && now_ - snapshot_used_tick_ < options_.snapshot_retention_ticks)
     return;
-  log_.compact_to(to);
-  if (image_ == nullptr || image_released_)
+  log_.compact_to(up_to);
+  if (snapshot_ == nullptr || snapshot_released_)
     return;
-  image_ = std::make_shared<const snapshot>(snapshot{image_->last, image_->config, {}});
-  image_released_ = true;
+  snapshot_ = std::make_shared<const snapshot>(snapshot{snapshot_->last, snapshot_->config, {}});
+  snapshot_released_ = true;
 }
 
 /// An own snapshot is durable: now the log before it may go, but for a little that late followers
@@ -62,12 +63,12 @@ void core::drop_prefix(const snapshot& durable) {
     end = applied_;
   if (end.value <= options_.retained_entries)
     return;
-  log_index to{end.value - options_.retained_entries};
-  if (to <= compacted_)
+  log_index up_to{end.value - options_.retained_entries};
+  if (up_to <= compacted_)
     return;
-  compacted_ = to;
-  log_.compact_to(to);
-  persistence_.log_compacted(to);
+  compacted_ = up_to;
+  log_.compact_to(up_to);
+  persistence_.log_compacted(up_to);
 }
 
 // -- sending --------------------------------------------------------------------------------------
@@ -76,40 +77,41 @@ void core::offer_snapshot(leader& self, progress& peer) {
   // The peer doesn't answer at present. When it answers a heartbeat, this is called again.
   if (!peer.contacted() || peer.ticks_since_contact(now_) >= options_.election_ticks)
     return;
-  const bool has_bytes = !image_released_ || mutated(mutant::released_image_sent);
-  if (image_ == nullptr || !has_bytes || image_->last.index < log_.before().index) {
+  const bool has_bytes = !snapshot_released_ || mutated(mutant::released_image_sent);
+  if (snapshot_ == nullptr || !has_bytes || snapshot_->last.index < log_.before().index) {
     ++counts_.snapshots_wanted;
-    image_wanted_ = true;
+    snapshot_needed_ = true;
     return;
   }
   ++counts_.snapshots_sent;
-  snapshot_sender::flow flow{options_.snapshot_chunk_bytes, options_.snapshot_chunks_in_flight_max};
-  peer.begin_snapshot({image_, flow, now_});
+  snapshot_sender::flow_limits flow{options_.snapshot_chunk_bytes,
+                                    options_.snapshot_chunks_in_flight_max};
+  peer.begin_snapshot({snapshot_, flow, now_});
   continue_snapshot(self, peer);
 }
 
 void core::continue_snapshot(leader& self, progress& peer) {
   if (peer.ticks_since_contact(now_) >= options_.election_ticks)
     return;
-  image_needed_ = now_;
+  snapshot_used_tick_ = now_;
   auto& sending = peer.sending();
-  if (peer.nudged())
-    sending.retry_if_silent(now_, options_.election_ticks);
+  if (peer.heartbeat_acked())
+    sending.retry_on_timeout(now_, options_.election_ticks);
   while (sending.may_send()) {
     ++counts_.snapshot_chunks_sent;
     send(peer.peer(), sending.next_chunk(self.round));
   }
 }
 
-void core::on(const envelope& m, const install_snapshot_reply& answer) {
+void core::on(const envelope& m, const install_snapshot_reply& response) {
   auto* self = std::get_if<leader>(&role_);
-  auto* peer = self ? peer_of(*self, m, answer.round) : nullptr;
+  auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
   confirm_reads(*self);
-  if (peer->state() != progress_state::snapshot || peer->sending().last() != answer.last)
+  if (peer->state() != progress_state::snapshot || peer->sending().last() != response.last)
     return; // Of an earlier image.
-  peer->sending().acknowledged(answer.next_offset, answer.gap, answer.round, now_);
+  peer->sending().acknowledged(response.next_offset, response.gap, response.round, now_);
   replication_due_ = true;
 }
 
@@ -117,26 +119,27 @@ void core::on(const envelope& m, const install_snapshot_reply& answer) {
 
 void core::on(const envelope& m, const install_snapshot& part) {
   if (!well_formed(part, m.sender_term))
-    return drop();
+    return count_dropped();
   on_leader_contact(m);
   if (installing_) // It is being written, or another is: the leader repeats it if need be.
     return;
   if (part.last.index <= commit_) { // Late: nothing in it is new, and it must not wipe what is
     receiving_.reset();             // (NuRaft #407).
-    return reply_after(persistence_.covering_log(commit_), m, append_accepted{commit_, part.round});
+    return reply_after(persistence_.write_covering_log(commit_), m,
+                       append_accepted{commit_, part.round});
   }
   // The log has all of it and may have more (willemt/raft #49).
   if (log_.contains(part.last) && !mutated(mutant::image_wipes_longer_log)) {
     receiving_.reset();
     advance_commit(part.last.index);
-    return reply_after(persistence_.covering_log(part.last.index), m,
+    return reply_after(persistence_.write_covering_log(part.last.index), m,
                        append_accepted{part.last.index, part.round});
   }
-  if (!takes_entries_)
-    return drop();
+  if (!accepts_entries_)
+    return count_dropped();
   // One image at a time. The parts of another one are dropped, because the present leader sends
   // this one.
-  if (!receiving_ || !receiving_->is_of(part))
+  if (!receiving_ || !receiving_->matches(part))
     receiving_ = std::make_unique<snapshot_receiver>(part);
   auto taken = receiving_->take(part);
   if (taken == snapshot_receiver::result::complete)
@@ -150,15 +153,15 @@ void core::on(const envelope& m, const install_snapshot& part) {
 /// All of it is there: the log in memory stands still until it is durable.
 void core::install(const envelope& m, std::uint64_t round) {
   installing_ = std::exchange(receiving_, nullptr)->finish();
-  persistence_.image_received(installing_);
-  auto after = persistence_.covering_all();
+  persistence_.snapshot_received(installing_);
+  auto after = persistence_.write_covering_all();
   if (mutated(mutant::image_acked_before_durable))
     after = {};
   reply_after(after, m, append_accepted{installing_->last.index, round});
 }
 
 /// A received image is durable and has replaced the log on disk: now memory follows.
-void core::installed(std::shared_ptr<const snapshot> image) {
+void core::finish_install(std::shared_ptr<const snapshot> image) {
   QUORATE_CHECK(image == installing_ && !is_leader(), describe());
   QUORATE_CHECK(image->last.index > commit_, "image", image->last.index.value, describe());
   ++counts_.snapshots_installed;
@@ -167,10 +170,10 @@ void core::installed(std::shared_ptr<const snapshot> image) {
   configs_.reset(image->last.index, std::make_shared<const configuration>(image->config));
   commit_ = image->last.index;
   applied_ = commit_;
-  hard_.commit = commit_;
-  image_ = image;
-  image_released_ = false;
-  compacted_ = image_->last.index;
+  hard_state_.commit = commit_;
+  snapshot_ = image;
+  snapshot_released_ = false;
+  compacted_ = snapshot_->last.index;
   to_install_ = std::move(image);
 }
 

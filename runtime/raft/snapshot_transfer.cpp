@@ -23,18 +23,19 @@ std::uint64_t checksum_of(std::string_view bytes) {
 
 // -- sending --------------------------------------------------------------------------------------
 
-snapshot_sender::snapshot_sender(std::shared_ptr<const snapshot> image, flow limits,
+snapshot_sender::snapshot_sender(std::shared_ptr<const snapshot> image, flow_limits limits,
                                  std::uint64_t now)
   : image_(std::move(image)),
     limits_(limits),
-    progress_at_(now) {
+    last_progress_tick_(now) {
   QUORATE_CHECK(image_ != nullptr && limits_.chunk_bytes > 0 && limits_.chunks_in_flight_max > 0);
   config_ = {image_, &image_->config};
   checksum_ = checksum_of(image_->image.view());
 }
 
 bool snapshot_sender::may_send() const noexcept {
-  return !all_sent_ && sent_ - acknowledged_ < limits_.chunk_bytes * limits_.chunks_in_flight_max;
+  return !all_sent_
+         && sent_bytes_ - acked_bytes_ < limits_.chunk_bytes * limits_.chunks_in_flight_max;
 }
 
 install_snapshot snapshot_sender::next_chunk(std::uint64_t round) {
@@ -44,59 +45,60 @@ install_snapshot snapshot_sender::next_chunk(std::uint64_t round) {
   out.config = config_;
   out.total_bytes = total();
   out.checksum = checksum_;
-  out.offset = sent_;
-  out.bytes = image_->image.share(image_->image.view().substr(sent_, limits_.chunk_bytes));
+  out.offset = sent_bytes_;
+  out.bytes = image_->image.share(image_->image.view().substr(sent_bytes_, limits_.chunk_bytes));
   out.round = round;
-  sent_ += out.bytes.size();
-  all_sent_ = sent_ == total();
+  sent_bytes_ += out.bytes.size();
+  all_sent_ = sent_bytes_ == total();
   return out;
 }
 
 void snapshot_sender::acknowledged(std::uint64_t offset, bool gap, std::uint64_t round,
                                    std::uint64_t now) noexcept {
-  if (round < answered_)
+  if (round < acked_round_)
     return; // It was on its way for long: the peer may have begun anew since.
-  const bool newer = std::exchange(answered_, round) < round;
+  const bool newer = std::exchange(acked_round_, round) < round;
   offset = std::min(offset, total());
-  const bool has_less = newer && offset < acknowledged_; // What was believed had come late itself.
-  sent_ = std::max(sent_, offset); // Beyond that, if it goes on with what another leader began.
-  all_sent_ = sent_ == total();
-  if (offset > acknowledged_) {
-    acknowledged_ = offset;
-    progress_at_ = now;
+  const bool has_less = newer && offset < acked_bytes_; // What was believed had come late itself.
+  sent_bytes_ = std::max(sent_bytes_, offset); // Beyond that, if it goes on with what another
+                                               // leader began.
+  all_sent_ = sent_bytes_ == total();
+  if (offset > acked_bytes_) {
+    acked_bytes_ = offset;
+    last_progress_tick_ = now;
     tries_ = 0;
   }
   // Each chunk behind the one that was lost complains: once for each gap, or once a tick.
-  bool known = went_back_to_ == offset && went_back_at_ == now;
-  const bool old = offset < acknowledged_ && offset != 0;
+  bool known = rewind_offset_ == offset && rewind_tick_ == now;
+  const bool old = offset < acked_bytes_ && offset != 0;
   if (!has_less && (!gap || known || old))
     return;
-  went_back_to_ = offset;
-  went_back_at_ = now;
-  go_back_to(offset);
+  rewind_offset_ = offset;
+  rewind_tick_ = now;
+  rewind_to(offset);
 }
 
-void snapshot_sender::retry_if_silent(std::uint64_t now, std::uint64_t election_ticks) noexcept {
+void snapshot_sender::retry_on_timeout(std::uint64_t now, std::uint64_t election_ticks) noexcept {
   constexpr std::uint32_t doublings_max = 4;
-  if (now - progress_at_ < election_ticks << std::min(tries_, doublings_max))
+  if (now - last_progress_tick_ < election_ticks << std::min(tries_, doublings_max))
     return;
-  progress_at_ = now;
+  last_progress_tick_ = now;
   ++tries_;
-  go_back_to(acknowledged_);
+  rewind_to(acked_bytes_);
 }
 
 /// An image that is all there and not answered is asked about by its last chunk.
-void snapshot_sender::go_back_to(std::uint64_t offset) noexcept {
+void snapshot_sender::rewind_to(std::uint64_t offset) noexcept {
   if (offset == total() && total() != 0)
     offset = (total() - 1) / limits_.chunk_bytes * limits_.chunk_bytes;
-  acknowledged_ = offset;
-  sent_ = offset;
+  acked_bytes_ = offset;
+  sent_bytes_ = offset;
   all_sent_ = false;
 }
 
 std::string snapshot_sender::describe() const {
-  return std::to_string(image_->last.index.value) + " bytes " + std::to_string(acknowledged_) + ' '
-         + std::to_string(sent_) + " of " + std::to_string(total());
+  return std::to_string(image_->last.index.value) + " bytes " + std::to_string(acked_bytes_) + ' '
+         + std::to_string(sent_bytes_) + " of " + std::to_string(total());
 }
 
 // -- receiving ------------------------------------------------------------------------------------
@@ -109,12 +111,12 @@ snapshot_receiver::snapshot_receiver(const install_snapshot& first)
   // nop
 }
 
-bool snapshot_receiver::is_of(const install_snapshot& part) const noexcept {
+bool snapshot_receiver::matches(const install_snapshot& part) const noexcept {
   return part.last == last_ && part.total_bytes == total_bytes_ && part.checksum == checksum_;
 }
 
 snapshot_receiver::result snapshot_receiver::take(const install_snapshot& part) {
-  QUORATE_CHECK(is_of(part));
+  QUORATE_CHECK(matches(part));
   if (part.offset > size())
     return result::gap;
   // Chunks of another leader may be cut elsewhere.
@@ -122,28 +124,28 @@ snapshot_receiver::result snapshot_receiver::take(const install_snapshot& part) 
   if (known >= part.bytes.size() && size() != total_bytes_)
     return result::repeated;
   if (part.bytes.size() == total_bytes_)
-    whole_ = part.bytes;
+    single_chunk_ = part.bytes;
   else if (known < part.bytes.size())
-    gather(part.bytes.view().substr(known));
+    append_data(part.bytes.view().substr(known));
   if (size() < total_bytes_)
     return result::taken;
-  auto bytes = whole_.empty() ? std::string_view{gathered_} : whole_.view();
+  auto bytes = single_chunk_.empty() ? std::string_view{buffer_} : single_chunk_.view();
   return checksum_of(bytes) == checksum_ ? result::complete : result::damaged;
 }
 
-void snapshot_receiver::gather(std::string_view more) {
+void snapshot_receiver::append_data(std::string_view more) {
   // Only addresses are taken at once; memory is as its bytes come.
   constexpr std::uint64_t announced_max = std::uint64_t{256} << 20;
-  if (gathered_.empty())
-    base::reserve_in_large_pages(gathered_, std::min(total_bytes_, announced_max));
-  gathered_ += more;
+  if (buffer_.empty())
+    base::reserve_in_large_pages(buffer_, std::min(total_bytes_, announced_max));
+  buffer_ += more;
 }
 
 std::shared_ptr<const snapshot> snapshot_receiver::finish() {
   auto out = std::make_shared<snapshot>();
   out->last = last_;
   out->config = *config_;
-  out->image = whole_.empty() ? shared_bytes{std::move(gathered_)} : std::move(whole_);
+  out->image = single_chunk_.empty() ? shared_bytes{std::move(buffer_)} : std::move(single_chunk_);
   return out;
 }
 

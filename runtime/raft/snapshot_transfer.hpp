@@ -27,19 +27,19 @@ namespace quorate::raft {
 /// One image to one peer. Holds the image, so that newer ones can be taken meanwhile.
 class snapshot_sender {
 public:
-  struct flow {
+  struct flow_limits {
     std::size_t chunk_bytes = 1;
     std::size_t chunks_in_flight_max = 1;
   };
 
-  snapshot_sender(std::shared_ptr<const snapshot> image, flow limits, std::uint64_t now);
+  snapshot_sender(std::shared_ptr<const snapshot> image, flow_limits limits, std::uint64_t now);
 
   log_position last() const noexcept {
     return image_->last;
   }
   /// Bytes that the peer has.
   std::uint64_t acknowledged() const noexcept {
-    return acknowledged_;
+    return acked_bytes_;
   }
   /// Whether something is left to send and the window is open.
   bool may_send() const noexcept;
@@ -53,7 +53,7 @@ public:
                     std::uint64_t now) noexcept;
   /// Takes what is in flight for lost if there was no progress for an election timeout, doubled
   /// with each time in vain: the peer's disk may take long.
-  void retry_if_silent(std::uint64_t now, std::uint64_t election_ticks) noexcept;
+  void retry_on_timeout(std::uint64_t now, std::uint64_t election_ticks) noexcept;
 
   std::string describe() const;
 
@@ -61,20 +61,20 @@ private:
   std::uint64_t total() const noexcept {
     return image_->image.size();
   }
-  void go_back_to(std::uint64_t offset) noexcept;
+  void rewind_to(std::uint64_t offset) noexcept;
 
   std::shared_ptr<const snapshot> image_;
   std::shared_ptr<const configuration> config_;
   std::uint64_t checksum_ = 0;
-  flow limits_;
-  std::uint64_t sent_ = 0;         ///< Bytes.
-  std::uint64_t acknowledged_ = 0; ///< Bytes.
-  std::uint64_t answered_ = 0;     ///< The newest round that was answered.
-  bool all_sent_ = false;          ///< An empty image is sent, too.
-  std::uint64_t progress_at_ = 0;  ///< In ticks.
-  std::uint64_t went_back_to_ = 0; ///< Bytes; where the last gap was.
-  std::uint64_t went_back_at_ = 0; ///< In ticks.
-  std::uint32_t tries_ = 0;        ///< Since the last progress.
+  flow_limits limits_;
+  std::uint64_t sent_bytes_ = 0;         ///< Bytes.
+  std::uint64_t acked_bytes_ = 0;        ///< Bytes.
+  std::uint64_t acked_round_ = 0;        ///< The newest round that was answered.
+  bool all_sent_ = false;                ///< An empty image is sent, too.
+  std::uint64_t last_progress_tick_ = 0; ///< In ticks.
+  std::uint64_t rewind_offset_ = 0;      ///< Bytes; where the last gap was.
+  std::uint64_t rewind_tick_ = 0;        ///< In ticks.
+  std::uint32_t tries_ = 0;              ///< Since the last progress.
 };
 
 /// One image from whichever leaders send it.
@@ -92,10 +92,10 @@ public:
   explicit snapshot_receiver(const install_snapshot& first);
 
   /// Whether `x` is a part of this image.
-  bool is_of(const install_snapshot& part) const noexcept;
+  bool matches(const install_snapshot& part) const noexcept;
   result take(const install_snapshot& part);
   std::uint64_t size() const noexcept {
-    return whole_.empty() ? gathered_.size() : whole_.size();
+    return single_chunk_.empty() ? buffer_.size() : single_chunk_.size();
   }
   log_position last() const noexcept {
     return last_;
@@ -104,14 +104,14 @@ public:
   std::shared_ptr<const snapshot> finish();
 
 private:
-  void gather(std::string_view more);
+  void append_data(std::string_view more);
 
   log_position last_;
   std::shared_ptr<const configuration> config_;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t checksum_ = 0;
-  std::string gathered_;
-  shared_bytes whole_; ///< Of an image that came in one part.
+  std::string buffer_;
+  shared_bytes single_chunk_; ///< Of an image that came in one part.
 };
 
 /// What a correct leader sends.

@@ -15,13 +15,13 @@
 
 namespace quorate::raft {
 
-bool core::disk_hangs() const noexcept {
-  return disk_stall_.elapsed(now_) >= disk_silent_timeouts_max * options_.election_ticks
+bool core::is_disk_stuck() const noexcept {
+  return disk_stall_.elapsed(now_) >= disk_stuck_timeouts * options_.election_ticks
          && !mutated(mutant::hung_disk_leads);
 }
 
 bool core::stalls_commits() const noexcept {
-  return disk_hangs() && commit_ > persistence_.durable();
+  return is_disk_stuck() && commit_ > persistence_.durable();
 }
 
 /// Returns false if it doesn't lead any more.
@@ -29,15 +29,15 @@ bool core::step_down_if_disk_stalls(leader& self) {
   if (!stalls_commits())
     return true;
   // A handover was tried for an election timeout.
-  if (disk_stall_.elapsed(now_) > (disk_silent_timeouts_max + 1) * options_.election_ticks) {
-    become_follower(hard_.current_term, replica{});
+  if (disk_stall_.elapsed(now_) > (disk_stuck_timeouts + 1) * options_.election_ticks) {
+    become_follower(hard_state_.current_term, replica{});
     return false;
   }
   if (self.transferring)
     return true;
   const progress* best = nullptr;
   for (const auto& [id, peer] : self.peers)
-    if (may_succeed(peer) && peer.match() > persistence_.durable()
+    if (is_transfer_candidate(peer) && peer.match() > persistence_.durable()
         && peer.ticks_since_contact(now_) < options_.election_ticks
         && (best == nullptr || peer.match() > best->match()))
       best = &peer;

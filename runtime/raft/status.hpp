@@ -27,13 +27,13 @@ struct status {
   bool transferring = false;
   config_version active_config{};
   bool joint = false;
-  std::uint64_t now = 0; ///< In ticks since boot.
-  bool quiet = false;    ///< Was told that it takes no part in consensus: doesn't campaign until a
-                         ///< leader speaks to it.
+  std::uint64_t now = 0;            ///< In ticks since boot.
+  bool campaign_suppressed = false; ///< Was told that it takes no part in consensus: doesn't
+                                    ///< campaign until a leader speaks to it.
   std::uint64_t election_elapsed = 0; ///< Ticks of silence: whoever doesn't lead campaigns when it
                                       ///< reaches the timeout.
   std::uint64_t election_timeout = 0;
-  bool disk_hangs = false; ///< It has owed an answer for two election timeouts.
+  bool is_disk_stuck = false; ///< It has owed an answer for two election timeouts.
 };
 
 /// What a leader knows of one peer.
@@ -45,7 +45,7 @@ struct peer_status {
                                          ///< election on.
   bool contacted = false;                ///< It has replied in this term.
   bool caught_up = false;
-  bool stands_still = false; ///< It lacks entries, and has stored none for an election timeout.
+  bool is_stalled = false; ///< It lacks entries, and has stored none for an election timeout.
   std::uint64_t snapshot_bytes = 0; ///< It has so much of the image that is on its way to it.
 };
 

@@ -6,15 +6,15 @@
 
 namespace quorate::raft {
 
-result<void> core::transfer(node_id to) {
+result<void> core::transfer(node_id target) {
   checked_call guard{*this};
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
     return refusal(errc::not_leader);
   if (self->transferring)
     return make_error(errc::transfer_in_progress);
-  auto found = self->peers.find(to);
-  if (found == self->peers.end() || !may_succeed(found->second))
+  auto found = self->peers.find(target);
+  if (found == self->peers.end() || !is_transfer_candidate(found->second))
     return make_error(errc::unknown_node);
   self->transferring = handover{found->second.peer(), now_};
   continue_transfer(*self);
@@ -22,10 +22,10 @@ result<void> core::transfer(node_id to) {
 }
 
 /// Whether it is a voter, of both halves if there are two.
-bool core::may_succeed(const progress& peer) const {
+bool core::is_transfer_candidate(const progress& peer) const {
   const auto& active = configs_.active();
-  return lists(active.voters, peer.peer())
-         && (!active.joint() || lists(active.outgoing, peer.peer()));
+  return contains_replica(active.voters, peer.peer())
+         && (!active.joint() || contains_replica(active.outgoing, peer.peer()));
 }
 
 /// Until it has all of the log, it is brought up to date; then it is asked to campaign, every tick,
@@ -38,7 +38,7 @@ void core::continue_transfer(leader& self) {
     self.transferring.reset();
     return;
   }
-  auto found = self.peers.find(self.transferring->to.id);
+  auto found = self.peers.find(self.transferring->target.id);
   QUORATE_CHECK(found != self.peers.end(), describe());
   if (found->second.match() != log_.last().index && !mutated(mutant::handover_without_catch_up))
     return;
@@ -48,9 +48,9 @@ void core::continue_transfer(leader& self) {
 
 void core::on(const envelope& m, const timeout_now&) {
   bool from_leader = !leader_.id || leader_ == m.from;
-  if (std::holds_alternative<follower>(role_) && from_leader && eligible() && !disk_hangs())
-    campaign_for_real(true); // Without a pre-vote: the leader itself asks for it (canonical/raft
-                             // #203).
+  if (std::holds_alternative<follower>(role_) && from_leader && may_campaign() && !is_disk_stuck())
+    start_election(true); // Without a pre-vote: the leader itself asks for it (canonical/raft
+                          // #203).
 }
 
 } // namespace quorate::raft

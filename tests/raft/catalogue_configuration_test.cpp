@@ -108,7 +108,7 @@ TEST(a_hint_that_a_node_is_out, costs_it_nothing_but_its_voice) {
   auto hint = g.message(3, 2, term{2}, not_member{config_version{99}});
   hint.request_boot = g[2].boot;
   g.step(2, hint);
-  EXPECT_TRUE(g.now(2).quiet);
+  EXPECT_TRUE(g.now(2).campaign_suppressed);
   EXPECT_EQ(g.now(2).last, before.last);
   EXPECT_EQ(g.now(2).commit, before.commit);
   EXPECT_EQ(g[2].durable.entries.size(), on_disk);
@@ -117,7 +117,7 @@ TEST(a_hint_that_a_node_is_out, costs_it_nothing_but_its_voice) {
   g.core_of(3).peer_down(node_id{1});
   g.core_of(2).peer_down(node_id{1});
   lead(g, 3);
-  EXPECT_FALSE(g.now(2).quiet);
+  EXPECT_FALSE(g.now(2).campaign_suppressed);
 }
 
 // C13 (etcd, pendingConf): nothing remembers a change that is gone.

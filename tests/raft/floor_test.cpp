@@ -39,7 +39,7 @@ void replace_and_park(group& g) {
   next = g.next_config(b);
   next.voters = replicas({b, d});
   g.change_and_settle(b, next);
-  ASSERT_FALSE(names(g.core_of(c).committed_config(), group::replica_of(c)));
+  ASSERT_FALSE(has_replica(g.core_of(c).committed_config(), group::replica_of(c)));
   ASSERT_EQ(g.core_of(a).active_config().voters, replicas({a, b, c}));
   g.drop_log(c);
   ASSERT_TRUE(g.propose(b, "kept"));

@@ -59,7 +59,7 @@ bool disk::has(log_position position) const {
 
 group::group(const options& from) : settings_(from.each), rng_(from.seed) {
   if (!from.gathers)
-    settings_.gathered_entries_max = 1;
+    settings_.append_batch_entries = 1;
   configuration first;
   first.version = config_version{1};
   first.lease_ms = from.lease_ms;
@@ -95,7 +95,7 @@ void group::start(node& x) {
   from.self = x.self;
   from.boot = x.boot;
   from.state = x.durable.state;
-  from.lowest = x.durable.lowest;
+  from.config_floor = x.durable.lowest;
   from.image = x.durable.image;
   from.entries = x.durable.entries;
   from.last_sequence = x.durable.last;
@@ -273,7 +273,7 @@ void group::process(node& x, ready todo) {
     observe_read(one);
   x.reads.insert(x.reads.end(), todo.reads.begin(), todo.reads.end());
   x.failed_reads.insert(x.failed_reads.end(), todo.failed_reads.begin(), todo.failed_reads.end());
-  x.image_wanted |= todo.image_wanted;
+  x.image_wanted |= todo.snapshot_needed;
   observe(x);
   if (!x.holds_writes)
     while (!x.unsynced.empty())

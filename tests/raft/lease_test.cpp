@@ -50,26 +50,26 @@ TEST_F(leases, begin_when_the_quorum_was_asked_and_not_when_it_answered) {
   g.tick(1, 2);
   for (auto& m : late)
     g.step(1, m);
-  EXPECT_EQ(g.core_of(1).lease_basis(), asked);
+  EXPECT_EQ(g.core_of(1).lease_start_tick(), asked);
 }
 
 TEST_F(leases, need_a_quorum) {
-  const auto basis = g.core_of(1).lease_basis();
+  const auto basis = g.core_of(1).lease_start_tick();
   ASSERT_TRUE(basis);
   g.cut(1, 2);
   g.run(1);
-  EXPECT_GT(g.core_of(1).lease_basis(), basis) << "two of three";
-  const auto last = g.core_of(1).lease_basis();
+  EXPECT_GT(g.core_of(1).lease_start_tick(), basis) << "two of three";
+  const auto last = g.core_of(1).lease_start_tick();
   g.cut(1, 3);
   g.run(2);
-  EXPECT_EQ(g.core_of(1).lease_basis(), last);
+  EXPECT_EQ(g.core_of(1).lease_start_tick(), last);
 }
 
 // D5 (jraft #25)
 TEST_F(leases, arent_there_because_a_node_leads) {
   g.drop_if(is<heartbeat_reply>());
   g.restart(1);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
 }
 
 TEST_F(leases, keep_voters_from_electing_another) {
@@ -127,11 +127,11 @@ TEST_F(leases, end_for_good_before_leadership_is_handed_over) {
   g.drop_if(is<timeout_now>());
   ASSERT_TRUE(g.core_of(1).transfer(node_id{2}));
   g.pump(1);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
   g.run(8); // Nothing came of it; but the request may still be under way.
   ASSERT_EQ(g.leader(), 1U);
   ASSERT_FALSE(g.now(1).transferring);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
 }
 
 TEST_F(leases, dont_hinder_a_handover) {
@@ -147,26 +147,26 @@ TEST(a_lease, needs_an_entry_of_its_own_term) {
   g.drop_if(is<append_accepted>());
   elect_first(g);
   g.run(2);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
   g.heal();
   g.run(2);
-  EXPECT_TRUE(g.core_of(1).lease_basis());
+  EXPECT_TRUE(g.core_of(1).lease_start_tick());
 }
 
 TEST(a_lease, begins_with_the_promises_of_the_configuration_that_brings_it) {
   group g{3};
   g.elect(1);
   g.run(1);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
   auto next = g.next_config(1);
   next.lease_ms = 200;
   g.drop_if(is<append>());
   ASSERT_TRUE(g.change(1, next));
   g.run(2);
-  EXPECT_FALSE(g.core_of(1).lease_basis()) << "they answer, and know of no promise";
+  EXPECT_FALSE(g.core_of(1).lease_start_tick()) << "they answer, and know of no promise";
   g.heal();
   g.run(3);
-  EXPECT_TRUE(g.core_of(1).lease_basis());
+  EXPECT_TRUE(g.core_of(1).lease_start_tick());
 }
 
 // Found by the simulator: a sole voter campaigned at its first tick, whomever it followed.
@@ -180,7 +180,7 @@ TEST(a_lease, binds_a_voter_that_becomes_the_only_one) {
     g.deliver();
   }
   g.run(1);
-  ASSERT_TRUE(g.core_of(1).lease_basis());
+  ASSERT_TRUE(g.core_of(1).lease_start_tick());
   auto next = g.next_config(1);
   next.voters = replicas({2});
   g.drop_if(is<append_accepted>()); // The leader doesn't hear that it is out.
@@ -216,7 +216,7 @@ TEST(without_leases, nothing_is_promised) {
   group g{3};
   g.elect(1);
   g.run(1);
-  EXPECT_FALSE(g.core_of(1).lease_basis());
+  EXPECT_FALSE(g.core_of(1).lease_start_tick());
   g.isolate(1);
   g.restart(2);
   g.core_of(3).peer_down(node_id{1});

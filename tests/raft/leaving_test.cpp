@@ -19,7 +19,7 @@ TEST(a_removed_node_that_wasnt_told, becomes_quiet_and_disturbs_nobody) {
   g.run(500);
   EXPECT_EQ(g.leader(), 1U);
   EXPECT_EQ(g.now(1).current_term, t);
-  EXPECT_TRUE(g.now(4).quiet);
+  EXPECT_TRUE(g.now(4).campaign_suppressed);
   EXPECT_EQ(g.core_of(4).active_config().version, config_version{1}) << "it deletes nothing";
 }
 
@@ -41,10 +41,10 @@ TEST(a_quiet_node, speaks_up_again_when_a_leader_speaks_to_it) {
   g.run(30);
   g.heal();
   g.run(60);
-  ASSERT_TRUE(g.now(4).quiet);
+  ASSERT_TRUE(g.now(4).campaign_suppressed);
   g.change_and_settle(1, with_voters(g, 1, {1, 2, 3, 4}));
   g.run(3);
-  EXPECT_FALSE(g.now(4).quiet);
+  EXPECT_FALSE(g.now(4).campaign_suppressed);
   EXPECT_EQ(g.core_of(4).committed_config().version, config_version{3});
 }
 

@@ -65,7 +65,7 @@ TEST(a_log, frees_a_long_prefix_little_by_little) {
   EXPECT_EQ(l.first(), log_index{4'901});
   EXPECT_EQ(l.before(), (log_position{log_index{4'900}, term{5}}));
   EXPECT_EQ(l.at(log_index{4'901}).payload, bytes("e4901"));
-  EXPECT_EQ(l.agreement_below({log_index{4'950}, term{4}}), l.before());
+  EXPECT_EQ(l.last_possible_match({log_index{4'950}, term{4}}), l.before());
   l.truncate_from(log_index{4'901});
   EXPECT_TRUE(l.empty());
   for (std::uint64_t i = 4'901; i <= 6'000; ++i)
@@ -89,13 +89,13 @@ TEST(a_log, is_covered_by_a_later_term_or_a_longer_log) {
 
 TEST(an_agreement, skips_the_terms_that_the_other_log_cant_have) {
   auto l = log_of({1, 1, 2, 5, 5});
-  EXPECT_EQ(l.agreement_below({log_index{5}, term{4}}), (log_position{log_index{3}, term{2}}));
-  EXPECT_EQ(l.agreement_below({log_index{9}, term{9}}), (log_position{log_index{5}, term{5}}));
-  EXPECT_EQ(l.agreement_below({log_index{2}, term{5}}), (log_position{log_index{2}, term{1}}));
-  EXPECT_EQ(l.agreement_below({log_index{4}, term{0}}), log_position{});
+  EXPECT_EQ(l.last_possible_match({log_index{5}, term{4}}), (log_position{log_index{3}, term{2}}));
+  EXPECT_EQ(l.last_possible_match({log_index{9}, term{9}}), (log_position{log_index{5}, term{5}}));
+  EXPECT_EQ(l.last_possible_match({log_index{2}, term{5}}), (log_position{log_index{2}, term{1}}));
+  EXPECT_EQ(l.last_possible_match({log_index{4}, term{0}}), log_position{});
   l.compact_to(log_index{3});
-  EXPECT_EQ(l.agreement_below({log_index{5}, term{4}}), (log_position{log_index{3}, term{2}}));
-  EXPECT_EQ(l.agreement_below({log_index{1}, term{1}}), (log_position{log_index{1}, term{1}}));
+  EXPECT_EQ(l.last_possible_match({log_index{5}, term{4}}), (log_position{log_index{3}, term{2}}));
+  EXPECT_EQ(l.last_possible_match({log_index{1}, term{1}}), (log_position{log_index{1}, term{1}}));
 }
 
 TEST(a_bounded_slice, has_at_least_one_entry_and_stays_in_its_bounds) {
@@ -156,7 +156,7 @@ TEST(configurations, keep_the_one_in_effect_when_they_forget) {
   configurations list;
   list.activate(change_entry(1, 1, replicas({1})));
   list.activate(change_entry(4, 2, replicas({1, 2})));
-  list.forget_before(log_index{3});
+  list.discard_before(log_index{3});
   EXPECT_EQ(list.at(log_index{3}).version, config_version{1});
   EXPECT_EQ(list.size(), 2U);
 }
@@ -296,8 +296,8 @@ TEST(a_gated_acknowledgement, isnt_sent_if_its_entries_were_truncated) {
   ack.content = append_accepted{log_index{4}, 0};
   envelope other;
   other.content = vote_reply{true};
-  ASSERT_TRUE(w.disk.send_after(w.disk.covering_all(), ack));
-  ASSERT_TRUE(w.disk.send_after(w.disk.covering_all(), other));
+  ASSERT_TRUE(w.disk.send_after(w.disk.write_covering_all(), ack));
+  ASSERT_TRUE(w.disk.send_after(w.disk.write_covering_all(), other));
   auto first = w.take();
   EXPECT_TRUE(w.disk.take_messages().empty());
   w.truncate(3);
@@ -312,7 +312,7 @@ TEST(a_received_image, is_written_without_the_log_that_it_replaces) {
   w.append_entries(4, 1);
   auto image = std::make_shared<snapshot>();
   image->last = {log_index{20}, term{3}};
-  w.disk.image_received(image);
+  w.disk.snapshot_received(image);
   auto write = w.take();
   EXPECT_TRUE(write.image_replaces_log);
   EXPECT_TRUE(write.entries.empty());

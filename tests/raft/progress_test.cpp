@@ -10,7 +10,7 @@ namespace quorate::raft::test {
 namespace {
 
 progress fresh(std::uint64_t next, std::size_t window = 3) {
-  progress::beginning from;
+  progress::initial_state from;
   from.next.value = next;
   from.last.value = next - 1;
   from.round = 4;
@@ -37,7 +37,7 @@ TEST(a_probe, is_sent_once_until_it_is_answered_or_a_heartbeat_is) {
   p.append_sent(log_index{12}, log_index{}, 10);
   EXPECT_FALSE(p.may_send_entries());
   EXPECT_EQ(p.next(), log_index{10}) << "a probe isn't optimistic";
-  p.nudge();
+  p.on_heartbeat_reply();
   EXPECT_TRUE(p.may_send_entries());
   p.accepted(log_index{12}, log_index{1});
   EXPECT_EQ(p.state(), progress_state::replicate);
@@ -133,17 +133,17 @@ TEST(an_unreachable_peer, is_probed_from_its_match) {
 TEST(a_learner, is_caught_up_when_it_lacks_little_or_a_round_was_fast) {
   auto p = fresh(1001);
   EXPECT_FALSE(p.caught_up(log_index{1000}, 0, 10, 64)) << "never heard of";
-  p.answered(1, 4);
+  p.record_reply(1, 4);
   p.append_sent(log_index{1000}, log_index{}, 10);
   p.accepted(log_index{990}, log_index{1});
   EXPECT_TRUE(p.caught_up(log_index{1000}, 2, 10, 64));
   EXPECT_FALSE(p.caught_up(log_index{1000}, 12, 10, 64)) << "silent since";
   EXPECT_FALSE(p.caught_up(log_index{2000}, 2, 10, 64)) << "far behind";
-  p.answered(5, 4);
+  p.record_reply(5, 4);
   p.accepted(log_index{1000}, log_index{1});
   p.measure_round(log_index{2000}, 5); // The first round took five ticks.
   EXPECT_TRUE(p.caught_up(log_index{2000}, 6, 10, 64));
-  p.answered(15, 4);
+  p.record_reply(15, 4);
   EXPECT_FALSE(p.caught_up(log_index{2000}, 15, 10, 64)) << "the second takes too long";
 }
 
@@ -151,7 +151,7 @@ TEST(a_learner, that_answers_and_stores_nothing_isnt_caught_up) {
   auto p = replicating(995);
   const log_index last{1000};
   for (std::uint64_t now = 1; now <= 12; ++now) {
-    p.answered(now, 4);
+    p.record_reply(now, 4);
     p.observe_log(last, now);
     EXPECT_EQ(p.caught_up(last, now, 10, 64), now < 11) << now;
   }
@@ -160,7 +160,7 @@ TEST(a_learner, that_answers_and_stores_nothing_isnt_caught_up) {
   EXPECT_TRUE(p.caught_up(last, 13, 10, 64)) << "it gets on";
   p.accepted(last, log_index{1});
   for (std::uint64_t now = 14; now <= 40; ++now) {
-    p.answered(now, 4);
+    p.record_reply(now, 4);
     p.observe_log(last, now);
   }
   EXPECT_TRUE(p.caught_up(last, 40, 10, 64)) << "there was nothing to store";

@@ -147,7 +147,7 @@ TEST(a_log, can_be_shorter_in_memory_than_on_disk) {
 
 TEST(an_image_that_is_sent, isnt_released) {
   auto from = keeps_little();
-  from.each.image_kept_ticks = 20;
+  from.each.snapshot_retention_ticks = 20;
   group g{from};
   leave_one_behind(g);
   g.heal();
@@ -174,7 +174,7 @@ TEST(an_image_that_is_sent, isnt_released) {
 
 TEST(an_image_that_is_taken_for_a_peer, waits_until_that_is_back) {
   auto from = keeps_little();
-  from.each.image_kept_ticks = 20;
+  from.each.snapshot_retention_ticks = 20;
   group g{from};
   leave_one_behind(g);
   g.core_of(1).free_memory(g.now(1).applied);

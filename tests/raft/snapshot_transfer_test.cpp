@@ -88,14 +88,14 @@ TEST(a_snapshot_sender, repeats_what_nobody_answers_later_and_later) {
   auto s = sender("01234567");
   while (s.may_send())
     s.next_chunk(1);
-  s.retry_if_silent(9, 10);
+  s.retry_on_timeout(9, 10);
   EXPECT_FALSE(s.may_send());
-  s.retry_if_silent(10, 10);
+  s.retry_on_timeout(10, 10);
   EXPECT_EQ(s.next_chunk(1).offset, 0U);
   s.next_chunk(1);
-  s.retry_if_silent(29, 10);
+  s.retry_on_timeout(29, 10);
   EXPECT_FALSE(s.may_send());
-  s.retry_if_silent(30, 10);
+  s.retry_on_timeout(30, 10);
   EXPECT_TRUE(s.may_send());
 }
 
@@ -104,7 +104,7 @@ TEST(a_snapshot_sender, asks_about_an_image_that_is_all_there_by_its_last_chunk)
   while (s.may_send())
     s.next_chunk(1);
   s.acknowledged(8, false, 1, 1);
-  s.retry_if_silent(11, 10);
+  s.retry_on_timeout(11, 10);
   EXPECT_EQ(s.next_chunk(1).offset, 4U);
 }
 

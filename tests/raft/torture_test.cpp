@@ -178,11 +178,11 @@ private:
 
   /// Outsider, learner, voter, outsider.
   void toggle(configuration& next, replica who) {
-    if (lists(next.voters, who)) {
+    if (contains_replica(next.voters, who)) {
       take(next.voters, who);
       if (rng_.chance(50))
         put(next.learners, who);
-    } else if (lists(next.learners, who)) {
+    } else if (contains_replica(next.learners, who)) {
       take(next.learners, who);
       if (rng_.chance(80))
         put(next.voters, who);
@@ -217,7 +217,7 @@ private:
   void retire(unsigned id) {
     const auto& self = group_.core_of(id);
     const auto& active = self.active_config();
-    if (active.version.value != 0 && !names(active, self.self())
+    if (active.version.value != 0 && !has_replica(active, self.self())
         && self.config_at(group_[id].applied_to).version == active.version)
       group_.drop_log(id);
   }

@@ -11,7 +11,7 @@ namespace {
 
 settings take_settings(arguments& args) {
   settings all;
-  all.gathered_entries_max = 1; // A script shows each entry on its way.
+  all.append_batch_entries = 1; // A script shows each entry on its way.
   auto ticks = [&](const char* key, std::uint32_t otherwise) {
     return static_cast<std::uint32_t>(args.value(key, otherwise));
   };

@@ -98,7 +98,7 @@ std::string status_line(const node& x) {
          + text(x.machine.value) + " v" + text(now.active_config.value);
   for (auto [holds, word] :
        {std::pair{now.joint, " joint"}, std::pair{now.transferring, " transferring"},
-        std::pair{now.quiet, " quiet"}})
+        std::pair{now.campaign_suppressed, " quiet"}})
     out += holds ? word : "";
   return out;
 }
@@ -143,7 +143,7 @@ std::string disk_line(const node& x) {
 }
 
 std::string lease_line(const node& x) {
-  auto basis = x.core->lease_basis();
+  auto basis = x.core->lease_start_tick();
   if (!basis)
     return name_of(x) + " has no lease";
   return name_of(x) + " has a lease of " + text(x.core->active_config().lease_ms) + " ms from tick "

@@ -68,7 +68,7 @@ void world::start(node& x, const std::vector<std::uint64_t>& timeouts) {
   from.self = x.self;
   from.boot = x.boot;
   from.state = x.durable.state;
-  from.lowest = x.durable.lowest;
+  from.config_floor = x.durable.lowest;
   from.image = x.durable.image;
   from.entries = x.durable.entries;
   from.last_sequence = x.durable.last;

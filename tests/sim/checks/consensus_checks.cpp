@@ -257,7 +257,7 @@ void consensus_checks::sent_by_core(const process& p, const raft::envelope& m) {
       && p.node->free_space() != disk_room::enough && !p.node->stopping())
     situations_.hit(situation::hand_over_for_room);
   if (std::holds_alternative<raft::timeout_now>(m.content) && p.core() != nullptr
-      && p.core()->current().disk_hangs)
+      && p.core()->current().is_disk_stuck)
     situations_.hit(situation::hand_over_for_the_disk);
   if (const auto* x = std::get_if<raft::install_snapshot>(&m.content); x && x->offset != 0)
     situations_.hit(situation::snapshot_in_parts);

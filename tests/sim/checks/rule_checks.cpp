@@ -267,7 +267,7 @@ void rule_checks::check_timer(const process& p, memory& m, const raft::core& cor
   const auto& active = core.active_config();
   const bool waits = now.role == raft::role_kind::follower
                      || now.role == raft::role_kind::pre_candidate;
-  const bool eligible = raft::names_voter(active, core.self()) && !now.quiet
+  const bool eligible = raft::has_voter(active, core.self()) && !now.campaign_suppressed
                         && (!p.node->log_floor() || active.version > p.node->log_floor().version);
   const bool heard = m.in_message
                      && (m.leader_heard_at == m.ticks
@@ -275,7 +275,7 @@ void rule_checks::check_timer(const process& p, memory& m, const raft::core& cor
                              && core.hard_state().voted_for == m.met.heard.from));
   if (!waits || !eligible || heard || p.syncing || !p.node->is_active()
       || now.current_term != m.last.current_term || now.role != m.last.role
-      || now.leader != m.last.leader || now.quiet != m.last.quiet)
+      || now.leader != m.last.leader || now.campaign_suppressed != m.last.campaign_suppressed)
     m.idle_since = m.ticks;
   const auto ticks_max = 2 * p.options.consensus.election_ticks + slack + promised;
   if (m.ticks - m.idle_since > ticks_max && !finds_all_voters(p, active))
@@ -327,7 +327,7 @@ void rule_checks::sent_by_core(const process& p, memory& m, const raft::envelope
   // It may have waited for the disk, and its receiver been taken in again since.
   if (const auto* said = std::get_if<raft::not_member>(&x.content))
     require(core->committed_config().version > said->version
-              || !raft::names(core->committed_config(), x.to),
+              || !raft::has_replica(core->committed_config(), x.to),
             "nobody is told that it is out before that is committed", p.options.name, "told",
             x.to.id.value);
   if (std::holds_alternative<raft::timeout_now>(x.content) && leads && now.transferring)
@@ -367,11 +367,11 @@ void rule_checks::check_campaign(const process& p, const raft::core& core) const
   const auto now = core.current();
   if (now.role != raft::role_kind::candidate && now.role != raft::role_kind::pre_candidate)
     return; // It waited for the disk, and isn't one any more.
-  bool voter = raft::names_voter(core.active_config(), core.self())
-               || raft::names_voter(core.committed_config(), core.self());
+  bool voter = raft::has_voter(core.active_config(), core.self())
+               || raft::has_voter(core.committed_config(), core.self());
   for (auto i = now.commit.value + 1; i <= now.last.index.value; ++i)
     if (const auto& x = core.entries().at(log_index{i}); x.config)
-      voter |= raft::names_voter(*x.config, core.self());
+      voter |= raft::has_voter(*x.config, core.self());
   require(voter, "only a voter campaigns", p.options.name);
   require(!p.node->log_floor() || core.active_config().version > p.node->log_floor().version,
           "who was taken in again campaigns by a later config only", p.options.name);

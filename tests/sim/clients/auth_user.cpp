@@ -120,7 +120,7 @@ void auth_user::read_everywhere() {
 log_index auth_user::admission_of(const process& node) const {
   const raft::replica self{node.node->identity().id, node.storage()};
   for (const auto& [index, config] : world_.log().configs())
-    if (config->version > node.node->log_floor().version && raft::names(*config, self))
+    if (config->version > node.node->log_floor().version && raft::has_replica(*config, self))
       return index;
   return world_.log().last();
 }

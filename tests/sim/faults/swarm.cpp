@@ -34,7 +34,7 @@ void draw_sizes(base::random& draw, swarm& out) {
   o.consensus.retained_entries = draw.chance(50) ? draw.between(0, 10) : draw.between(11, 200);
   o.consensus.inflight_messages_max = draw.chance(50) ? draw.between(1, 4) : 64;
   if (o.consensus.inflight_messages_max < 64)
-    o.consensus.gathered_entries_max = 1; // Else small ones are seldom on their way together.
+    o.consensus.append_batch_entries = 1; // Else small ones are seldom on their way together.
   o.consensus.append_entries_max = draw.chance(50) ? draw.between(1, 8) : 1'024;
   o.consensus.catch_up_lag_max = draw.between(1, 64);
 }
@@ -195,7 +195,7 @@ swarm draw_swarm(std::uint64_t seed) {
                                                                      : std::size_t{16} << 20;
   out.options.consensus.writes_in_flight_max = draw.fork(10).between(1, 4);
   out.options.snapshot_step_bytes = draw.fork(11).between(100, 2'500);
-  out.options.consensus.image_kept_ticks = draw.fork(30).between(1, 200);
+  out.options.consensus.snapshot_retention_ticks = draw.fork(30).between(1, 200);
   // Where the log stays in memory, newcomers get it piece by piece; else they get a snapshot.
   if (draw.fork(31).chance(60))
     out.options.log_memory_bytes_min = draw.fork(32).between(50, 2'000);
