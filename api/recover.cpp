@@ -33,7 +33,7 @@ constexpr auto backup_suffix = "~before-recover";
 /// A directory that is locked and read.
 struct opened {
   std::unique_ptr<storage::rocksdb_store> store;
-  found what;
+  examined_disk what;
 };
 
 /// `dir/` and `dir` are the same directory, and the copy's name is made of it.
@@ -90,23 +90,23 @@ result<opened> open(const std::string& directory) {
 survivor look_at(const std::string& directory) {
   auto at = open(directory);
   if (at)
-    return std::move(at->what.about);
+    return std::move(at->what.summary);
   survivor out;
   out.directory = directory;
   out.unusable = at.error();
   return out;
 }
 
-result<found> require_usable(result<opened> from) {
+result<examined_disk> require_usable(result<opened> from) {
   if (!from)
     return from.error();
-  if (from->what.about.unusable.code != errc::none)
-    return from->what.about.unusable;
+  if (from->what.summary.unusable.code != errc::none)
+    return from->what.summary.unusable;
   return std::move(from->what);
 }
 
 result<void> require_lost_majority(const report& what) {
-  if (!majority_is_left(what))
+  if (!has_surviving_majority(what))
     return {};
   const auto& newest = what.survivors[*what.newest];
   return make_error(
@@ -130,8 +130,9 @@ result<std::string> keep_copy(const std::string& directory, const std::string& p
     const auto read = require_usable(open(copy));
     if (!read)
       return read.error();
-    return phrase_of(*read) == phrase ? result<void>{}
-                                      : make_error(errc::storage_corrupt, "its content differs.");
+    return confirmation_phrase(*read) == phrase
+             ? result<void>{}
+             : make_error(errc::storage_corrupt, "its content differs.");
   };
   std::error_code problem;
   if (std::filesystem::exists(to, problem)) {
@@ -154,13 +155,13 @@ result<outcome> write_forced(const std::string& directory, const std::string& ph
   if (!at)
     return at.error();
   const auto& before = at->what;
-  if (before.about.unusable.code != errc::none)
-    return before.about.unusable;
-  if (phrase_of(before) != phrase) // Somebody has started the node meanwhile.
+  if (before.summary.unusable.code != errc::none)
+    return before.summary.unusable;
+  if (confirmation_phrase(before) != phrase) // Somebody has started the node meanwhile.
     return another_phrase(directory);
   const auto fresh = base::successor_of(before.identity.cluster, api::draw_seed());
   const auto version = plan_of(before).version;
-  auto batch = forced(std::move(at->what), fresh);
+  auto batch = make_recovery_batch(std::move(at->what), fresh);
   if (!batch)
     return batch.error();
   if (auto done = at->store->write(std::move(batch).value()); !done)
@@ -206,11 +207,11 @@ result<outcome> apply(const std::string& given, const apply_options& options) {
   const auto before = require_usable(open(directory));
   if (!before)
     return before.error();
-  if (const auto version = done_before(*before, options.confirm))
+  if (const auto version = find_earlier_recovery(*before, options.confirm))
     return outcome{false, before->identity.cluster, *version, {}};
-  if (auto lost = require_lost_majority(compare({before->about})); !lost)
+  if (auto lost = require_lost_majority(compare({before->summary})); !lost)
     return lost.error();
-  if (phrase_of(*before) != options.confirm)
+  if (confirmation_phrase(*before) != options.confirm)
     return another_phrase(directory);
   std::string copy;
   if (options.backup) {

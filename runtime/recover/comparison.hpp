@@ -12,12 +12,12 @@ namespace quorate::recover {
 /// Compares as Raft does: by the last entry's term, then its index. Of two that are equal in that,
 /// and so have the same log, a voter comes first, then the one that knows more to be committed,
 /// then the lower id.
-bool newer(const survivor& a, const survivor& b) noexcept;
+bool is_newer(const survivor& a, const survivor& b) noexcept;
 
 report compare(std::vector<survivor> survivors);
 
 /// Whether the usable ones of these are a majority of the voters that `newest` names (of both
 /// halves, in a joint change): then they are a cluster, and lack nothing but being started.
-bool majority_is_left(const report& what);
+bool has_surviving_majority(const report& findings);
 
 } // namespace quorate::recover

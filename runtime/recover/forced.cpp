@@ -20,19 +20,19 @@ constexpr std::uint64_t op_mark = 0x00726563'6f766572ULL;
 constexpr std::size_t phrase_digits = 8;
 
 /// Hashes all that a person should have read before confirming.
-std::uint64_t digest_of(const found& from) {
+std::uint64_t digest_of(const examined_disk& from) {
   base::hasher sum;
-  for (const auto x :
+  for (const auto field :
        {from.identity.storage.high, from.identity.storage.low, from.identity.cluster.high,
         from.identity.cluster.low, std::uint64_t{from.identity.id.value}, from.identity.boots,
         from.state.current_term.value, std::uint64_t{from.state.voted_for.id.value},
-        from.about.commit.value, from.about.last.value, from.about.last_term.value,
-        from.about.snapshot.value, from.lowest.version.value, from.replayed->state_hash()})
-    sum.add(x);
+        from.summary.commit.value, from.summary.last.value, from.summary.last_term.value,
+        from.summary.snapshot.value, from.log_floor.version.value, from.replayed->state_hash()})
+    sum.add(field);
   return sum.value();
 }
 
-op_id op_of(const found& from) {
+op_id op_of(const examined_disk& from) {
   return {op_mark, digest_of(from)};
 }
 
@@ -42,51 +42,52 @@ std::string phrase_for(const std::string& cluster_name, const op_id& op) {
 }
 
 /// Whether the row stays beside the survivor's: what an operator has decided outlives the disks.
-bool stays(const node_record& row, node_id survivor_id) {
+bool is_row_kept(const node_record& row, node_id survivor_id) {
   return row.id == survivor_id || row.state == node_state::standby;
 }
 
 /// The new version is above the floor, or the node would take no part under its own config
 /// (docs/adr/0003).
-config_version version_after(const found& from) {
-  return config_version{std::max(from.replayed->nodes().version(), from.lowest.version).value + 1};
+config_version version_after_recovery(const examined_disk& from) {
+  return config_version{std::max(from.replayed->nodes().version(), from.log_floor.version).value
+                        + 1};
 }
 
 /// Returns a new term, so that its last entry is newer than any of the old cluster that this disk
 /// could have seen.
-term term_after(const found& from) {
+term term_after_recovery(const examined_disk& from) {
   return term{from.state.current_term.value + 1};
 }
 
 /// Lists voters first, because the plan is about them.
-std::vector<named_node> going(const found& from) {
+std::vector<named_node> nodes_to_remove(const examined_disk& from) {
   std::vector<named_node> out;
   for (const bool voter : {true, false})
     for (const auto& [id, row] : from.replayed->nodes().rows())
-      if ((row.state == node_state::member) == voter && !stays(row, from.about.id))
+      if ((row.state == node_state::member) == voter && !is_row_kept(row, from.summary.id))
         out.push_back({id, row.name});
   return out;
 }
 
-transition remembered(const found& from, config_version version) {
+transition recovery_transition(const examined_disk& from, config_version version) {
   const auto& nodes = from.replayed->nodes();
-  const auto gone = going(from);
+  const auto removed = nodes_to_remove(from);
   transition out;
   out.version = version;
   out.event = lifecycle_event::reconfigure;
   out.by = initiator::operator_;
   out.op = op_of(from);
-  out.why = "a majority was lost for good: recovered by force from " + from.about.name;
+  out.why = "a majority was lost for good: recovered by force from " + from.summary.name;
   out.log_time_ms = from.replayed->log_time_ms();
-  for (const auto& each : gone)
+  for (const auto& each : removed)
     out.nodes.push_back(each.id);
-  const bool moved = nodes.find(from.about.id)->state != node_state::member;
-  if (moved || gone.empty()) // If nobody goes, it is a joint change that is left.
-    out.nodes.insert(out.nodes.begin(), from.about.id);
+  const bool moved = nodes.find(from.summary.id)->state != node_state::member;
+  if (moved || removed.empty()) // If nobody goes, it is a joint change that is left.
+    out.nodes.insert(out.nodes.begin(), from.summary.id);
   out.node = out.nodes.front();
   out.from = to_string(nodes.position_of(out.node));
-  out.to = to_string(out.node == from.about.id ? membership::position::member_voter
-                                               : membership::position::removed);
+  out.to = to_string(out.node == from.summary.id ? membership::position::member_voter
+                                                 : membership::position::removed);
   return out;
 }
 
@@ -97,22 +98,22 @@ void push_bounded(std::vector<T>& ring, T value, std::size_t size_max) {
     ring.erase(ring.begin(), ring.end() - static_cast<std::ptrdiff_t>(size_max));
 }
 
-membership::nodes_table table_after(const found& from, const fingerprint& fresh) {
+membership::nodes_table table_after_recovery(const examined_disk& from, const fingerprint& fresh) {
   auto table = from.replayed->nodes().table();
-  auto done = remembered(from, version_after(from));
+  auto done = recovery_transition(from, version_after_recovery(from));
   table.version = done.version;
   table.identity.cluster = fresh;
   table.outgoing.clear();
   table.log_time_ms = std::max(table.log_time_ms, done.log_time_ms);
-  for (const auto& each : going(from))
+  for (const auto& each : nodes_to_remove(from))
     push_bounded(table.tombstones, membership::tombstone{each.id, each.name, done.why},
                  limits::tombstones_max);
   std::vector<node_record> rows;
   table.labels.clear();
   for (auto& row : table.rows) {
-    if (!stays(row, from.about.id))
+    if (!is_row_kept(row, from.summary.id))
       continue;
-    if (row.id == from.about.id && row.state != node_state::member) {
+    if (row.id == from.summary.id && row.state != node_state::member) {
       row.state = node_state::member;
       row.learner = false;
       row.since = done.version;
@@ -128,14 +129,14 @@ membership::nodes_table table_after(const found& from, const fingerprint& fresh)
   return table;
 }
 
-std::string listed(const std::vector<named_node>& nodes) {
+std::string format_nodes(const std::vector<named_node>& nodes) {
   std::string out;
   for (const auto& each : nodes)
     out += (out.empty() ? "" : ", ") + each.name + " (" + to_string(each.id) + ')';
   return out;
 }
 
-std::string range_of(log_index first, log_index last) {
+std::string format_entry_range(log_index first, log_index last) {
   return first == last
            ? "entry " + std::to_string(first.value)
            : "entries " + std::to_string(first.value) + " to " + std::to_string(last.value);
@@ -151,7 +152,7 @@ std::vector<std::string> losses_of(const plan& planned) {
   if (planned.forced_first)
     out.push_back("This node knew that everything up to entry " + std::to_string(from.commit.value)
                   + " was committed. The rest, "
-                  + range_of(planned.forced_first, planned.forced_last)
+                  + format_entry_range(planned.forced_first, planned.forced_last)
                   + ", is committed by force: some of these writes may have been acknowledged, and "
                     "others may have been reported as failed or unknown.");
   if (from.floor > from.last)
@@ -175,10 +176,10 @@ std::vector<std::string> steps_of(const plan& planned) {
                 + std::to_string(from.store.value) + ", all sessions, and everything up to "
                 + "entry " + std::to_string(from.last.value) + '.');
   if (!planned.removed.empty())
-    out.push_back("Removed: " + listed(planned.removed)
+    out.push_back("Removed: " + format_nodes(planned.removed)
                   + ". They rejoin with empty directories and new ids.");
   if (!planned.parked.empty())
-    out.push_back("Parked as before: " + listed(planned.parked)
+    out.push_back("Parked as before: " + format_nodes(planned.parked)
                   + ". They come back with empty directories, under the same names, and stay "
                     "parked.");
   out.push_back("The nodes config goes from version " + std::to_string(from.version.value) + " to "
@@ -190,24 +191,24 @@ std::vector<std::string> steps_of(const plan& planned) {
 
 } // namespace
 
-std::string phrase_of(const found& from) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.about.unusable));
-  return phrase_for(from.about.cluster_name, op_of(from));
+std::string confirmation_phrase(const examined_disk& from) {
+  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
+  return phrase_for(from.summary.cluster_name, op_of(from));
 }
 
-plan plan_of(const found& from) {
+plan plan_of(const examined_disk& from) {
   plan out;
-  out.from = from.about;
-  out.phrase = phrase_of(from);
-  out.version = version_after(from);
-  out.current_term = term_after(from);
-  out.removed = going(from);
+  out.from = from.summary;
+  out.phrase = confirmation_phrase(from);
+  out.version = version_after_recovery(from);
+  out.current_term = term_after_recovery(from);
+  out.removed = nodes_to_remove(from);
   for (const auto& [id, row] : from.replayed->nodes().rows())
-    if (row.state == node_state::standby && id != from.about.id)
+    if (row.state == node_state::standby && id != from.summary.id)
       out.parked.push_back({id, row.name});
-  if (from.about.commit < from.about.last) {
-    out.forced_first = log_index{from.about.commit.value + 1};
-    out.forced_last = from.about.last;
+  if (from.summary.commit < from.summary.last) {
+    out.forced_first = log_index{from.summary.commit.value + 1};
+    out.forced_last = from.summary.last;
   }
   out.losses = losses_of(out);
   out.steps = steps_of(out);
@@ -219,8 +220,9 @@ plan plan_of(const found& from) {
   return out;
 }
 
-std::optional<config_version> done_before(const found& from, const std::string& phrase) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.about.unusable));
+std::optional<config_version> find_earlier_recovery(const examined_disk& from,
+                                                    const std::string& phrase) {
+  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
   const auto& nodes = from.replayed->nodes();
   const auto& history = nodes.history();
   const auto done = std::find_if(history.rbegin(), history.rend(), [&](const transition& x) {
@@ -229,15 +231,15 @@ std::optional<config_version> done_before(const found& from, const std::string& 
   return done != history.rend() ? std::optional{done->version} : std::nullopt;
 }
 
-result<storage::write_batch> forced(found from, const fingerprint& fresh) {
-  QUORATE_CHECK(from.replayed.has_value(), to_string(from.about.unusable));
+result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh) {
+  QUORATE_CHECK(from.replayed.has_value(), to_string(from.summary.unusable));
   QUORATE_CHECK(fresh && fresh != from.identity.cluster, to_string(fresh));
-  auto nodes = membership::nodes_config::load(table_after(from, fresh));
+  auto nodes = membership::nodes_config::load(table_after_recovery(from, fresh));
   if (!nodes)
     return nodes.error();
   nodes->check_all();
   auto snapshot = std::make_shared<raft::snapshot>();
-  snapshot->last = {log_index{from.about.last.value + 1}, term_after(from)};
+  snapshot->last = {log_index{from.summary.last.value + 1}, term_after_recovery(from)};
   snapshot->config = nodes->configuration();
   auto& state = *from.replayed;
   state.replace_nodes(std::move(nodes).value(), snapshot->last);

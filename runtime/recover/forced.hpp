@@ -18,18 +18,19 @@ namespace quorate::recover {
 
 /// Returns the cluster's name and eight hexadecimal digits of what the storage holds. Another life
 /// of the node, or another entry, makes another phrase.
-std::string phrase_of(const found& from);
+std::string confirmation_phrase(const examined_disk& from);
 
 /// Returns what `forced` would do. `from` is usable.
-plan plan_of(const found& from);
+plan plan_of(const examined_disk& from);
 
 /// Returns the nodes config that was written in answer to that phrase; none if this storage isn't
 /// the result of it. `from` is usable.
-std::optional<config_version> done_before(const found& from, const std::string& phrase);
+std::optional<config_version> find_earlier_recovery(const examined_disk& from,
+                                                    const std::string& phrase);
 
 /// Makes one batch of all of it, the first of a life: it is durable as a whole or not at all.
 /// `from` is usable, `fresh` drawn for this. Errors: `malformed` if what comes of it breaks an
 /// invariant.
-result<storage::write_batch> forced(found from, const fingerprint& fresh);
+result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh);
 
 } // namespace quorate::recover

@@ -11,9 +11,9 @@ namespace quorate::recover {
 
 namespace {
 
-error bad_entry(const raft::entry& entry, const std::string& why) {
+error bad_entry(const raft::entry& entry, const std::string& reason) {
   return make_error(errc::malformed,
-                    "entry " + std::to_string(entry.index.value) + " can't be applied: " + why);
+                    "entry " + std::to_string(entry.index.value) + " can't be applied: " + reason);
 }
 
 /// Tries a membership entry on a config of its own first, because the machine takes committed
@@ -57,60 +57,60 @@ result<machine::machine> replay(const storage::recovered& disk) {
     out = std::move(loaded).value();
   }
   auto trial = out.nodes();
-  for (const auto& each : disk.entries) {
-    if (each.index <= out.applied().index)
+  for (const auto& entry : disk.entries) {
+    if (entry.index <= out.applied().index)
       continue; // Such entries are kept for late followers, and the image has them already.
-    if (const auto fits = try_entry(each, trial); !fits)
+    if (const auto fits = try_entry(entry, trial); !fits)
       return fits.error();
-    out.apply(each);
+    out.apply(entry);
   }
   return out;
 }
 
-void describe_log(survivor& to, const storage::recovered& disk) {
-  to.current_term = disk.state.current_term;
-  to.floor = disk.lowest.at.index;
+void describe_log(survivor& summary, const storage::recovered& disk) {
+  summary.current_term = disk.state.current_term;
+  summary.floor = disk.lowest.at.index;
   raft::log_position last;
   if (disk.image != nullptr) {
-    to.snapshot = disk.image->last.index;
+    summary.snapshot = disk.image->last.index;
     last = disk.image->last;
   }
   if (!disk.entries.empty()) {
     const auto& end = disk.entries.back();
-    to.first = disk.entries.front().index;
+    summary.first = disk.entries.front().index;
     if (end.index >= last.index)
       last = {end.index, end.entry_term};
   }
-  to.last = last.index;
-  to.last_term = last.entry_term;
-  to.commit = std::max(to.snapshot, std::min(disk.state.commit, last.index));
+  summary.last = last.index;
+  summary.last_term = last.entry_term;
+  summary.commit = std::max(summary.snapshot, std::min(disk.state.commit, last.index));
 }
 
-std::vector<named_node> named(const std::vector<raft::replica>& whom,
-                              const membership::nodes_config& nodes) {
+std::vector<named_node> with_names(const std::vector<raft::replica>& replicas,
+                                   const membership::nodes_config& nodes) {
   std::vector<named_node> out;
-  for (const auto& each : whom) {
+  for (const auto& each : replicas) {
     const auto* row = nodes.find(each.id);
     out.push_back({each.id, row != nullptr ? row->name : "-"});
   }
   return out;
 }
 
-void describe_state(survivor& to, const machine::machine& state) {
+void describe_state(survivor& summary, const machine::machine& state) {
   const auto& nodes = state.nodes();
   const auto config = nodes.configuration();
-  to.cluster_name = nodes.identity().name;
-  to.version = nodes.version();
-  to.position = to_string(nodes.position_of(to.id));
-  to.voters = named(config.voters, nodes);
-  to.outgoing = named(config.outgoing, nodes);
-  to.keys = state.store().size();
-  to.store = state.store().current();
-  to.log_time_ms = state.log_time_ms();
+  summary.cluster_name = nodes.identity().name;
+  summary.version = nodes.version();
+  summary.position = to_string(nodes.position_of(summary.id));
+  summary.voters = with_names(config.voters, nodes);
+  summary.outgoing = with_names(config.outgoing, nodes);
+  summary.keys = state.store().size();
+  summary.store = state.store().current();
+  summary.log_time_ms = state.log_time_ms();
 }
 
 /// Returns why this disk may not vote for anything again, by its own log; `none`: it may.
-error objection_to(const survivor& disk, const membership::nodes_config& nodes) {
+error check_eligible(const survivor& disk, const membership::nodes_config& nodes) {
   if (nodes.identity().cluster != disk.cluster)
     return make_error(errc::malformed, "the nodes config is of cluster "
                                          + to_string(nodes.identity().cluster)
@@ -138,24 +138,25 @@ error objection_to(const survivor& disk, const membership::nodes_config& nodes) 
 /// Returns the verdict that others gave this node, if it rules the disk out. A disk that was rolled
 /// back, or belongs to a cluster that went on without it, may still be the best that is left: its
 /// name shows the verdict.
-error objection_to(errc verdict) {
-  const bool counts = verdict == errc::none || verdict == errc::storage_in_use
-                      || verdict == errc::foreign_cluster;
-  return counts ? error{} : make_error(verdict);
+error check_eligible(errc retirement_reason) {
+  const bool is_eligible = retirement_reason == errc::none
+                           || retirement_reason == errc::storage_in_use
+                           || retirement_reason == errc::foreign_cluster;
+  return is_eligible ? error{} : make_error(retirement_reason);
 }
 
 } // namespace
 
-found examine(std::string directory, const storage::recovered& disk) {
-  found out;
-  auto& about = out.about;
-  errc told = errc::none;
+examined_disk examine(std::string directory, const storage::recovered& disk) {
+  examined_disk out;
+  auto& about = out.summary;
+  errc retirement_reason = errc::none;
   about.directory = std::move(directory);
   if (disk.identity) {
     const auto marked = base::read_marker_name(disk.identity->name);
     out.identity = *disk.identity;
     out.identity.name = marked.node_name;
-    told = marked.retirement_reason;
+    retirement_reason = marked.retirement_reason;
     about.name = disk.identity->name;
     about.id = disk.identity->id;
     about.storage = disk.identity->storage;
@@ -166,7 +167,7 @@ found examine(std::string directory, const storage::recovered& disk) {
   if (disk.damage.code != errc::none)
     return out;
   out.state = disk.state;
-  out.lowest = disk.lowest;
+  out.log_floor = disk.lowest;
   describe_log(about, disk);
   if (!disk.identity || !about.id || !about.cluster) {
     about.unusable = make_error(errc::unprovisioned, "this node never belonged to a cluster.");
@@ -184,9 +185,9 @@ found examine(std::string directory, const storage::recovered& disk) {
     about.unusable = state.error();
     return out;
   }
-  about.unusable = objection_to(about, state->nodes());
+  about.unusable = check_eligible(about, state->nodes());
   if (about.unusable.code == errc::none)
-    about.unusable = objection_to(told);
+    about.unusable = check_eligible(retirement_reason);
   describe_state(about, *state);
   if (about.unusable.code == errc::none)
     out.replayed = std::move(state).value();

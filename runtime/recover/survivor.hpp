@@ -14,15 +14,15 @@
 
 namespace quorate::recover {
 
-struct found {
-  survivor about;
+struct examined_disk {
+  survivor summary;
   storage::marker identity;
   storage::hard_state state;
-  storage::floor lowest;
+  storage::floor log_floor;
   std::optional<machine::machine> replayed; ///< None exactly if `about.unusable` has a reason.
 };
 
 /// `disk` is what the storage in that directory was loaded as.
-found examine(std::string directory, const storage::recovered& disk);
+examined_disk examine(std::string directory, const storage::recovered& disk);
 
 } // namespace quorate::recover

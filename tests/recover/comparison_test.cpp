@@ -76,12 +76,12 @@ TEST(survivors, with_nothing_known_of_them_are_compared_with_nobody) {
 }
 
 TEST(survivors, that_are_a_majority_need_no_recovery) {
-  EXPECT_FALSE(majority_is_left(compare({of(1, 4, 10, 10), of(2, 4, 10, 10)})));
-  EXPECT_TRUE(majority_is_left(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(5, 4, 8, 8)})));
+  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 10, 10)})));
+  EXPECT_TRUE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(5, 4, 8, 8)})));
   auto damaged = of(5, 4, 10, 10);
   damaged.unusable = make_error(errc::storage_corrupt);
-  EXPECT_FALSE(majority_is_left(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), damaged})));
-  EXPECT_FALSE(majority_is_left(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(6, 4, 8, 8)})))
+  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), damaged})));
+  EXPECT_FALSE(has_surviving_majority(compare({of(1, 4, 10, 10), of(2, 4, 9, 9), of(6, 4, 8, 8)})))
     << "one of them has no vote";
 }
 
@@ -89,8 +89,8 @@ TEST(survivors, of_a_joint_change_have_to_be_a_majority_of_both_halves) {
   auto x = of(1, 4, 10, 10);
   x.voters = {{node_id{1}, "n1"}};
   x.outgoing = {{node_id{1}, "n1"}, {node_id{2}, "n2"}, {node_id{3}, "n3"}};
-  EXPECT_FALSE(majority_is_left(compare({x})));
-  EXPECT_TRUE(majority_is_left(compare({x, of(3, 4, 9, 9)})));
+  EXPECT_FALSE(has_surviving_majority(compare({x})));
+  EXPECT_TRUE(has_surviving_majority(compare({x, of(3, 4, 9, 9)})));
 }
 
 } // namespace

@@ -43,7 +43,7 @@ public:
     const auto loaded = store.load();
     if (!loaded)
       return loaded.error();
-    auto batch = forced(examine("/n1", *loaded), fresh);
+    auto batch = make_recovery_batch(examine("/n1", *loaded), fresh);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(batch).value()); !done)
       return done;
@@ -52,11 +52,11 @@ public:
     return store.close();
   }
 
-  found read() {
+  examined_disk read() {
     storage::rocksdb_store store{how_};
     auto loaded = store.load();
     EXPECT_TRUE(loaded) << to_string(loaded.error());
-    return loaded ? examine("/n1", *loaded) : found{};
+    return loaded ? examine("/n1", *loaded) : examined_disk{};
   }
 
   std::shared_ptr<simulated_disk> disk = std::make_shared<simulated_disk>();
@@ -68,19 +68,19 @@ private:
 /// As it was, or as it shall be; and then the same phrase leads on.
 void expect_one_or_the_other(a_dying_disk& x, const std::string& phrase, bool acknowledged) {
   const auto after = x.read();
-  ASSERT_TRUE(after.replayed) << to_string(after.about.unusable);
+  ASSERT_TRUE(after.replayed) << to_string(after.summary.unusable);
   EXPECT_EQ(after.replayed->store().size(), 20U);
   if (after.identity.cluster == fresh) {
     EXPECT_EQ(after.replayed->nodes().identity().cluster, fresh);
     EXPECT_EQ(after.replayed->nodes().members().size(), 1U);
-    EXPECT_TRUE(done_before(after, phrase));
+    EXPECT_TRUE(find_earlier_recovery(after, phrase));
     return;
   }
   EXPECT_FALSE(acknowledged);
-  EXPECT_EQ(phrase_of(after), phrase);
+  EXPECT_EQ(confirmation_phrase(after), phrase);
   EXPECT_EQ(after.replayed->nodes().members().size(), 3U);
   ASSERT_TRUE(x.apply()) << "it can be tried again";
-  EXPECT_TRUE(done_before(x.read(), phrase));
+  EXPECT_TRUE(find_earlier_recovery(x.read(), phrase));
 }
 
 void strike(a_dying_disk& x, int how) {
@@ -97,7 +97,7 @@ TEST(a_crash_while_it_is_applied, leaves_the_directory_as_it_was_or_as_it_shall_
   std::string phrase;
   {
     a_dying_disk whole;
-    phrase = phrase_of(whole.read());
+    phrase = confirmation_phrase(whole.read());
     const auto before = whole.disk->changes();
     ASSERT_TRUE(whole.apply());
     changes = whole.disk->changes() - before;
@@ -108,7 +108,7 @@ TEST(a_crash_while_it_is_applied, leaves_the_directory_as_it_was_or_as_it_shall_
       SCOPED_TRACE("at change " + std::to_string(at) + " of " + std::to_string(changes) + ", end "
                    + std::to_string(how));
       a_dying_disk x;
-      ASSERT_EQ(phrase_of(x.read()), phrase);
+      ASSERT_EQ(confirmation_phrase(x.read()), phrase);
       x.disk->stop_at(at);
       const bool acknowledged = static_cast<bool>(x.apply());
       strike(x, how);
@@ -122,7 +122,7 @@ TEST(a_write_that_fails_while_it_is_applied, is_told_and_leaves_one_or_the_other
     for (const auto how : {storage::disk_answer::io_error, storage::disk_answer::no_space}) {
       SCOPED_TRACE("at change " + std::to_string(at));
       a_dying_disk x;
-      const auto phrase = phrase_of(x.read());
+      const auto phrase = confirmation_phrase(x.read());
       x.disk->fail_at(at, how);
       const bool acknowledged = static_cast<bool>(x.apply());
       x.disk->process_death();

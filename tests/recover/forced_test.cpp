@@ -30,7 +30,7 @@ left_disk of_three_and_a_learner() {
 /// The disk after the write, as the node finds it when it starts.
 storage::recovered written(const left_disk& disk) {
   storage::image on_disk{disk.found};
-  const auto batch = forced(examine("d", disk.found), fresh);
+  const auto batch = make_recovery_batch(examine("d", disk.found), fresh);
   EXPECT_TRUE(batch) << to_string(batch.error());
   on_disk.apply(*batch);
   return on_disk.content();
@@ -214,29 +214,29 @@ TEST(a_plan, agrees_with_what_is_written) {
 
 TEST(a_phrase, names_the_cluster_and_fits_one_state_of_one_storage_only) {
   const auto disk = of_three_and_a_learner();
-  const auto phrase = phrase_of(examine("d", disk.found));
+  const auto phrase = confirmation_phrase(examine("d", disk.found));
   EXPECT_EQ(phrase.substr(0, 5), "home-");
   EXPECT_EQ(phrase.size(), 13U);
-  EXPECT_EQ(phrase_of(examine("elsewhere", disk.found)), phrase);
+  EXPECT_EQ(confirmation_phrase(examine("elsewhere", disk.found)), phrase);
   auto other = disk.found;
   ++other.identity->boots;
-  EXPECT_NE(phrase_of(examine("d", other)), phrase) << "it was started meanwhile";
+  EXPECT_NE(confirmation_phrase(examine("d", other)), phrase) << "it was started meanwhile";
   other = disk.found;
   other.entries.pop_back();
-  EXPECT_NE(phrase_of(examine("d", other)), phrase);
+  EXPECT_NE(confirmation_phrase(examine("d", other)), phrase);
 }
 
 TEST(a_phrase, that_was_carried_out_is_recognised_afterwards) {
   const auto disk = of_three_and_a_learner();
   const auto before = examine("d", disk.found);
-  const auto phrase = phrase_of(before);
-  EXPECT_FALSE(done_before(before, phrase));
+  const auto phrase = confirmation_phrase(before);
+  EXPECT_FALSE(find_earlier_recovery(before, phrase));
   const auto after = examine("d", written(disk));
-  ASSERT_TRUE(after.replayed) << to_string(after.about.unusable);
-  EXPECT_EQ(done_before(after, phrase), after.replayed->nodes().version());
-  EXPECT_FALSE(done_before(after, "home-00000000"));
-  EXPECT_FALSE(done_before(after, "home"));
-  EXPECT_NE(phrase_of(after), phrase);
+  ASSERT_TRUE(after.replayed) << to_string(after.summary.unusable);
+  EXPECT_EQ(find_earlier_recovery(after, phrase), after.replayed->nodes().version());
+  EXPECT_FALSE(find_earlier_recovery(after, "home-00000000"));
+  EXPECT_FALSE(find_earlier_recovery(after, "home"));
+  EXPECT_NE(confirmation_phrase(after), phrase);
 }
 
 } // namespace

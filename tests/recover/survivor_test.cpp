@@ -24,30 +24,30 @@ left_disk of_three() {
 
 errc unusable(const storage::recovered& disk) {
   const auto out = examine("d", disk);
-  EXPECT_EQ(out.replayed.has_value(), out.about.unusable.code == errc::none);
-  return out.about.unusable.code;
+  EXPECT_EQ(out.replayed.has_value(), out.summary.unusable.code == errc::none);
+  return out.summary.unusable.code;
 }
 
 TEST(a_survivor, is_read_to_the_end_of_its_log_and_says_what_it_knew_to_be_committed) {
   auto disk = of_three();
   disk.commit(52);
   const auto x = examine("data/n1", disk.found);
-  ASSERT_EQ(x.about.unusable.code, errc::none) << to_string(x.about.unusable);
-  EXPECT_EQ(x.about.directory, "data/n1");
-  EXPECT_EQ(x.about.name, "node-1");
-  EXPECT_EQ(x.about.id, node_id{1});
-  EXPECT_EQ(x.about.cluster_name, "home");
-  EXPECT_EQ(x.about.first, log_index{51});
-  EXPECT_EQ(x.about.last, log_index{53});
-  EXPECT_EQ(x.about.last_term, term{6});
-  EXPECT_EQ(x.about.current_term, term{7});
-  EXPECT_EQ(x.about.snapshot, log_index{50});
-  EXPECT_EQ(x.about.commit, log_index{52});
-  EXPECT_EQ(x.about.position, "member/voter");
-  EXPECT_EQ(x.about.voters,
+  ASSERT_EQ(x.summary.unusable.code, errc::none) << to_string(x.summary.unusable);
+  EXPECT_EQ(x.summary.directory, "data/n1");
+  EXPECT_EQ(x.summary.name, "node-1");
+  EXPECT_EQ(x.summary.id, node_id{1});
+  EXPECT_EQ(x.summary.cluster_name, "home");
+  EXPECT_EQ(x.summary.first, log_index{51});
+  EXPECT_EQ(x.summary.last, log_index{53});
+  EXPECT_EQ(x.summary.last_term, term{6});
+  EXPECT_EQ(x.summary.current_term, term{7});
+  EXPECT_EQ(x.summary.snapshot, log_index{50});
+  EXPECT_EQ(x.summary.commit, log_index{52});
+  EXPECT_EQ(x.summary.position, "member/voter");
+  EXPECT_EQ(x.summary.voters,
             (std::vector<named_node>{
               {node_id{1}, "node-1"}, {node_id{2}, "node-2"}, {node_id{3}, "node-3"}}));
-  EXPECT_EQ(x.about.keys, 2U);
+  EXPECT_EQ(x.summary.keys, 2U);
   EXPECT_EQ(x.replayed->state_hash(), disk.now.state_hash());
 }
 
@@ -63,7 +63,7 @@ TEST(a_survivor, with_entries_that_its_snapshot_covers_applies_none_of_them_twic
   image->image = shared_bytes{halfway->image()};
   disk.found.image = image;
   const auto x = examine("d", disk.found);
-  ASSERT_TRUE(x.replayed) << to_string(x.about.unusable);
+  ASSERT_TRUE(x.replayed) << to_string(x.summary.unusable);
   EXPECT_EQ(x.replayed->state_hash(), disk.now.state_hash());
 }
 
@@ -72,8 +72,8 @@ TEST(a_survivor, that_is_damaged_says_so_and_whose_it_is) {
   disk.identity = of_three().found.identity;
   disk.damage = make_error(errc::storage_corrupt, "entry 7 is unreadable.");
   const auto x = examine("d", disk);
-  EXPECT_EQ(x.about.unusable.code, errc::storage_corrupt);
-  EXPECT_EQ(x.about.name, "node-1");
+  EXPECT_EQ(x.summary.unusable.code, errc::storage_corrupt);
+  EXPECT_EQ(x.summary.name, "node-1");
   EXPECT_FALSE(x.replayed);
 }
 
@@ -102,7 +102,7 @@ TEST(a_survivor, that_was_told_never_to_vote_again_says_so_and_may_begin_anew_if
   disk.identity->name = base::name_of_retired_storage("node-1", errc::storage_in_use);
   const auto x = examine("d", disk);
   EXPECT_TRUE(x.replayed);
-  EXPECT_EQ(x.about.name, "node-1 (storage_in_use: never votes again)");
+  EXPECT_EQ(x.summary.name, "node-1 (storage_in_use: never votes again)");
   EXPECT_EQ(x.identity.name, "node-1") << "as the only voter of another cluster it does vote";
   disk.identity->name = base::name_of_retired_storage("node-1", errc::storage_lost);
   EXPECT_EQ(unusable(disk), errc::storage_lost);
