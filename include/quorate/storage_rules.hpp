@@ -30,11 +30,11 @@ public:
   term at(log_index index) const noexcept;
 
   /// Aborts if it doesn't follow `last()`.
-  void append(raft::log_position x);
+  void append(raft::log_position position);
   /// Entries from there on go; those up to `before()` can't.
   void truncate(log_index from);
   /// Entries up to there go; there is one, or it is `before()`.
-  void compact(log_index to);
+  void compact(log_index last_removed);
 
 private:
   raft::log_position before_;
@@ -75,9 +75,9 @@ public:
   }
 
 private:
-  void check_identity(const marker& x);
+  void check_identity(const marker& next);
   void check_floor(const storage::floor& x);
-  void check_state(const hard_state& x);
+  void check_state(const hard_state& next);
   void check_snapshot(const write_batch& next);
   void check_log(const write_batch& next);
 

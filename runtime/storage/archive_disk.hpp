@@ -24,7 +24,7 @@ public:
   virtual shared_bytes read(const kv::chunk_name& name) = 0;
   virtual void drop(const kv::chunk_name& name) = 0;
 
-  std::optional<kv::chunk_read> carry_out(const kv::archive_order& order) {
+  std::optional<kv::chunk_read> execute(const kv::archive_order& order) {
     if (order.what == kv::archive_order::verb::read)
       return kv::chunk_read{order.name, read(order.name)};
     if (order.what == kv::archive_order::verb::write)

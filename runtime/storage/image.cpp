@@ -38,8 +38,8 @@ void image::apply(const write_batch& batch) {
 /// for that. So some are left for the next writes: as if a little more had been kept for followers
 /// that are late.
 void image::drop_some() {
-  constexpr std::size_t freed_at_once = 1'024;
-  for (std::size_t i = 0; i < freed_at_once && !entries_.empty(); ++i) {
+  constexpr std::size_t free_batch_size = 1'024;
+  for (std::size_t i = 0; i < free_batch_size && !entries_.empty(); ++i) {
     if (entries_.front().index > dropped_to_)
       return;
     entries_.pop_front();

@@ -9,86 +9,87 @@
 namespace quorate::storage {
 
 result<recovered> memory_store::load() {
-  QUORATE_CHECK(!loaded_, "last", last_.value);
+  QUORATE_CHECK(!loaded_, "last", last_sequence_.value);
   loaded_ = true;
   return recover(read());
 }
 
 /// As it stands on the disk, with what is wrong with it.
-found memory_store::read() const {
-  found out;
-  out.anything = durable_.identity() || durable_.snapshot() || !durable_.entries().empty()
+raw_disk_state memory_store::read() const {
+  raw_disk_state out;
+  out.has_data = durable_.identity() || durable_.snapshot() || !durable_.entries().empty()
                  || durable_.state() != hard_state{};
   out.identity = durable_.identity();
-  out.lowest = durable_.lowest();
-  out.state_written = out.anything;
-  if (!state_spoiled_)
+  out.log_floor = durable_.lowest();
+  out.state_written = out.has_data;
+  if (!is_state_corrupt_)
     out.state = durable_.state();
   out.image = durable_.snapshot();
   for (const auto& entry : durable_.entries())
-    out.log.push_back({entry, spoiled_.count(entry.index) == 0});
-  if (torn_)
+    out.log.push_back({entry, corrupt_entries_.count(entry.index) == 0});
+  if (has_torn_write_)
     out.log.push_back({raft::entry{}, false});
   out.durable_mark = durable_mark_;
   return out;
 }
 
-bool memory_store::spoil(log_index at) {
-  return durable_.find(at) != nullptr && spoiled_.insert(at).second;
+bool memory_store::corrupt_entry(log_index at) {
+  return durable_.find(at) != nullptr && corrupt_entries_.insert(at).second;
 }
 
 result<void> memory_store::write(write_batch batch) {
   QUORATE_CHECK(loaded_, "sequence", batch.sequence.value);
-  QUORATE_CHECK(batch.sequence > last_, "sequence", batch.sequence.value, "last", last_.value);
+  QUORATE_CHECK(batch.sequence > last_sequence_, "sequence", batch.sequence.value, "last",
+                last_sequence_.value);
   if (failed_)
     return make_error(errc::storage_failed);
-  last_ = batch.sequence;
+  last_sequence_ = batch.sequence;
   unsynced_.push_back(std::move(batch));
   return {};
 }
 
 result<write_sequence> memory_store::sync() {
-  QUORATE_CHECK(loaded_, "last", last_.value);
+  QUORATE_CHECK(loaded_, "last", last_sequence_.value);
   if (std::exchange(fail_next_sync_, false))
     failed_ = true;
   if (failed_)
     return make_error(errc::storage_failed);
   make_durable(unsynced_.size() - (mutated(mutant::sync_leaves_one_out) && unsynced_.size() > 1));
   durable_mark_ = durable_.last().index;
-  return last_;
+  return last_sequence_;
 }
 
 void memory_store::reopen() {
-  end_life(unsynced_.size());
+  end_incarnation(unsynced_.size());
 }
 
-void memory_store::crash(base::random& draw) {
-  const auto survivors = static_cast<std::size_t>(draw.between(0, unsynced_.size()));
+void memory_store::crash(base::random& rng) {
+  const auto survivors = static_cast<std::size_t>(rng.between(0, unsynced_.size()));
   const bool tears = survivors < unsynced_.size() && !unsynced_[survivors].entries.empty();
-  end_life(survivors);
-  torn_ = tears;
+  end_incarnation(survivors);
+  has_torn_write_ = tears;
 }
 
-void memory_store::forget_unsynced() {
-  end_life(0);
+void memory_store::drop_unsynced() {
+  end_incarnation(0);
 }
 
-void memory_store::exchange(image other) {
+void memory_store::replace_disk(image other) {
   QUORATE_CHECK(!loaded_ && unsynced_.empty(), "unsynced", unsynced_.size());
   durable_ = std::move(other);
   durable_mark_ = durable_.last().index; // It lies on the same disk.
-  spoiled_.clear();
-  state_spoiled_ = false;
+  corrupt_entries_.clear();
+  is_state_corrupt_ = false;
 }
 
-void memory_store::end_life(std::size_t survivors) {
+void memory_store::end_incarnation(std::size_t survivors) {
   make_durable(survivors);
   unsynced_.clear();
-  last_ = {};
+  last_sequence_ = {};
   loaded_ = false;
   fail_next_sync_ = false;
   failed_ = false;
-  torn_ = false;
+  has_torn_write_ = false;
 }
 
 void memory_store::make_durable(std::size_t count) {

@@ -24,11 +24,11 @@ public:
   result<void> write(write_batch batch) override;
   result<write_sequence> sync() override;
   void abandon() override {
-    forget_unsynced();
+    drop_unsynced();
   }
   /// Enough, unless a test says something else.
   std::optional<disk_room> room() override {
-    return room_;
+    return free_space_;
   }
 
   // -- how a life ends ----------------------------------------------------------------------------
@@ -38,13 +38,13 @@ public:
 
   /// The power failed: a prefix of the unsynced writes survives, none and all of them included,
   /// because disks keep some of what they never promised.
-  void crash(base::random& draw);
+  void crash(base::random& rng);
 
   /// The power failed, and not one unsynced write survives.
-  void forget_unsynced();
+  void drop_unsynced();
 
   /// Another disk stands there from now on: an empty one, or an old copy. Between two lives.
-  void exchange(image other);
+  void replace_disk(image other);
 
   // -- what tests ask -----------------------------------------------------------------------------
 
@@ -54,18 +54,18 @@ public:
   }
 
   void set_room(disk_room now) noexcept {
-    room_ = now;
+    free_space_ = now;
   }
 
   /// A durable entry becomes unreadable: a latent fault of the disk. Returns whether it is there.
-  bool spoil(log_index at);
+  bool corrupt_entry(log_index at);
   /// The end of the log that was acknowledged last: what is behind it was never promised.
   log_index durable_mark() const noexcept {
     return durable_mark_;
   }
   /// Term and vote become unreadable.
-  void spoil_state() noexcept {
-    state_spoiled_ = true;
+  void corrupt_hard_state() noexcept {
+    is_state_corrupt_ = true;
   }
 
   /// What would be there if the power failed now, in the worst case.
@@ -79,21 +79,21 @@ public:
   }
 
 private:
-  void end_life(std::size_t survivors);
-  found read() const;
+  void end_incarnation(std::size_t survivors);
+  raw_disk_state read() const;
   void make_durable(std::size_t count);
 
   image durable_;
-  log_index durable_mark_{};    ///< The end of the log that was acknowledged last.
-  std::set<log_index> spoiled_; ///< Unreadable entries.
-  bool state_spoiled_ = false;
-  bool torn_ = false; ///< The write that was under way left something unreadable.
+  log_index durable_mark_{};            ///< The end of the log that was acknowledged last.
+  std::set<log_index> corrupt_entries_; ///< Unreadable entries.
+  bool is_state_corrupt_ = false;
+  bool has_torn_write_ = false; ///< The write that was under way left something unreadable.
   std::deque<write_batch> unsynced_;
-  write_sequence last_{}; ///< The highest that was accepted in this life.
+  write_sequence last_sequence_{}; ///< The highest that was accepted in this life.
   bool loaded_ = false;
   bool fail_next_sync_ = false;
   bool failed_ = false;
-  std::optional<disk_room> room_;
+  std::optional<disk_room> free_space_;
 };
 
 } // namespace quorate::storage

@@ -14,9 +14,9 @@ namespace {
 
 constexpr std::size_t checksum_bytes = 8;
 constexpr char entry_letter = 'e';
-constexpr std::string_view image_prefix = "image-";
+constexpr std::string_view snapshot_file_prefix = "image-";
 
-std::uint64_t seal_of(std::string_view key, std::string_view content) {
+std::uint64_t record_checksum(std::string_view key, std::string_view content) {
   base::hasher sum;
   sum.add(key);
   sum.add(content);
@@ -43,14 +43,14 @@ std::optional<log_index> index_of(std::string_view key) {
   return log_index{out};
 }
 
-std::string image_file(std::uint64_t number) {
-  return std::string{image_prefix} + std::to_string(number);
+std::string snapshot_file_name(std::uint64_t number) {
+  return std::string{snapshot_file_prefix} + std::to_string(number);
 }
 
-std::optional<std::uint64_t> number_of(std::string_view file) {
-  if (file.substr(0, image_prefix.size()) != image_prefix)
+std::optional<std::uint64_t> snapshot_file_number(std::string_view file) {
+  if (file.substr(0, snapshot_file_prefix.size()) != snapshot_file_prefix)
     return std::nullopt;
-  const auto digits = file.substr(image_prefix.size());
+  const auto digits = file.substr(snapshot_file_prefix.size());
   std::uint64_t out = 0;
   const auto [end, problem] = std::from_chars(digits.data(), digits.data() + digits.size(), out);
   if (problem != std::errc{} || end != digits.data() + digits.size())
@@ -76,7 +76,7 @@ std::uint64_t fixed_at(std::string_view from, std::size_t at) {
   return out;
 }
 
-std::uint64_t digest(const small_records& x) {
+std::uint64_t digest(const metadata_checksums& x) {
   base::hasher sum;
   for (const auto each : {x.identity, x.state, x.floor, x.begin, x.image})
     sum.add(each);
@@ -85,16 +85,16 @@ std::uint64_t digest(const small_records& x) {
 
 // -- records --------------------------------------------------------------------------------------
 
-std::string sealed(std::string_view key, std::string content) {
-  append_fixed(content, seal_of(key, content));
+std::string with_checksum(std::string_view key, std::string content) {
+  append_fixed(content, record_checksum(key, content));
   return content;
 }
 
-result<std::string_view> unsealed(std::string_view key, std::string_view record) {
+result<std::string_view> verified_content(std::string_view key, std::string_view record) {
   if (record.size() < 1 + checksum_bytes)
     return make_error(errc::storage_corrupt, "a record is truncated.");
   const auto content = record.substr(0, record.size() - checksum_bytes);
-  if (fixed_at(record, content.size()) != seal_of(key, content))
+  if (fixed_at(record, content.size()) != record_checksum(key, content))
     return make_error(errc::storage_corrupt, "a record fails its checksum.");
   const auto format = static_cast<std::uint8_t>(content.front());
   if (format > record_format)
@@ -107,8 +107,8 @@ result<std::string_view> unsealed(std::string_view key, std::string_view record)
   return content.substr(1);
 }
 
-run seal_run(const std::vector<raft::entry>& from, std::size_t first) {
-  run out;
+entry_run seal_run(const std::vector<raft::entry>& from, std::size_t first) {
+  entry_run out;
   out.record.push_back(static_cast<char>(record_format));
   base::encoder f{out.record};
   do {
@@ -116,12 +116,12 @@ run seal_run(const std::vector<raft::entry>& from, std::size_t first) {
     ++out.entries;
   } while (first + out.entries < from.size() && out.entries < run_entries_max
            && out.record.size() < run_bytes_max);
-  out.record = sealed(entry_key(from[first].index), std::move(out.record));
+  out.record = with_checksum(entry_key(from[first].index), std::move(out.record));
   return out;
 }
 
 result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_view record) {
-  const auto content = unsealed(key, record);
+  const auto content = verified_content(key, record);
   if (!content)
     return content.error();
   std::vector<raft::entry> out;

@@ -25,20 +25,20 @@ inline constexpr std::uint8_t record_format = 2;
 
 // -- keys: a letter, and for entries the first one's index, highest byte first --------------------
 
-inline constexpr std::string_view identity_key = "i"; ///< A `marker`.
-inline constexpr std::string_view state_key = "s";    ///< A `hard_state`.
-inline constexpr std::string_view floor_key = "f";    ///< A `floor`.
-inline constexpr std::string_view begin_key = "b";    ///< The first index that isn't compacted.
-inline constexpr std::string_view image_key = "m";    ///< An `image_record`.
-inline constexpr std::string_view write_key = "n";    ///< A `last_write`.
-inline constexpr std::string_view entries_end = "f";  ///< Behind all entries.
+inline constexpr std::string_view identity_key = "i";   ///< A `marker`.
+inline constexpr std::string_view state_key = "s";      ///< A `hard_state`.
+inline constexpr std::string_view floor_key = "f";      ///< A `floor`.
+inline constexpr std::string_view log_start_key = "b";  ///< The first index that isn't compacted.
+inline constexpr std::string_view snapshot_key = "m";   ///< An `image_record`.
+inline constexpr std::string_view last_write_key = "n"; ///< A `last_write`.
+inline constexpr std::string_view entries_end = "f";    ///< Behind all entries.
 
 std::string entry_key(log_index index);
 /// None if it isn't an entry's key.
 std::optional<log_index> index_of(std::string_view key);
 
 /// What the newest snapshot is. Its bytes are in a file of their own.
-struct image_record {
+struct snapshot_record {
   raft::log_position last;
   raft::configuration config;
   std::uint64_t file = 0; ///< Its number, that no other had in this directory.
@@ -47,7 +47,7 @@ struct image_record {
 };
 
 template <class Inspector>
-inspected<Inspector, image_record> inspect(Inspector& f, image_record& x) {
+inspected<Inspector, snapshot_record> inspect(Inspector& f, snapshot_record& x) {
   return f.object(x).fields(f.field("last", x.last), f.field("config", x.config),
                             f.field("file", x.file), f.field("bytes", x.bytes),
                             f.field("checksum", x.checksum));
@@ -58,17 +58,17 @@ inspected<Inspector, image_record> inspect(Inspector& f, image_record& x) {
 struct last_write {
   std::uint64_t number = 0; ///< From 1 on, through all lives.
   log_index log_end{};
-  std::uint64_t small = 0; ///< `digest` of the small records.
+  std::uint64_t metadata_digest = 0; ///< `digest` of the small records.
 };
 
 template <class Inspector>
 inspected<Inspector, last_write> inspect(Inspector& f, last_write& x) {
   return f.object(x).fields(f.field("number", x.number), f.field("log_end", x.log_end),
-                            f.field("small", x.small));
+                            f.field("small", x.metadata_digest));
 }
 
 /// The XXH3 of each record but the entries and this one, as it stands there; 0: it isn't.
-struct small_records {
+struct metadata_checksums {
   std::uint64_t identity = 0;
   std::uint64_t state = 0;
   std::uint64_t floor = 0;
@@ -76,12 +76,12 @@ struct small_records {
   std::uint64_t image = 0;
 };
 
-std::uint64_t digest(const small_records& x);
+std::uint64_t digest(const metadata_checksums& x);
 
 /// `image-<number>`.
-std::string image_file(std::uint64_t number);
+std::string snapshot_file_name(std::uint64_t number);
 /// None if it isn't an image's.
-std::optional<std::uint64_t> number_of(std::string_view file);
+std::optional<std::uint64_t> snapshot_file_number(std::string_view file);
 
 /// XXH3 with 64 bits.
 std::uint64_t checksum_of(std::string_view bytes);
@@ -93,22 +93,22 @@ std::uint64_t fixed_at(std::string_view from, std::size_t at);
 // -- records --------------------------------------------------------------------------------------
 
 /// Format byte in front, checksum behind.
-std::string sealed(std::string_view key, std::string content);
+std::string with_checksum(std::string_view key, std::string content);
 
 /// What was sealed under that key. Errors: `storage_format_newer`, `storage_corrupt`.
-result<std::string_view> unsealed(std::string_view key, std::string_view record);
+result<std::string_view> verified_content(std::string_view key, std::string_view record);
 
 template <class T>
 std::string seal(std::string_view key, const T& x) {
   std::string out(1, static_cast<char>(record_format));
   base::encoder f{out};
   f.value(x);
-  return sealed(key, std::move(out));
+  return with_checksum(key, std::move(out));
 }
 
 template <class T>
 result<T> unseal(std::string_view key, std::string_view record) {
-  auto content = unsealed(key, record);
+  auto content = verified_content(key, record);
   if (!content)
     return content.error();
   auto out = base::decode<T>(*content);
@@ -128,13 +128,13 @@ inline constexpr std::size_t run_entries_max = 256;
 /// But one entry always goes. Bounds what is built up in memory.
 inline constexpr std::size_t run_bytes_max = std::size_t{256} << 10;
 
-struct run {
+struct entry_run {
   std::string record;
   std::size_t entries = 0;
 };
 
 /// Consecutive entries from `first` on, which is a position in `from`, for the key of that one.
-run seal_run(const std::vector<raft::entry>& from, std::size_t first);
+entry_run seal_run(const std::vector<raft::entry>& from, std::size_t first);
 
 /// Errors: as `unsealed`; `storage_corrupt` also if they aren't consecutive from the key's on.
 result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_view record);

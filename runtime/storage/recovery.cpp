@@ -12,41 +12,42 @@ namespace quorate::storage {
 
 namespace {
 
-recovered damaged(const std::optional<marker>& identity, errc code, std::string why) {
+recovered damaged(const std::optional<marker>& identity, errc code, std::string reason) {
   recovered out;
   out.identity = identity;
-  out.damage = make_error(code, std::move(why));
+  out.damage = make_error(code, std::move(reason));
   return out;
 }
 
-std::string at(log_index index) {
+std::string describe_entry(log_index index) {
   return "entry " + std::to_string(index.value);
 }
 
 /// The intact beginning of the log, and why it may not be what was promised.
-struct readable {
+struct intact_prefix {
   std::vector<raft::entry> entries;
   std::string contradiction;
-  bool cut = false; ///< Something unreadable stood behind it.
+  bool is_truncated = false; ///< Something unreadable stood behind it.
 };
 
-readable read_log(std::deque<found_entry> log) {
-  readable out;
+intact_prefix read_log(std::deque<raw_entry> log) {
+  intact_prefix out;
   out.entries.reserve(log.size());
-  for (auto& one : log) {
-    if (!one.intact) {
-      out.cut = true;
+  for (auto& record : log) {
+    if (!record.intact) {
+      out.is_truncated = true;
       continue;
     }
-    auto& entry = one.content;
-    if (out.cut) { // A torn write is the last one.
-      out.contradiction = "an entry before " + at(entry.index) + " is unreadable.";
+    auto& entry = record.content;
+    if (out.is_truncated) { // A torn write is the last one.
+      out.contradiction = "an entry before " + describe_entry(entry.index) + " is unreadable.";
       return out;
     }
     if (!out.entries.empty()) {
       const auto& before = out.entries.back();
       if (entry.index.value != before.index.value + 1 || entry.entry_term < before.entry_term) {
-        out.contradiction = at(entry.index) + " stands behind " + at(before.index) + '.';
+        out.contradiction = describe_entry(entry.index) + " stands behind "
+                            + describe_entry(before.index) + '.';
         return out;
       }
     }
@@ -57,8 +58,8 @@ readable read_log(std::deque<found_entry> log) {
 
 } // namespace
 
-recovered recover(found disk) {
-  if (!disk.anything)
+recovered recover(raw_disk_state disk) {
+  if (!disk.has_data)
     return {};
   if (!disk.identity)
     return damaged(disk.identity, errc::storage_amnesiac,
@@ -70,10 +71,10 @@ recovered recover(found disk) {
                      + std::to_string(disk.last_write) + '.');
   if (!disk.state && (disk.state_written || !disk.log.empty()))
     return damaged(disk.identity, errc::storage_amnesiac, "term and vote are unreadable.");
-  if (!disk.lowest_intact)
+  if (!disk.floor_intact)
     return damaged(disk.identity, errc::storage_amnesiac,
                    "the floor is unreadable, below which the node takes no part.");
-  if (!disk.of_one_write)
+  if (!disk.matches_last_write)
     return damaged(
       disk.identity, errc::storage_corrupt,
       "identity, term, vote, floor, snapshot or the log's beginning aren't those of the "
@@ -87,11 +88,13 @@ recovered recover(found disk) {
                                          : log.entries.front().index;
   if (first.value > image_end.value + 1)
     return damaged(disk.identity, errc::storage_amnesiac,
-                   "the log begins with " + at(first) + ", and no snapshot has what was before.");
+                   "the log begins with " + describe_entry(first)
+                     + ", and no snapshot has what was before.");
   const auto last = log.entries.empty() ? image_end : std::max(image_end, log.entries.back().index);
   if (last < disk.durable_mark && !mutated(mutant::torn_below_durable_mark))
     return damaged(disk.identity, errc::storage_corrupt,
-                   at(disk.durable_mark) + " was durable, and the log is readable up to " + at(last)
+                   describe_entry(disk.durable_mark)
+                     + " was durable, and the log is readable up to " + describe_entry(last)
                      + " only.");
   const auto state = disk.state.value_or(hard_state{});
   if (!log.entries.empty() && state.current_term < log.entries.back().entry_term)
@@ -100,7 +103,7 @@ recovered recover(found disk) {
 
   recovered out;
   out.identity = std::move(disk.identity);
-  out.lowest = disk.lowest;
+  out.lowest = disk.log_floor;
   out.state = state;
   out.image = std::move(disk.image);
   out.entries = std::move(log.entries);

@@ -23,27 +23,27 @@
 namespace quorate::storage {
 
 /// One record of the log, in the order of the disk.
-struct found_entry {
+struct raw_entry {
   raft::entry content;
   bool intact = true; ///< Its checksum agrees. Else `content` means nothing.
 };
 
 /// What was read, before anything is believed.
-struct found {
-  bool anything = false;          ///< There is some file.
+struct raw_disk_state {
+  bool has_data = false;          ///< There is some file.
   std::optional<marker> identity; ///< None: absent or unreadable.
-  floor lowest;
-  bool lowest_intact = true;
+  floor log_floor;
+  bool floor_intact = true;
   std::optional<hard_state> state;             ///< The newest one that is intact.
   bool state_written = false;                  ///< Some was written, intact or not.
   std::shared_ptr<const raft::snapshot> image; ///< The newest one that is intact.
-  std::deque<found_entry> log; ///< It grows to hundreds of thousands without being moved.
+  std::deque<raw_entry> log; ///< It grows to hundreds of thousands without being moved.
   log_index durable_mark{};
   /// Where writes are numbered: the last one that can be read, and the last that was acknowledged,
   /// as far as that is known.
   std::uint64_t last_write = 0;
   std::uint64_t acknowledged_write = 0;
-  bool of_one_write = true; ///< Else some of this is older than the rest.
+  bool matches_last_write = true; ///< Else some of this is older than the rest.
 };
 
 /// What the node starts with. With `recovered::damage`, it has the identity and nothing else:
@@ -54,7 +54,7 @@ struct found {
 /// - `storage_corrupt`: an entry that was durable is unreadable or gone, or a whole write is, or
 /// the
 ///   log contradicts itself.
-recovered recover(found disk);
+recovered recover(raw_disk_state disk);
 
 /// Whether a snapshot is all that there is: it was put there as a beginning, and nobody has voted
 /// or written since.

@@ -14,23 +14,23 @@ namespace quorate::storage {
 /// had been started again. What is wrong with the data itself doesn't pass.
 ///
 /// Thread safety: none.
-class reopening {
+class reopen_policy {
 public:
-  static bool may_pass(errc why) noexcept {
-    return why == errc::storage_unreadable || why == errc::storage_locked
-           || why == errc::storage_full || why == errc::storage_failed;
+  static bool is_transient(errc code) noexcept {
+    return code == errc::storage_unreadable || code == errc::storage_locked
+           || code == errc::storage_full || code == errc::storage_failed;
   }
 
   /// It is short at first, and then never so long that somebody has to help.
-  std::uint64_t next_pause_ms() noexcept {
+  std::uint64_t next_backoff_ms() noexcept {
     constexpr std::uint64_t longest_ms = 5'000;
-    const auto out = pause_ms_;
-    pause_ms_ = base::backoff{0, longest_ms}.next(pause_ms_);
+    const auto out = backoff_ms_;
+    backoff_ms_ = base::backoff{0, longest_ms}.next(backoff_ms_);
     return out;
   }
 
 private:
-  std::uint64_t pause_ms_ = 500;
+  std::uint64_t backoff_ms_ = 500;
 };
 
 } // namespace quorate::storage

@@ -12,23 +12,23 @@ namespace quorate::storage {
 /// sync.
 ///
 /// Thread safety: none.
-class room_gauge {
+class disk_space_gauge {
 public:
   /// Zero: there is always enough.
-  explicit room_gauge(std::uint64_t reserve_bytes) : reserve_bytes_(reserve_bytes) {
+  explicit disk_space_gauge(std::uint64_t reserve_bytes) : reserve_bytes_(reserve_bytes) {
     // nop
   }
 
   /// `wanted_bytes`: will be needed at once at some time, on top of the reserve.
-  disk_room read(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
+  disk_room update(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
 
-  disk_room last() const noexcept {
-    return last_;
+  disk_room level() const noexcept {
+    return level_;
   }
 
 private:
   std::uint64_t reserve_bytes_;
-  disk_room last_ = disk_room::enough;
+  disk_room level_ = disk_room::enough;
 };
 
 } // namespace quorate::storage

@@ -12,33 +12,34 @@ namespace quorate::storage {
 /// tables get four times the bytes a second that the log has, and `least` where little is written.
 ///
 /// Thread safety: none. Complexity: O(1).
-class write_pace {
+class flush_rate {
 public:
-  static constexpr std::uint64_t least = std::uint64_t{16} << 20;
+  static constexpr std::uint64_t bytes_per_second_min = std::uint64_t{16} << 20;
 
   /// So many bytes were logged. Returns the pace, in bytes a second, if it is to change: up at
   /// once, down by half at a time.
-  std::optional<std::uint64_t> logged(std::uint64_t bytes, std::uint64_t now_ms) noexcept {
+  std::optional<std::uint64_t> on_wal_write(std::uint64_t bytes, std::uint64_t now_ms) noexcept {
     constexpr std::uint64_t window_ms = 100;
     constexpr std::uint64_t share = 4;
-    bytes_ += bytes;
-    const auto passed_ms = now_ms - began_ms_;
-    const auto wanted = std::max(least, share * bytes_ * 1'000 / std::max(passed_ms, window_ms));
-    const auto before = pace_;
+    window_bytes_ += bytes;
+    const auto passed_ms = now_ms - window_start_ms_;
+    const auto wanted = std::max(bytes_per_second_min,
+                                 share * window_bytes_ * 1'000 / std::max(passed_ms, window_ms));
+    const auto before = bytes_per_second_;
     if (passed_ms >= window_ms) {
-      pace_ = std::max(wanted, pace_ / 2);
-      began_ms_ = now_ms;
-      bytes_ = 0;
+      bytes_per_second_ = std::max(wanted, bytes_per_second_ / 2);
+      window_start_ms_ = now_ms;
+      window_bytes_ = 0;
     } else {
-      pace_ = std::max(wanted, pace_);
+      bytes_per_second_ = std::max(wanted, bytes_per_second_);
     }
-    return pace_ != before ? std::optional{pace_} : std::nullopt;
+    return bytes_per_second_ != before ? std::optional{bytes_per_second_} : std::nullopt;
   }
 
 private:
-  std::uint64_t pace_ = least;
-  std::uint64_t began_ms_ = 0; ///< Of the present window.
-  std::uint64_t bytes_ = 0;    ///< Logged in it.
+  std::uint64_t bytes_per_second_ = bytes_per_second_min;
+  std::uint64_t window_start_ms_ = 0; ///< Of the present window.
+  std::uint64_t window_bytes_ = 0;    ///< Logged in it.
 };
 
 } // namespace quorate::storage

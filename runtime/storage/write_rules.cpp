@@ -9,21 +9,21 @@ namespace quorate::storage {
 // -- the log's terms ------------------------------------------------------------------------------
 
 term log_terms::at(log_index index) const noexcept {
-  const auto behind = std::upper_bound(
+  const auto after = std::upper_bound(
     first_.begin(), first_.end(), index,
     [](log_index wanted, const raft::log_position& x) { return wanted < x.index; });
-  return behind == first_.begin() ? before_.entry_term : std::prev(behind)->entry_term;
+  return after == first_.begin() ? before_.entry_term : std::prev(after)->entry_term;
 }
 
-void log_terms::append(raft::log_position x) {
-  QUORATE_CHECK(x.index.value == last_.index.value + 1, "index", x.index.value, "last",
-                last_.index.value);
-  QUORATE_CHECK(static_cast<bool>(x.entry_term), "index", x.index.value);
-  QUORATE_CHECK(x.entry_term >= last_.entry_term, "index", x.index.value, "term",
-                x.entry_term.value, "last", last_.entry_term.value);
-  if (first_.empty() || x.entry_term != last_.entry_term)
-    first_.push_back(x);
-  last_ = x;
+void log_terms::append(raft::log_position position) {
+  QUORATE_CHECK(position.index.value == last_.index.value + 1, "index", position.index.value,
+                "last", last_.index.value);
+  QUORATE_CHECK(static_cast<bool>(position.entry_term), "index", position.index.value);
+  QUORATE_CHECK(position.entry_term >= last_.entry_term, "index", position.index.value, "term",
+                position.entry_term.value, "last", last_.entry_term.value);
+  if (first_.empty() || position.entry_term != last_.entry_term)
+    first_.push_back(position);
+  last_ = position;
 }
 
 void log_terms::truncate(log_index from) {
@@ -35,16 +35,17 @@ void log_terms::truncate(log_index from) {
   last_ = end == before_.index ? before_ : raft::log_position{end, at(end)};
 }
 
-void log_terms::compact(log_index to) {
-  if (to <= before_.index)
+void log_terms::compact(log_index last_removed) {
+  if (last_removed <= before_.index)
     return;
-  before_ = {to, at(to)};
+  before_ = {last_removed, at(last_removed)};
   // The term that goes on begins behind it now.
-  while (!first_.empty() && first_.front().index <= to)
+  while (!first_.empty() && first_.front().index <= last_removed)
     first_.pop_front();
-  const log_index next{to.value + 1};
-  const bool goes_on = next <= last_.index && (first_.empty() || first_.front().index > next);
-  if (goes_on)
+  const log_index next{last_removed.value + 1};
+  const bool term_continues = next <= last_.index
+                              && (first_.empty() || first_.front().index > next);
+  if (term_continues)
     first_.push_front({next, before_.entry_term});
 }
 
@@ -85,14 +86,14 @@ void write_rules::check(const write_batch& next) {
                 "term", state_.current_term.value);
 }
 
-void write_rules::check_identity(const marker& x) {
-  QUORATE_CHECK(static_cast<bool>(x.storage), "name", x.name);
+void write_rules::check_identity(const marker& next) {
+  QUORATE_CHECK(static_cast<bool>(next.storage), "name", next.name);
   if (identity_) {
-    QUORATE_CHECK(x.storage == identity_->storage, "was", to_string(identity_->storage), "is",
-                  to_string(x.storage));
-    QUORATE_CHECK(x.boots >= identity_->boots, "was", identity_->boots, "is", x.boots);
+    QUORATE_CHECK(next.storage == identity_->storage, "was", to_string(identity_->storage), "is",
+                  to_string(next.storage));
+    QUORATE_CHECK(next.boots >= identity_->boots, "was", identity_->boots, "is", next.boots);
   }
-  identity_ = x;
+  identity_ = next;
 }
 
 void write_rules::check_floor(const storage::floor& x) {
@@ -103,32 +104,33 @@ void write_rules::check_floor(const storage::floor& x) {
   log_ = log_terms{};
 }
 
-void write_rules::check_state(const hard_state& x) {
-  QUORATE_CHECK(x.current_term >= state_.current_term, "was", state_.current_term.value, "is",
-                x.current_term.value);
+void write_rules::check_state(const hard_state& next) {
+  QUORATE_CHECK(next.current_term >= state_.current_term, "was", state_.current_term.value, "is",
+                next.current_term.value);
   // One vote a term, over all lives: two leaders in a term otherwise.
-  bool same_term = x.current_term == state_.current_term;
-  QUORATE_CHECK(!same_term || !state_.voted_for.id || x.voted_for == state_.voted_for, "term",
-                x.current_term.value, "was", state_.voted_for.id.value, "is", x.voted_for.id.value);
-  state_ = x;
+  bool same_term = next.current_term == state_.current_term;
+  QUORATE_CHECK(!same_term || !state_.voted_for.id || next.voted_for == state_.voted_for, "term",
+                next.current_term.value, "was", state_.voted_for.id.value, "is",
+                next.voted_for.id.value);
+  state_ = next;
 }
 
 void write_rules::check_snapshot(const write_batch& next) {
-  const auto at = next.image->last;
-  QUORATE_CHECK(static_cast<bool>(at.index), "sequence", next.sequence.value);
-  QUORATE_CHECK(at.index >= snapshot_, "was", snapshot_.value, "is", at.index.value);
-  snapshot_ = at.index;
+  const auto position = next.image->last;
+  QUORATE_CHECK(static_cast<bool>(position.index), "sequence", next.sequence.value);
+  QUORATE_CHECK(position.index >= snapshot_, "was", snapshot_.value, "is", position.index.value);
+  snapshot_ = position.index;
   if (next.image_replaces_log) {
-    log_ = log_terms{at};
+    log_ = log_terms{position};
     return;
   }
   // The node's own: of what it has applied, so of what is in its log.
-  QUORATE_CHECK(at.index >= log_.before().index && at.index <= log_.last().index, "at",
-                at.index.value, "before", log_.before().index.value, "last",
+  QUORATE_CHECK(position.index >= log_.before().index && position.index <= log_.last().index, "at",
+                position.index.value, "before", log_.before().index.value, "last",
                 log_.last().index.value);
-  const auto found = log_.at(at.index);
-  QUORATE_CHECK(found == at.entry_term, "at", at.index.value, "log", found.value, "image",
-                at.entry_term.value);
+  const auto found = log_.at(position.index);
+  QUORATE_CHECK(found == position.entry_term, "at", position.index.value, "log", found.value,
+                "image", position.entry_term.value);
 }
 
 void write_rules::check_log(const write_batch& next) {

@@ -142,9 +142,9 @@ public:
   std::unique_ptr<rocksdb::FSRandomRWFile> mark;
   std::unique_ptr<rocksdb::FSWritableFile> writing;
   rocksdb::WriteBatch batch;
-  write_pace pace;
+  flush_rate pace;
   const std::shared_ptr<rocksdb::RateLimiter> tables = std::make_shared<rate_limiter>(
-    write_pace::least, refill_us);
+    flush_rate::bytes_per_second_min, refill_us);
 };
 
 } // namespace quorate::storage

@@ -42,11 +42,11 @@ void rocksdb_store::life::gather(const write_batch& batch) {
   if (batch.drop_log) {
     put(floor_key, small_.floor, *batch.drop_log);
     erase_entries({});
-    engine_->erase(begin_key);
+    engine_->erase(log_start_key);
     small_.begin = 0;
     begin_ = log_index{1};
     forget_image();
-    engine_->erase(image_key);
+    engine_->erase(snapshot_key);
     small_.image = 0;
   }
   if (batch.state)
@@ -89,7 +89,7 @@ void rocksdb_store::life::gather_image(const write_batch& batch) {
   name_image(*received_, received_file_, checksum_of(received_->image.view()));
   erase_entries({});
   begin_ = log_index{received_->last.index.value + 1};
-  put(begin_key, small_.begin, begin_.value);
+  put(log_start_key, small_.begin, begin_.value);
 }
 
 /// Up to the snapshot that is on disk; the rest waits for the one that is being written.
@@ -98,7 +98,7 @@ void rocksdb_store::life::gather_compaction() {
   if (to < begin_)
     return;
   begin_ = log_index{to.value + 1};
-  put(begin_key, small_.begin, begin_.value);
+  put(log_start_key, small_.begin, begin_.value);
   if (runs_.empty())
     return;
   // A run goes with the last of its entries.
@@ -119,8 +119,8 @@ void rocksdb_store::life::name_image(const raft::snapshot& x, std::uint64_t file
   image_end_ = x.last.index;
   image_file_ = file;
   image_bytes_ = x.image.size();
-  const image_record record{x.last, x.config, file, x.image.size(), checksum};
-  put(image_key, small_.image, record);
+  const snapshot_record record{x.last, x.config, file, x.image.size(), checksum};
+  put(snapshot_key, small_.image, record);
 }
 
 /// The log that they belong to goes: the newest one, and whatever was on its way to be it.
@@ -151,7 +151,7 @@ result<write_sequence> rocksdb_store::life::sync() {
     return goes_on ? result<write_sequence>{durable_} : goes_on.error();
   // A small image is soon written, and needn't wait for a quiet moment. (Two at most.)
   while (taking_ && taking_->file == 0 && taking_->what->image.size() <= image_piece_bytes_
-         && room_.last() != disk_room::none && lack_.code == errc::none)
+         && room_.level() != disk_room::none && lack_.code == errc::none)
     if (auto done = work(); !done)
       return done.error();
   if (auto done = flush(); !done)
@@ -183,10 +183,10 @@ result<bool> rocksdb_store::life::go_on() {
 /// A disk that is full may have lost more than it said.
 result<void> rocksdb_store::life::expect_all_acknowledged() const {
   const auto acknowledged = mark_->newest().number;
-  const auto record = engine_->get(write_key);
+  const auto record = engine_->get(last_write_key);
   if (!record)
     return record.error();
-  const auto last = *record ? unseal<last_write>(write_key, **record)
+  const auto last = *record ? unseal<last_write>(last_write_key, **record)
                             : result<last_write>{last_write{}};
   if (last && last->number >= acknowledged)
     return {};
@@ -217,7 +217,8 @@ result<void> rocksdb_store::life::write_all() {
       return done;
   if (engine_->gathered()) {
     const write_mark now{++writes_, rules_.log().last().index};
-    engine_->put(write_key, seal(write_key, last_write{now.number, now.log_end, digest(small_)}));
+    engine_->put(last_write_key,
+                 seal(last_write_key, last_write{now.number, now.log_end, digest(small_)}));
     if (auto done = engine_->commit(); !done)
       return done;
     unmarked_ = now;
@@ -232,21 +233,22 @@ result<void> rocksdb_store::life::write_all() {
     if (image_file_ != 0 && spare_file_ == 0)
       keep_spare(file);
     else
-      engine_->remove_file(image_file(file));
+      engine_->remove_file(snapshot_file_name(file));
   return {};
 }
 
 void rocksdb_store::life::keep_spare(std::uint64_t file) {
   spare_file_ = file;
-  spare_bytes_ = engine_->file_bytes(image_file(file));
+  spare_bytes_ = engine_->file_bytes(snapshot_file_name(file));
 }
 
 /// Bytes that it has from before, which needn't be found anew.
 result<std::uint64_t> rocksdb_store::life::make_file(std::uint64_t number) {
   const auto spare = std::exchange(spare_file_, 0);
   const auto reused = std::exchange(spare_bytes_, 0);
-  auto done = spare != 0 ? engine_->reuse_file(image_file(number), image_file(spare))
-                         : engine_->make_file(image_file(number));
+  auto done = spare != 0
+                ? engine_->reuse_file(snapshot_file_name(number), snapshot_file_name(spare))
+                : engine_->make_file(snapshot_file_name(number));
   return done ? result<std::uint64_t>{reused} : done.error();
 }
 
@@ -270,7 +272,7 @@ result<void> rocksdb_store::life::write_received() {
     received_ = nullptr;
   } else {
     engine_->drop_file();
-    engine_->remove_file(image_file(received_file_));
+    engine_->remove_file(snapshot_file_name(received_file_));
   }
   return done;
 }
@@ -285,7 +287,7 @@ std::optional<disk_room> rocksdb_store::life::room() {
   const auto next = taking_ ? taking_->what->image.size() : image_bytes_;
   const auto has = taking_ ? std::max<std::uint64_t>(taking_->reused, taking_->written)
                            : spare_bytes_;
-  return room_.read(*free, next > has ? next - has : 0);
+  return room_.update(*free, next > has ? next - has : 0);
 }
 
 /// That the disk is full is what `room` says.
@@ -300,7 +302,7 @@ result<bool> rocksdb_store::life::work() {
   if (received_ != nullptr && lack_.code == errc::none)
     if (auto done = flush(); !done)
       return done.error();
-  if (!taking_ || room_.last() == disk_room::none || lack_.code != errc::none)
+  if (!taking_ || room_.level() == disk_room::none || lack_.code != errc::none)
     return false; // It goes on when there is room.
   const auto whole = write_piece();
   if (!whole) {
@@ -347,7 +349,7 @@ result<bool> rocksdb_store::life::write_piece() {
 /// What was written of it gives its space back.
 void rocksdb_store::life::begin_anew(image_under_way& x) {
   engine_->drop_file();
-  engine_->remove_file(image_file(x.file));
+  engine_->remove_file(snapshot_file_name(x.file));
   x = image_under_way{x.what, 0, 0, 0, {}};
 }
 

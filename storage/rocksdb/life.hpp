@@ -46,11 +46,11 @@ private:
   };
 
   // -- reading (recovery.cpp)
-  result<found> read();
-  result<void> read_marker(found& to);
-  result<void> read_log(found& to);
-  result<void> read_image(found& to);
-  result<void> read_last_write(found& to);
+  result<raw_disk_state> read();
+  result<void> read_marker(raw_disk_state& to);
+  result<void> read_log(raw_disk_state& to);
+  result<void> read_image(raw_disk_state& to);
+  result<void> read_last_write(raw_disk_state& to);
   result<void> look_for_files();
 
   // -- writing
@@ -78,7 +78,7 @@ private:
   std::unique_ptr<rocksdb_engine> engine_;
   std::size_t image_piece_bytes_;
   std::optional<durable_mark> mark_;
-  room_gauge room_;
+  disk_space_gauge room_;
   error failure_; ///< Final.
   error lack_;    ///< Of room or files, for what is gathered. None: there is enough.
 
@@ -87,7 +87,7 @@ private:
   write_sequence durable_{};
   std::uint64_t writes_ = 0;           ///< Through all lives.
   std::optional<write_mark> unmarked_; ///< Durable, and the mark doesn't say so yet.
-  small_records small_;                ///< As they are once all that is gathered is written.
+  metadata_checksums small_;           ///< As they are once all that is gathered is written.
 
   // As it will be on disk once all that is gathered is written:
   log_index begin_{1};           ///< The first entry that isn't compacted.

@@ -26,7 +26,7 @@ std::string_view bytes_in(const Slice& x) {
 }
 
 std::optional<std::uint64_t> number_in(std::string_view record) {
-  const auto last = unseal<last_write>(write_key, record);
+  const auto last = unseal<last_write>(last_write_key, record);
   return last ? std::optional{last->number} : std::nullopt;
 }
 
@@ -34,7 +34,7 @@ std::optional<std::uint64_t> number_in(std::string_view record) {
 class numbers final : public rocksdb::WriteBatch::Handler {
 public:
   Status PutCF(std::uint32_t, const Slice& key, const Slice& value) override {
-    if (bytes_in(key) != write_key)
+    if (bytes_in(key) != last_write_key)
       return Status::OK();
     if (const auto number = number_in(bytes_in(value))) {
       first = first != 0 ? first : *number;
@@ -67,10 +67,10 @@ std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string&
     return s.IsCorruption() && !is_newer_format(s.ToString()) ? std::optional<std::uint64_t>{0}
                                                               : std::nullopt;
   const std::unique_ptr<rocksdb::Iterator> at{reader.NewIterator({})};
-  at->Seek(Slice{write_key.data(), write_key.size()});
+  at->Seek(Slice{last_write_key.data(), last_write_key.size()});
   if (!at->Valid())
     return at->status().ok() ? std::optional<std::uint64_t>{0} : std::nullopt;
-  return bytes_in(at->key()) == write_key ? number_in(bytes_in(at->value())).value_or(0) : 0;
+  return bytes_in(at->key()) == last_write_key ? number_in(bytes_in(at->value())).value_or(0) : 0;
 }
 
 } // namespace

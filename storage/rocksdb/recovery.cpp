@@ -12,7 +12,7 @@ namespace quorate::storage {
 namespace {
 
 /// What was written anew, or isn't there any more, is left at the end of its run.
-void cut_off(std::deque<found_entry>& log, log_index from) {
+void cut_off(std::deque<raw_entry>& log, log_index from) {
   while (!log.empty() && log.back().intact && log.back().content.index >= from)
     log.pop_back();
 }
@@ -32,15 +32,15 @@ result<recovered> rocksdb_store::life::load() {
   return out;
 }
 
-result<found> rocksdb_store::life::read() {
-  found out;
+result<raw_disk_state> rocksdb_store::life::read() {
+  raw_disk_state out;
   auto any = engine_->scan("", "~", [&](std::string_view, std::string_view) {
-    out.anything = true;
+    out.has_data = true;
     return false;
   });
   if (!any)
     return any.error();
-  const bool fresh = !out.anything;
+  const bool fresh = !out.has_data;
   if (auto done = read_marker(out); !done) // A later format first: its mark may be another.
     return done.error();
   auto mark = durable_mark::load(*engine_, fresh);
@@ -48,7 +48,7 @@ result<found> rocksdb_store::life::read() {
     return mark.error();
   mark_ = *mark;
   out.acknowledged_write = mark_->newest().number;
-  out.anything |= out.acknowledged_write != 0;
+  out.has_data |= out.acknowledged_write != 0;
   if (auto done = read_log(out); !done)
     return done.error();
   if (auto done = read_image(out); !done)
@@ -59,13 +59,13 @@ result<found> rocksdb_store::life::read() {
 }
 
 /// And whether all that was read agrees with it.
-result<void> rocksdb_store::life::read_last_write(found& to) {
-  const auto record = engine_->get(write_key);
+result<void> rocksdb_store::life::read_last_write(raw_disk_state& to) {
+  const auto record = engine_->get(last_write_key);
   if (!record)
     return record.error();
   if (!*record)
     return {};
-  const auto last = unseal<last_write>(write_key, **record);
+  const auto last = unseal<last_write>(last_write_key, **record);
   if (!last)
     return last.error();
   writes_ = last->number;
@@ -74,12 +74,12 @@ result<void> rocksdb_store::life::read_last_write(found& to) {
   cut_off(to.log, log_index{last->log_end.value + 1});
   const bool begins = to.log.empty() || !to.log.front().intact
                       || to.log.front().content.index == begin_;
-  to.of_one_write = begins && last->small == digest(small_);
+  to.matches_last_write = begins && last->metadata_digest == digest(small_);
   return {};
 }
 
 /// Identity, floor, term and vote. One that is unreadable is none; one of a later format stops all.
-result<void> rocksdb_store::life::read_marker(found& to) {
+result<void> rocksdb_store::life::read_marker(raw_disk_state& to) {
   const auto read = [this](std::string_view key, auto& into, std::uint64_t& sum,
                            bool& written) -> result<void> {
     using content = std::decay_t<decltype(*into)>;
@@ -105,16 +105,16 @@ result<void> rocksdb_store::life::read_marker(found& to) {
   std::optional<floor> lowest;
   if (auto done = read(floor_key, lowest, small_.floor, written); !done)
     return done;
-  to.lowest_intact = !written || lowest;
-  to.lowest = lowest.value_or(floor{});
+  to.floor_intact = !written || lowest;
+  to.log_floor = lowest.value_or(floor{});
   std::optional<std::uint64_t> begin;
-  if (auto done = read(begin_key, begin, small_.begin, written); !done)
+  if (auto done = read(log_start_key, begin, small_.begin, written); !done)
     return done;
   begin_ = log_index{begin.value_or(1)}; // It only spares the way over what was erased.
   return {};
 }
 
-result<void> rocksdb_store::life::read_log(found& to) {
+result<void> rocksdb_store::life::read_log(raw_disk_state& to) {
   error newer;
   const auto take = [&](std::string_view key, std::string_view record) {
     auto run = unseal_run(key, record);
@@ -142,14 +142,14 @@ result<void> rocksdb_store::life::read_log(found& to) {
 
 /// One whose bytes aren't those that were written is none. One that can't be read now may well be
 /// whole: for want of files, say, or of a permission.
-result<void> rocksdb_store::life::read_image(found& to) {
-  const auto record = engine_->get(image_key);
+result<void> rocksdb_store::life::read_image(raw_disk_state& to) {
+  const auto record = engine_->get(snapshot_key);
   if (!record)
     return record.error();
   if (!*record)
     return {};
   small_.image = checksum_of(**record);
-  auto named = unseal<image_record>(image_key, **record);
+  auto named = unseal<snapshot_record>(snapshot_key, **record);
   if (!named)
     return named.error().code == errc::storage_format_newer ? result<void>{named.error()}
                                                             : result<void>{};
@@ -157,7 +157,7 @@ result<void> rocksdb_store::life::read_image(found& to) {
   image_file_ = named->file;
   image_bytes_ = named->bytes;
   files_made_ = named->file;
-  auto file = engine_->read_file(image_file(named->file));
+  auto file = engine_->read_file(snapshot_file_name(named->file));
   if (!file)
     return file.error().code == errc::storage_corrupt ? result<void>{} : file.error();
   auto& bytes = *file;
@@ -180,7 +180,7 @@ result<void> rocksdb_store::life::look_for_files() {
   if (!names)
     return names.error();
   for (const auto& name : *names) {
-    const auto number = number_of(name);
+    const auto number = snapshot_file_number(name);
     if (!number || *number == image_file_)
       continue;
     files_made_ = std::max(files_made_, *number);

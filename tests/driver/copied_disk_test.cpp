@@ -11,7 +11,7 @@ std::size_t start_copy(cluster& c, std::size_t of) {
   auto options = c.world.at(of).options;
   options.address += "-copy";
   const auto twin = c.world.add(std::move(options));
-  c.world.at(twin).disk.exchange(c.world.at(of).disk.durable());
+  c.world.at(twin).disk.replace_disk(c.world.at(of).disk.durable());
   c.world.start(twin);
   return twin;
 }
@@ -106,7 +106,7 @@ TEST(a_rolled_back_disk, is_told_by_the_boots_that_others_have_heard) {
   ASSERT_TRUE(c.settles());
   c.world.watch_no_more();
   c.world.crash(f, true);
-  c.world.at(f).disk.exchange(old);
+  c.world.at(f).disk.replace_disk(old);
   c.world.start(f);
   ASSERT_TRUE(c.comes_true([&] { return c.halted(f) == errc::storage_in_use; }));
 }

@@ -24,7 +24,7 @@ TEST(a_node_whose_log_is_corrupt, takes_no_part_and_changes_nothing) {
   const auto lost = c.follower();
   const auto mailed = c.situations.of(sim::situation::crash);
   const auto& node = restart_spoiled(c, lost, [](storage::memory_store& disk) {
-    ASSERT_TRUE(disk.spoil(disk.durable().last().index));
+    ASSERT_TRUE(disk.corrupt_entry(disk.durable().last().index));
   });
   EXPECT_EQ(c.situations.of(sim::situation::crash), mailed + 1);
   EXPECT_EQ(node.halted().code, errc::storage_corrupt);
@@ -42,8 +42,8 @@ TEST(a_node_that_forgot_its_votes, takes_no_part) {
   cluster c;
   c.found(3);
   const auto lost = c.follower();
-  const auto& node = restart_spoiled(c, lost,
-                                     [](storage::memory_store& disk) { disk.spoil_state(); });
+  const auto& node = restart_spoiled(
+    c, lost, [](storage::memory_store& disk) { disk.corrupt_hard_state(); });
   EXPECT_EQ(node.halted().code, errc::storage_amnesiac);
   EXPECT_EQ(node.consensus(), nullptr);
 }
@@ -53,7 +53,7 @@ TEST(a_damaged_member, is_replaced_like_a_dead_one) {
   c.policy.replace_after_ms = 1'500;
   c.found(4);
   const auto lost = c.follower();
-  restart_spoiled(c, lost, [](storage::memory_store& disk) { disk.spoil_state(); });
+  restart_spoiled(c, lost, [](storage::memory_store& disk) { disk.corrupt_hard_state(); });
   EXPECT_TRUE(c.comes_true([&] { return c.position(c.id(lost)) != "member/voter"; }));
 }
 

@@ -27,7 +27,7 @@ struct a_recovered_cluster : testing::Test {
     EXPECT_TRUE(batch) << to_string(batch.error());
     auto after = disk.durable();
     after.apply(*batch);
-    disk.exchange(std::move(after));
+    disk.replace_disk(std::move(after));
   }
 
   const driver& node(std::size_t i) const {

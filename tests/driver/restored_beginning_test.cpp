@@ -55,7 +55,7 @@ struct restored_nodes : cluster {
   std::size_t add_restored(const std::string& name, const std::vector<std::string>& seeds,
                            std::uint64_t drawn, std::uint64_t day = monday) {
     const auto i = add(name, seeds);
-    world.at(i).disk.exchange(storage::image{restored_disk(name, day, drawn)});
+    world.at(i).disk.replace_disk(storage::image{restored_disk(name, day, drawn)});
     return i;
   }
   bool leads(std::size_t i) const {

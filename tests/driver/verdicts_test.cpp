@@ -17,7 +17,7 @@ std::size_t rolled_back(cluster& c) {
   EXPECT_TRUE(c.settles());
   c.world.watch_no_more();
   c.world.crash(f, true);
-  c.world.at(f).disk.exchange(old);
+  c.world.at(f).disk.replace_disk(old);
   c.world.start(f);
   EXPECT_TRUE(c.comes_true([&] { return c.halted(f) == errc::storage_in_use; }));
   return f;

@@ -63,7 +63,7 @@ std::vector<std::string> records_corpus() {
     out.push_back(record_of('e', first) + base::encode(second));
     if (x.config != nullptr)
       out.push_back(
-        record_of('m', storage::image_record{{x.index, x.entry_term}, *x.config, 1, 2, 3}));
+        record_of('m', storage::snapshot_record{{x.index, x.entry_term}, *x.config, 1, 2, 3}));
   }
   return out;
 }

@@ -31,7 +31,7 @@ void read_record(std::string_view key, std::string_view content, Read read, Writ
   // Behind the checksum: as if the disk had been written by a mistaken build.
   std::string whole(1, static_cast<char>(storage::record_format));
   whole += content;
-  const auto record = storage::sealed(key, std::move(whole));
+  const auto record = storage::with_checksum(key, std::move(whole));
   const auto mistaken = read(key, record);
   QUORATE_CHECK(!mistaken || write(key, *mistaken) == record);
 }
@@ -48,15 +48,15 @@ void read_run(std::string_view content) {
   read_record(storage::entry_key(log_index{1}), content, storage::unseal_run, write);
 }
 
-storage::found found_in(found_table x) {
-  storage::found out;
-  out.anything = x.anything;
+storage::raw_disk_state found_in(found_table x) {
+  storage::raw_disk_state out;
+  out.has_data = x.anything;
   out.identity = x.identity;
-  out.lowest = x.lowest;
-  out.lowest_intact = (x.flags & 1) == 0;
+  out.log_floor = x.lowest;
+  out.floor_intact = (x.flags & 1) == 0;
   out.state = x.state;
   out.state_written = x.state || (x.flags & 2) != 0;
-  out.of_one_write = (x.flags & 4) == 0;
+  out.matches_last_write = (x.flags & 4) == 0;
   if (x.image_end != 0) {
     auto image = std::make_shared<raft::snapshot>();
     image->last = {log_index{x.image_end}, term{1}};
@@ -83,7 +83,7 @@ void run_records(std::string_view bytes) {
     return;
   const auto content = bytes.substr(1);
   static_cast<void>(storage::index_of(bytes));
-  static_cast<void>(storage::number_of(bytes));
+  static_cast<void>(storage::snapshot_file_number(bytes));
   switch (bytes.front()) {
   case 'i':
     return read_record<storage::marker>(storage::identity_key, content);
@@ -92,11 +92,11 @@ void run_records(std::string_view bytes) {
   case 'f':
     return read_record<storage::floor>(storage::floor_key, content);
   case 'b':
-    return read_record<std::uint64_t>(storage::begin_key, content);
+    return read_record<std::uint64_t>(storage::log_start_key, content);
   case 'm':
-    return read_record<storage::image_record>(storage::image_key, content);
+    return read_record<storage::snapshot_record>(storage::snapshot_key, content);
   case 'n':
-    return read_record<storage::last_write>(storage::write_key, content);
+    return read_record<storage::last_write>(storage::last_write_key, content);
   default:
     return read_run(content);
   }

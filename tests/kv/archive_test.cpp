@@ -42,7 +42,7 @@ struct archived_store {
     brief.pin_for_archive(own.first_unarchived());
     own.trim(brief, now_ms);
     for (const auto& each : own.take_disk_requests())
-      disk.carry_out(each);
+      disk.execute(each);
   }
 
   std::string key() {

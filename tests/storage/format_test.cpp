@@ -37,7 +37,7 @@ raft::entry membership() {
   return out;
 }
 
-image_record image() {
+snapshot_record image() {
   return {{log_index{299}, term{6}}, *membership().config, 12, 34'567, 0x0123456789ABCDEF};
 }
 
@@ -50,11 +50,11 @@ std::map<std::string, std::string> written() {
   put("identity", identity_key, identity());
   put("state", state_key, hard_state{term{7}, {node_id{3}, storage_id{5, 8}}, log_index{298}});
   put("floor", floor_key, storage::floor{config_version{9}, {log_index{200}, term{6}}});
-  put("begin", begin_key, std::uint64_t{250});
-  put("image", image_key, image());
+  put("begin", log_start_key, std::uint64_t{250});
+  put("image", snapshot_key, image());
   out["entries"] = base::hexadecimal(entry_key(log_index{300})) + ' '
                    + base::hexadecimal(seal_run({command(), membership()}, 0).record);
-  put("write", write_key, last_write{17, log_index{301}, digest({1, 2, 3, 4, 5})});
+  put("write", last_write_key, last_write{17, log_index{301}, digest({1, 2, 3, 4, 5})});
   out["mark"] = "- " + base::hexadecimal(encode(write_mark{17, log_index{301}}));
   return out;
 }
@@ -106,8 +106,8 @@ void mean_what_they_meant(const records_of& from) {
             (raft::replica{node_id{3}, storage_id{5, 8}}));
   EXPECT_EQ(from.read<storage::floor>("floor").at.index, log_index{200});
   EXPECT_EQ(from.read<std::uint64_t>("begin"), 250U);
-  EXPECT_EQ(from.read<image_record>("image").config, image().config);
-  EXPECT_EQ(from.read<image_record>("image").file, 12U);
+  EXPECT_EQ(from.read<snapshot_record>("image").config, image().config);
+  EXPECT_EQ(from.read<snapshot_record>("image").file, 12U);
   EXPECT_EQ(from.read<last_write>("write").number, 17U);
   const auto mark = decode_mark(from.part("mark", 1));
   ASSERT_TRUE(mark);

@@ -117,13 +117,13 @@ void write_by_hand(const std::string& directory, const std::vector<raft::entry>&
   const auto table = bare_table(directory);
   ASSERT_NE(table, nullptr);
   const auto small = digest({sum_in(*table, identity_key), sum_in(*table, state_key),
-                             sum_in(*table, floor_key), sum_in(*table, begin_key),
-                             sum_in(*table, image_key)});
+                             sum_in(*table, floor_key), sum_in(*table, log_start_key),
+                             sum_in(*table, snapshot_key)});
   rocksdb::WriteBatch all;
   ASSERT_TRUE(
     all.Put(slice(entry_key(entries.front().index)), slice(seal_run(entries, 0).record)).ok());
-  const auto last = seal(write_key, last_write{number, entries.back().index, small});
-  ASSERT_TRUE(all.Put(slice(write_key), slice(last)).ok());
+  const auto last = seal(last_write_key, last_write{number, entries.back().index, small});
+  ASSERT_TRUE(all.Put(slice(last_write_key), slice(last)).ok());
   rocksdb::WriteOptions durable;
   durable.sync = true;
   ASSERT_TRUE(table->Write(durable, &all).ok());

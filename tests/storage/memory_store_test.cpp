@@ -49,7 +49,7 @@ public:
 TEST_F(memory, forgets_all_unsynced_writes_if_asked_to) {
   write_unsynced(3);
   EXPECT_EQ(store.unsynced(), 3u);
-  store.forget_unsynced();
+  store.drop_unsynced();
   open();
   EXPECT_TRUE(found.entries.empty());
   EXPECT_EQ(store.unsynced(), 0u);
@@ -89,7 +89,7 @@ TEST_F(memory, works_again_in_the_life_after_a_failure) {
   write_unsynced(2);
   store.fail_next_sync();
   EXPECT_FALSE(store.sync());
-  store.forget_unsynced();
+  store.drop_unsynced();
   open();
   EXPECT_TRUE(found.entries.empty());
   write_unsynced(1);

@@ -18,16 +18,16 @@ TEST(an_entry_key, sorts_like_the_log) {
 }
 
 TEST(an_entry_key, is_told_from_other_keys) {
-  for (auto key : {identity_key, state_key, floor_key, begin_key, image_key, entries_end})
+  for (auto key : {identity_key, state_key, floor_key, log_start_key, snapshot_key, entries_end})
     EXPECT_FALSE(index_of(key)) << key;
 }
 
 TEST(an_image_file, has_a_number) {
-  EXPECT_EQ(image_file(17), "image-17");
-  EXPECT_EQ(number_of("image-17"), 17U);
+  EXPECT_EQ(snapshot_file_name(17), "image-17");
+  EXPECT_EQ(snapshot_file_number("image-17"), 17U);
   for (auto name :
        {"image-", "image-x", "image-17.tmp", "image--1", "lock", "durable_mark", "table"})
-    EXPECT_FALSE(number_of(name)) << name;
+    EXPECT_FALSE(snapshot_file_number(name)) << name;
 }
 
 TEST(a_run, comes_back_as_it_was) {
@@ -84,7 +84,7 @@ TEST(a_record, that_is_cut_short_is_corrupt) {
 TEST(a_record, of_a_later_format_says_so) {
   std::string content(1, static_cast<char>(record_format + 1));
   content += "whatever will stand there";
-  EXPECT_EQ(unseal<hard_state>(state_key, sealed(state_key, content)).error().code,
+  EXPECT_EQ(unseal<hard_state>(state_key, with_checksum(state_key, content)).error().code,
             errc::storage_format_newer);
 }
 

@@ -19,9 +19,9 @@ raft::entry entry_of(std::uint64_t index, std::uint64_t term) {
 }
 
 /// Entries 1 to `last` of term 2, all intact and durable.
-found whole(std::uint64_t last) {
-  found out;
-  out.anything = true;
+raw_disk_state whole(std::uint64_t last) {
+  raw_disk_state out;
+  out.has_data = true;
   out.identity = marker{};
   out.state = hard_state{term{2}, {}, log_index{last}};
   out.state_written = true;
@@ -150,7 +150,7 @@ struct spoiled : testing::Test {
   }
 
   recovered after_crash() {
-    disk.forget_unsynced();
+    disk.drop_unsynced();
     auto loaded = disk.load();
     EXPECT_TRUE(loaded);
     return *loaded;
@@ -160,8 +160,8 @@ struct spoiled : testing::Test {
 };
 
 TEST_F(spoiled, entries_that_were_durable_are_noticed) {
-  EXPECT_FALSE(disk.spoil(log_index{9}));
-  EXPECT_TRUE(disk.spoil(log_index{3}));
+  EXPECT_FALSE(disk.corrupt_entry(log_index{9}));
+  EXPECT_TRUE(disk.corrupt_entry(log_index{3}));
   EXPECT_EQ(after_crash().damage.code, errc::storage_corrupt);
 }
 
@@ -174,7 +174,7 @@ TEST_F(spoiled, entries_that_were_cut_off_since_are_not_missed) {
 }
 
 TEST_F(spoiled, votes_are_noticed) {
-  disk.spoil_state();
+  disk.corrupt_hard_state();
   EXPECT_EQ(after_crash().damage.code, errc::storage_amnesiac);
 }
 

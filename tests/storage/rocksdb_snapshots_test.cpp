@@ -51,7 +51,7 @@ public:
   std::size_t image_files() const {
     std::size_t out = 0;
     for (const auto& x : std::filesystem::directory_iterator{directory})
-      out += number_of(x.path().filename().string()) ? 1 : 0;
+      out += snapshot_file_number(x.path().filename().string()) ? 1 : 0;
     return out;
   }
 

@@ -235,7 +235,7 @@ TEST_F(on_disk, a_later_format_is_refused_and_left_alone) {
     auto engine = rocksdb_engine::open(how);
     ASSERT_TRUE(engine);
     std::string content(1, static_cast<char>(record_format + 1));
-    (*engine)->put(identity_key, sealed(identity_key, content + "of tomorrow"));
+    (*engine)->put(identity_key, with_checksum(identity_key, content + "of tomorrow"));
     ASSERT_TRUE((*engine)->commit());
   }
   EXPECT_EQ(load_error(), errc::storage_format_newer);

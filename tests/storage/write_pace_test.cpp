@@ -9,22 +9,23 @@ namespace {
 constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 
 TEST(write_pace, stays_low_where_little_is_written) {
-  write_pace subject;
+  flush_rate subject;
   for (std::uint64_t now_ms = 0; now_ms < 10'000; now_ms += 10)
-    EXPECT_EQ(subject.logged(30'000, now_ms), std::nullopt) << now_ms; // 3 MB a second.
+    EXPECT_EQ(subject.on_wal_write(30'000, now_ms), std::nullopt) << now_ms; // 3 MB a second.
 }
 
 TEST(write_pace, follows_a_burst_at_once_and_lets_go_of_it_slowly) {
-  write_pace subject;
-  subject.logged(0, 1'000);
-  const auto during = subject.logged(50 * mib, 1'010);
+  flush_rate subject;
+  subject.on_wal_write(0, 1'000);
+  const auto during = subject.on_wal_write(50 * mib, 1'010);
   ASSERT_TRUE(during);
   EXPECT_GE(*during, 4 * 10 * 50 * mib) << "four times 50 MiB in a tenth of a second";
-  EXPECT_EQ(subject.logged(0, 1'100), std::nullopt) << "the burst was in this window";
+  EXPECT_EQ(subject.on_wal_write(0, 1'100), std::nullopt) << "the burst was in this window";
   auto pace = *during;
   std::uint64_t steps = 0;
-  for (std::uint64_t now_ms = 1'200; pace != write_pace::least; now_ms += 100, ++steps) {
-    const auto next = subject.logged(1'000, now_ms);
+  for (std::uint64_t now_ms = 1'200; pace != flush_rate::bytes_per_second_min;
+       now_ms += 100, ++steps) {
+    const auto next = subject.on_wal_write(1'000, now_ms);
     ASSERT_TRUE(next);
     EXPECT_LT(*next, pace);
     EXPECT_GE(*next, pace / 2);

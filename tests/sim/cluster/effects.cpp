@@ -122,7 +122,7 @@ void world::write(process& p, storage::write_batch batch) {
 }
 
 void world::archive(process& p, const kv::archive_order& order) {
-  const auto read = p.archive.carry_out(order);
+  const auto read = p.archive.execute(order);
   if (!read)
     return;
   situations_.hit(situation::chunk_read);

@@ -109,7 +109,7 @@ void world::crash(std::size_t i, bool forget) {
   lines_.line(now(), i, "crashes", "unsynced ", p.disk.unsynced());
   auto draw = end(p);
   if (forget)
-    p.disk.forget_unsynced();
+    p.disk.drop_unsynced();
   else
     p.disk.crash(draw);
   if (!p.archive.files.empty() && draw.chance(50)) { // No chunk is synced.
@@ -156,7 +156,7 @@ void world::wipe(std::size_t i) {
   lines_.line(now(), i, "disk", "is wiped");
   if (p.disk.durable().identity())
     p.lost_disk = p.disk.durable();
-  p.disk.exchange({});
+  p.disk.replace_disk({});
 }
 
 void world::rot(std::size_t i, std::uint64_t salt) {
@@ -171,7 +171,7 @@ void world::rot(std::size_t i, std::uint64_t salt) {
   const auto& image = p.disk.durable().snapshot();
   if (index > p.disk.durable_mark() || (image && image->last.index >= index))
     return; // It survived a crash by luck, or a snapshot has it.
-  p.rotten = p.disk.spoil(index);
+  p.rotten = p.disk.corrupt_entry(index);
   situations_.hit(situation::disk_rotten);
   lines_.line(now(), i, "disk", "rots at ", index.value);
 }

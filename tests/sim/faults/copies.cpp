@@ -55,7 +55,7 @@ std::size_t start_on(world& in, std::size_t of, storage::image disk) {
   auto options = in.at(of).options;
   options.address += "-copy";
   const auto twin = in.add(std::move(options));
-  in.at(twin).disk.exchange(std::move(disk));
+  in.at(twin).disk.replace_disk(std::move(disk));
   in.start(twin);
   return twin;
 }
@@ -86,7 +86,7 @@ void roll_back(world& in, std::size_t i, std::uint64_t restarts, micros patience
     in.run_for(seconds(3));
   }
   in.crash(i, false);
-  in.at(i).disk.exchange(old);
+  in.at(i).disk.replace_disk(old);
   in.start(i);
   in.situations().hit(situation::disk_rolled_back);
   const bool noticed = in.run_until([&] { return halted(in.at(i)); }, patience);
