@@ -29,7 +29,7 @@ inline constexpr std::int64_t clock_skew_s = 300;
 /// days. It may sign no further authorities.
 ///
 /// Errors: `invalid_argument`; `tls_unusable` if OpenSSL fails.
-result<key_pair_pem> make_authority(std::string_view cluster_name, std::int64_t now_s, int days);
+result<key_pair_pem> make_ca(std::string_view cluster_name, std::int64_t now_s, int days);
 
 /// A certificate for `owner`, good for both ends of a connection, and valid as long as asked for or
 /// as its authority is, whichever ends first. `hosts` are further names, of DNS or IP addresses,
@@ -43,7 +43,7 @@ result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
 
 /// A CA with the given key, for any cluster. It is valid from 1970 to 2200, so clocks don't matter.
 /// Errors: `tls_unusable`.
-result<key_pair_pem> make_permanent_authority(evp_pkey_st& key);
+result<key_pair_pem> make_permanent_ca(evp_pkey_st& key);
 
 /// A certificate that is valid as long as such a CA. Errors: as `issue`.
 result<key_pair_pem> issue_permanent(const key_pair_pem& authority, const identity& owner);

@@ -9,7 +9,7 @@ namespace quorate::tls {
 namespace {
 
 /// Beyond it, memory that isn't needed at the moment is given back: the longest record is 16 KiB.
-constexpr std::size_t kept_bytes_max = std::size_t{32} << 10;
+constexpr std::size_t idle_capacity_max = std::size_t{32} << 10;
 
 bytes_pipe& pipe_of(BIO* bio) {
   return *static_cast<bytes_pipe*>(BIO_get_data(bio));
@@ -36,7 +36,7 @@ long control(BIO*, int what, long, void*) {
 
 /// Made once, and kept until the process ends.
 BIO_METHOD* method() {
-  static auto* const one = [] {
+  static auto* const instance = [] {
     auto* out = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "quorate bytes");
     if (out != nullptr
         && (BIO_meth_set_write_ex(out, write_bytes) != 1
@@ -47,7 +47,7 @@ BIO_METHOD* method() {
     }
     return out;
   }();
-  return one;
+  return instance;
 }
 
 } // namespace
@@ -62,21 +62,21 @@ bio_ptr bytes_pipe::bio() {
 }
 
 void bytes_pipe::feed(std::string_view bytes) {
-  if (input_at_ > 0 && input_at_ >= input_.size() / 2) {
-    input_.erase(0, input_at_);
-    input_at_ = 0;
+  if (read_offset_ > 0 && read_offset_ >= input_.size() / 2) {
+    input_.erase(0, read_offset_);
+    read_offset_ = 0;
   }
   input_ += bytes;
 }
 
 std::size_t bytes_pipe::read(char* to, std::size_t bytes) {
-  const auto taken = std::min(bytes, input_.size() - input_at_);
-  std::copy_n(input_.begin() + static_cast<std::ptrdiff_t>(input_at_), taken, to);
-  input_at_ += taken;
-  if (input_at_ == input_.size()) {
-    input_at_ = 0;
+  const auto taken = std::min(bytes, input_.size() - read_offset_);
+  std::copy_n(input_.begin() + static_cast<std::ptrdiff_t>(read_offset_), taken, to);
+  read_offset_ += taken;
+  if (read_offset_ == input_.size()) {
+    read_offset_ = 0;
     input_.clear();
-    if (input_.capacity() > kept_bytes_max)
+    if (input_.capacity() > idle_capacity_max)
       input_.shrink_to_fit();
   }
   return taken;

@@ -29,7 +29,7 @@ public:
 
 private:
   std::string input_;
-  std::size_t input_at_ = 0; ///< What is before it was read.
+  std::size_t read_offset_ = 0; ///< What is before it was read.
 };
 
 } // namespace quorate::tls

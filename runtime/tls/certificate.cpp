@@ -45,7 +45,7 @@ result<std::int64_t> seconds_of(const ASN1_TIME* time) {
 }
 
 /// A scheme has no case, so that an odd one isn't overlooked: it is refused when it is parsed.
-bool is_ours(std::string_view uri) {
+bool is_quorate_uri(std::string_view uri) {
   constexpr std::string_view scheme = "quorate:";
   return uri.size() >= scheme.size()
          && std::equal(scheme.begin(), scheme.end(), uri.begin(), [](char ours, char theirs) {
@@ -54,7 +54,7 @@ bool is_ours(std::string_view uri) {
 }
 
 /// The `quorate:` URIs in the subject alternative name, as they are.
-result<std::vector<std::string>> our_uris(const X509& certificate) {
+result<std::vector<std::string>> quorate_uris(const X509& certificate) {
   int found = 0;
   const general_names_ptr names{static_cast<GENERAL_NAMES*>(
     X509_get_ext_d2i(&certificate, NID_subject_alt_name, &found, nullptr))};
@@ -68,17 +68,17 @@ result<std::vector<std::string>> our_uris(const X509& certificate) {
     const auto* text = name->d.uniformResourceIdentifier;
     const std::string_view uri{reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
                                static_cast<std::size_t>(ASN1_STRING_length(text))};
-    if (is_ours(uri))
+    if (is_quorate_uri(uri))
       out.emplace_back(uri);
   }
   return out;
 }
 
 /// Fills in whom the certificate is about.
-result<void> find_owner(const std::vector<std::string>& uris, certificate_facts& out) {
+result<void> find_owner(const std::vector<std::string>& uris, certificate_info& out) {
   if (uris.size() > 1)
     return malformed("The certificate names more than one owner.");
-  if (out.authority) {
+  if (out.is_ca) {
     if (uris.empty())
       return {};
     auto cluster = parse_cluster_uri(uris.front());
@@ -105,13 +105,13 @@ result<std::int64_t> not_after_s(const X509& certificate) {
   return seconds_of(X509_get0_notAfter(&certificate));
 }
 
-result<certificate_facts> facts_of(X509& certificate) {
-  const clean_errors queue;
-  certificate_facts out;
+result<certificate_info> parse_certificate(X509& certificate) {
+  const error_queue_guard queue;
+  certificate_info out;
   const auto flags = X509_get_extension_flags(&certificate);
   if ((flags & EXFLAG_INVALID) != 0)
     return malformed("An extension of the certificate can't be read.");
-  out.authority = (flags & EXFLAG_CA) != 0;
+  out.is_ca = (flags & EXFLAG_CA) != 0;
   const auto from = seconds_of(X509_get0_notBefore(&certificate));
   if (!from)
     return from.error();
@@ -123,7 +123,7 @@ result<certificate_facts> facts_of(X509& certificate) {
   out.subject = printable(X509_get_subject_name(&certificate));
   out.issuer = printable(X509_get_issuer_name(&certificate));
   out.serial = hexadecimal(X509_get0_serialNumber(&certificate));
-  const auto uris = our_uris(certificate);
+  const auto uris = quorate_uris(certificate);
   if (!uris)
     return uris.error();
   const auto known = find_owner(*uris, out);
@@ -132,15 +132,15 @@ result<certificate_facts> facts_of(X509& certificate) {
   return out;
 }
 
-result<certificate_facts> facts_of(std::string_view pem) {
+result<certificate_info> parse_certificate(std::string_view pem) {
   const auto found = read_certificates(pem);
   if (!found)
     return found.error();
-  return facts_of(*found->front());
+  return parse_certificate(*found->front());
 }
 
 result<bool> is_for_host(std::string_view pem, const std::string& host) {
-  const clean_errors queue;
+  const error_queue_guard queue;
   const auto found = read_certificates(pem);
   if (!found)
     return found.error();
@@ -151,7 +151,7 @@ result<bool> is_for_host(std::string_view pem, const std::string& host) {
               == 1;
 }
 
-std::string utc(std::int64_t seconds) {
+std::string format_utc(std::int64_t seconds) {
   const auto time = static_cast<std::time_t>(seconds);
   std::tm parts{};
   std::array<char, 32> text{};

@@ -12,7 +12,7 @@
 
 namespace quorate::tls {
 
-struct certificate_facts {
+struct certificate_info {
   std::optional<identity> owner; ///< None: an authority.
   std::string cluster_name;      ///< Of the owner; an authority's own, or empty if it doesn't say.
   std::string subject;           ///< RFC 2253: printable characters only.
@@ -20,7 +20,7 @@ struct certificate_facts {
   std::string serial;            ///< Hexadecimal.
   std::int64_t not_before_s = 0; ///< Since 1970, UTC.
   std::int64_t not_after_s = 0;
-  bool authority = false; ///< May sign others.
+  bool is_ca = false; ///< May sign others.
 };
 
 /// Of the first certificate in `pem`.
@@ -30,7 +30,7 @@ struct certificate_facts {
 /// An authority has none of its own, but may say for which cluster it signs.
 ///
 /// Thread safety: pure. Complexity: linear.
-result<certificate_facts> facts_of(std::string_view pem);
+result<certificate_info> parse_certificate(std::string_view pem);
 
 /// Whether the first certificate in `pem` stands for a name of DNS or an IP address. Errors:
 /// `malformed`.
@@ -41,6 +41,6 @@ bool holds_key(std::string_view pem);
 bool holds_certificate(std::string_view pem);
 
 /// `2026-11-27T05:37:00Z`; a number of seconds if it is no year that people write.
-std::string utc(std::int64_t seconds);
+std::string format_utc(std::int64_t seconds);
 
 } // namespace quorate::tls

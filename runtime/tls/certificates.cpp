@@ -43,7 +43,7 @@ std::string to_string(const certificate_owner& owner) {
 
 result<certificate_pem> make_authority(const std::string& cluster_name,
                                        const certificate_validity& valid) {
-  return public_form(tls::make_authority(cluster_name, valid.now_s, valid.days));
+  return public_form(tls::make_ca(cluster_name, valid.now_s, valid.days));
 }
 
 result<certificate_pem> issue_certificate(const certificate_pem& authority,
@@ -55,7 +55,7 @@ result<certificate_pem> issue_certificate(const certificate_pem& authority,
 }
 
 result<certificate_description> describe_certificate(const std::string& pem) {
-  auto facts = tls::facts_of(pem);
+  auto facts = tls::parse_certificate(pem);
   if (!facts)
     return facts.error();
   certificate_description out;
@@ -67,7 +67,7 @@ result<certificate_description> describe_certificate(const std::string& pem) {
   out.serial = std::move(facts->serial);
   out.not_before_s = facts->not_before_s;
   out.not_after_s = facts->not_after_s;
-  out.authority = facts->authority;
+  out.authority = facts->is_ca;
   return out;
 }
 

@@ -43,31 +43,31 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
 }
 
 /// The authorities become the only ones that are believed.
-result<void> believe(X509_STORE* store, const std::vector<certificate_ptr>& authorities,
-                     const std::string& cluster_name) {
-  for (const auto& one : authorities) {
-    const auto facts = facts_of(*one);
+result<void> trust_cas(X509_STORE* store, const std::vector<certificate_ptr>& authorities,
+                       const std::string& cluster_name) {
+  for (const auto& ca : authorities) {
+    const auto facts = parse_certificate(*ca);
     if (!facts)
       return unusable("ca", facts.error().message);
-    if (!facts->authority)
+    if (!facts->is_ca)
       return unusable("ca", "It contains a certificate that isn't a CA certificate ("
                               + facts->subject + ").");
     if (!facts->cluster_name.empty() && facts->cluster_name != cluster_name)
       return unusable("ca", "It is the CA of the cluster " + percent_encoded(facts->cluster_name)
                               + "; the certificate is for " + percent_encoded(cluster_name) + '.');
-    if (X509_STORE_add_cert(store, one.get()) != 1)
-      return unusable("ca", last_words() + '.');
+    if (X509_STORE_add_cert(store, ca.get()) != 1)
+      return unusable("ca", last_openssl_error() + '.');
   }
   return {};
 }
 
-result<void> check_times(const certificate_facts& own, std::int64_t now_s) {
-  if (now_s >= own.not_after_s)
-    return unusable("certificate", "It expired at " + utc(own.not_after_s)
+result<void> check_times(const certificate_info& leaf, std::int64_t now_s) {
+  if (now_s >= leaf.not_after_s)
+    return unusable("certificate", "It expired at " + format_utc(leaf.not_after_s)
                                      + "; create a new certificate with 'quorate cert'.");
-  if (now_s < own.not_before_s)
-    return unusable("certificate",
-                    "It isn't valid before " + utc(own.not_before_s) + "; check the system clock.");
+  if (now_s < leaf.not_before_s)
+    return unusable("certificate", "It isn't valid before " + format_utc(leaf.not_before_s)
+                                     + "; check the system clock.");
   return {};
 }
 
@@ -80,25 +80,26 @@ result<void> trust_client_authorities(SSL_CTX* context, const std::string& pem) 
   for (const auto& authority : *authorities)
     if (X509_STORE_add_cert(store, authority.get()) != 1
         || SSL_CTX_add_client_CA(context, authority.get()) != 1)
-      return unusable("ca", last_words() + '.');
+      return unusable("ca", last_openssl_error() + '.');
   return {};
 }
 
 } // namespace
 
-credentials::credentials(const protocols& spoken) : spoken_(spoken) {
-  for (const auto& name : spoken.names)
-    offered_ += static_cast<char>(name.size()) + name;
+credentials::credentials(const protocols& supported) : protocols_(supported) {
+  for (const auto& name : supported.names)
+    alpn_list_ += static_cast<char>(name.size()) + name;
 }
 
 credentials::~credentials() {
   SSL_CTX_free(context_);
 }
 
-bool credentials::speaks(std::string_view protocol) const {
+bool credentials::accepts_protocol(std::string_view protocol) const {
   if (protocol.empty())
-    return spoken_.may_be_unnamed;
-  return std::find(spoken_.names.begin(), spoken_.names.end(), protocol) != spoken_.names.end();
+    return protocols_.alpn_optional;
+  return std::find(protocols_.names.begin(), protocols_.names.end(), protocol)
+         != protocols_.names.end();
 }
 
 result<void> credentials::configure() {
@@ -106,10 +107,10 @@ result<void> credentials::configure() {
   if (context_ == nullptr || SSL_CTX_set_min_proto_version(context_, TLS1_3_VERSION) != 1
       || SSL_CTX_set_max_proto_version(context_, TLS1_3_VERSION) != 1
       || SSL_CTX_set_num_tickets(context_, 0) != 1
-      || SSL_CTX_set_alpn_protos(context_, bytes_of(offered_),
-                                 static_cast<unsigned>(offered_.size()))
+      || SSL_CTX_set_alpn_protos(context_, bytes_of(alpn_list_),
+                                 static_cast<unsigned>(alpn_list_.size()))
            != 0)
-    return make_error(errc::tls_unusable, "TLS 1.3 isn't available: " + last_words() + '.');
+    return make_error(errc::tls_unusable, "TLS 1.3 isn't available: " + last_openssl_error() + '.');
   SSL_CTX_set_security_level(context_, security_level);
   SSL_CTX_set_options(context_, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
@@ -119,21 +120,21 @@ result<void> credentials::configure() {
   SSL_CTX_set_max_cert_list(context_, static_cast<long>(limits::tls_chain_bytes_max));
   SSL_CTX_set_verify_depth(context_, limits::tls_intermediate_cas_max);
   SSL_CTX_set_verify(
-    context_, SSL_VERIFY_PEER | (spoken_.may_be_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+    context_, SSL_VERIFY_PEER | (protocols_.may_be_anonymous ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
     nullptr);
   SSL_CTX_set_cert_verify_callback(context_, verify_peer, &self_);
-  SSL_CTX_set_alpn_select_cb(context_, choose_protocol, &offered_);
+  SSL_CTX_set_alpn_select_cb(context_, choose_protocol, &alpn_list_);
   return {};
 }
 
 result<std::shared_ptr<const credentials>> credentials::make(const pem_files& from,
                                                              std::int64_t now_s,
-                                                             const protocols& spoken) {
-  const clean_errors queue;
+                                                             const protocols& supported) {
+  const error_queue_guard queue;
   if (are_swapped(from))
     return unusable("certificate", "The certificate and key files are swapped.");
-  if (spoken.external_ca)
-    return make_external(from, now_s, spoken);
+  if (supported.external_ca)
+    return make_external(from, now_s, supported);
   const auto authorities = read_certificates(from.ca);
   if (!authorities)
     return unusable("ca", authorities.error().message);
@@ -143,21 +144,21 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   const auto key = read_key(from.key);
   if (!key)
     return unusable("key", key.error().message);
-  auto* own = certificates->front().get();
-  const auto facts = facts_of(*own);
+  auto* leaf = certificates->front().get();
+  const auto facts = parse_certificate(*leaf);
   if (!facts)
     return unusable("certificate", facts.error().message);
   if (!facts->owner)
     return unusable(
       "certificate",
       "It is a CA certificate; connections need a certificate that the CA has signed.");
-  if (X509_check_private_key(own, key->get()) != 1)
+  if (X509_check_private_key(leaf, key->get()) != 1)
     return unusable("key", "The key doesn't match the certificate.");
   const auto valid = check_times(*facts, now_s);
   if (!valid)
     return valid.error();
 
-  std::shared_ptr<credentials> out{new credentials{spoken}};
+  std::shared_ptr<credentials> out{new credentials{supported}};
   out->self_ = *facts->owner;
   const auto configured = out->configure();
   if (!configured)
@@ -165,41 +166,41 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   auto* store = SSL_CTX_get_cert_store(out->context_);
   // Whoever is named in ca is trusted, also if another authority has signed for it.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  const auto believed = believe(store, *authorities, facts->cluster_name);
-  if (!believed)
-    return believed.error();
-  const std::unique_ptr<STACK_OF(X509), freed_by<free_stack>> between{sk_X509_new_null()};
+  const auto trusted = trust_cas(store, *authorities, facts->cluster_name);
+  if (!trusted)
+    return trusted.error();
+  const std::unique_ptr<STACK_OF(X509), freed_by<free_stack>> intermediates{sk_X509_new_null()};
   for (auto i = certificates->begin() + 1; i != certificates->end(); ++i)
-    if (!between || sk_X509_push(between.get(), i->get()) <= 0)
-      return unusable("certificate", last_words() + '.');
-  const auto expires_s = verify_own(store, own, between.get(), now_s);
+    if (!intermediates || sk_X509_push(intermediates.get(), i->get()) <= 0)
+      return unusable("certificate", last_openssl_error() + '.');
+  const auto expires_s = verify_local(store, leaf, intermediates.get(), now_s);
   if (!expires_s)
     return expires_s.error();
   out->expires_s_ = *expires_s;
-  if (SSL_CTX_use_cert_and_key(out->context_, own, key->get(), between.get(), 1) != 1)
-    return unusable("certificate", last_words() + '.');
+  if (SSL_CTX_use_cert_and_key(out->context_, leaf, key->get(), intermediates.get(), 1) != 1)
+    return unusable("certificate", last_openssl_error() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
 }
 
 result<std::shared_ptr<const credentials>> credentials::make_external(const pem_files& from,
                                                                       std::int64_t now_s,
-                                                                      const protocols& spoken) {
+                                                                      const protocols& supported) {
   const auto chain = read_certificates(from.certificate);
   if (!chain)
     return unusable("certificate", chain.error().message);
   const auto key = read_key(from.key);
   if (!key)
     return unusable("key", key.error().message);
-  auto* own = chain->front().get();
-  if (X509_check_private_key(own, key->get()) != 1)
+  auto* leaf = chain->front().get();
+  if (X509_check_private_key(leaf, key->get()) != 1)
     return unusable("key", "The key doesn't match the certificate.");
-  const auto expires_s = not_after_s(*own);
+  const auto expires_s = not_after_s(*leaf);
   if (!expires_s)
     return unusable("certificate", expires_s.error().message);
   if (now_s >= *expires_s)
-    return unusable("certificate", "It expired at " + utc(*expires_s) + '.');
+    return unusable("certificate", "It expired at " + format_utc(*expires_s) + '.');
 
-  std::shared_ptr<credentials> out{new credentials{spoken}};
+  std::shared_ptr<credentials> out{new credentials{supported}};
   out->expires_s_ = *expires_s;
   if (auto configured = out->configure(); !configured)
     return configured.error();
@@ -207,18 +208,18 @@ result<std::shared_ptr<const credentials>> credentials::make_external(const pem_
   // HTTP/2 requires forward secrecy and AEAD (RFC 9113, section 9.2.2).
   if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1
       || SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
-    return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_words() + '.');
+    return make_error(errc::tls_unusable, "TLS 1.2 isn't available: " + last_openssl_error() + '.');
   SSL_CTX_set_cert_verify_callback(context, verify_external_client, nullptr);
-  if (from.ca.empty() && spoken.may_be_anonymous)
+  if (from.ca.empty() && supported.may_be_anonymous)
     SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
   else if (auto trusted = trust_client_authorities(context, from.ca); !trusted)
     return trusted.error();
-  if (SSL_CTX_use_certificate(context, own) != 1
+  if (SSL_CTX_use_certificate(context, leaf) != 1
       || SSL_CTX_use_PrivateKey(context, key->get()) != 1)
-    return unusable("certificate", last_words() + '.');
+    return unusable("certificate", last_openssl_error() + '.');
   for (auto i = chain->begin() + 1; i != chain->end(); ++i)
     if (SSL_CTX_add1_chain_cert(context, i->get()) != 1)
-      return unusable("certificate", last_words() + '.');
+      return unusable("certificate", last_openssl_error() + '.');
   return std::shared_ptr<const credentials>{std::move(out)};
 }
 

@@ -28,7 +28,7 @@ struct protocols {
   std::vector<std::string> names{"quorate/1"};
   /// Whoever names none is taken, too. Else it could be a server of something else that happens to
   /// trust the same authority.
-  bool may_be_unnamed = false;
+  bool alpn_optional = false;
   /// A server takes whoever shows no certificate, too: as a client without a name.
   bool may_be_anonymous = false;
   /// For a server only: certificates have no quorate identity, and TLS 1.2 is accepted. A peer is
@@ -47,7 +47,7 @@ public:
   ///
   /// Errors: `tls_unusable`, with a sentence that begins with `ca`, `certificate` or `key`.
   static result<std::shared_ptr<const credentials>> make(const pem_files& from, std::int64_t now_s,
-                                                         const protocols& spoken = {});
+                                                         const protocols& supported = {});
 
   credentials(const credentials&) = delete;
   credentials& operator=(const credentials&) = delete;
@@ -67,17 +67,17 @@ public:
 private:
   friend class session;
 
-  explicit credentials(const protocols& spoken);
+  explicit credentials(const protocols& supported);
   result<void> configure();
   static result<std::shared_ptr<const credentials>> make_external(const pem_files& from,
                                                                   std::int64_t now_s,
-                                                                  const protocols& spoken);
+                                                                  const protocols& supported);
   /// Whether it may be spoken; empty: the peer has named none.
-  bool speaks(std::string_view protocol) const;
+  bool accepts_protocol(std::string_view protocol) const;
 
   ssl_ctx_st* context_ = nullptr;
-  const protocols spoken_;
-  std::string offered_; ///< The same in the form of ALPN: before each name its length.
+  const protocols protocols_;
+  std::string alpn_list_; ///< The same in the form of ALPN: before each name its length.
   identity self_;
   std::int64_t expires_s_ = 0;
 };

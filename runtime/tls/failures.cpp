@@ -10,8 +10,8 @@ namespace quorate::tls {
 
 namespace {
 
-error untrusted(std::string sentence) {
-  return make_error(errc::untrusted_peer, std::move(sentence));
+error untrusted(std::string message) {
+  return make_error(errc::untrusted_peer, std::move(message));
 }
 
 /// The peer says by an alert that it doesn't believe this end.
@@ -41,15 +41,15 @@ error failure_of_alert(int alert) {
   default:
     break;
   }
-  const auto* words = SSL_alert_desc_string_long(alert);
-  return malformed(std::string{"The peer closed the connection with the TLS alert '"} + words
+  const auto* description = SSL_alert_desc_string_long(alert);
+  return malformed(std::string{"The peer closed the connection with the TLS alert '"} + description
                    + "'.");
 }
 
 } // namespace
 
-error malformed(std::string sentence) {
-  return make_error(errc::malformed, std::move(sentence));
+error malformed(std::string message) {
+  return make_error(errc::malformed, std::move(message));
 }
 
 error failure_of(unsigned long code, const peer_check& found) {
@@ -57,7 +57,7 @@ error failure_of(unsigned long code, const peer_check& found) {
     return untrusted(found.refusal);
   const auto reason = ERR_GET_REASON(code);
   if (ERR_GET_LIB(code) != ERR_LIB_SSL)
-    return malformed("TLS failed: " + last_words() + '.');
+    return malformed("TLS failed: " + last_openssl_error() + '.');
   if (reason > SSL_AD_REASON_OFFSET)
     return failure_of_alert(reason - SSL_AD_REASON_OFFSET);
   switch (reason) {
@@ -70,7 +70,7 @@ error failure_of(unsigned long code, const peer_check& found) {
   case SSL_R_NO_APPLICATION_PROTOCOL:
     return malformed("The peer doesn't speak quorate's protocol over TLS.");
   default:
-    return malformed("The peer sent invalid TLS data: " + last_words() + '.');
+    return malformed("The peer sent invalid TLS data: " + last_openssl_error() + '.');
   }
 }
 

@@ -9,7 +9,7 @@ namespace quorate::tls {
 
 struct peer_check;
 
-error malformed(std::string sentence);
+error malformed(std::string message);
 
 /// `why`: the first error in OpenSSL's queue. `untrusted_peer` if it is about certificates, of
 /// either end; else `malformed`.

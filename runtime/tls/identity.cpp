@@ -53,7 +53,7 @@ result<std::string> decoded(std::string_view segment) {
 }
 
 /// What is behind the scheme.
-std::optional<std::string_view> behind_scheme(std::string_view uri) {
+std::optional<std::string_view> strip_scheme(std::string_view uri) {
   if (uri.size() > uri_bytes_max || uri.substr(0, scheme.size()) != scheme)
     return std::nullopt;
   return uri.substr(scheme.size());
@@ -92,13 +92,13 @@ std::string cluster_uri(std::string_view cluster_name) {
   return std::string{scheme} + percent_encoded(cluster_name);
 }
 
-std::string to_uri(const identity& who) {
-  return cluster_uri(who.cluster_name) + '/' + std::string{to_string(who.role)} + '/'
-         + percent_encoded(who.name);
+std::string to_uri(const identity& owner) {
+  return cluster_uri(owner.cluster_name) + '/' + std::string{to_string(owner.role)} + '/'
+         + percent_encoded(owner.name);
 }
 
 result<std::string> parse_cluster_uri(std::string_view uri) {
-  const auto rest = behind_scheme(uri);
+  const auto rest = strip_scheme(uri);
   if (!rest)
     return malformed("A CA's URI must be quorate://CLUSTER.");
   return decoded(*rest); // A slash in it has to be escaped.
@@ -107,7 +107,7 @@ result<std::string> parse_cluster_uri(std::string_view uri) {
 result<identity> parse_identity(std::string_view uri) {
   const auto form = "An identity is quorate://CLUSTER/node/NAME, .../client/NAME or "
                     ".../operator/NAME.";
-  const auto rest = behind_scheme(uri);
+  const auto rest = strip_scheme(uri);
   if (!rest)
     return malformed(form);
   const auto first = rest->find('/');
@@ -120,9 +120,9 @@ result<identity> parse_identity(std::string_view uri) {
   auto name = decoded(rest->substr(second + 1)); // A third slash has to be escaped.
   if (!name)
     return name.error();
-  const auto word = rest->substr(first + 1, second - first - 1);
+  const auto role_name = rest->substr(first + 1, second - first - 1);
   for (const auto role : roles)
-    if (word == to_string(role))
+    if (role_name == to_string(role))
       return identity{std::move(*cluster), role, std::move(*name)};
   return malformed(form);
 }

@@ -37,7 +37,7 @@ struct identity {
 /// The word in the URI: `node`, `client` or `operator`; empty for what is no role.
 std::string_view to_string(wire::peer_role role) noexcept;
 
-std::string to_uri(const identity& who);
+std::string to_uri(const identity& owner);
 
 /// Errors: `malformed`, with what is wrong with it.
 result<identity> parse_identity(std::string_view uri);

@@ -22,12 +22,12 @@ result<bio_ptr> reader_of(std::string_view pem) {
   if (pem.empty())
     return make_error(errc::malformed, "The file is empty.");
   // Some editors write it in front, and OpenSSL would overlook the first line.
-  constexpr std::string_view mark_of_utf8 = "\xEF\xBB\xBF";
-  if (pem.substr(0, mark_of_utf8.size()) == mark_of_utf8)
-    pem.remove_prefix(mark_of_utf8.size());
+  constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
+  if (pem.substr(0, utf8_bom.size()) == utf8_bom)
+    pem.remove_prefix(utf8_bom.size());
   bio_ptr out{BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))};
   if (!out)
-    return make_error(errc::malformed, "It can't be read: " + last_words() + '.');
+    return make_error(errc::malformed, "It can't be read: " + last_openssl_error() + '.');
   return out;
 }
 
@@ -53,21 +53,21 @@ bool holds_certificate(std::string_view pem) {
   return pem.find("CERTIFICATE-----") != pem.npos;
 }
 
-clean_errors::clean_errors() {
+error_queue_guard::error_queue_guard() {
   ERR_clear_error();
 }
 
-clean_errors::~clean_errors() {
+error_queue_guard::~error_queue_guard() {
   ERR_clear_error();
 }
 
-std::string last_words() {
-  const auto* words = ERR_reason_error_string(ERR_peek_last_error());
-  return words != nullptr ? words : "no reason is given";
+std::string last_openssl_error() {
+  const auto* description = ERR_reason_error_string(ERR_peek_last_error());
+  return description != nullptr ? description : "no reason is given";
 }
 
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
-  const clean_errors queue;
+  const error_queue_guard queue;
   const auto in = reader_of(pem);
   if (!in)
     return in.error();
@@ -83,8 +83,8 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
   // The end is told as the absence of a further one.
   const auto code = ERR_peek_last_error();
   if (ERR_GET_LIB(code) != ERR_LIB_PEM || ERR_GET_REASON(code) != PEM_R_NO_START_LINE)
-    return make_error(errc::malformed,
-                      "It contains a certificate that can't be parsed: " + last_words() + '.');
+    return make_error(errc::malformed, "It contains a certificate that can't be parsed: "
+                                         + last_openssl_error() + '.');
   if (out.empty())
     return make_error(errc::malformed, std::string{"It contains no certificate"}
                                          + (holds_key(pem) ? ", but a key." : "."));
@@ -92,7 +92,7 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
 }
 
 result<key_ptr> read_key(std::string_view pem) {
-  const clean_errors queue;
+  const error_queue_guard queue;
   const auto in = reader_of(pem);
   if (!in)
     return in.error();
@@ -106,7 +106,8 @@ result<key_ptr> read_key(std::string_view pem) {
       errc::malformed,
       "The key is encrypted; store it unencrypted, in a file that only its owner can "
       "read.");
-  return make_error(errc::malformed, "The private key in it can't be read: " + last_words() + '.');
+  return make_error(errc::malformed,
+                    "The private key in it can't be read: " + last_openssl_error() + '.');
 }
 
 } // namespace quorate::tls

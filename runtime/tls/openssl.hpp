@@ -35,16 +35,16 @@ using general_names_ptr = std::unique_ptr<GENERAL_NAMES, freed_by<GENERAL_NAMES_
 
 /// OpenSSL's errors are a queue of the thread, and one that is left there is taken for the next
 /// call's. So each of our calls begins and ends with an empty one.
-class clean_errors {
+class error_queue_guard {
 public:
-  clean_errors();
-  clean_errors(const clean_errors&) = delete;
-  clean_errors& operator=(const clean_errors&) = delete;
-  ~clean_errors();
+  error_queue_guard();
+  error_queue_guard(const error_queue_guard&) = delete;
+  error_queue_guard& operator=(const error_queue_guard&) = delete;
+  ~error_queue_guard();
 };
 
 /// What OpenSSL says of what failed last.
-std::string last_words();
+std::string last_openssl_error();
 
 /// All certificates in it, at least one. Errors: `malformed`.
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem);
@@ -53,7 +53,7 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem);
 result<key_ptr> read_key(std::string_view pem);
 
 /// As `facts_of`, of one that is read already.
-result<certificate_facts> facts_of(X509& certificate);
+result<certificate_info> parse_certificate(X509& certificate);
 
 /// When it expires. Errors: `malformed`.
 result<std::int64_t> not_after_s(const X509& certificate);

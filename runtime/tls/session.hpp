@@ -42,7 +42,7 @@ inline constexpr std::uint64_t records_per_key_max = std::uint64_t{1} << 23;
 class session {
 public:
   /// After so many records, both ends take new keys.
-  session(std::shared_ptr<const credentials> own, side end,
+  session(std::shared_ptr<const credentials> local, side end,
           std::uint64_t records_per_key = records_per_key_max);
   session(session&&) noexcept;
   session& operator=(session&&) noexcept;
@@ -61,7 +61,7 @@ public:
 
   /// Appends what the peer said to `plain`, up to `at_most` bytes: how many. Zero if there is
   /// nothing at the moment. Errors: as `received`.
-  result<std::size_t> read(std::string& plain, std::size_t at_most);
+  result<std::size_t> read(std::string& plain, std::size_t bytes_max);
 
   /// Errors: `invalid_argument` before it is established or after `close`; that of `received` once
   /// that has failed.
@@ -85,18 +85,18 @@ public:
   bool closed_by_peer() const noexcept;
 
 private:
-  class parts;
+  class ssl_state;
 
   void open();
-  void shake();
+  void continue_handshake();
   void look_ahead();
-  void judge(int returned);
-  void fail(errc code, std::string sentence);
+  void handle_ssl_error(int returned);
+  void fail(errc code, std::string message);
 
-  std::shared_ptr<const credentials> own_;
+  std::shared_ptr<const credentials> credentials_;
   side side_;
   std::uint64_t records_per_key_;
-  std::unique_ptr<parts> parts_; ///< None: nothing was said yet.
+  std::unique_ptr<ssl_state> state_; ///< None: nothing was said yet.
   error failure_;
 };
 

@@ -73,7 +73,7 @@ key_ptr derive_ca_key(std::string_view secret) {
 } // namespace
 
 result<pem_files> derive_from_secret(std::string_view file_content, const identity& owner) {
-  const clean_errors queue;
+  const error_queue_guard queue;
   const auto secrets = split_secrets(file_content);
   if (!secrets)
     return secrets.error();
@@ -81,18 +81,19 @@ result<pem_files> derive_from_secret(std::string_view file_content, const identi
   for (const auto secret : *secrets) {
     const auto key = derive_ca_key(secret);
     if (!key)
-      return make_error(errc::tls_unusable, "The key derivation failed: " + last_words() + '.');
-    const auto authority = make_permanent_authority(*key);
+      return make_error(errc::tls_unusable,
+                        "The key derivation failed: " + last_openssl_error() + '.');
+    const auto authority = make_permanent_ca(*key);
     if (!authority)
       return authority.error();
     files.ca += authority->certificate;
     if (!files.certificate.empty())
       continue;
-    auto own = issue_permanent(*authority, owner);
-    if (!own)
-      return own.error();
-    files.certificate = std::move(own->certificate);
-    files.key = std::move(own->key);
+    auto leaf = issue_permanent(*authority, owner);
+    if (!leaf)
+      return leaf.error();
+    files.certificate = std::move(leaf->certificate);
+    files.key = std::move(leaf->key);
   }
   return files;
 }

@@ -13,53 +13,54 @@ namespace quorate::tls {
 namespace {
 
 /// Refuses with an alert that says so (bad_certificate), whatever was wrong with the identity.
-int refuse(X509_STORE_CTX* chain, peer_check& found, std::string sentence) {
-  found.refusal = std::move(sentence);
+int refuse(X509_STORE_CTX* chain, peer_check& found, std::string message) {
+  found.refusal = std::move(message);
   X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
   return 0;
 }
 
 /// Where it is only the time that is wrong, a sentence about it; else nothing. It may be that of an
 /// authority in the chain.
-std::string untimely(X509_STORE_CTX* chain) {
+std::string validity_period_error(X509_STORE_CTX* chain) {
   const auto code = X509_STORE_CTX_get_error(chain);
   auto* certificate = X509_STORE_CTX_get_current_cert(chain);
   if (certificate == nullptr
       || (code != X509_V_ERR_CERT_HAS_EXPIRED && code != X509_V_ERR_CERT_NOT_YET_VALID))
     return {};
-  const auto facts = facts_of(*certificate);
+  const auto facts = parse_certificate(*certificate);
   if (!facts)
     return {};
   const auto subject = X509_STORE_CTX_get_error_depth(chain) == 0
                          ? std::string{"it"}
                          : "the CA " + facts->subject + " in its chain";
   return code == X509_V_ERR_CERT_HAS_EXPIRED
-           ? subject + " expired at " + utc(facts->not_after_s)
-           : subject + " isn't valid before " + utc(facts->not_before_s) + ": compare the clocks";
+           ? subject + " expired at " + format_utc(facts->not_after_s)
+           : subject + " isn't valid before " + format_utc(facts->not_before_s)
+               + ": compare the clocks";
 }
 
-std::string why_refused(X509_STORE_CTX* chain) {
-  auto out = untimely(chain);
+std::string rejection_reason(X509_STORE_CTX* chain) {
+  auto out = validity_period_error(chain);
   return out.empty() ? X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain)) : out;
 }
 
 /// As one end of a connection sees the own certificate.
 result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certificate,
-                               STACK_OF(X509) * between, std::int64_t now_s) {
+                               STACK_OF(X509) * intermediates, std::int64_t now_s) {
   const chain_check_ptr check{X509_STORE_CTX_new()};
-  if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, between) != 1
+  if (!check || X509_STORE_CTX_init(check.get(), authorities, certificate, intermediates) != 1
       || X509_STORE_CTX_set_purpose(check.get(), purpose) != 1)
     return make_error(errc::tls_unusable,
-                      "certificate: it can't be verified: " + last_words() + '.');
+                      "certificate: it can't be verified: " + last_openssl_error() + '.');
   auto* parameters = X509_STORE_CTX_get0_param(check.get());
   X509_VERIFY_PARAM_set_time(parameters, now_s);
   X509_VERIFY_PARAM_set_depth(parameters, limits::tls_intermediate_cas_max);
   X509_VERIFY_PARAM_set_auth_level(parameters, security_level);
   if (X509_verify_cert(check.get()) != 1) {
-    if (const auto time = untimely(check.get()); !time.empty())
+    if (const auto time = validity_period_error(check.get()); !time.empty())
       return make_error(errc::tls_unusable, "certificate: " + time + '.');
     return make_error(errc::tls_unusable, "certificate: it isn't signed by the CA in ca ("
-                                            + why_refused(check.get()) + ").");
+                                            + rejection_reason(check.get()) + ").");
   }
   auto expires_s = std::numeric_limits<std::int64_t>::max();
   const auto* chain = X509_STORE_CTX_get0_chain(check.get());
@@ -106,7 +107,7 @@ bool verify_chain(X509_STORE_CTX* chain, peer_check& found) {
   if (X509_verify_cert(chain) != 1) {
     if (X509_STORE_CTX_get_error(chain) == X509_V_OK)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_UNSPECIFIED);
-    found.refusal = "The peer's certificate is rejected: " + why_refused(chain) + '.';
+    found.refusal = "The peer's certificate is rejected: " + rejection_reason(chain) + '.';
     if (lacks_shared_secret(chain))
       found.refusal += " The peer uses a shared secret that this process doesn't have.";
     // There is one alert for both (RFC 8446, section 6.2); OpenSSL would say bad_certificate.
@@ -130,12 +131,12 @@ int verify_external_client(X509_STORE_CTX* chain, void*) {
   return 1;
 }
 
-int verify_peer(X509_STORE_CTX* chain, void* own) {
-  const auto& self = *static_cast<const identity*>(own);
+int verify_peer(X509_STORE_CTX* chain, void* local) {
+  const auto& self = *static_cast<const identity*>(local);
   auto& found = peer_check_of(chain);
   if (!verify_chain(chain, found))
     return 0;
-  auto facts = facts_of(*X509_STORE_CTX_get0_cert(chain));
+  auto facts = parse_certificate(*X509_STORE_CTX_get0_cert(chain));
   if (!facts)
     return refuse(chain, found, "The peer's certificate is rejected: " + facts.error().message);
   if (!facts->owner)
@@ -148,12 +149,13 @@ int verify_peer(X509_STORE_CTX* chain, void* own) {
   return 1;
 }
 
-result<std::int64_t> verify_own(X509_STORE* authorities, X509* certificate,
-                                STACK_OF(X509) * between, std::int64_t now_s) {
-  auto as_client = verify_as(X509_PURPOSE_SSL_CLIENT, authorities, certificate, between, now_s);
+result<std::int64_t> verify_local(X509_STORE* authorities, X509* certificate,
+                                  STACK_OF(X509) * intermediates, std::int64_t now_s) {
+  auto as_client = verify_as(X509_PURPOSE_SSL_CLIENT, authorities, certificate, intermediates,
+                             now_s);
   if (!as_client)
     return as_client;
-  return verify_as(X509_PURPOSE_SSL_SERVER, authorities, certificate, between, now_s);
+  return verify_as(X509_PURPOSE_SSL_SERVER, authorities, certificate, intermediates, now_s);
 }
 
 } // namespace quorate::tls

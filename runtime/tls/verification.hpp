@@ -20,14 +20,14 @@ struct peer_check {
 };
 
 /// OpenSSL's callback for the whole check of a peer's chain. `own` is the `identity` of this end.
-int verify_peer(X509_STORE_CTX* chain, void* own);
+int verify_peer(X509_STORE_CTX* chain, void* local);
 
 /// As `verify_peer`, for `protocols::external_ca`.
 int verify_external_client(X509_STORE_CTX* chain, void*);
 
 /// The own certificate, as both ends of a connection see it at that time. Returns when the first of
 /// its chain expires. Errors: `tls_unusable`.
-result<std::int64_t> verify_own(X509_STORE* authorities, X509* certificate,
-                                STACK_OF(X509) * between, std::int64_t now_s);
+result<std::int64_t> verify_local(X509_STORE* authorities, X509* certificate,
+                                  STACK_OF(X509) * intermediates, std::int64_t now_s);
 
 } // namespace quorate::tls

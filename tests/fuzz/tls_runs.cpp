@@ -39,10 +39,10 @@ X509& naming(std::string_view names) {
   return out;
 }
 
-void expect_sense(const result<tls::certificate_facts>& facts) {
+void expect_sense(const result<tls::certificate_info>& facts) {
   if (!facts)
     return;
-  QUORATE_CHECK(facts->authority != facts->owner.has_value());
+  QUORATE_CHECK(facts->is_ca != facts->owner.has_value());
   QUORATE_CHECK(!facts->owner || tls::validate(*facts->owner));
   for (const auto c : facts->subject + facts->issuer + facts->serial)
     QUORATE_CHECK(c >= ' ' && c <= '~', "c", static_cast<int>(c));
@@ -106,9 +106,9 @@ void run_identity(std::string_view bytes) {
 
 /// As the text of a file, as the bytes that stand in one, and as the names in a good one.
 void run_certificate(std::string_view bytes) {
-  expect_sense(tls::facts_of(bytes));
-  expect_sense(tls::facts_of(pem_of(bytes)));
-  expect_sense(tls::facts_of(naming(bytes)));
+  expect_sense(tls::parse_certificate(bytes));
+  expect_sense(tls::parse_certificate(pem_of(bytes)));
+  expect_sense(tls::parse_certificate(naming(bytes)));
   static_cast<void>(tls::read_key(bytes));
 }
 

@@ -34,11 +34,11 @@ std::string extension(X509* of, int what) {
 
 TEST(authorities, say_for_which_cluster_they_sign) {
   const auto now = now_s();
-  const auto made = make_authority("orders", now, 100);
+  const auto made = make_ca("orders", now, 100);
   ASSERT_TRUE(made);
-  const auto facts = facts_of(made->certificate);
+  const auto facts = parse_certificate(made->certificate);
   ASSERT_TRUE(facts) << to_string(facts.error());
-  EXPECT_TRUE(facts->authority);
+  EXPECT_TRUE(facts->is_ca);
   EXPECT_FALSE(facts->owner);
   EXPECT_EQ(facts->cluster_name, "orders");
   EXPECT_EQ(facts->subject, "CN=quorate,OU=authority,O=orders");
@@ -48,7 +48,7 @@ TEST(authorities, say_for_which_cluster_they_sign) {
 }
 
 TEST(authorities, may_sign_certificates_and_nothing_else) {
-  const auto x = read(make_authority("c", now_s(), 1)->certificate);
+  const auto x = read(make_ca("c", now_s(), 1)->certificate);
   EXPECT_EQ(extension(x.get(), NID_basic_constraints), "critical CA:TRUE, pathlen:0");
   EXPECT_EQ(extension(x.get(), NID_key_usage), "critical Certificate Sign, CRL Sign");
   EXPECT_EQ(extension(x.get(), NID_ext_key_usage), "none");
@@ -66,10 +66,10 @@ TEST(certificates, that_are_issued_name_their_owner) {
     const identity who{"c", role, "a name/with \xC3\xBC"};
     const auto made = issue(by.certificate, by.key, who, now, 10);
     ASSERT_TRUE(made) << to_string(made.error());
-    const auto facts = facts_of(made->certificate);
+    const auto facts = parse_certificate(made->certificate);
     ASSERT_TRUE(facts) << to_string(facts.error());
     EXPECT_EQ(facts->owner, who);
-    EXPECT_FALSE(facts->authority);
+    EXPECT_FALSE(facts->is_ca);
     EXPECT_EQ(facts->issuer, "CN=quorate,OU=authority,O=c");
     EXPECT_EQ(facts->not_before_s, now - clock_skew_s);
     EXPECT_EQ(facts->not_after_s, now + 10 * day_s);
@@ -118,11 +118,11 @@ TEST(certificates, are_for_the_hosts_in_them_only) {
 
 TEST(certificates, are_never_valid_longer_than_their_authority) {
   const auto now = now_s();
-  const auto by = make_authority("c", now, 10);
+  const auto by = make_ca("c", now, 10);
   const auto later = now + 3 * day_s;
   const auto made = issue(by->certificate, by->key, node("a"), later, 365);
   ASSERT_TRUE(made);
-  EXPECT_EQ(facts_of(made->certificate)->not_after_s, now + 10 * day_s);
+  EXPECT_EQ(parse_certificate(made->certificate)->not_after_s, now + 10 * day_s);
   EXPECT_EQ(issue(by->certificate, by->key, node("a"), now + 10 * day_s, 1).error().code,
             errc::tls_unusable);
   EXPECT_EQ(issue(by->certificate, by->key, node("a"), now - day_s, 1).error().code,
@@ -133,7 +133,7 @@ TEST(certificates, have_serials_of_128_random_bits) {
   std::set<std::string> all;
   std::size_t longest = 0;
   for (int i = 0; i < 50; ++i) {
-    const auto serial = facts_of(files_of(node("a")).certificate)->serial;
+    const auto serial = parse_certificate(files_of(node("a")).certificate)->serial;
     longest = std::max(longest, serial.size());
     all.insert(serial);
   }
@@ -188,26 +188,26 @@ TEST(certificates, are_issued_by_authorities_with_their_own_keys_only) {
 TEST(certificates, are_valid_for_1_to_36500_days) {
   const auto now = now_s();
   for (const auto days : {-1, 0, 36'501, 2'000'000'000}) {
-    EXPECT_EQ(make_authority("c", now, days).error().code, errc::invalid_argument);
+    EXPECT_EQ(make_ca("c", now, days).error().code, errc::invalid_argument);
     const auto& by = authority_of("c");
     EXPECT_EQ(issue(by.certificate, by.key, node("a"), now, days).error().code,
               errc::invalid_argument);
   }
-  const auto longest = make_authority("c", now, 36'500);
+  const auto longest = make_ca("c", now, 36'500);
   ASSERT_TRUE(longest);
-  EXPECT_EQ(facts_of(longest->certificate)->not_after_s, now + 36'500 * day_s);
+  EXPECT_EQ(parse_certificate(longest->certificate)->not_after_s, now + 36'500 * day_s);
   for (const auto time : {std::int64_t{-1}, std::int64_t{0}, INT64_MAX, INT64_MIN})
-    EXPECT_EQ(make_authority("c", time, 1).error().code, errc::invalid_argument);
+    EXPECT_EQ(make_ca("c", time, 1).error().code, errc::invalid_argument);
 }
 
 TEST(certificates, are_made_for_names_that_can_be_had_only) {
-  EXPECT_EQ(make_authority("", now_s(), 1).error().code, errc::invalid_argument);
-  EXPECT_EQ(make_authority(std::string(256, 'c'), now_s(), 1).error().code, errc::invalid_argument);
-  EXPECT_EQ(make_authority("\xFF", now_s(), 1).error().code, errc::invalid_argument);
+  EXPECT_EQ(make_ca("", now_s(), 1).error().code, errc::invalid_argument);
+  EXPECT_EQ(make_ca(std::string(256, 'c'), now_s(), 1).error().code, errc::invalid_argument);
+  EXPECT_EQ(make_ca("\xFF", now_s(), 1).error().code, errc::invalid_argument);
   std::string longest = "c";
   while (longest.size() < 255)
     longest += "\xC3\xBC"; // Each byte takes three in a URI.
-  const auto by = make_authority(longest, now_s(), 1);
+  const auto by = make_ca(longest, now_s(), 1);
   ASSERT_TRUE(by);
   const identity unreadable{longest, wire::peer_role::node, "\xFF"};
   EXPECT_EQ(issue(by->certificate, by->key, unreadable, now_s(), 1).error().code,

@@ -14,7 +14,7 @@ namespace quorate::tls {
 namespace {
 
 std::string refusal(const std::string& pem) {
-  const auto found = facts_of(pem);
+  const auto found = parse_certificate(pem);
   return found ? "found " + found->subject : to_string(found.error());
 }
 
@@ -25,8 +25,8 @@ std::string odd(const std::string& names, const char* basic = "critical,CA:FALSE
 TEST(facts, are_those_of_the_first_certificate) {
   const auto first = files_of(node("a"));
   const auto second = files_of(node("b"));
-  EXPECT_EQ(facts_of(first.certificate + second.certificate)->owner, node("a"));
-  EXPECT_EQ(facts_of(first.key + "any words\n" + second.certificate)->owner, node("b"));
+  EXPECT_EQ(parse_certificate(first.certificate + second.certificate)->owner, node("a"));
+  EXPECT_EQ(parse_certificate(first.key + "any words\n" + second.certificate)->owner, node("b"));
 }
 
 TEST(facts, need_a_certificate) {
@@ -41,9 +41,9 @@ TEST(facts, need_a_certificate_that_can_be_read) {
   for (std::size_t at = 40; at < good.size() - 30; at += 7) {
     auto bad = good;
     bad.erase(good[at] == '\n' ? at + 1 : at, 1);
-    EXPECT_FALSE(facts_of(bad)) << at;
+    EXPECT_FALSE(parse_certificate(bad)) << at;
   }
-  EXPECT_FALSE(facts_of(good.substr(0, good.size() / 2)));
+  EXPECT_FALSE(parse_certificate(good.substr(0, good.size() / 2)));
   EXPECT_EQ(ERR_peek_error(), 0U);
 }
 
@@ -51,14 +51,14 @@ TEST(facts, are_of_16_certificates_at_most) {
   std::string many;
   for (int i = 0; i < 16; ++i)
     many += files_of(node("a")).certificate;
-  EXPECT_TRUE(facts_of(many));
+  EXPECT_TRUE(parse_certificate(many));
   EXPECT_EQ(refusal(many + many), "malformed: It contains more than 16 certificates.");
 }
 
 TEST(facts, need_exactly_one_owner) {
-  EXPECT_EQ(facts_of(odd("URI:quorate://c/client/x"))->owner,
+  EXPECT_EQ(parse_certificate(odd("URI:quorate://c/client/x"))->owner,
             (identity{"c", wire::peer_role::client, "x"}));
-  EXPECT_EQ(facts_of(odd("DNS:x,URI:https://x,URI:quorate://c/client/x,email:a@b"))->owner,
+  EXPECT_EQ(parse_certificate(odd("DNS:x,URI:https://x,URI:quorate://c/client/x,email:a@b"))->owner,
             (identity{"c", wire::peer_role::client, "x"}));
   for (const auto* none : {"", "DNS:quorate", "URI:spiffe://c/node/x", "URI:quorat://c/node/x",
                            "DNS:quorate://c/node/x"})
@@ -77,31 +77,31 @@ TEST(facts, need_an_owner_of_the_right_form) {
 
 TEST(facts, of_an_authority_name_no_owner) {
   const auto* authority = "critical,CA:TRUE";
-  EXPECT_EQ(facts_of(odd("", authority))->cluster_name, "");
-  EXPECT_TRUE(facts_of(odd("", authority))->authority);
-  EXPECT_EQ(facts_of(odd("URI:quorate://c", authority))->cluster_name, "c");
+  EXPECT_EQ(parse_certificate(odd("", authority))->cluster_name, "");
+  EXPECT_TRUE(parse_certificate(odd("", authority))->is_ca);
+  EXPECT_EQ(parse_certificate(odd("URI:quorate://c", authority))->cluster_name, "c");
   EXPECT_EQ(refusal(odd("URI:quorate://c/node/x", authority)),
             "malformed: The certificate is a CA certificate, but also names a node, client or "
             "operator.");
 }
 
 TEST(facts, are_printable) {
-  const auto found = facts_of(files_of(node("a\n\x1b[31mred")).certificate);
+  const auto found = parse_certificate(files_of(node("a\n\x1b[31mred")).certificate);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->subject, "CN=a%0A%1B%5B31mred,OU=node,O=c");
 }
 
 TEST(times, are_written_as_people_and_programs_read_them) {
-  EXPECT_EQ(utc(0), "1970-01-01T00:00:00Z");
-  EXPECT_EQ(utc(1'795'757'820), "2026-11-27T05:37:00Z");
-  EXPECT_EQ(utc(INT64_MAX), "9223372036854775807 s");
+  EXPECT_EQ(format_utc(0), "1970-01-01T00:00:00Z");
+  EXPECT_EQ(format_utc(1'795'757'820), "2026-11-27T05:37:00Z");
+  EXPECT_EQ(format_utc(INT64_MAX), "9223372036854775807 s");
 }
 
 TEST(certificates, from_before_1970_and_after_2050_are_read) {
   odd_certificate x{"URI:quorate://c/node/x"};
   x.age_days = 25'000; // 1958.
   x.days = 60'000;     // 2122.
-  const auto found = facts_of(make_odd(x).certificate);
+  const auto found = parse_certificate(make_odd(x).certificate);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->not_after_s - found->not_before_s, std::int64_t{60'000} * 86'400);
   EXPECT_LT(found->not_before_s, 0);

@@ -39,7 +39,7 @@ const key_pair_pem& authority_of(const std::string& cluster_name) {
   if (known != all.end())
     return known->second;
   // Old enough for certificates that have expired meanwhile.
-  auto made = make_authority(cluster_name, now_s() - 365 * day_s, authority_days);
+  auto made = make_ca(cluster_name, now_s() - 365 * day_s, authority_days);
   EXPECT_TRUE(made) << to_string(made.error());
   return all.emplace(cluster_name, std::move(made).value()).first->second;
 }

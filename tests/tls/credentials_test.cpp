@@ -106,7 +106,7 @@ TEST(credentials, find_the_key_behind_other_things) {
 
 TEST(credentials, need_an_authority_that_has_signed_them) {
   auto x = files_of(node("a"));
-  x.ca = make_authority("c", now_s(), 10)->certificate;
+  x.ca = make_ca("c", now_s(), 10)->certificate;
   EXPECT_TRUE(begins(refusal(x), "certificate: it isn't signed by the CA in ca")) << refusal(x);
   x.ca = authority_of("d").certificate;
   EXPECT_EQ(refusal(x), "ca: It is the CA of the cluster d; the certificate is for c.");
@@ -224,7 +224,7 @@ TEST(credentials, need_a_key_that_is_strong_enough) {
 }
 
 TEST(credentials, may_trust_two_authorities_while_they_are_changed) {
-  const auto next = make_authority("c", now_s(), 100);
+  const auto next = make_ca("c", now_s(), 100);
   auto x = files_of(node("a"));
   x.ca = next->certificate + x.ca;
   const auto made = issue(next->certificate, next->key, node("b"), now_s(), 10);

@@ -35,7 +35,7 @@ error judgement(const pem_files& of_peer, side ours = side::acceptor,
 
 /// Names the cluster "c", but by an authority of its own.
 std::shared_ptr<const credentials> impostor() {
-  const auto by = make_authority("c", now_s(), 30);
+  const auto by = make_ca("c", now_s(), 30);
   const auto made = issue(by->certificate, by->key, node("a"), now_s(), 30);
   return *credentials::make({by->certificate, made->certificate, made->key}, now_s());
 }
@@ -134,7 +134,7 @@ TEST(peers, with_a_weak_key_are_not_believed) {
 
 TEST(peers, with_a_certificate_by_another_leaf_are_not_believed) {
   const auto parent = files_of(node("a"));
-  const auto own_authority = make_authority("c", now_s(), 30);
+  const auto own_authority = make_ca("c", now_s(), 30);
   // By a leaf's key it would be made like this; `issue` refuses to.
   const auto made = issue(parent.certificate, parent.key, node("b"), now_s(), 30);
   ASSERT_FALSE(made);
