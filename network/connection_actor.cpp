@@ -130,18 +130,18 @@ void connection_actor::handle_end() {
   if (failure_.code != errc::none) {
     const auto reason = std::exchange(failure_, error{});
     drop();
-    return on_end(wire::link_end::cut_off, reason);
+    return on_end(wire::close_cause::connection_lost, reason);
   }
   if (!link_ || link_->phase() != wire::link_phase::ended)
     return;
-  if (link_->how_it_ended() == wire::link_end::own && socket_ != nullptr) {
+  if (link_->cause_of_close() == wire::close_cause::closed_locally && socket_ != nullptr) {
     if (linger_until_ms_ == actors::never)
       return linger();
     if (now_ms() < linger_until_ms_)
       return;
   }
-  const auto end = link_->how_it_ended();
-  const auto reason = link_->why();
+  const auto end = link_->cause_of_close();
+  const auto reason = link_->close_reason();
   drop();
   on_end(end, reason);
 }

@@ -48,7 +48,7 @@ protected:
   virtual std::size_t queued_bytes() const noexcept;
   /// The link has ended, or the attempt to connect has. Called within the actor's turn, when the
   /// socket is closed.
-  virtual void on_end(wire::link_end end, const error& why) = 0;
+  virtual void on_end(wire::close_cause end, const error& why) = 0;
 
   // -- for the derived class ----------------------------------------------------------------------
 
@@ -70,7 +70,7 @@ protected:
   /// was sent can't be taken back when its caller gives up, and small urgent ones have to wait
   /// behind it.
   bool has_room() const noexcept {
-    return is_open() && link_->under_way() < sent_ahead_max;
+    return is_open() && link_->unwritten_bytes() < sent_ahead_max;
   }
   /// Writes the link's output, behind all that waits in the mailbox.
   void flush_soon();
@@ -111,7 +111,7 @@ private:
   void lost(int error_number) override;
 
   std::size_t unread_bytes() const noexcept {
-    return link_->under_way() + queued_bytes();
+    return link_->unwritten_bytes() + queued_bytes();
   }
   void handle_messages();
   void handle_end();

@@ -152,8 +152,8 @@ void inbound_connection_actor::on_open() {
   send(acceptor_, actors::peer_identified{});
 }
 
-void inbound_connection_actor::on_end(wire::link_end end, const error& why) {
-  if (end == wire::link_end::own && why.code != errc::shutting_down)
+void inbound_connection_actor::on_end(wire::close_cause end, const error& why) {
+  if (end == wire::close_cause::closed_locally && why.code != errc::shutting_down)
     network_->refused->add(why.code);
   network_->others->add({}, why);
   quit();
@@ -165,7 +165,7 @@ void inbound_connection_actor::on_message(wire::message& received) {
   if (!node_ || refused_ || is_for_calls(received) || !unwrap_or_forward(received))
     return;
   const auto& peer = link()->peer();
-  wire::settle_principals(
+  wire::resolve_principals(
     received, {peer.role, peer.name, peer.versions.feature_level, network_->tls != nullptr});
   std::visit(
     [this](auto& message) {
@@ -252,7 +252,7 @@ bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
 void inbound_connection_actor::pass_on(kv::watch_calls& x) {
   if (!may_use_store({}))
     return;
-  watch_elsewhere(elsewhere_.take_calls(x));
+  watch_elsewhere(elsewhere_.take_forwarded(x));
   if (!x.all.empty())
     send(node_, actors::watch_requests{own_address_, std::move(x)});
 }
@@ -279,7 +279,7 @@ bool inbound_connection_actor::has_room_for_call(wire::call_id id) {
 
 void inbound_connection_actor::on_messages_end() {
   if (!std::exchange(greeting_begun_, true))
-    limits_->handshakes.greeting_begun(wire::connection_id{id()});
+    limits_->handshakes.handshake_started(wire::connection_id{id()});
   if (link()->phase() == wire::link_phase::ended)
     limits_->handshakes.refused(wire::connection_id{id()}, now_ms());
   if (const auto now = link()->unauthorised(); now > unauthorised_)

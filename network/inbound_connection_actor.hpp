@@ -55,7 +55,7 @@ protected:
   void on_messages_end() override;
   void on_room() override;
   std::size_t queued_bytes() const noexcept override;
-  void on_end(wire::link_end end, const error& reason) override;
+  void on_end(wire::close_cause end, const error& reason) override;
   void on_exit() override;
 
 private:
@@ -79,7 +79,7 @@ private:
   void forward(wire::call<wire::forward_request>& x);
   void forward(wire::call_id id, const std::string& to, wire::forwarded_request what);
   void handle(actors::watch_replies& x);
-  void watch_elsewhere(wire::forwarded_watches::calls calls);
+  void watch_elsewhere(wire::forwarded_watches::requests_by_address calls);
   void end_watches_elsewhere();
   void pass_on(kv::watch_calls& x);
   void send_watch_news();

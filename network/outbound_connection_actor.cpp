@@ -266,8 +266,8 @@ void outbound_connection_actor::on_open() {
   }
 }
 
-void outbound_connection_actor::on_end(wire::link_end end, const error& reason) {
-  if (dialing_ && !candidates_.empty() && end == wire::link_end::cut_off) {
+void outbound_connection_actor::on_end(wire::close_cause end, const error& reason) {
+  if (dialing_ && !candidates_.empty() && end == wire::close_cause::connection_lost) {
     last_failure_ = reason;
     return connect_to_next();
   }
@@ -286,8 +286,9 @@ void outbound_connection_actor::on_end(wire::link_end end, const error& reason) 
     back_off(reason);
   else
     backoff_ms_ = backoff_ms_min;
-  const bool died = end == wire::link_end::cut_off
-                    || (end == wire::link_end::closed && reason.code == errc::shutting_down);
+  const bool died = end == wire::close_cause::connection_lost
+                    || (end == wire::close_cause::closed_by_peer
+                        && reason.code == errc::shutting_down);
   send(process_.hub, actors::link_down{address_, died});
   last_failure_ = error_for_callers(reason.code != errc::none ? reason
                                                               : make_error(errc::unreachable));

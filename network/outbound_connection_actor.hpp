@@ -76,7 +76,7 @@ protected:
   void on_message(wire::message& received) override;
   void on_messages_end() override;
   void on_room() override;
-  void on_end(wire::link_end end, const error& reason) override;
+  void on_end(wire::close_cause end, const error& reason) override;
   void on_alarm() override;
   void on_exit() override;
 

@@ -11,7 +11,7 @@ namespace quorate::api {
 
 error few_files(const node_options& of) {
   const auto limit = files_max();
-  const auto wanted = wire::files_wanted(of.connections_max);
+  const auto wanted = wire::required_file_limit(of.connections_max);
   if (limit >= wanted)
     return {};
   return make_error(

@@ -27,7 +27,7 @@ public:
   }
   std::size_t own(port_id port) {
     const std::lock_guard guard{mutex_};
-    return budget_.own(port);
+    return budget_.reserved(port);
   }
   bool take_shared(port_id port, std::size_t count) {
     const std::lock_guard guard{mutex_};

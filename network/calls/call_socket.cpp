@@ -122,7 +122,7 @@ bool call_socket::say(const T& x) {
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
     ++unanswered_;
   const bool is_long = size_of(x) >= call_piece_bytes; // It isn't copied here.
-  if (!is_long && waiting_.empty() && link_.under_way() < said_ahead_max && link_.send(x))
+  if (!is_long && waiting_.empty() && link_.unwritten_bytes() < said_ahead_max && link_.send(x))
     return true;
   waiting_bytes_ += size_of(x);
   waiting_.emplace_back(x);
@@ -130,7 +130,7 @@ bool call_socket::say(const T& x) {
 }
 
 void call_socket::fill_link() {
-  while (!waiting_.empty() && link_.under_way() < said_ahead_max) {
+  while (!waiting_.empty() && link_.unwritten_bytes() < said_ahead_max) {
     const auto next = std::move(waiting_.front());
     waiting_.pop_front();
     std::visit(
@@ -194,7 +194,7 @@ void call_socket::write_all() {
     boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
   if (is_full_)
     boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_write(); });
-  if (reads_ || waiting_bytes_ + link_.under_way() > unread_calls_max / 2)
+  if (reads_ || waiting_bytes_ + link_.unwritten_bytes() > unread_calls_max / 2)
     return;
   reads_ = true;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_read(); });
@@ -279,7 +279,7 @@ void call_socket::read_some() {
     const std::lock_guard guard{mutex_};
     // Whoever has asked reads the answers, however much it still has to say: else both ends might
     // wait for each other to read.
-    reads_ = unanswered_ > 0 || waiting_bytes_ + link_.under_way() <= unread_calls_max;
+    reads_ = unanswered_ > 0 || waiting_bytes_ + link_.unwritten_bytes() <= unread_calls_max;
     if (!reads_)
       return;
   }
@@ -359,7 +359,7 @@ void call_socket::end_if_over() {
     const std::lock_guard guard{mutex_};
     if (link_.phase() != wire::link_phase::ended)
       return;
-    why = link_.why();
+    why = link_.close_reason();
   }
   const auto owner = std::exchange(owner_, {});
   drop();

@@ -37,7 +37,7 @@ bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
   }
   const auto id = asked->id;
   const auto& caller = link()->peer();
-  auto inside = wire::open_request(
+  auto inside = wire::unwrap_request(
     {id, {caller.role, caller.name, std::move(asked->content.request)}}, network_->tls != nullptr);
   if (inside)
     message = std::move(*inside);
@@ -97,13 +97,13 @@ kv::watch_id next_id_elsewhere() {
 } // namespace
 
 void inbound_connection_actor::handle(actors::watch_replies& replies) {
-  wire::forwarded_watches::calls begun;
+  wire::forwarded_watches::requests_by_address begun;
   for (auto& each : replies.report.all) {
     if (replies.from != own_address_) {
       if (!elsewhere_.translate(each))
         continue;
-    } else if (auto next = elsewhere_.begin_elsewhere(each, next_id_elsewhere())) {
-      begun[next->at].all.emplace_back(std::move(next->what));
+    } else if (auto next = elsewhere_.forward_if_refused(each, next_id_elsewhere())) {
+      begun[next->address].all.emplace_back(std::move(next->request));
       continue;
     }
     watch_news_.push_back(std::move(each));
@@ -112,7 +112,7 @@ void inbound_connection_actor::handle(actors::watch_replies& replies) {
   send_watch_news();
 }
 
-void inbound_connection_actor::watch_elsewhere(wire::forwarded_watches::calls calls) {
+void inbound_connection_actor::watch_elsewhere(wire::forwarded_watches::requests_by_address calls) {
   for (auto& [address, of_address] : calls) {
     auto out = std::make_shared<actors::watch_requests>(
       actors::watch_requests{address, std::move(of_address)});
@@ -131,7 +131,7 @@ void inbound_connection_actor::watch_elsewhere(wire::forwarded_watches::calls ca
 
 /// Ends the watches at other nodes, which don't know this peer.
 void inbound_connection_actor::end_watches_elsewhere() {
-  for (auto& [address, what] : elsewhere_.end_all())
+  for (auto& [address, what] : elsewhere_.cancel_all())
     if (const auto known = servers_.find(address); known != servers_.end())
       send(known->second, actors::watch_requests{address, std::move(what)});
   servers_.clear();

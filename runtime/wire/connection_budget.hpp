@@ -18,7 +18,7 @@ std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise)
 
 /// A limit on open files that leaves room for so many clients at the port for the cluster, and for
 /// all others.
-std::size_t files_wanted(std::size_t clients) noexcept;
+std::size_t required_file_limit(std::size_t clients) noexcept;
 
 /// One rule for all ports:
 ///
@@ -35,19 +35,19 @@ class connection_budget {
 public:
   using port_id = std::uint64_t;
 
-  explicit connection_budget(std::size_t places) : places_(places) {
+  explicit connection_budget(std::size_t slots) : slots_(slots) {
     // nop
   }
 
   /// There are more files for connections, or fewer.
-  void resize(std::size_t places) noexcept {
-    places_ = places;
+  void resize(std::size_t slots) noexcept {
+    slots_ = slots;
   }
 
   port_id open(port_use use);
   void close(port_id port);
 
-  std::size_t own(port_id port) const;
+  std::size_t reserved(port_id port) const;
   /// As `port_places::take_shared`.
   bool take_shared(port_id port, std::size_t count);
   surplus_connections surplus(port_id port) const;
@@ -59,18 +59,18 @@ public:
 
 private:
   struct port {
-    std::size_t own = 0;
+    std::size_t reserved = 0;
     std::size_t shared = 0;
   };
 
   std::size_t all_shared() const noexcept {
-    return places_ - std::min(places_, own_);
+    return slots_ - std::min(slots_, reserved_);
   }
 
-  std::size_t places_;
-  std::size_t own_ = 0;   ///< Of all ports.
-  std::size_t taken_ = 0; ///< Likewise.
-  port_id last_ = 0;
+  std::size_t slots_;
+  std::size_t reserved_ = 0; ///< Of all ports.
+  std::size_t taken_ = 0;    ///< Likewise.
+  port_id last_id_ = 0;
   std::map<port_id, port> ports_;
 };
 

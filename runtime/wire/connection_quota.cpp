@@ -7,46 +7,46 @@
 
 namespace quorate::wire {
 
-connection_limits connection_limits_for(std::size_t clients, std::size_t own_places) noexcept {
-  const auto part = [own_places](std::size_t of_ten, std::size_t most) {
-    return std::clamp<std::size_t>(own_places * of_ten / 10, 1, most);
+connection_limits connection_limits_for(std::size_t clients, std::size_t reserved_slots) noexcept {
+  const auto part = [reserved_slots](std::size_t of_ten, std::size_t most) {
+    return std::clamp<std::size_t>(reserved_slots * of_ten / 10, 1, most);
   };
   connection_limits out;
   out.clients = clients;
   out.operators = part(1, limits::operator_slots);
   out.handshakes = part(3, limits::handshake_slots);
-  out.clients_own = std::min(clients, part(2, limits::client_slots));
-  const auto others = out.operators + out.handshakes + out.clients_own;
-  out.nodes = std::clamp<std::size_t>(own_places - std::min(own_places, others), 1,
+  out.clients_reserved = std::min(clients, part(2, limits::client_slots));
+  const auto others = out.operators + out.handshakes + out.clients_reserved;
+  out.nodes = std::clamp<std::size_t>(reserved_slots - std::min(reserved_slots, others), 1,
                                       limits::node_slots);
   return out;
 }
 
-error connection_quota::admit(connection_id who, peer_role role) {
+error connection_quota::admit(connection_id id, peer_role role) {
   auto into = pool::shared;
-  if (role == peer_role::node && has_room(pool::nodes))
+  if (role == peer_role::node && has_free_slot(pool::nodes))
     into = pool::nodes; // First, so that clients lose nothing to a few nodes.
-  else if (role == peer_role::operator_ && !has_room(pool::shared))
+  else if (role == peer_role::operator_ && !has_free_slot(pool::shared))
     into = pool::operators;
   if (!take_from(into))
-    return full(role);
-  pools_.emplace(who, into);
+    return quota_error(role);
+  pools_.emplace(id, into);
   return {};
 }
 
-error connection_quota::admit_to_store(connection_id who) {
-  const auto found = pools_.find(who);
+error connection_quota::admit_to_store(connection_id id) {
+  const auto found = pools_.find(id);
   if (found == pools_.end() || found->second != pool::operators)
     return {};
   if (!take_from(pool::shared))
-    return full(peer_role::client);
+    return quota_error(peer_role::client);
   return_to(pool::operators);
   found->second = pool::shared;
   return {};
 }
 
-void connection_quota::release(connection_id who) {
-  const auto found = pools_.find(who);
+void connection_quota::release(connection_id id) {
+  const auto found = pools_.find(id);
   if (found == pools_.end())
     return;
   return_to(found->second);
@@ -59,8 +59,8 @@ connection_id connection_quota::newest_client() const noexcept {
   return found != pools_.rend() ? found->first : connection_id{};
 }
 
-bool connection_quota::has_room(pool which) const noexcept {
-  switch (which) {
+bool connection_quota::has_free_slot(pool target) const noexcept {
+  switch (target) {
   case pool::nodes:
     return nodes_ < sizes_.nodes;
   case pool::operators:
@@ -71,38 +71,39 @@ bool connection_quota::has_room(pool which) const noexcept {
   return shared_ < sizes_.clients;
 }
 
-bool connection_quota::take_from(pool which) {
-  if (!has_room(which))
+bool connection_quota::take_from(pool target) {
+  if (!has_free_slot(target))
     return false;
-  if (which == pool::shared)
+  if (target == pool::shared)
     return set_clients(shared_ + 1);
-  ++(which == pool::nodes ? nodes_ : operators_);
+  ++(target == pool::nodes ? nodes_ : operators_);
   return true;
 }
 
-void connection_quota::return_to(pool which) {
-  if (which == pool::shared)
+void connection_quota::return_to(pool target) {
+  if (target == pool::shared)
     static_cast<void>(set_clients(shared_ - 1)); // Fewer are always granted.
   else
-    --(which == pool::nodes ? nodes_ : operators_);
+    --(target == pool::nodes ? nodes_ : operators_);
 }
 
 bool connection_quota::set_clients(std::size_t count) {
-  if (take_shared_ && !take_shared_(count - std::min(count, sizes_.clients_own)))
+  if (take_shared_ && !take_shared_(count - std::min(count, sizes_.clients_reserved)))
     return false;
   shared_ = count;
   return true;
 }
 
-error connection_quota::full(peer_role role) const {
-  const std::string who = role == peer_role::node        ? "nodes"
-                          : role == peer_role::operator_ ? "operators"
-                                                         : "clients";
-  const auto why = shared_ >= sizes_.clients
-                     ? "all its " + std::to_string(sizes_.clients)
-                         + " connections for clients are in use (connections_max)."
-                     : std::string{"its process has reached the limit of open files (ulimit -n)."};
-  return make_error(errc::overloaded, "It accepts no more " + who + ": " + why);
+error connection_quota::quota_error(peer_role role) const {
+  const std::string peers = role == peer_role::node        ? "nodes"
+                            : role == peer_role::operator_ ? "operators"
+                                                           : "clients";
+  const auto reason = shared_ >= sizes_.clients
+                        ? "all its " + std::to_string(sizes_.clients)
+                            + " connections for clients are in use (connections_max)."
+                        : std::string{
+                          "its process has reached the limit of open files (ulimit -n)."};
+  return make_error(errc::overloaded, "It accepts no more " + peers + ": " + reason);
 }
 
 } // namespace quorate::wire

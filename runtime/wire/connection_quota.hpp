@@ -20,11 +20,11 @@ struct connection_limits {
   std::size_t operators = 0;  ///< For operators alone, likewise.
   std::size_t handshakes = 0; ///< Their peers haven't identified themselves yet.
   /// Clients that use the port's own places; more need places that all ports of the process share.
-  std::size_t clients_own = clients;
+  std::size_t clients_reserved = clients;
 };
 
 /// Divides the port's own places among all kinds. More clients than fit there use shared places.
-connection_limits connection_limits_for(std::size_t clients, std::size_t own_places) noexcept;
+connection_limits connection_limits_for(std::size_t clients, std::size_t reserved_slots) noexcept;
 
 /// Nodes and operators have pools of their own. Otherwise clients could take all connections: the
 /// nodes couldn't elect a leader, and no operator could get in to help.
@@ -46,11 +46,11 @@ public:
   }
 
   /// Errors: `overloaded`; then the connection doesn't count.
-  error admit(connection_id who, peer_role role);
+  error admit(connection_id id, peer_role role);
   /// To be called before the first request to the store. Errors: as `admit`.
-  error admit_to_store(connection_id who);
+  error admit_to_store(connection_id id);
   /// The connection has closed. Unknown ids are ignored.
-  void release(connection_id who);
+  void release(connection_id id);
 
   std::size_t size() const noexcept {
     return pools_.size();
@@ -63,11 +63,11 @@ public:
 private:
   enum class pool { shared, nodes, operators };
 
-  bool has_room(pool which) const noexcept;
-  bool take_from(pool which);
-  void return_to(pool which);
+  bool has_free_slot(pool target) const noexcept;
+  bool take_from(pool target);
+  void return_to(pool target);
   bool set_clients(std::size_t count);
-  error full(peer_role role) const;
+  error quota_error(peer_role role) const;
 
   connection_limits sizes_;
   take_shared take_shared_;

@@ -7,85 +7,85 @@
 
 namespace quorate::wire {
 
-forwarded_watches::calls forwarded_watches::take_calls(kv::watch_calls& said) {
-  calls out;
-  const auto goes_elsewhere = [&](kv::watch_call& each) {
+forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::watch_calls& batch) {
+  requests_by_address out;
+  const auto forward = [&](kv::watch_call& request) {
     return std::visit(
-      [&](auto& x) {
-        const auto found = elsewhere_.find(x.id);
-        if (found == elsewhere_.end())
+      [&](auto& content) {
+        const auto found = forwarded_.find(content.id);
+        if (found == forwarded_.end())
           return false;
-        const auto there = found->second;
-        if (std::holds_alternative<kv::watch_end>(each))
-          forget(x.id);
-        x.id = there.as;
-        out[there.at].all.push_back(each);
+        const auto remote = found->second;
+        if (std::holds_alternative<kv::watch_end>(request))
+          remove(content.id);
+        content.id = remote.remote_id;
+        out[remote.address].all.push_back(request);
         return true;
       },
-      each);
+      request);
   };
-  auto& all = said.all;
-  if (!elsewhere_.empty())
-    all.erase(std::remove_if(all.begin(), all.end(), goes_elsewhere), all.end());
+  auto& all = batch.all;
+  if (!forwarded_.empty())
+    all.erase(std::remove_if(all.begin(), all.end(), forward), all.end());
   for (const auto& each : all)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      asked_[begun->id] = *begun;
+      pending_[begun->id] = *begun;
     else if (const auto* ended = std::get_if<kv::watch_end>(&each))
-      asked_.erase(ended->id);
+      pending_.erase(ended->id);
   return out;
 }
 
-std::optional<forwarded_watches::beginning> forwarded_watches::begin_elsewhere(
-  const kv::watch_news& told, kv::watch_id as) {
-  if (const auto* begun = std::get_if<kv::watch_begun>(&told))
-    asked_.erase(begun->id);
-  const auto* over = std::get_if<kv::watch_ended>(&told);
-  if (over == nullptr)
+std::optional<forwarded_watches::forwarded_start> forwarded_watches::forward_if_refused(
+  const kv::watch_news& update, kv::watch_id remote_id) {
+  if (const auto* begun = std::get_if<kv::watch_begun>(&update))
+    pending_.erase(begun->id);
+  const auto* ended = std::get_if<kv::watch_ended>(&update);
+  if (ended == nullptr)
     return std::nullopt;
-  auto asked = asked_.extract(over->id);
-  if (!asked || over->why.code != errc::not_leader || over->why.leader_address.empty())
+  auto pending = pending_.extract(ended->id);
+  if (!pending || ended->why.code != errc::not_leader || ended->why.leader_address.empty())
     return std::nullopt;
-  elsewhere_[over->id] = {over->why.leader_address, as};
-  ids_[as] = over->id;
-  beginning out{over->why.leader_address, std::move(asked.mapped())};
-  out.what.id = as;
+  forwarded_[ended->id] = {ended->why.leader_address, remote_id};
+  client_ids_[remote_id] = ended->id;
+  forwarded_start out{ended->why.leader_address, std::move(pending.mapped())};
+  out.request.id = remote_id;
   return out;
 }
 
 /// A mark is about all watches of a connection, and says nothing that has to be known.
-bool forwarded_watches::translate(kv::watch_news& told) {
+bool forwarded_watches::translate(kv::watch_news& update) {
   return std::visit(
-    [&](auto& x) {
-      if constexpr (std::is_same_v<std::decay_t<decltype(x)>, kv::watch_mark>) {
+    [&](auto& content) {
+      if constexpr (std::is_same_v<std::decay_t<decltype(content)>, kv::watch_mark>) {
         return false;
       } else {
-        const auto found = ids_.find(x.id);
-        if (found == ids_.end())
+        const auto found = client_ids_.find(content.id);
+        if (found == client_ids_.end())
           return false;
-        x.id = found->second;
-        if (std::holds_alternative<kv::watch_ended>(told))
-          forget(x.id);
+        content.id = found->second;
+        if (std::holds_alternative<kv::watch_ended>(update))
+          remove(content.id);
         return true;
       }
     },
-    told);
+    update);
 }
 
-forwarded_watches::calls forwarded_watches::end_all() {
-  calls out;
-  for (const auto& [id, there] : std::exchange(elsewhere_, {}))
-    out[there.at].all.emplace_back(kv::watch_end{there.as});
-  ids_.clear();
-  asked_.clear();
+forwarded_watches::requests_by_address forwarded_watches::cancel_all() {
+  requests_by_address out;
+  for (const auto& [id, remote] : std::exchange(forwarded_, {}))
+    out[remote.address].all.emplace_back(kv::watch_end{remote.remote_id});
+  client_ids_.clear();
+  pending_.clear();
   return out;
 }
 
-void forwarded_watches::forget(kv::watch_id which) {
-  const auto found = elsewhere_.find(which);
-  if (found == elsewhere_.end())
+void forwarded_watches::remove(kv::watch_id id) {
+  const auto found = forwarded_.find(id);
+  if (found == forwarded_.end())
     return;
-  ids_.erase(found->second.as);
-  elsewhere_.erase(found);
+  client_ids_.erase(found->second.remote_id);
+  forwarded_.erase(found);
 }
 
 } // namespace quorate::wire

@@ -14,28 +14,28 @@ namespace quorate::wire {
 
 namespace {
 
-error may_not(peer_role role, const std::string& name, const std::string& what) {
+error not_authorised_error(peer_role role, const std::string& name, const std::string& action) {
   return make_error(errc::not_authorised,
-                    std::string{tls::to_string(role)} + ' ' + name + " may not " + what);
+                    std::string{tls::to_string(role)} + ' ' + name + " may not " + action);
 }
 
-error refusal_of_kind(std::uint8_t number, peer_role role, const std::string& name) {
-  const auto what = static_cast<kind>(number);
-  if (!is_forwardable(what))
+error check_kind(std::uint8_t number, peer_role role, const std::string& name) {
+  const auto request_kind = static_cast<kind>(number);
+  if (!is_forwardable(request_kind))
     return make_error(errc::invalid_argument,
                       "No node forwards a request of kind " + std::to_string(number) + '.');
-  if (!may_send(role, what))
-    return may_not(role, name, "send a " + std::string{to_string(what)} + '.');
+  if (!may_send(role, request_kind))
+    return not_authorised_error(role, name, "send a " + std::string{to_string(request_kind)} + '.');
   return {};
 }
 
 template <class T>
-void give_id(T&, call_id) {
+void set_call_id(T&, call_id) {
   // It is no call.
 }
 
 template <class Content>
-void give_id(call<Content>& x, call_id id) {
+void set_call_id(call<Content>& x, call_id id) {
   x.id = id;
 }
 
@@ -52,41 +52,42 @@ enclosed_request enclose(const message& request) {
           shared_bytes::copy_of(std::string_view{buffer}.substr(frame_header_bytes))};
 }
 
-error refusal_of(const forward_request& x, const hello& from) {
+error check_permission(const forward_request& x, const hello& from) {
   if (x.to.empty() || x.to.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument,
                       "An address has 1 to " + std::to_string(limits::name_bytes_max) + " bytes.");
-  return refusal_of_kind(x.request.kind, from.role, from.name);
+  return check_kind(x.request.kind, from.role, from.name);
 }
 
-error refusal_of(const message& request, peer_role role, const std::string& name) {
+error check_permission(const message& request, peer_role role, const std::string& name) {
   if (role != peer_role::client)
     return {};
   if (const auto* question = std::get_if<call<ops::question>>(&request);
       question != nullptr && !std::holds_alternative<ops::health_request>(question->content)
       && !std::holds_alternative<ops::plan_request>(question->content)
       && !std::holds_alternative<ops::page_request>(question->content))
-    return may_not(role, name,
-                   "query more than status and members: that needs an operator certificate.");
+    return not_authorised_error(
+      role, name, "query more than status and members: that needs an operator certificate.");
   // A copy of the whole state has the nodes, and all clients' sessions.
   if (const auto* asked = std::get_if<call<kv::store_request>>(&request);
       asked != nullptr && std::holds_alternative<kv::image_request>(asked->content))
-    return may_not(role, name, "back up the cluster: that needs an operator certificate.");
+    return not_authorised_error(role, name,
+                                "back up the cluster: that needs an operator certificate.");
   return {};
 }
 
-result<message> open_request(const call<forwarded_request>& x, bool over_tls) {
-  const auto& from = x.content;
-  if (auto refusal = refusal_of_kind(from.request.kind, from.role, from.name);
+result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls) {
+  const auto& from = forwarded.content;
+  if (auto refusal = check_kind(from.request.kind, from.role, from.name);
       refusal.code != errc::none)
     return refusal;
   auto out = read(frame{static_cast<kind>(from.request.kind), version_minor, from.request.payload});
   if (!out)
     return out;
-  if (auto refusal = refusal_of(*out, from.role, from.name); refusal.code != errc::none)
+  if (auto refusal = check_permission(*out, from.role, from.name); refusal.code != errc::none)
     return refusal;
-  settle_principals(*out, {from.role, from.name, membership::this_build.feature_level, over_tls});
-  std::visit([&](auto& request) { give_id(request, x.id); }, *out);
+  resolve_principals(*out, {from.role, from.name, membership::this_build.feature_level, over_tls});
+  std::visit([&](auto& request) { set_call_id(request, forwarded.id); }, *out);
   return out;
 }
 

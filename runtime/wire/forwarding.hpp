@@ -22,20 +22,20 @@ namespace quorate::wire {
 enclosed_request enclose(const message& request);
 
 template <class Content>
-enclosed_request enclose(const Content& what, const principal& by = {}) {
-  return enclose(message{call<Content>{call_id{}, what, by}});
+enclosed_request enclose(const Content& content, const principal& caller = {}) {
+  return enclose(message{call<Content>{call_id{}, content, caller}});
 }
 
 /// Why a node doesn't forward this for the peer that greeted with `from`; `none`: it does.
 /// `not_authorised`, `invalid_argument`.
-error refusal_of(const forward_request& x, const hello& from);
+error check_permission(const forward_request& x, const hello& from);
 
 /// Why that caller may not ask this, beside what the kind of the request says already.
 /// `not_authorised`, or `none`.
-error refusal_of(const message& request, peer_role role, const std::string& name);
+error check_permission(const message& request, peer_role role, const std::string& name);
 
 /// The request that was forwarded, as if its caller had sent it here itself. Errors:
 /// `not_authorised`, and `malformed`, for which the node that forwarded it can't be blamed.
-result<message> open_request(const call<forwarded_request>& x, bool over_tls);
+result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls);
 
 } // namespace quorate::wire

@@ -30,24 +30,25 @@ std::string number(std::uint64_t x) {
 
 // -- writing --------------------------------------------------------------------------------------
 
-std::string& frame_writer::begin(kind what) {
-  QUORATE_CHECK(!begun_at_, "begun_at", *begun_at_);
-  begun_at_ = out_->size();
+std::string& frame_writer::begin(kind type) {
+  QUORATE_CHECK(!frame_start_, "begun_at", *frame_start_);
+  frame_start_ = out_->size();
   out_->append(length_bytes, '\0'); // Known at the end.
-  const auto minor = info_of(what).since.minor;
-  for (auto x : {version_major, minor, static_cast<std::uint8_t>(what), std::uint8_t{0}})
+  const auto minor = info_of(type).since.minor;
+  for (auto x : {version_major, minor, static_cast<std::uint8_t>(type), std::uint8_t{0}})
     out_->push_back(static_cast<char>(x));
   return *out_;
 }
 
 result<void> frame_writer::finish() {
-  QUORATE_CHECK(begun_at_ && out_->size() >= *begun_at_ + frame_header_bytes, "size", out_->size());
-  const auto start = *std::exchange(begun_at_, std::nullopt);
+  QUORATE_CHECK(frame_start_ && out_->size() >= *frame_start_ + frame_header_bytes, "size",
+                out_->size());
+  const auto start = *std::exchange(frame_start_, std::nullopt);
   const auto length = out_->size() - start - frame_header_bytes;
   if (length > payload_max_) {
-    const auto what = static_cast<kind>((*out_)[start + kind_at]);
+    const auto type = static_cast<kind>((*out_)[start + kind_at]);
     out_->resize(start);
-    return make_error(errc::invalid_argument, std::string{to_string(what)} + " has "
+    return make_error(errc::invalid_argument, std::string{to_string(type)} + " has "
                                                 + number(length) + " bytes; the peer accepts "
                                                 + number(payload_max_) + " at most.");
   }
@@ -69,7 +70,7 @@ result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
       bytes.remove_prefix(taken);
       if (header_size_ < frame_header_bytes)
         return std::optional<frame>{};
-      failure_ = open();
+      failure_ = start_payload();
       if (failure_.code != errc::none)
         return failure_;
     }
@@ -82,16 +83,16 @@ result<std::optional<frame>> frame_reader::feed(std::string_view& bytes) {
       return std::optional<frame>{};
     header_size_ = 0;
     if (!skipping_)
-      return std::optional{close()};
+      return std::optional{finish_frame()};
     ++skipped_;
   }
 }
 
-error frame_reader::open() {
+error frame_reader::start_payload() {
   std::uint64_t length = 0;
   for (std::size_t i = 0; i < length_bytes; ++i)
     length |= std::uint64_t{header_[i]} << (8 * i);
-  auto refusal = refusal_of_header(length);
+  auto refusal = check_header(length);
   if (refusal.code != errc::none)
     return refusal;
   payload_left_ = length;
@@ -103,7 +104,7 @@ error frame_reader::open() {
 
 /// The length comes first, because it tells what isn't a frame at all: text and TLS records have a
 /// length there that nobody allows.
-error frame_reader::refusal_of_header(std::uint64_t length) const {
+error frame_reader::check_header(std::uint64_t length) const {
   constexpr std::string_view http_reply = "HTTP";
   if (std::equal(http_reply.begin(), http_reply.end(), header_.begin()))
     return make_error(errc::malformed,
@@ -120,16 +121,16 @@ error frame_reader::refusal_of_header(std::uint64_t length) const {
   if (header_[flags_at] != 0)
     return make_error(errc::malformed,
                       "A frame has the flags " + number(header_[flags_at]) + "; none is defined.");
-  const auto what = header_[kind_at];
-  const auto known = !to_string(static_cast<kind>(what)).empty();
-  if (!known && (what == 0 || header_[minor_at] <= version_minor))
+  const auto type = header_[kind_at];
+  const auto known = !to_string(static_cast<kind>(type)).empty();
+  if (!known && (type == 0 || header_[minor_at] <= version_minor))
     return make_error(errc::malformed, "A frame of version " + number(header_[major_at]) + '.'
-                                         + number(header_[minor_at]) + " is of kind " + number(what)
+                                         + number(header_[minor_at]) + " is of kind " + number(type)
                                          + ", which doesn't exist.");
   return {};
 }
 
-frame frame_reader::close() {
+frame frame_reader::finish_frame() {
   frame out{static_cast<kind>(header_[kind_at]), header_[minor_at], {}};
   if (payload_.size() <= copied_bytes_max) {
     out.payload = shared_bytes::copy_of(payload_);

@@ -31,7 +31,7 @@ inline constexpr std::uint8_t version_minor = 2;
 inline constexpr std::size_t frame_header_bytes = 8;
 
 struct frame {
-  kind what = kind::heartbeat;
+  kind type = kind::heartbeat;
   std::uint8_t minor = version_minor; ///< Of the sender's build.
   shared_bytes payload;
 };
@@ -61,7 +61,7 @@ public:
 
   /// Begins a frame, and returns the buffer for the caller to append the payload to, and to do
   /// nothing else with it before `finish`.
-  std::string& begin(kind what);
+  std::string& begin(kind type);
 
   /// Ends the frame. Errors: `invalid_argument` if the payload is too long; then the buffer is as
   /// it was before `begin`, and the writer is good for the next one.
@@ -71,7 +71,7 @@ private:
   std::string* out_;
   std::size_t payload_max_;
   bool late_fields_;
-  std::optional<std::size_t> begun_at_; ///< Where the frame under way begins.
+  std::optional<std::size_t> frame_start_; ///< Where the frame under way begins.
 };
 
 /// Finds frames in bytes that arrive in any pieces. Holds at most one unfinished frame; its payload
@@ -87,7 +87,7 @@ public:
   }
 
   /// From the next header on: once the peer is known, it may send longer frames.
-  void allow(std::size_t payload_max) noexcept {
+  void set_payload_max(std::size_t payload_max) noexcept {
     payload_max_ = payload_max;
   }
 
@@ -118,9 +118,9 @@ public:
 
 private:
   // Checks the header, and gets ready for its payload.
-  error open();
-  error refusal_of_header(std::uint64_t length) const;
-  frame close();
+  error start_payload();
+  error check_header(std::uint64_t length) const;
+  frame finish_frame();
 
   std::size_t payload_max_;
   std::array<unsigned char, frame_header_bytes> header_{};

@@ -53,7 +53,7 @@ bool may_send(peer_role role, kind x) noexcept {
   return false;
 }
 
-bool may_answer(kind x) noexcept {
+bool acceptor_may_send(kind x) noexcept {
   const auto purpose = info_of(x).purpose;
   return purpose == frame_purpose::upkeep || purpose == frame_purpose::answer;
 }

@@ -107,6 +107,6 @@ bool may_send(peer_role role, kind x) noexcept;
 
 /// Whether a frame of this kind may come from a node that was connected to: replies, and what ends
 /// the connection. Its mail comes on a connection that it has made.
-bool may_answer(kind x) noexcept;
+bool acceptor_may_send(kind x) noexcept;
 
 } // namespace quorate::wire

@@ -22,8 +22,8 @@ result<late_field_reader> late_field_reader::open(base::decoder& from) {
   return out;
 }
 
-error late_field_reader::within(std::uint8_t number, const error& why) {
-  return make_error(why.code, "Late field " + std::to_string(number) + ": " + why.message);
+error late_field_reader::field_error(std::uint8_t number, const error& cause) {
+  return make_error(cause.code, "Late field " + std::to_string(number) + ": " + cause.message);
 }
 
 } // namespace quorate::wire

@@ -61,34 +61,34 @@ public:
   }
 
   template <class T>
-  void in(T& x) const {
-    own(x);
+  void traverse(T& x) const {
+    visit_part(x);
   }
 
   template <class Content>
-  void in(call<Content>& x) const {
-    in(x.content);
-    own(x);
+  void traverse(call<Content>& x) const {
+    traverse(x.content);
+    visit_part(x);
   }
 
-  void in(node_mail& x) const {
-    in(x.message);
-    own(x);
+  void traverse(node_mail& x) const {
+    traverse(x.message);
+    visit_part(x);
   }
 
-  void in(raft::envelope& x) const {
-    in(x.content);
-    own(x);
+  void traverse(raft::envelope& x) const {
+    traverse(x.content);
+    visit_part(x);
   }
 
   template <class... Ts>
-  void in(std::variant<Ts...>& x) const {
-    std::visit([this](auto& alternative) { this->in(alternative); }, x);
+  void traverse(std::variant<Ts...>& x) const {
+    std::visit([this](auto& alternative) { this->traverse(alternative); }, x);
   }
 
 private:
   template <class T>
-  void own(T& x) const {
+  void visit_part(T& x) const {
     if constexpr (has_late_fields<T>)
       (*visit_)(x);
   }
@@ -141,7 +141,7 @@ void write_late_fields(std::string& to, const T& x) {
       f.value(fields[i].bytes);
     }
   };
-  late_parts{write_part}.in(const_cast<T&>(x)); // NOLINT: it is only read, as by `inspect`
+  late_parts{write_part}.traverse(const_cast<T&>(x)); // NOLINT: it is only read, as by `inspect`
 }
 
 // -- reading --------------------------------------------------------------------------------------
@@ -154,7 +154,7 @@ public:
 
   /// Fills the late fields of a message. Errors: `malformed`.
   template <class T>
-  result<void> read(T& x) const {
+  result<void> read(T& target) const {
     result<void> done;
     const auto read_field = [&](std::uint8_t number, auto& value) {
       for (const auto& [found, bytes] : fields_)
@@ -162,7 +162,7 @@ public:
           done = read_value(number, bytes, value);
     };
     const auto read_part = [&](auto& part) { late_fields(read_field, part); };
-    late_parts{read_part}.in(x);
+    late_parts{read_part}.traverse(target);
     return done;
   }
 
@@ -172,10 +172,10 @@ private:
     base::decoder f{bytes};
     f.value(value);
     auto done = f.finish();
-    return done ? done : within(number, done.error());
+    return done ? done : field_error(number, done.error());
   }
 
-  static error within(std::uint8_t number, const error& why);
+  static error field_error(std::uint8_t number, const error& cause);
 
   std::vector<std::pair<std::uint8_t, std::string_view>> fields_; ///< Ascending by number.
 };

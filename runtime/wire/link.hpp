@@ -43,23 +43,23 @@ struct link_options {
   std::shared_ptr<const tls::credentials> credentials;
   /// Asked when somebody has said who it is, and before it is let in: why there is no room for it.
   /// `none`: there is. Null: always.
-  std::function<error(const hello& theirs)> admit;
+  std::function<error(const hello& remote)> admit;
 };
 
 enum class link_phase {
-  greeting, ///< The other end hasn't said who it is.
+  handshake, ///< The other end hasn't said who it is.
   open,
   ended, ///< What output there is may still be written; then the connection is to be closed.
 };
 
 /// How a connection ended.
-enum class link_end {
-  none,    ///< It hasn't.
-  own,     ///< This end closed it, or refused what came.
-  closed,  ///< The other end said that it closes, and why.
-  refused, ///< The other end didn't take this one's greeting.
-  cut_off, ///< It closed without a word: its process died, or something between them did.
-  silent,  ///< Nothing came for too long. It may be alive.
+enum class close_cause {
+  none,            ///< It hasn't.
+  closed_locally,  ///< This end closed it, or refused what came.
+  closed_by_peer,  ///< The other end said that it closes, and why.
+  refused,         ///< The other end didn't take this one's greeting.
+  connection_lost, ///< It closed without a word: its process died, or something between them did.
+  timed_out,       ///< Nothing came for too long. It may be alive.
 };
 
 class link {
@@ -83,21 +83,21 @@ public:
   /// under way than the other end takes; `invalid_argument` if it is longer than that end takes;
   /// `feature_level_too_low` if that end's build doesn't know it.
   template <class T>
-  result<void> send(const T& x);
+  result<void> send(const T& outgoing);
 
   /// Says why, and ends. `none`: it isn't needed any more.
-  void close(error why);
+  void close(error reason);
 
   // -- effects ------------------------------------------------------------------------------------
 
   /// What came from a peer that may say it, in order.
   std::vector<message> take_messages();
   bool has_output() const noexcept {
-    return !sealed_.empty() || (!output_.empty() && (!tls_ || tls_->established()));
+    return !ciphertext_.empty() || (!output_.empty() && (!tls_ || tls_->established()));
   }
   /// Bytes for the socket; they count as under way until they are `written`.
   /// With TLS, no more than `sealed_max` bytes are encrypted by one call.
-  std::string take_output(std::size_t sealed_max = std::string::npos);
+  std::string take_output(std::size_t encrypt_max = std::string::npos);
 
   // -- observers ----------------------------------------------------------------------------------
 
@@ -116,16 +116,16 @@ public:
   const hello& peer() const noexcept {
     return peer_;
   }
-  link_end how_it_ended() const noexcept {
-    return end_;
+  close_cause cause_of_close() const noexcept {
+    return close_cause_;
   }
   /// Why; `none` if it isn't needed any more, or hasn't ended.
-  const error& why() const noexcept {
-    return why_;
+  const error& close_reason() const noexcept {
+    return close_reason_;
   }
   /// Bytes that are said and not yet written.
-  std::size_t under_way() const noexcept {
-    return output_.size() - unsealed_from_ + sealed_.size() + taken_;
+  std::size_t unwritten_bytes() const noexcept {
+    return output_.size() - encrypted_offset_ + ciphertext_.size() + taken_;
   }
   /// Frames of kinds that only later minor versions know.
   std::uint64_t skipped() const noexcept {
@@ -138,39 +138,39 @@ public:
   }
 
 private:
-  void seal(std::size_t bytes_max);
-  void take_in(std::string_view plain);
-  void take_in_sealed(std::string_view bytes);
-  error refusal_of_greeting(const hello& theirs) const;
-  void on_frame(const frame& x);
-  bool peer_may_send(kind what) const noexcept;
-  void on_request(call_id id, message& x);
-  void on_unauthorised(const frame& x);
-  void on_greeting(message x);
-  void open_with(hello theirs);
-  void refuse(error why);
-  void end(link_end how, error why);
+  void encrypt_output(std::size_t bytes_max);
+  void receive_plaintext(std::string_view plain);
+  void receive_ciphertext(std::string_view bytes);
+  error check_handshake(const hello& remote) const;
+  void on_frame(const frame& incoming);
+  bool peer_may_send(kind type) const noexcept;
+  void on_request(call_id id, message& request);
+  void on_unauthorised(const frame& incoming);
+  void on_handshake(message incoming);
+  void open_with(hello remote);
+  void refuse(error reason);
+  void mark_closed(close_cause cause, error reason);
   template <class T>
   void write_frame(const T& x);
 
   link_options options_;
-  link_phase phase_ = link_phase::greeting;
+  link_phase phase_ = link_phase::handshake;
   bool was_open_ = false;
-  link_end end_ = link_end::none;
-  error why_;
+  close_cause close_cause_ = close_cause::none;
+  error close_reason_;
   hello peer_;
-  std::shared_ptr<const std::string> speaker_; ///< Its name, shared by all mail that comes.
+  std::shared_ptr<const std::string> peer_name_; ///< Its name, shared by all mail that comes.
   frame_reader reader_{limits::hello_payload_bytes_max};
   std::vector<message> messages_;
-  std::optional<tls::session> tls_; ///< None: plain.
-  std::string output_;              ///< In plain.
-  std::size_t unsealed_from_ = 0;   ///< TLS has what `output_` has before that.
-  std::string sealed_;              ///< What TLS has to say.
-  std::size_t taken_ = 0;           ///< Of the output, not yet written.
+  std::optional<tls::session> tls_;  ///< None: plain.
+  std::string output_;               ///< In plain.
+  std::size_t encrypted_offset_ = 0; ///< TLS has what `output_` has before that.
+  std::string ciphertext_;           ///< What TLS has to say.
+  std::size_t taken_ = 0;            ///< Of the output, not yet written.
   std::uint64_t unauthorised_ = 0;
   std::uint64_t began_ms_;
-  std::uint64_t heard_ms_;
-  std::uint64_t said_ms_;
+  std::uint64_t last_received_ms_;
+  std::uint64_t last_sent_ms_;
   std::uint64_t now_ms_;
 };
 

@@ -18,39 +18,39 @@ static_assert(membership::this_build.protocol_max == version_major,
 // -- decoding -------------------------------------------------------------------------------------
 
 template <class T>
-constexpr bool is_greeting = std::is_same_v<T, hello> || std::is_same_v<T, hello_ack>;
+constexpr bool is_handshake_message = std::is_same_v<T, hello> || std::is_same_v<T, hello_ack>;
 
 /// A later minor version may say more behind what this one knows, in a greeting only: it is said
 /// before the two know each other's version.
 template <class T>
-result<message> decoded_greeting(const frame& from) {
-  T x{};
+result<message> decode_handshake(const frame& from) {
+  T content{};
   base::decoder f{from.payload};
-  const auto whole = f.value(x);
+  const auto whole = f.value(content);
   if (!whole || from.minor <= version_minor) {
     auto done = f.finish();
     if (!done)
       return done.error();
   }
-  return message{std::move(x)};
+  return message{std::move(content)};
 }
 
 template <class T>
-result<message> decoded(const frame& from) {
-  if constexpr (is_greeting<T>) {
-    return decoded_greeting<T>(from);
+result<message> decode_payload(const frame& from) {
+  if constexpr (is_handshake_message<T>) {
+    return decode_handshake<T>(from);
   } else {
-    T x{};
+    T content{};
     auto f = std::is_same_v<T, node_mail> ? base::decoder{from.payload.view()}
                                           : base::decoder{from.payload};
-    if (!f.value(x) || f.bytes_left() > 0) {
+    if (!f.value(content) || f.bytes_left() > 0) {
       const auto tail = late_field_reader::open(f);
       if (!tail)
         return tail.error();
-      if (auto done = tail->read(x); !done)
+      if (auto done = tail->read(content); !done)
         return done.error();
     }
-    return message{std::move(x)};
+    return message{std::move(content)};
   }
 }
 
@@ -58,15 +58,15 @@ using frame_decoder = result<message> (*)(const frame&);
 
 result<message> unknown_kind(const frame& x) {
   return make_error(errc::malformed, "A frame is of kind "
-                                       + std::to_string(static_cast<unsigned>(x.what))
+                                       + std::to_string(static_cast<unsigned>(x.type))
                                        + ", which doesn't exist.");
 }
 
 template <std::size_t... Is>
-frame_decoder decoder_for(kind what, std::index_sequence<Is...>) {
+frame_decoder decoder_for(kind type, std::index_sequence<Is...>) {
   frame_decoder out = unknown_kind;
-  ((kind_for<std::variant_alternative_t<Is, message>> == what
-      ? void(out = decoded<std::variant_alternative_t<Is, message>>)
+  ((kind_for<std::variant_alternative_t<Is, message>> == type
+      ? void(out = decode_payload<std::variant_alternative_t<Is, message>>)
       : void()),
    ...);
   return out;
@@ -74,7 +74,7 @@ frame_decoder decoder_for(kind what, std::index_sequence<Is...>) {
 
 // -- greetings ------------------------------------------------------------------------------------
 
-error wrong(const std::string& what) {
+error malformed_hello(const std::string& what) {
   return make_error(errc::malformed, "A hello " + what + '.');
 }
 
@@ -91,14 +91,14 @@ kind kind_of(const message& x) noexcept {
 }
 
 template <class T>
-result<void> write(frame_writer& to, const T& x) {
-  auto& payload = to.begin(kind_for<T>);
+result<void> write(frame_writer& writer, const T& content) {
+  auto& payload = writer.begin(kind_for<T>);
   base::encoder f{payload};
-  f.value(x);
-  if constexpr (!is_greeting<T>)
-    if (to.writes_late_fields())
-      write_late_fields(payload, x);
-  return to.finish();
+  f.value(content);
+  if constexpr (!is_handshake_message<T>)
+    if (writer.writes_late_fields())
+      write_late_fields(payload, content);
+  return writer.finish();
 }
 
 #define QUORATE_WRITE(number, name, message, ...)                                                  \
@@ -111,29 +111,31 @@ result<void> write(frame_writer& to, const message& x) {
 }
 
 result<message> read(const frame& x) {
-  auto found = decoder_for(x.what, std::make_index_sequence<std::variant_size_v<message>>{})(x);
+  auto found = decoder_for(x.type, std::make_index_sequence<std::variant_size_v<message>>{})(x);
   if (const auto* greeting = found ? hello_in(*found) : nullptr)
     if (const auto done = check(*greeting); !done)
       found = done.error();
   return found;
 }
 
-result<void> check(const hello& x) {
-  const auto is_node = x.role == peer_role::node;
-  if (x.versions.protocol_min == 0 || x.versions.protocol_min > x.versions.protocol_max)
-    return wrong("names no range of protocols");
-  if (x.name.empty() || x.name.size() > limits::name_bytes_max)
-    return wrong("has a name of " + std::to_string(x.name.size()) + " bytes");
-  if (x.cluster_name.size() > limits::name_bytes_max || (is_node && x.cluster_name.empty()))
-    return wrong("has a cluster name of " + std::to_string(x.cluster_name.size()) + " bytes");
-  if (x.address.size() > limits::name_bytes_max || is_node == x.address.empty())
-    return wrong("has an address of " + std::to_string(x.address.size()) + " bytes");
-  if (is_node != static_cast<bool>(x.storage) || (!is_node && !(x.boot == boot_number{})))
-    return wrong("names a storage exactly if a node says it");
-  if (x.limits.frame_bytes < limits::frame_payload_bytes_min)
-    return wrong("takes frames of " + std::to_string(x.limits.frame_bytes) + " bytes only");
-  if (x.limits.window_bytes < x.limits.frame_bytes)
-    return wrong("has a window that is smaller than its frames");
+result<void> check(const hello& peer) {
+  const auto is_node = peer.role == peer_role::node;
+  if (peer.versions.protocol_min == 0 || peer.versions.protocol_min > peer.versions.protocol_max)
+    return malformed_hello("names no range of protocols");
+  if (peer.name.empty() || peer.name.size() > limits::name_bytes_max)
+    return malformed_hello("has a name of " + std::to_string(peer.name.size()) + " bytes");
+  if (peer.cluster_name.size() > limits::name_bytes_max || (is_node && peer.cluster_name.empty()))
+    return malformed_hello("has a cluster name of " + std::to_string(peer.cluster_name.size())
+                           + " bytes");
+  if (peer.address.size() > limits::name_bytes_max || is_node == peer.address.empty())
+    return malformed_hello("has an address of " + std::to_string(peer.address.size()) + " bytes");
+  if (is_node != static_cast<bool>(peer.storage) || (!is_node && !(peer.boot == boot_number{})))
+    return malformed_hello("names a storage exactly if a node says it");
+  if (peer.limits.frame_bytes < limits::frame_payload_bytes_min)
+    return malformed_hello("takes frames of " + std::to_string(peer.limits.frame_bytes)
+                           + " bytes only");
+  if (peer.limits.window_bytes < peer.limits.frame_bytes)
+    return malformed_hello("has a window that is smaller than its frames");
   return {};
 }
 

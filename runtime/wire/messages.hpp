@@ -50,7 +50,7 @@ kind kind_of(const message& x) noexcept;
 /// nothing is left in the buffer: `invalid_argument` if it is longer than the peer takes.
 /// Complexity: linear in the bytes appended.
 template <class T>
-result<void> write(frame_writer& to, const T& x);
+result<void> write(frame_writer& writer, const T& content);
 result<void> write(frame_writer& to, const message& x);
 
 /// The message in a frame. Takes any frame. Errors: `malformed`, with a sentence that says where.
@@ -65,6 +65,6 @@ result<void> write(frame_writer& to, const message& x);
 result<message> read(const frame& x);
 
 /// Whether a `hello` says what its role has to say, within bounds. Errors: `malformed`.
-result<void> check(const hello& x);
+result<void> check(const hello& peer);
 
 } // namespace quorate::wire

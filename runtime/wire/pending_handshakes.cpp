@@ -6,19 +6,20 @@
 namespace quorate::wire {
 
 std::uint64_t pending_handshakes::accepts_at_ms() const {
-  if (all_.size() < handshakes_max_ || all_.empty())
+  if (handshakes_.size() < handshakes_max_ || handshakes_.empty())
     return 0;
   return std::min_element(
-           all_.begin(), all_.end(),
-           [](const auto& a, const auto& b) { return a.second.until_ms < b.second.until_ms; })
-    ->second.until_ms;
+           handshakes_.begin(), handshakes_.end(),
+           [](const auto& a, const auto& b) { return a.second.deadline_ms < b.second.deadline_ms; })
+    ->second.deadline_ms;
 }
 
 connection_id pending_handshakes::add(connection_id id, const std::string& host,
                                       std::uint64_t now_ms) {
-  const auto dropped = all_.size() < handshakes_max_ ? connection_id{} : next_to_drop(now_ms);
+  const auto dropped = handshakes_.size() < handshakes_max_ ? connection_id{}
+                                                            : next_to_drop(now_ms);
   remove(dropped);
-  all_.emplace(id, handshake{host, now_ms, now_ms + silent_ms});
+  handshakes_.emplace(id, handshake{host, now_ms, now_ms + first_byte_timeout_ms});
   ++counts_[host];
   return dropped;
 }
@@ -26,36 +27,36 @@ connection_id pending_handshakes::add(connection_id id, const std::string& host,
 /// The oldest if the time of none is over, which doesn't happen to an owner that follows
 /// `accepts_at_ms`.
 connection_id pending_handshakes::next_to_drop(std::uint64_t now_ms) const {
-  if (all_.empty())
+  if (handshakes_.empty())
     return {};
-  auto out = all_.begin()->first;
+  auto out = handshakes_.begin()->first;
   std::size_t most = 0;
-  for (const auto& [id, each] : all_)
-    if (const auto of_host = counts_.at(each.host); each.until_ms <= now_ms && of_host > most) {
+  for (const auto& [id, each] : handshakes_)
+    if (const auto of_host = counts_.at(each.host); each.deadline_ms <= now_ms && of_host > most) {
       out = id;
       most = of_host;
     }
   return out;
 }
 
-void pending_handshakes::greeting_begun(connection_id id) {
-  if (const auto found = all_.find(id); found != all_.end())
-    found->second.until_ms = found->second.began_ms + greeting_ms;
+void pending_handshakes::handshake_started(connection_id id) {
+  if (const auto found = handshakes_.find(id); found != handshakes_.end())
+    found->second.deadline_ms = found->second.began_ms + handshake_timeout_ms;
 }
 
 void pending_handshakes::refused(connection_id id, std::uint64_t now_ms) {
-  if (const auto found = all_.find(id); found != all_.end())
-    found->second.until_ms = now_ms + leaving_ms;
+  if (const auto found = handshakes_.find(id); found != handshakes_.end())
+    found->second.deadline_ms = now_ms + linger_ms;
 }
 
 void pending_handshakes::remove(connection_id id) {
-  const auto found = all_.find(id);
-  if (found == all_.end())
+  const auto found = handshakes_.find(id);
+  if (found == handshakes_.end())
     return;
   const auto count = counts_.find(found->second.host);
   if (--count->second == 0)
     counts_.erase(count);
-  all_.erase(found);
+  handshakes_.erase(found);
 }
 
 } // namespace quorate::wire

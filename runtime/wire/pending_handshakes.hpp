@@ -30,11 +30,11 @@ public:
   }
 
   /// A good peer sends its first bytes as soon as it is connected.
-  static constexpr std::uint64_t silent_ms = 250;
+  static constexpr std::uint64_t first_byte_timeout_ms = 250;
   /// Three round trips to the other side of the world, with a slow processor there.
-  static constexpr std::uint64_t greeting_ms = 2'000;
+  static constexpr std::uint64_t handshake_timeout_ms = 2'000;
   /// Enough to read the refusal; good peers then close by themselves.
-  static constexpr std::uint64_t leaving_ms = 100;
+  static constexpr std::uint64_t linger_ms = 100;
 
   /// Changes the limit. Handshakes beyond it go on.
   void resize(std::size_t handshakes_max) noexcept {
@@ -48,27 +48,27 @@ public:
   /// full: the oldest one whose time is over, of the host that has the most. `none`: no one.
   connection_id add(connection_id id, const std::string& host, std::uint64_t now_ms);
   /// The peer has sent something.
-  void greeting_begun(connection_id id);
+  void handshake_started(connection_id id);
   /// The peer was sent a refusal.
   void refused(connection_id id, std::uint64_t now_ms);
   /// The handshake is complete, or the connection closed. Unknown ids are ignored.
   void remove(connection_id id);
 
   std::size_t size() const noexcept {
-    return all_.size();
+    return handshakes_.size();
   }
 
 private:
   struct handshake {
     std::string host;
     std::uint64_t began_ms = 0;
-    std::uint64_t until_ms = 0; ///< From then on it may be closed in favour of another.
+    std::uint64_t deadline_ms = 0; ///< From then on it may be closed in favour of another.
   };
 
   connection_id next_to_drop(std::uint64_t now_ms) const;
 
   std::size_t handshakes_max_;
-  std::map<connection_id, handshake> all_;
+  std::map<connection_id, handshake> handshakes_;
   std::map<std::string, std::size_t> counts_; ///< By host; none is zero.
 };
 

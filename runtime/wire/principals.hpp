@@ -15,7 +15,7 @@
 namespace quorate::wire {
 
 /// Before watches leave: their principals go where a connection carries them.
-void gather_principals(kv::watch_calls& x);
+void gather_principals(kv::watch_calls& batch);
 
 struct request_sender {
   peer_role role = peer_role::client;
@@ -29,6 +29,6 @@ struct request_sender {
 bool is_anonymous(const request_sender& sender) noexcept;
 
 /// Replaces the principals that a request or a batch of watches names by those that count.
-void settle_principals(message& x, const request_sender& sender);
+void resolve_principals(message& request, const request_sender& sender);
 
 } // namespace quorate::wire

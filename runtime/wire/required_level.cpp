@@ -20,9 +20,9 @@ std::string release_of(const hello& peer) {
   }
 }
 
-error too_old_because(const hello& peer, const std::string& lack) {
-  return make_error(errc::feature_level_too_low,
-                    "The node " + peer.name + " runs " + release_of(peer) + ", which " + lack);
+error too_old_because(const hello& peer, const std::string& limitation) {
+  return make_error(errc::feature_level_too_low, "The node " + peer.name + " runs "
+                                                   + release_of(peer) + ", which " + limitation);
 }
 
 } // namespace

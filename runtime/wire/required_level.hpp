@@ -62,7 +62,7 @@ error too_old_for_forwarded(const hello& peer);
 
 /// Why that peer can't be told this; `none`: it can.
 template <class T>
-error refusal_by_level(const T& x, const hello& peer) {
+error check_peer_level(const T& x, const hello& peer) {
   const auto required = required_level(x);
   if (required <= peer.versions.feature_level)
     return {};

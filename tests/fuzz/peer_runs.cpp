@@ -60,15 +60,15 @@ void run_frames(std::string_view bytes) {
     QUORATE_CHECK(pieces.frames.size() == whole.frames.size() && pieces.skipped == whole.skipped
                   && pieces.taken == whole.taken && pieces.end == whole.end);
     for (std::size_t i = 0; i < whole.frames.size(); ++i)
-      QUORATE_CHECK(pieces.frames[i].what == whole.frames[i].what
+      QUORATE_CHECK(pieces.frames[i].type == whole.frames[i].type
                     && pieces.frames[i].payload == whole.frames[i].payload);
   }
   std::string again;
   wire::frame_writer writer{again};
   auto same_version = whole.skipped == 0;
   for (const auto& x : whole.frames) {
-    same_version = same_version && x.minor == wire::info_of(x.what).since.minor;
-    writer.begin(x.what).append(x.payload.view());
+    same_version = same_version && x.minor == wire::info_of(x.type).since.minor;
+    writer.begin(x.type).append(x.payload.view());
     QUORATE_CHECK(writer.finish());
   }
   QUORATE_CHECK(!same_version || again == bytes.substr(0, whole.taken));
@@ -114,12 +114,13 @@ void run_link(std::string_view bytes) {
     for (const auto& x : one.take_messages()) {
       QUORATE_CHECK(one.was_open());
       const auto kind = wire::kind_of(x);
-      QUORATE_CHECK(one.dialed() ? wire::may_answer(kind) : wire::may_send(one.peer().role, kind));
+      QUORATE_CHECK(one.dialed() ? wire::acceptor_may_send(kind)
+                                 : wire::may_send(one.peer().role, kind));
     }
     one.written(one.take_output().size());
   }
   QUORATE_CHECK(one.phase() != wire::link_phase::ended
-                || one.how_it_ended() != wire::link_end::none);
+                || one.cause_of_close() != wire::close_cause::none);
 }
 
 // -- a file of options ----------------------------------------------------------------------------

@@ -234,8 +234,8 @@ public:
     : peer_(to),
       started_(std::chrono::steady_clock::now()),
       link_(options(files, whose), 0) {
-    carry_until([this] { return link_.phase() != wire::link_phase::greeting; });
-    EXPECT_EQ(link_.phase(), wire::link_phase::open) << to_string(link_.why());
+    carry_until([this] { return link_.phase() != wire::link_phase::handshake; });
+    EXPECT_EQ(link_.phase(), wire::link_phase::open) << to_string(link_.close_reason());
   }
 
   void say(node_mail mail) {

@@ -66,7 +66,7 @@ std::size_t heartbeats_in(std::string_view bytes, wire::frame_reader& reader) {
     EXPECT_TRUE(next) << (next ? "" : to_string(next.error()));
     if (!next || !*next)
       return count;
-    count += (*next)->what == wire::kind::heartbeat ? 1 : 0;
+    count += (*next)->type == wire::kind::heartbeat ? 1 : 0;
   }
 }
 

@@ -24,10 +24,10 @@ TEST(connection_budget, keeps_places_for_the_other_ports) {
     const auto etcd = x.open(port_use::other);
     const auto taken = fill(x, etcd);
     EXPECT_GT(taken, places / 2) << "most of them are for whoever comes";
-    EXPECT_EQ(taken + x.own(cluster) + x.own(probes) + x.own(etcd), places);
+    EXPECT_EQ(taken + x.reserved(cluster) + x.reserved(probes) + x.reserved(etcd), places);
     EXPECT_FALSE(x.take_shared(cluster, 1));
-    EXPECT_GE(x.own(cluster), 16u);
-    EXPECT_GE(x.own(probes), 8u);
+    EXPECT_GE(x.reserved(cluster), 16u);
+    EXPECT_GE(x.reserved(probes), 8u);
   }
 }
 
@@ -48,7 +48,7 @@ TEST(connection_budget, has_places_for_many_ports) {
   connection_budget x{768};
   std::size_t own = 0;
   for (int i = 0; i < 50; ++i)
-    own += x.own(x.open(i % 3 == 0 ? port_use::cluster : port_use::other));
+    own += x.reserved(x.open(i % 3 == 0 ? port_use::cluster : port_use::other));
   EXPECT_LE(own, 768u / 2 + 50);
 }
 
@@ -70,7 +70,7 @@ TEST(connection_budget, that_shrinks_takes_from_the_port_that_has_most) {
   EXPECT_TRUE(x.take_shared(large, 400));
   x.resize(400);
   EXPECT_EQ(x.surplus(small).any, 0u);
-  EXPECT_EQ(x.surplus(large).any, 500 - (400 - x.own(small) - x.own(large)));
+  EXPECT_EQ(x.surplus(large).any, 500 - (400 - x.reserved(small) - x.reserved(large)));
   EXPECT_FALSE(x.take_shared(small, 101));
   EXPECT_TRUE(x.take_shared(large, 200)) << "fewer are always granted";
 }
@@ -80,7 +80,7 @@ TEST(files, are_kept_for_the_data_and_for_other_nodes) {
   EXPECT_EQ(files_for_connections(256, 0), 128u);
   EXPECT_EQ(files_for_connections(1'024, 600), 296u) << "the service has opened many";
   EXPECT_EQ(files_for_connections(1'024, 5'000), 0u);
-  EXPECT_EQ(files_for_connections(files_wanted(4'096), 0), files_wanted(4'096) - 256);
+  EXPECT_EQ(files_for_connections(required_file_limit(4'096), 0), required_file_limit(4'096) - 256);
 }
 
 } // namespace

@@ -67,8 +67,8 @@ TEST(rooms, fit_into_the_places_of_their_port) {
   EXPECT_EQ(connection_limits_for(4'096, 1'408).clients, 4'096u);
   for (const std::size_t places : {16u, 21u, 128u, 1'408u}) {
     const auto x = connection_limits_for(4'096, places);
-    EXPECT_LE(x.clients_own + x.nodes + x.operators + x.handshakes, places);
-    EXPECT_GE(x.clients_own, 3u);
+    EXPECT_LE(x.clients_reserved + x.nodes + x.operators + x.handshakes, places);
+    EXPECT_GE(x.clients_reserved, 3u);
     EXPECT_GE(x.nodes, 4u);
     EXPECT_GE(x.operators, 1u);
     EXPECT_GE(x.handshakes, 4u);

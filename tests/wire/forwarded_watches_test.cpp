@@ -29,11 +29,11 @@ kv::watch_calls begin_it() {
 forwarded_watches one_elsewhere() {
   forwarded_watches out;
   auto said = begin_it();
-  EXPECT_TRUE(out.take_calls(said).empty()) << "this process's node is asked first";
+  EXPECT_TRUE(out.take_forwarded(said).empty()) << "this process's node is asked first";
   EXPECT_EQ(said.all.size(), 1U);
-  const auto next = out.begin_elsewhere(has_no_log("db1:7400"), id_at_leader);
-  EXPECT_TRUE(next && next->at == "db1:7400" && next->what.id == id_at_leader
-              && next->what.from == revision{5});
+  const auto next = out.forward_if_refused(has_no_log("db1:7400"), id_at_leader);
+  EXPECT_TRUE(next && next->address == "db1:7400" && next->request.id == id_at_leader
+              && next->request.from == revision{5});
   return out;
 }
 
@@ -43,7 +43,7 @@ TEST(a_watch, that_a_node_without_a_log_is_asked_for_begins_at_its_leader) {
   ASSERT_TRUE(watches.translate(told));
   EXPECT_EQ(std::get<kv::watch_begun>(told).id, of_client);
   kv::watch_calls said{{kv::watch_acknowledge{of_client}, kv::watch_acknowledge{kv::watch_id{8}}}};
-  const auto there = watches.take_calls(said);
+  const auto there = watches.take_forwarded(said);
   ASSERT_EQ(there.count("db1:7400"), 1U);
   EXPECT_EQ(std::get<kv::watch_acknowledge>(there.at("db1:7400").all.at(0)).id, id_at_leader);
   EXPECT_EQ(said.all.size(), 1U) << "the other one is of this process's node";
@@ -52,22 +52,22 @@ TEST(a_watch, that_a_node_without_a_log_is_asked_for_begins_at_its_leader) {
 TEST(a_watch, that_is_forwarded_ends_on_both_sides) {
   auto ended = one_elsewhere();
   kv::watch_calls said{{kv::watch_end{of_client}}};
-  EXPECT_EQ(ended.take_calls(said).size(), 1U);
+  EXPECT_EQ(ended.take_forwarded(said).size(), 1U);
   kv::watch_news late{kv::watch_batch{id_at_leader, {}, revision{9}, true}};
   EXPECT_FALSE(ended.translate(late));
   auto over = one_elsewhere();
   kv::watch_news last{kv::watch_ended{id_at_leader, make_error(errc::unreachable), {}}};
   ASSERT_TRUE(over.translate(last));
   EXPECT_EQ(std::get<kv::watch_ended>(last).id, of_client);
-  EXPECT_TRUE(over.end_all().empty());
-  EXPECT_EQ(one_elsewhere().end_all().size(), 1U);
+  EXPECT_TRUE(over.cancel_all().empty());
+  EXPECT_EQ(one_elsewhere().cancel_all().size(), 1U);
 }
 
 TEST(a_watch, is_refused_by_a_node_that_knows_no_leader) {
   forwarded_watches watches;
   auto said = begin_it();
-  static_cast<void>(watches.take_calls(said));
-  EXPECT_FALSE(watches.begin_elsewhere(has_no_log(""), id_at_leader));
+  static_cast<void>(watches.take_forwarded(said));
+  EXPECT_FALSE(watches.forward_if_refused(has_no_log(""), id_at_leader));
 }
 
 } // namespace

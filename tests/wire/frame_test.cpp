@@ -78,7 +78,7 @@ TEST(frames, arrive_whole_from_any_pieces) {
     const auto got = read_in_pieces(reader, bytes, draw);
     ASSERT_EQ(got.size(), sent.size());
     for (std::size_t i = 0; i < got.size(); ++i) {
-      EXPECT_EQ(got[i].what, sent[i].first);
+      EXPECT_EQ(got[i].type, sent[i].first);
       EXPECT_EQ(got[i].payload.view(), sent[i].second);
       EXPECT_EQ(got[i].minor, info_of(sent[i].first).since.minor);
     }
@@ -90,9 +90,9 @@ TEST(frames, leave_what_follows_them_for_the_next_call) {
   const auto bytes = framed(kind::heartbeat, "") + framed(kind::closing, "x") + "\1";
   std::string_view left{bytes};
   frame_reader reader;
-  EXPECT_EQ((*reader.feed(left))->what, kind::heartbeat);
+  EXPECT_EQ((*reader.feed(left))->type, kind::heartbeat);
   EXPECT_EQ(left.size(), frame_header_bytes + 2);
-  EXPECT_EQ((*reader.feed(left))->what, kind::closing);
+  EXPECT_EQ((*reader.feed(left))->type, kind::closing);
   EXPECT_EQ(left.size(), 1U);
   EXPECT_FALSE(*reader.feed(left));
   EXPECT_TRUE(reader.within_frame());
@@ -140,7 +140,7 @@ TEST(frames, may_be_longer_once_the_peer_is_known) {
   std::string_view left{bytes};
   EXPECT_FALSE(frame_reader{}.feed(left));
   frame_reader known;
-  known.allow(limits::frame_payload_bytes_max);
+  known.set_payload_max(limits::frame_payload_bytes_max);
   left = bytes;
   EXPECT_TRUE(known.feed(left));
 }
@@ -173,7 +173,7 @@ TEST(frames, of_an_unknown_kind_are_skipped_and_counted_in_a_later_minor_version
     frame_reader reader;
     const auto got = read_in_pieces(reader, bytes, draw);
     ASSERT_EQ(got.size(), 2U);
-    EXPECT_EQ(got[0].what, kind::heartbeat);
+    EXPECT_EQ(got[0].type, kind::heartbeat);
     EXPECT_EQ(got[1].payload.view(), "why");
     EXPECT_EQ(reader.skipped(), 3U);
   }

@@ -15,7 +15,7 @@ namespace {
 TEST(an_oversized_entry, of_an_earlier_release_reaches_a_node_that_announces_room_for_it) {
   for (const auto role : {peer_role::node, peer_role::client}) {
     auto receiver = node_named("n2");
-    receiver.limits = own_limits(role); // Earlier releases announce what clients do now.
+    receiver.limits = local_limits(role); // Earlier releases announce what clients do now.
     connection ends{node_named("n1"), receiver};
     ends.settle();
     raft::entry entry;

@@ -124,7 +124,7 @@ node_status as_received(const node_status& status, std::uint16_t asker, std::uin
   EXPECT_TRUE(x.answerer.send(call<node_status>{call_id{7}, status}));
   x.settle();
   const auto got = x.dialer.take_messages();
-  EXPECT_EQ(got.size(), 1U) << to_string(x.dialer.why());
+  EXPECT_EQ(got.size(), 1U) << to_string(x.dialer.close_reason());
   return got.empty() ? node_status{} : std::get<call<node_status>>(got[0]).content;
 }
 
@@ -157,7 +157,7 @@ TEST(a_status, of_an_older_node_says_in_its_fields_what_that_has_among_its_count
 TEST(a_forwarded_request, may_have_late_fields_that_the_last_node_does_not_know) {
   auto request = enclose(ops::status_request{});
   request.payload = shared_bytes{std::string{request.payload.view()} + "\x09\x03new"};
-  const auto got = open_request({call_id{5}, {peer_role::client, "web", request}}, true);
+  const auto got = unwrap_request({call_id{5}, {peer_role::client, "web", request}}, true);
   ASSERT_TRUE(got) << to_string(got.error());
   EXPECT_EQ(std::get<call<ops::status_request>>(*got).id, call_id{5});
 }

@@ -59,9 +59,9 @@ TEST(a_link, refuses_another_cluster_and_tells_it_why) {
   other.cluster_name = "another";
   connection x{other, node_named("b")};
   x.settle();
-  EXPECT_EQ(x.answerer.how_it_ended(), link_end::own);
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::refused);
-  EXPECT_EQ(x.dialer.why().code, errc::cluster_name_differs);
+  EXPECT_EQ(x.answerer.cause_of_close(), close_cause::closed_locally);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::refused);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::cluster_name_differs);
 }
 
 TEST(a_link, refuses_a_cluster_of_the_same_name_and_another_fingerprint) {
@@ -71,7 +71,7 @@ TEST(a_link, refuses_a_cluster_of_the_same_name_and_another_fingerprint) {
   own.cluster = {3, 4};
   connection x{other, own};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::foreign_cluster);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::foreign_cluster);
 }
 
 /// So that the nodes of the old cluster learn that it is over; but their services don't touch the
@@ -84,7 +84,7 @@ TEST(a_link, carries_only_mail_between_a_cluster_and_the_one_that_was_recovered_
   for (const bool old_dials : {true, false}) {
     connection x{old_dials ? old : recovered, old_dials ? recovered : old};
     x.settle();
-    ASSERT_EQ(x.dialer.phase(), link_phase::open) << to_string(x.dialer.why());
+    ASSERT_EQ(x.dialer.phase(), link_phase::open) << to_string(x.dialer.close_reason());
     ASSERT_TRUE(x.dialer.send(mail_from(old_dials ? "a" : "b")));
     ASSERT_TRUE(x.dialer.send(call<kv::request>{call_id{1}, kv::open_session_request{}}));
     x.settle();
@@ -97,7 +97,7 @@ TEST(a_link, carries_only_mail_between_a_cluster_and_the_one_that_was_recovered_
   client.cluster = old.cluster;
   connection x{client, recovered};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::foreign_cluster) << "a client finds out at once";
+  EXPECT_EQ(x.dialer.close_reason().code, errc::foreign_cluster) << "a client finds out at once";
 }
 
 TEST(a_link, keeps_back_a_question_that_the_other_ends_build_doesnt_know) {
@@ -119,7 +119,7 @@ TEST(a_link, keeps_back_a_question_that_the_other_ends_build_doesnt_know) {
 TEST(a_link, refuses_itself) {
   connection x{node_named("a"), node_named("a")};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::invalid_argument);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::invalid_argument);
 }
 
 TEST(a_link, refuses_protocols_that_it_does_not_speak) {
@@ -127,17 +127,17 @@ TEST(a_link, refuses_protocols_that_it_does_not_speak) {
   newer.versions.protocol_min = newer.versions.protocol_max = 2;
   connection x{newer, node_named("b")};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::protocol_unsupported);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::protocol_unsupported);
 }
 
 TEST(a_link, ends_when_its_peer_speaks_for_another) {
   auto x = greeted();
   ASSERT_TRUE(x.dialer.send(mail_from("c")));
   x.settle();
-  EXPECT_EQ(x.answerer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.answerer.close_reason().code, errc::untrusted_peer);
   EXPECT_TRUE(x.answerer.take_messages().empty());
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::closed);
-  EXPECT_EQ(x.dialer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::closed_by_peer);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::untrusted_peer);
 }
 
 TEST(a_link, ends_when_its_peer_registers_as_another) {
@@ -146,7 +146,7 @@ TEST(a_link, ends_when_its_peer_registers_as_another) {
   request.name = "c";
   ASSERT_TRUE(x.dialer.send(node_mail{"a:7400", "b:7400", request}));
   x.settle();
-  EXPECT_EQ(x.answerer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.answerer.close_reason().code, errc::untrusted_peer);
 }
 
 TEST(a_client, may_use_the_store_and_nothing_else) {
@@ -187,7 +187,7 @@ TEST(a_client, and_an_operator_speak_no_consensus) {
     auto x = greeted(role);
     ASSERT_TRUE(x.dialer.send(mail_from("a")));
     x.settle();
-    EXPECT_EQ(x.answerer.why().code, errc::not_authorised);
+    EXPECT_EQ(x.answerer.close_reason().code, errc::not_authorised);
   }
 }
 
@@ -195,14 +195,14 @@ TEST(whoever_was_connected_to, answers_and_asks_nothing) {
   auto x = greeted();
   ASSERT_TRUE(x.answerer.send(call<kv::request>{call_id{1}, kv::open_session_request{}}));
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::not_authorised);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::not_authorised);
 }
 
 TEST(a_link, takes_no_other_frame_before_the_greeting) {
   link x{options_of(node_named("b"), false), 0};
   x.received(frame_of(message{heartbeat{}}), 0);
   EXPECT_EQ(x.phase(), link_phase::ended);
-  EXPECT_EQ(x.why().code, errc::malformed);
+  EXPECT_EQ(x.close_reason().code, errc::malformed);
 }
 
 TEST(a_link, takes_one_greeting_only) {
@@ -215,9 +215,9 @@ TEST(a_link, that_is_not_greeted_in_time_ends) {
   link x{options_of(node_named("b"), false), 1'000};
   EXPECT_EQ(x.next_due_ms(), 6'000u);
   x.tick(5'999);
-  EXPECT_EQ(x.phase(), link_phase::greeting);
+  EXPECT_EQ(x.phase(), link_phase::handshake);
   x.tick(6'000);
-  EXPECT_EQ(x.how_it_ended(), link_end::silent);
+  EXPECT_EQ(x.cause_of_close(), close_cause::timed_out);
 }
 
 TEST(a_link, keeps_itself_alive) {
@@ -238,18 +238,18 @@ TEST(a_link, gives_up_a_peer_that_is_silent) {
   x.dialer.tick(x.now_ms + 2'999);
   EXPECT_EQ(x.dialer.phase(), link_phase::open);
   x.dialer.tick(x.now_ms + 3'000);
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::silent);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::timed_out);
 }
 
 TEST(a_link, tells_a_peer_that_closes_from_one_that_is_cut_off) {
   auto x = greeted();
   x.answerer.close(make_error(errc::shutting_down));
   x.settle();
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::closed);
-  EXPECT_EQ(x.dialer.why().code, errc::shutting_down);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::closed_by_peer);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::shutting_down);
   auto y = greeted();
   y.dialer.lost();
-  EXPECT_EQ(y.dialer.how_it_ended(), link_end::cut_off);
+  EXPECT_EQ(y.dialer.cause_of_close(), close_cause::connection_lost);
 }
 
 TEST(a_link, takes_no_more_than_its_peer_wants_under_way) {
@@ -262,10 +262,10 @@ TEST(a_link, takes_no_more_than_its_peer_wants_under_way) {
   while (x.dialer.send(big))
     ++sent;
   EXPECT_EQ(sent, 4);
-  EXPECT_LE(x.dialer.under_way(), limits::frame_payload_bytes_min);
+  EXPECT_LE(x.dialer.unwritten_bytes(), limits::frame_payload_bytes_min);
   EXPECT_EQ(x.dialer.send(big).error().code, errc::overloaded);
   x.dialer.written(x.dialer.take_output().size());
-  EXPECT_EQ(x.dialer.under_way(), 0u);
+  EXPECT_EQ(x.dialer.unwritten_bytes(), 0u);
   EXPECT_TRUE(x.dialer.send(big));
 }
 
@@ -276,7 +276,7 @@ TEST(a_link, sends_no_frame_that_is_longer_than_its_peer_takes) {
   x.settle();
   call<kv::request> big{call_id{1}, kv::read_request{std::string(6 << 20, 'k'), {}}};
   EXPECT_EQ(x.dialer.send(big).error().code, errc::invalid_argument);
-  EXPECT_EQ(x.dialer.under_way(), 0u);
+  EXPECT_EQ(x.dialer.unwritten_bytes(), 0u);
 }
 
 TEST(a_link, survives_any_bytes) {

@@ -72,7 +72,7 @@ TEST(messages, have_a_kind_each) {
   std::set<kind> seen;
   for (const auto& x : random_messages(draw)) {
     EXPECT_TRUE(seen.insert(kind_of(x)).second);
-    EXPECT_EQ(only(frame_of(x)).what, kind_of(x));
+    EXPECT_EQ(only(frame_of(x)).type, kind_of(x));
   }
   for (int number = 0; number < 256; ++number) {
     const auto what = static_cast<kind>(number);

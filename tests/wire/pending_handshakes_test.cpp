@@ -20,9 +20,9 @@ TEST(a_full_waiting_list, lets_those_finish_who_greet) {
   pending_handshakes x{3};
   for (std::uint64_t i = 1; i <= 3; ++i) {
     x.add(connection_id{i}, "a", 100 * i);
-    x.greeting_begun(connection_id{i});
+    x.handshake_started(connection_id{i});
   }
-  EXPECT_EQ(x.accepts_at_ms(), 100 + pending_handshakes::greeting_ms);
+  EXPECT_EQ(x.accepts_at_ms(), 100 + pending_handshakes::handshake_timeout_ms);
   x.remove(connection_id{2});
   EXPECT_EQ(x.accepts_at_ms(), 0u);
 }
@@ -30,11 +30,12 @@ TEST(a_full_waiting_list, lets_those_finish_who_greet) {
 TEST(a_full_waiting_list, gives_those_who_say_nothing_a_moment_only) {
   pending_handshakes x{3};
   x.add(connection_id{1}, "node", 0);
-  x.greeting_begun(connection_id{1});
+  x.handshake_started(connection_id{1});
   x.add(connection_id{2}, "bad", 10);
   x.add(connection_id{3}, "bad", 20);
-  EXPECT_EQ(x.accepts_at_ms(), 10 + pending_handshakes::silent_ms);
-  EXPECT_EQ(x.add(connection_id{4}, "other", 10 + pending_handshakes::silent_ms), connection_id{2});
+  EXPECT_EQ(x.accepts_at_ms(), 10 + pending_handshakes::first_byte_timeout_ms);
+  EXPECT_EQ(x.add(connection_id{4}, "other", 10 + pending_handshakes::first_byte_timeout_ms),
+            connection_id{2});
   EXPECT_EQ(x.size(), 3u);
 }
 
@@ -42,11 +43,11 @@ TEST(a_full_waiting_list, waits_little_for_those_who_were_refused_to_leave) {
   pending_handshakes x{2};
   for (std::uint64_t i = 1; i <= 2; ++i) {
     x.add(connection_id{i}, "a", 0);
-    x.greeting_begun(connection_id{i});
+    x.handshake_started(connection_id{i});
   }
   x.refused(connection_id{2}, 50);
-  EXPECT_EQ(x.accepts_at_ms(), 50 + pending_handshakes::leaving_ms);
-  EXPECT_EQ(x.add(connection_id{3}, "a", 50 + pending_handshakes::leaving_ms), connection_id{2});
+  EXPECT_EQ(x.accepts_at_ms(), 50 + pending_handshakes::linger_ms);
+  EXPECT_EQ(x.add(connection_id{3}, "a", 50 + pending_handshakes::linger_ms), connection_id{2});
 }
 
 TEST(a_full_waiting_list, sends_away_the_oldest_of_the_host_with_most) {
@@ -54,7 +55,7 @@ TEST(a_full_waiting_list, sends_away_the_oldest_of_the_host_with_most) {
   x.add(connection_id{1}, "good", 0);
   for (std::uint64_t i = 2; i <= 4; ++i)
     x.add(connection_id{i}, "bad", 0);
-  constexpr auto late = pending_handshakes::silent_ms;
+  constexpr auto late = pending_handshakes::first_byte_timeout_ms;
   EXPECT_EQ(x.add(connection_id{5}, "bad", late), connection_id{2});
   EXPECT_EQ(x.add(connection_id{6}, "other", late), connection_id{3});
 }

@@ -35,8 +35,8 @@ TEST(a_private_link, is_open_when_both_have_greeted) {
   for (const std::size_t piece : {1, 7, 1'000'000}) {
     connection x{private_end("a", true), private_end("b", false)};
     x.settle(piece);
-    ASSERT_EQ(x.dialer.phase(), link_phase::open) << to_string(x.dialer.why());
-    ASSERT_EQ(x.answerer.phase(), link_phase::open) << to_string(x.answerer.why());
+    ASSERT_EQ(x.dialer.phase(), link_phase::open) << to_string(x.dialer.close_reason());
+    ASSERT_EQ(x.answerer.phase(), link_phase::open) << to_string(x.answerer.close_reason());
     EXPECT_EQ(x.answerer.peer().name, "a");
     ASSERT_TRUE(x.dialer.send(mail()));
     x.settle(piece);
@@ -84,7 +84,7 @@ TEST(a_private_link, encrypts_no_more_at_once_than_is_asked_for) {
     }
   }
   EXPECT_EQ(x.dialer.take_messages().size(), 4u);
-  EXPECT_EQ(x.answerer.under_way(), 0u);
+  EXPECT_EQ(x.answerer.unwritten_bytes(), 0u);
 }
 
 TEST(a_private_link, says_nothing_in_plain) {
@@ -98,29 +98,29 @@ TEST(a_private_link, refuses_a_name_that_is_not_the_one_in_the_certificate) {
   connection x{private_end("a", true, tls::credentials_of(tls::node("z"))),
                private_end("b", false)};
   x.settle();
-  EXPECT_EQ(x.answerer.why().code, errc::untrusted_peer);
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::refused);
-  EXPECT_EQ(x.dialer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.answerer.close_reason().code, errc::untrusted_peer);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::refused);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::untrusted_peer);
 }
 
 TEST(a_private_link, refuses_an_answer_by_somebody_else) {
   connection x{private_end("a", true),
                private_end("b", false, tls::credentials_of(tls::node("z")))};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::untrusted_peer);
 }
 
 TEST(a_private_link, refuses_a_role_that_is_not_the_one_in_the_certificate) {
   auto client = tls::credentials_of({"c", peer_role::client, "a"});
   connection as_node{private_end("a", true, client), private_end("b", false)};
   as_node.settle();
-  EXPECT_EQ(as_node.answerer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(as_node.answerer.close_reason().code, errc::untrusted_peer);
   auto options = options_of(somebody(peer_role::operator_), true);
   options.self.name = "a";
   options.credentials = client;
   connection as_operator{options, private_end("b", false)};
   as_operator.settle();
-  EXPECT_EQ(as_operator.answerer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(as_operator.answerer.close_reason().code, errc::untrusted_peer);
 }
 
 TEST(a_private_link, takes_a_client_that_names_no_cluster) {
@@ -129,30 +129,31 @@ TEST(a_private_link, takes_a_client_that_names_no_cluster) {
   options.credentials = tls::credentials_of({"c", peer_role::client, "a"});
   connection x{options, private_end("b", false)};
   x.settle();
-  EXPECT_EQ(x.answerer.phase(), link_phase::open) << to_string(x.answerer.why());
+  EXPECT_EQ(x.answerer.phase(), link_phase::open) << to_string(x.answerer.close_reason());
 }
 
 TEST(a_private_link, refuses_a_certificate_of_another_cluster) {
   connection x{private_end("a", true, tls::credentials_of({"other", peer_role::node, "a"})),
                private_end("b", false)};
   x.settle();
-  EXPECT_EQ(x.dialer.why().code, errc::untrusted_peer);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::untrusted_peer);
   EXPECT_EQ(x.answerer.phase(), link_phase::ended);
 }
 
 TEST(a_private_link, refuses_one_that_speaks_in_plain) {
   connection x{options_of(node_named("a"), true), private_end("b", false)};
   x.settle();
-  EXPECT_EQ(x.answerer.why().code, errc::malformed) << to_string(x.answerer.why());
+  EXPECT_EQ(x.answerer.close_reason().code, errc::malformed)
+    << to_string(x.answerer.close_reason());
   x.dialer.lost();
-  EXPECT_NE(x.dialer.why().message.find("TLS"), std::string::npos);
+  EXPECT_NE(x.dialer.close_reason().message.find("TLS"), std::string::npos);
 }
 
 TEST(a_plain_link, says_that_the_other_end_speaks_tls) {
   connection x{private_end("a", true), options_of(node_named("b"), false)};
   x.settle();
-  EXPECT_EQ(x.answerer.why().code, errc::malformed);
-  EXPECT_NE(x.answerer.why().message.find("TLS"), std::string::npos);
+  EXPECT_EQ(x.answerer.close_reason().code, errc::malformed);
+  EXPECT_NE(x.answerer.close_reason().message.find("TLS"), std::string::npos);
   EXPECT_EQ(x.dialer.phase(), link_phase::ended);
 }
 
@@ -161,14 +162,14 @@ TEST(a_private_link, tells_why_it_closes) {
   x.settle();
   x.answerer.close(make_error(errc::shutting_down));
   x.settle();
-  EXPECT_EQ(x.dialer.how_it_ended(), link_end::closed);
-  EXPECT_EQ(x.dialer.why().code, errc::shutting_down);
+  EXPECT_EQ(x.dialer.cause_of_close(), close_cause::closed_by_peer);
+  EXPECT_EQ(x.dialer.close_reason().code, errc::shutting_down);
 }
 
 TEST(a_private_link, that_says_nothing_ends_in_time) {
   link x{private_end("b", false), 1'000};
   x.tick(6'000);
-  EXPECT_EQ(x.how_it_ended(), link_end::silent);
+  EXPECT_EQ(x.cause_of_close(), close_cause::timed_out);
 }
 
 } // namespace

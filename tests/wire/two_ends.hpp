@@ -27,7 +27,7 @@ inline hello somebody(peer_role role) {
   x.versions = membership::this_build;
   x.role = role;
   x.name = "somebody";
-  x.limits = own_limits();
+  x.limits = local_limits();
   return x;
 }
 
