@@ -70,9 +70,9 @@ node_troubles node_actor::troubles() const {
   node_troubles out;
   out.waits_for = waits_for();
   if (setup_.network != nullptr)
-    out.other_cluster = setup_.network->others->newest();
-  if (const auto& met = driver_->other_cluster(); met.code != errc::none)
-    out.other_cluster = met;
+    out.other_cluster = setup_.network->foreign_clusters->newest();
+  if (const auto& conflict = driver_->other_cluster(); conflict.code != errc::none)
+    out.other_cluster = conflict;
   out.slow_total = slow_.total();
   out.slow.assign(slow_.records().begin(), slow_.records().end());
   out.founders = driver_->bootstrap_node_count();

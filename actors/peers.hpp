@@ -28,33 +28,33 @@ namespace quorate::actors {
 /// cluster as soon as it has one.
 ///
 /// Thread safety: all methods may be called from any thread.
-class own_hello {
+class local_hello {
 public:
-  explicit own_hello(wire::hello at_first) : what_(std::move(at_first)) {
+  explicit local_hello(wire::hello initial) : hello_(std::move(initial)) {
     // nop
   }
 
   wire::hello get() const {
     const std::lock_guard guard{mutex_};
-    return what_;
+    return hello_;
   }
 
   /// False until the node has read its storage; before that it can't greet anybody.
-  bool is_known() const {
+  bool has_identity() const {
     const std::lock_guard guard{mutex_};
-    return what_.role != wire::peer_role::node || what_.storage;
+    return hello_.role != wire::peer_role::node || hello_.storage;
   }
 
   void set_identity(storage_id storage, boot_number boot, fingerprint cluster) {
     const std::lock_guard guard{mutex_};
-    what_.storage = storage;
-    what_.boot = boot;
-    what_.cluster = cluster;
+    hello_.storage = storage;
+    hello_.boot = boot;
+    hello_.cluster = cluster;
   }
 
 private:
   mutable std::mutex mutex_;
-  wire::hello what_;
+  wire::hello hello_;
 };
 
 /// Counts refused peers by the error code that they got.
@@ -88,20 +88,20 @@ private:
 class link_states {
 public:
   /// `how`: `none` if it is connected.
-  void set(const std::string& address, error how) {
+  void set(const std::string& address, error status) {
     const std::lock_guard guard{mutex_};
-    states_[address] = std::move(how);
-    unneeded_.erase(std::remove(unneeded_.begin(), unneeded_.end(), address), unneeded_.end());
+    states_[address] = std::move(status);
+    inactive_.erase(std::remove(inactive_.begin(), inactive_.end(), address), inactive_.end());
   }
 
   /// The connection actor for that address has ended.
-  void set_unneeded(const std::string& address) {
+  void mark_inactive(const std::string& address) {
     const std::lock_guard guard{mutex_};
-    unneeded_.push_back(address);
-    if (unneeded_.size() <= unneeded_max)
+    inactive_.push_back(address);
+    if (inactive_.size() <= inactive_max)
       return;
-    states_.erase(unneeded_.front());
-    unneeded_.pop_front();
+    states_.erase(inactive_.front());
+    inactive_.pop_front();
   }
 
   std::map<std::string, error> get() const {
@@ -110,11 +110,11 @@ public:
   }
 
 private:
-  static constexpr std::size_t unneeded_max = 64;
+  static constexpr std::size_t inactive_max = 64;
 
   mutable std::mutex mutex_;
   std::map<std::string, error> states_;
-  std::deque<std::string> unneeded_; ///< Addresses without a connection actor, oldest first.
+  std::deque<std::string> inactive_; ///< Addresses without a connection actor, oldest first.
 };
 
 /// Clusters with the name of this process's cluster and another identity, whose nodes were met.
@@ -125,17 +125,17 @@ public:
   /// Called for each new one.
   std::function<void(const error&)> on_new;
 
-  void add(const std::string& address, const error& why) {
-    if (why.code != errc::foreign_cluster)
+  void add(const std::string& address, const error& failure) {
+    if (failure.code != errc::foreign_cluster)
       return;
     {
       const std::lock_guard guard{mutex_};
-      newest_ = why;
-      if (reported_.size() >= reported_max || !reported_.emplace(address, why.message).second)
+      newest_ = failure;
+      if (reported_.size() >= reported_max || !reported_.emplace(address, failure.message).second)
         return;
     }
     if (on_new)
-      on_new(why);
+      on_new(failure);
   }
 
   /// `none`: there was none.
@@ -158,43 +158,43 @@ private:
 class other_protocols {
 public:
   /// `where` is empty when the protocol isn't served any more.
-  void serve(const std::string& protocol, const std::string& where) {
+  void serve(const std::string& protocol, const std::string& location) {
     const std::lock_guard guard{mutex_};
-    if (where.empty())
-      places_.erase(protocol);
+    if (location.empty())
+      locations_.erase(protocol);
     else
-      places_[protocol] = where;
+      locations_[protocol] = location;
   }
 
   /// Returns where the protocol is served; empty: nowhere.
   std::string location_of(const std::string& protocol) const {
     const std::lock_guard guard{mutex_};
-    const auto found = places_.find(protocol);
-    return found != places_.end() ? found->second : std::string{};
+    const auto found = locations_.find(protocol);
+    return found != locations_.end() ? found->second : std::string{};
   }
 
   std::vector<served_protocol> get() const {
     const std::lock_guard guard{mutex_};
     std::vector<served_protocol> out;
-    for (const auto& [protocol, where] : places_)
-      out.push_back({protocol, where});
+    for (const auto& [protocol, location] : locations_)
+      out.push_back({protocol, location});
     return out;
   }
 
 private:
   mutable std::mutex mutex_;
-  std::map<std::string, std::string> places_;
+  std::map<std::string, std::string> locations_;
 };
 
 /// Shared by a process's connections and its node.
 struct peers {
-  std::shared_ptr<own_hello> self;
+  std::shared_ptr<local_hello> self;
   std::shared_ptr<refused_peers> refused = std::make_shared<refused_peers>();
   std::shared_ptr<link_states> links = std::make_shared<link_states>();
-  std::shared_ptr<other_clusters> others = std::make_shared<other_clusters>();
+  std::shared_ptr<other_clusters> foreign_clusters = std::make_shared<other_clusters>();
   std::shared_ptr<other_protocols> protocols = std::make_shared<other_protocols>();
   /// The node's, for `node::term_source`.
-  std::shared_ptr<std::atomic<term>> own_term = std::make_shared<std::atomic<term>>(term{});
+  std::shared_ptr<std::atomic<term>> local_term = std::make_shared<std::atomic<term>>(term{});
 };
 
 } // namespace quorate::actors

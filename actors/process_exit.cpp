@@ -17,99 +17,100 @@
 namespace quorate::actors {
 
 struct process_exit::entry {
-  std::function<void()> end;
+  std::function<void()> shutdown;
   std::mutex mutex; ///< Of the call.
 };
 
 namespace {
 
-std::atomic<bool> exits{false};
-std::atomic<int> working{0}; ///< How many are registered.
-std::atomic<bool> forked_from_them{false};
+std::atomic<bool> exiting{false};
+std::atomic<int> registered_count{0}; ///< How many are registered.
+std::atomic<bool> forked_child{false};
 
 /// Never destroyed, because it is needed until the process has ended.
 template <class Entry>
-struct registered {
+struct exit_registry {
   std::mutex mutex;
-  std::vector<std::shared_ptr<Entry>> all;
-  std::set<std::type_index> begun;
+  std::vector<std::shared_ptr<Entry>> entries;
+  std::set<std::type_index> started_types;
 
-  static registered& get() {
-    static auto* const one = new registered;
-    return *one;
+  static exit_registry& get() {
+    static auto* const instance = new exit_registry;
+    return *instance;
   }
 };
 
 /// Runs first in `exit`, except for what was registered after the fork, and ends the process: the
 /// handlers behind it would wait for threads that don't exist here.
-void end_without_threads(int status, void*) {
+void exit_forked_child(int status, void*) {
   std::cout.flush();
   std::clog.flush();
   static_cast<void>(std::fflush(nullptr));
   ::_exit(status);
 }
 
-void note_fork() {
-  if (working == 0 || forked_from_them.exchange(true))
+void on_fork_in_child() {
+  if (registered_count == 0 || forked_child.exchange(true))
     return;
-  static_cast<void>(::on_exit(end_without_threads, nullptr)); // It fails for want of memory only.
+  static_cast<void>(::on_exit(exit_forked_child, nullptr)); // It fails for want of memory only.
 }
 
 } // namespace
 
-process_exit::process_exit(std::function<void()> end) : entry_(std::make_shared<entry>()) {
-  static const int notes_forks = ::pthread_atfork(nullptr, nullptr, note_fork);
-  static_cast<void>(notes_forks); // It fails for want of memory only.
-  entry_->end = std::move(end);
-  auto& known = registered<entry>::get();
-  const std::lock_guard guard{known.mutex};
-  known.all.push_back(entry_);
-  ++working;
+process_exit::process_exit(std::function<void()> shutdown) : entry_(std::make_shared<entry>()) {
+  static const int atfork_result = ::pthread_atfork(nullptr, nullptr, on_fork_in_child);
+  static_cast<void>(atfork_result); // It fails for want of memory only.
+  entry_->shutdown = std::move(shutdown);
+  auto& registry = exit_registry<entry>::get();
+  const std::lock_guard guard{registry.mutex};
+  registry.entries.push_back(entry_);
+  ++registered_count;
 }
 
 process_exit::~process_exit() {
-  auto& known = registered<entry>::get();
+  auto& registry = exit_registry<entry>::get();
   {
-    const std::lock_guard guard{known.mutex};
-    known.all.erase(std::remove(known.all.begin(), known.all.end(), entry_), known.all.end());
-    --working;
+    const std::lock_guard guard{registry.mutex};
+    registry.entries.erase(std::remove(registry.entries.begin(), registry.entries.end(), entry_),
+                           registry.entries.end());
+    --registered_count;
   }
   const std::lock_guard guard{entry_->mutex};
-  entry_->end = nullptr;
+  entry_->shutdown = nullptr;
 }
 
-void process_exit::begun(const std::type_info& type) {
-  auto& known = registered<entry>::get();
+void process_exit::record_started(const std::type_info& type) {
+  auto& registry = exit_registry<entry>::get();
   {
-    const std::lock_guard guard{known.mutex};
-    if (!known.begun.emplace(type).second)
+    const std::lock_guard guard{registry.mutex};
+    if (!registry.started_types.emplace(type).second)
       return;
   }
-  const auto end_all = [] {
-    if (lacks_threads())
+  const auto shut_down_all = [] {
+    if (is_forked_child())
       return;
-    exits = true;
-    auto& all = registered<entry>::get();
-    std::vector<std::shared_ptr<entry>> left;
+    exiting = true;
+    auto& handlers = exit_registry<entry>::get();
+    std::vector<std::shared_ptr<entry>> pending;
     {
-      const std::lock_guard guard{all.mutex};
-      left = all.all;
+      const std::lock_guard guard{handlers.mutex};
+      pending = handlers.entries;
     }
-    for (const auto& each : left) {
+    for (const auto& each : pending) {
       const std::lock_guard guard{each->mutex};
-      if (each->end)
-        std::exchange(each->end, nullptr)();
+      if (each->shutdown)
+        std::exchange(each->shutdown, nullptr)();
     }
   };
-  static_cast<void>(std::atexit(end_all)); // It fails for want of memory only.
+  static_cast<void>(std::atexit(shut_down_all)); // It fails for want of memory only.
 }
 
-bool process_exit::has_begun() noexcept {
-  return exits;
+bool process_exit::is_exiting() noexcept {
+  return exiting;
 }
 
-bool process_exit::lacks_threads() noexcept {
-  return forked_from_them;
+bool process_exit::is_forked_child() noexcept {
+  return forked_child;
 }
 
 } // namespace quorate::actors

@@ -18,10 +18,10 @@ namespace quorate::actors {
 class process_exit {
 public:
   /// How long `exit` waits for what it interrupts: a disk may hang, and so may a callback.
-  static constexpr std::chrono::seconds patience{5};
+  static constexpr std::chrono::seconds shutdown_timeout{5};
 
   /// `end` is called on the thread that exits. It must not wait for ever.
-  explicit process_exit(std::function<void()> end);
+  explicit process_exit(std::function<void()> shutdown);
   process_exit(const process_exit&) = delete;
   process_exit& operator=(const process_exit&) = delete;
   /// Afterwards `end` isn't running, and won't be called.
@@ -30,15 +30,15 @@ public:
   /// Notes that an object of that type has started, with the static objects that it needs. Static
   /// objects are destroyed in the opposite order of their construction; so those that exist at the
   /// first call stay until all has ended.
-  static void begun(const std::type_info& type);
+  static void record_started(const std::type_info& type);
 
   /// Whether the process exits. Users' callbacks aren't called any more then: what they use may be
   /// gone.
-  static bool has_begun() noexcept;
+  static bool is_exiting() noexcept;
 
   /// Whether this process was forked from one with running nodes: its copies of them can't be used,
   /// nor ended.
-  static bool lacks_threads() noexcept;
+  static bool is_forked_child() noexcept;
 
 private:
   struct entry;

@@ -21,42 +21,42 @@ class reply_batches {
 public:
   /// `expected`: how many replies a batch has room for from the start, because moving them is
   /// expensive.
-  explicit reply_batches(std::size_t expected = 0) : expected_(expected) {
+  explicit reply_batches(std::size_t expected = 0) : expected_replies_(expected) {
     // nop
   }
 
   void add(const caf::strong_actor_ptr& to, client_reply&& reply) {
-    const auto found = std::find_if(all_.begin(), all_.end(),
-                                    [&](const batch& x) { return x.to == to; });
-    auto& replies = found != all_.end() ? found->replies : begin_batch(to);
+    const auto found = std::find_if(batches_.begin(), batches_.end(),
+                                    [&](const batch& x) { return x.receiver == to; });
+    auto& replies = found != batches_.end() ? found->replies : begin_batch(to);
     replies.all.push_back(std::move(reply));
   }
 
   bool empty() const noexcept {
-    return all_.empty();
+    return batches_.empty();
   }
 
   template <class Actor>
   void send_all(Actor& from) {
-    for (auto& each : all_)
-      from.send(caf::actor_cast<caf::actor>(each.to), std::move(each.replies));
-    all_.clear();
+    for (auto& each : batches_)
+      from.send(caf::actor_cast<caf::actor>(each.receiver), std::move(each.replies));
+    batches_.clear();
   }
 
 private:
   struct batch {
-    caf::strong_actor_ptr to;
+    caf::strong_actor_ptr receiver;
     client_replies replies;
   };
 
   client_replies& begin_batch(const caf::strong_actor_ptr& to) {
-    auto& out = all_.emplace_back(batch{to, {}}).replies;
-    out.all.reserve(expected_);
+    auto& out = batches_.emplace_back(batch{to, {}}).replies;
+    out.all.reserve(expected_replies_);
     return out;
   }
 
-  std::size_t expected_;
-  std::vector<batch> all_;
+  std::size_t expected_replies_;
+  std::vector<batch> batches_;
 };
 
 } // namespace quorate::actors

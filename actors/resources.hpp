@@ -10,6 +10,6 @@ namespace quorate::actors {
 /// Whether the system gives this process so many more threads and files at this moment. To be asked
 /// before an actor system is made, and before an actor gets a thread of its own: CAF has nobody to
 /// tell that there is none, and ends the process, or waits for ever. Errors: `overloaded`.
-result<void> can_have(std::size_t threads, std::size_t files);
+result<void> check_resources(std::size_t threads, std::size_t files);
 
 } // namespace quorate::actors

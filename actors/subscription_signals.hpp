@@ -50,7 +50,7 @@ struct table_reply {
 };
 
 /// Answered by `node_troubles`.
-struct troubles_request {};
+struct diagnostics_request {};
 
 // -- a node and the tasks of its leader -----------------------------------------------------------
 
@@ -58,15 +58,15 @@ struct troubles_request {};
 struct attach_task {};
 
 struct leadership_changed {
-  quorate::term leads_in{}; ///< Zero: the node doesn't lead.
+  quorate::term leader_term{}; ///< Zero: the node doesn't lead.
 };
 
 /// From a task's actor to itself: the user's callback has returned, and the next may be called.
-struct call_returned {};
+struct callback_returned {};
 
 /// Refusals of a node's controller, as many as are reported.
 struct refusals_reported {
-  std::vector<membership::reported_refusal> news;
+  std::vector<membership::reported_refusal> refusals;
 };
 
 struct subscribe_refusals {
@@ -85,10 +85,10 @@ QUORATE_MESSAGE(subscription_signals, quorate::actors::membership_events)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::acknowledge_events)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::table_request)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::table_reply)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::troubles_request)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::diagnostics_request)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::attach_task)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::leadership_changed)
-QUORATE_MESSAGE(subscription_signals, quorate::actors::call_returned)
+QUORATE_MESSAGE(subscription_signals, quorate::actors::callback_returned)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::refusals_reported)
 QUORATE_MESSAGE(subscription_signals, quorate::actors::subscribe_refusals)
 QUORATE_MESSAGE(subscription_signals, quorate::node_troubles)

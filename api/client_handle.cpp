@@ -112,8 +112,8 @@ void client_handle::keep_lease(lease_id which, actors::lease_validity since,
   {
     const std::lock_guard guard{line_->mutex};
     if (line_->clients)
-      return actors::anon_send(line_->clients,
-                               actors::keep_lease{line_->id, which, since, std::move(callback)});
+      return actors::anon_send(
+        line_->clients, actors::keep_lease_alive{line_->id, which, since, std::move(callback)});
   }
   refuse(std::move(callback));
 }
@@ -121,7 +121,7 @@ void client_handle::keep_lease(lease_id which, actors::lease_validity since,
 void client_handle::forget_lease(lease_id which) {
   const std::lock_guard guard{line_->mutex};
   if (line_->clients)
-    actors::anon_send(line_->clients, actors::forget_lease{which});
+    actors::anon_send(line_->clients, actors::stop_renewing_lease{which});
 }
 
 std::shared_ptr<call_queue> client_handle::queue_for_user() const {
@@ -129,7 +129,7 @@ std::shared_ptr<call_queue> client_handle::queue_for_user() const {
 }
 
 void client_handle::close() {
-  if (!owns_line_ || actors::process_exit::lacks_threads())
+  if (!owns_line_ || actors::process_exit::is_forked_child())
     return;
   const std::lock_guard guard{line_->mutex};
   if (!line_->clients)

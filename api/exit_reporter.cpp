@@ -21,7 +21,7 @@ std::function<void(notice)> notice_reporter_for(const node_options& options,
     calls->add([user, news = std::move(news)] {
       if (user)
         call_user(callback_kind::may_block, [&] { user(news); });
-      else if (!actors::process_exit::has_begun())
+      else if (!actors::process_exit::is_exiting())
         std::cerr << single_line(to_string(news)) + '\n';
     });
   };

@@ -54,7 +54,7 @@ api::system_options system_options_of(const remote_options& from,
   api::system_options to;
   to.worker_threads = from.worker_threads;
   auto settings = api::make_network_settings(from);
-  settings.self = std::make_shared<actors::own_hello>(
+  settings.self = std::make_shared<actors::local_hello>(
     api::make_hello(identity_of(from, tls.get())));
   settings.tls = std::move(tls);
   settings.addresses = from.addresses;
@@ -62,7 +62,7 @@ api::system_options system_options_of(const remote_options& from,
   if (settings.tls == nullptr) // Else it has the name that it can prove.
     caller.name = from.work_name;
   settings.calls = api::make_call_network(settings,
-                                          std::make_shared<actors::own_hello>(std::move(caller)));
+                                          std::make_shared<actors::local_hello>(std::move(caller)));
   to.network = std::make_shared<const network::network_settings>(std::move(settings));
   return to;
 }

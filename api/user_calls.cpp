@@ -114,7 +114,7 @@ void end_elsewhere(void (*end)(void*), void* object) noexcept {
     std::thread{[end, object, ended, promise = std::move(promise)]() mutable {
       const actors::process_exit at_exit{[ended] {
         if (!within_callback()) // `end` may wait for the very callback that has called `exit`.
-          ended->wait_for(actors::process_exit::patience);
+          ended->wait_for(actors::process_exit::shutdown_timeout);
       }};
       end(object);
       promise.set_value();

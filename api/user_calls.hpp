@@ -51,7 +51,7 @@ void call_contained(void (*call)(void*), void* with) noexcept;
 /// Calls a user's function, unless the process exits.
 template <class F>
 void call_user(callback_kind kind, F&& f) noexcept {
-  if (actors::process_exit::has_begun())
+  if (actors::process_exit::is_exiting())
     return;
   using function = std::remove_reference_t<F>;
   const callback_scope scope{kind};
@@ -70,7 +70,7 @@ template <class T>
 void end_outside_of_callbacks(std::unique_ptr<T> x) noexcept {
   if (x == nullptr)
     return;
-  if (actors::process_exit::has_begun() || actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_exiting() || actors::process_exit::is_forked_child())
     static_cast<void>(x.release());
   else if (within_callback())
     end_elsewhere([](void* kept) { delete static_cast<T*>(kept); }, x.release());

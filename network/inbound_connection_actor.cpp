@@ -155,7 +155,7 @@ void inbound_connection_actor::on_open() {
 void inbound_connection_actor::on_end(wire::close_cause end, const error& why) {
   if (end == wire::close_cause::closed_locally && why.code != errc::shutting_down)
     network_->refused->add(why.code);
-  network_->others->add({}, why);
+  network_->foreign_clusters->add({}, why);
   quit();
 }
 

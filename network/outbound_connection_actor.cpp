@@ -209,7 +209,7 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
 void outbound_connection_actor::dial() {
   if (dialing_ || has_socket() || link() != nullptr || now_ms() < not_before_ms_)
     return;
-  if (!network_->self->is_known())
+  if (!network_->self->has_identity())
     return; // Callers repeat requests that come so early.
   dialing_ = true;
   connect_until_ms_ = first_connect_deadline_ms_ = actors::never;
@@ -314,7 +314,7 @@ void outbound_connection_actor::connect_failed(const error& why) {
   back_off(why);
   last_failure_ = error_for_callers(why);
   network_->links->set(address_, last_failure_);
-  network_->others->add(address_, last_failure_);
+  network_->foreign_clusters->add(address_, last_failure_);
   refuse_waiting(last_failure_);
   leave_if_unneeded();
 }

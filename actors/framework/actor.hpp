@@ -14,21 +14,21 @@ namespace quorate::actors {
 /// Sends, asks and ends in the same way with CAF 0.17 and 1.x. `Base`: an actor of CAF's that has a
 /// behavior.
 template <class Base>
-class actor_of : public Base, public end_listeners {
+class portable_actor : public Base, public exit_listeners {
 public:
   using Base::Base;
 
 #if CAF_MAJOR_VERSION < 1
   bool cleanup(caf::error&& reason, caf::execution_unit* host) override {
-    const auto why = reason;
+    const auto exit_reason = reason;
     const bool first = Base::cleanup(std::move(reason), host); // `on_exit` was called before.
-    tell_end(why);
+    notify_exit(exit_reason);
     return first;
   }
 #else
   void on_cleanup(const caf::error& why) override {
     Base::on_cleanup(why); // Calls `on_exit`.
-    tell_end(why);
+    notify_exit(why);
   }
 
   template <class Handle, class Message>
@@ -57,6 +57,6 @@ public:
 };
 
 /// Most of them.
-using event_actor = actor_of<caf::event_based_actor>;
+using event_actor = portable_actor<caf::event_based_actor>;
 
 } // namespace quorate::actors

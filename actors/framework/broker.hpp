@@ -31,9 +31,9 @@ using closing_broker = caf::io::broker;
 
 #endif
 
-class broker : public actor_of<closing_broker> {
+class broker : public portable_actor<closing_broker> {
 public:
-  explicit broker(caf::actor_config& config) : actor_of<closing_broker>(config) {
+  explicit broker(caf::actor_config& config) : portable_actor<closing_broker>(config) {
     // CAF answers what a handler can't take by an error, at which a broker would end without a
     // word.
     CAF_PUSH_DEPRECATED_WARNING

@@ -25,8 +25,8 @@ class light_actor : public caf::monitorable_actor {
 public:
   using caf::monitorable_actor::monitorable_actor;
 
-  void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit*) final {
-    receive(*mail);
+  void enqueue(caf::mailbox_element_ptr envelope, caf::execution_unit*) final {
+    receive(*envelope);
   }
   void on_destroy() override {
     cleanup(caf::exit_reason::unreachable, nullptr); // Tells who monitors it.
@@ -34,7 +34,7 @@ public:
 
 protected:
   /// From any thread, and from several at once.
-  virtual void receive(caf::mailbox_element& mail) = 0;
+  virtual void receive(caf::mailbox_element& envelope) = 0;
 };
 #else
 class light_actor : public caf::abstract_actor {
@@ -70,7 +70,7 @@ caf::actor make_light_actor(caf::actor_system& host, Args&&... args) {
 }
 
 /// What CAF says in the name of an actor that has ended, or dropped a question, without an answer.
-inline bool is_no_answer(const caf::error& x) {
+inline bool is_missing_reply(const caf::error& x) {
 #if CAF_MAJOR_VERSION < 1
   return x == caf::sec::request_receiver_down && x.context().size() == 0;
 #else
@@ -98,16 +98,18 @@ inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from,
 }
 
 /// Who wants an answer. With CAF 0.17 it may go on to other actors first.
-class asker {
+class reply_target {
 public:
-  explicit asker(caf::mailbox_element& mail) : actor_(mail.sender), question_(mail.mid) {
+  explicit reply_target(caf::mailbox_element& envelope)
+    : actor_(envelope.sender),
+      request_id_(envelope.mid) {
 #if CAF_MAJOR_VERSION < 1
-    stages_ = std::move(mail.stages);
+    stages_ = std::move(envelope.stages);
 #endif
   }
 
   /// `is_error`: then it goes no further.
-  void answer(caf::message with, [[maybe_unused]] bool is_error) const {
+  void reply(caf::message content, [[maybe_unused]] bool is_error) const {
     if (actor_ == nullptr)
       return;
 #if CAF_MAJOR_VERSION < 1
@@ -115,17 +117,18 @@ public:
       auto rest = stages_;
       const auto next = std::move(rest.back());
       rest.pop_back();
-      next->enqueue(caf::make_mailbox_element(actor_, question_, std::move(rest), std::move(with)),
-                    nullptr);
+      next->enqueue(
+        caf::make_mailbox_element(actor_, request_id_, std::move(rest), std::move(content)),
+        nullptr);
       return;
     }
 #endif
-    deliver(actor_, nullptr, question_.response_id(), std::move(with));
+    deliver(actor_, nullptr, request_id_.response_id(), std::move(content));
   }
 
 private:
   caf::strong_actor_ptr actor_;
-  caf::message_id question_;
+  caf::message_id request_id_;
 #if CAF_MAJOR_VERSION < 1
   caf::mailbox_element::forwarding_stack stages_;
 #endif

@@ -42,11 +42,11 @@ void send_as(const From& from, const caf::actor& to, Message&& message) {
 
 /// `by`: a `caf::scoped_actor`, or a pointer to the calling actor. `at_most`: also `caf::infinite`.
 template <class Actor, class Duration, class Message>
-auto request(const Actor& by, const caf::actor& to, Duration at_most, Message&& message) {
+auto request(const Actor& sender, const caf::actor& to, Duration timeout, Message&& message) {
 #if CAF_MAJOR_VERSION < 1
-  return by->request(to, at_most, std::forward<Message>(message));
+  return sender->request(to, timeout, std::forward<Message>(message));
 #else
-  return by->mail(std::forward<Message>(message)).request(to, at_most);
+  return sender->mail(std::forward<Message>(message)).request(to, timeout);
 #endif
 }
 

@@ -45,12 +45,12 @@ private:
 
 #if CAF_MAJOR_VERSION < 1
 
-void set_scheduler(caf::actor_system_config& config, scheduling how, std::size_t threads,
+void set_scheduler(caf::actor_system_config& config, scheduling mode, std::size_t threads,
                    void (*started)()) {
-  const bool by_hand = how == scheduling::by_hand;
-  config.set("scheduler.policy", by_hand ? caf::atom("testing") : caf::atom("sharing"));
+  const bool is_manual = mode == scheduling::manual;
+  config.set("scheduler.policy", is_manual ? caf::atom("testing") : caf::atom("sharing"));
   config.set("scheduler.max-threads", threads);
-  if (by_hand)
+  if (is_manual)
     config.set("logger.inline-output", true);
   if (started != nullptr)
     config.add_thread_hook<thread_listener>(started);
@@ -60,11 +60,11 @@ std::size_t worker_count(caf::actor_system& system) {
   return system.scheduler().num_workers();
 }
 
-bool is_run_by_hand(caf::actor_system& system) {
+bool has_manual_scheduler(caf::actor_system& system) {
   return dynamic_cast<caf::scheduler::test_coordinator*>(&system.scheduler()) != nullptr;
 }
 
-bool has_sockets_by_hand(caf::actor_system& system) {
+bool has_manual_multiplexer(caf::actor_system& system) {
   return caf::get_or(system.config(), "middleman.manual-multiplexing", false);
 }
 
@@ -72,7 +72,7 @@ bool has_sockets_by_hand(caf::actor_system& system) {
 
 void set_scheduler(caf::actor_system_config& config, scheduling how, std::size_t threads,
                    void (*started)()) {
-  config.set("caf.scheduler.policy", how == scheduling::by_hand ? "testing" : "sharing");
+  config.set("caf.scheduler.policy", how == scheduling::manual ? "testing" : "sharing");
   config.set("caf.scheduler.max-threads", threads);
   if (started != nullptr)
     config.add_thread_hook<thread_listener>(started);
@@ -85,11 +85,11 @@ std::size_t worker_count(caf::actor_system& system) {
   return caf::get_or(system.config(), "caf.scheduler.max-threads", by_default);
 }
 
-bool is_run_by_hand(caf::actor_system& system) {
+bool has_manual_scheduler(caf::actor_system& system) {
   return caf::get_or(system.config(), "caf.scheduler.policy", std::string{}) == "testing";
 }
 
-bool has_sockets_by_hand(caf::actor_system&) {
+bool has_manual_multiplexer(caf::actor_system&) {
   return false; // There is no such option any more.
 }
 

@@ -6,39 +6,39 @@
 
 namespace quorate::actors {
 
-end_listeners::ticket end_listeners::add(listener call) {
+exit_listeners::listener_id exit_listeners::add(listener callback) {
   {
     const std::lock_guard guard{mutex_};
-    if (!ended_) {
-      listeners_.emplace(++last_, std::move(call));
-      return last_;
+    if (!exited_) {
+      listeners_.emplace(++last_id_, std::move(callback));
+      return last_id_;
     }
   }
-  call(why_);
+  callback(exit_reason_);
   return 0;
 }
 
-void end_listeners::remove(ticket which) {
+void exit_listeners::remove(listener_id id) {
   const std::lock_guard guard{mutex_};
-  listeners_.erase(which);
+  listeners_.erase(id);
 }
 
-void end_listeners::tell_end(const caf::error& why) {
-  std::map<ticket, listener> listeners;
+void exit_listeners::notify_exit(const caf::error& reason) {
+  std::map<listener_id, listener> listeners;
   {
     const std::lock_guard guard{mutex_};
-    if (ended_)
+    if (exited_)
       return;
-    ended_ = true;
-    why_ = why;
+    exited_ = true;
+    exit_reason_ = reason;
     listeners.swap(listeners_);
   }
-  for (const auto& [id, call] : listeners)
-    call(why);
+  for (const auto& [id, callback] : listeners)
+    callback(reason);
 }
 
-end_listeners& ends_of(const caf::actor& which) {
-  return dynamic_cast<end_listeners&>(*caf::actor_cast<caf::abstract_actor*>(which));
+exit_listeners& exit_listeners_of(const caf::actor& actor) {
+  return dynamic_cast<exit_listeners&>(*caf::actor_cast<caf::abstract_actor*>(actor));
 }
 
 } // namespace quorate::actors

@@ -18,35 +18,35 @@ namespace quorate::actors {
 /// back.
 ///
 /// Thread safety: all methods may be called from any thread.
-class end_listeners {
+class exit_listeners {
 public:
-  using listener = std::function<void(const caf::error& why)>;
-  using ticket = std::uint64_t;
+  using listener = std::function<void(const caf::error& reason)>;
+  using listener_id = std::uint64_t;
 
-  end_listeners() = default;
-  end_listeners(const end_listeners&) = delete;
-  end_listeners& operator=(const end_listeners&) = delete;
+  exit_listeners() = default;
+  exit_listeners(const exit_listeners&) = delete;
+  exit_listeners& operator=(const exit_listeners&) = delete;
 
   /// Calls it once, on the thread on which the actor ends, or at once if it has ended already.
-  ticket add(listener call);
+  listener_id add(listener callback);
   /// Of one that was called already, too. It may be called just now.
-  void remove(ticket which);
+  void remove(listener_id id);
 
 protected:
-  virtual ~end_listeners() = default; // Virtual, so that `ends_of` finds this part.
+  virtual ~exit_listeners() = default; // Virtual, so that `ends_of` finds this part.
 
   /// Idempotent.
-  void tell_end(const caf::error& why);
+  void notify_exit(const caf::error& reason);
 
 private:
   std::mutex mutex_;
-  std::map<ticket, listener> listeners_;
-  ticket last_ = 0;
-  bool ended_ = false;
-  caf::error why_;
+  std::map<listener_id, listener> listeners_;
+  listener_id last_id_ = 0;
+  bool exited_ = false;
+  caf::error exit_reason_;
 };
 
 /// `which`: one of quorate's own actors.
-end_listeners& ends_of(const caf::actor& which);
+exit_listeners& exit_listeners_of(const caf::actor& actor);
 
 } // namespace quorate::actors

@@ -26,7 +26,7 @@ public:
       const std::lock_guard guard{state_->mutex};
       ++state_->count;
     }
-    ends_of(x).add([state = state_](const caf::error&) {
+    exit_listeners_of(x).add([state = state_](const caf::error&) {
       const std::lock_guard guard{state->mutex};
       if (--state->count == 0)
         state->none_left.notify_all();

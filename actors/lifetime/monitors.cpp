@@ -13,41 +13,42 @@ monitors::monitors(caf::local_actor& owner) : owner_(owner) {
 }
 
 monitors::~monitors() {
-  for (const auto& [id, x] : all_)
+  for (const auto& [id, x] : monitored_)
     stop_listening(x);
 }
 
-void monitors::add(const caf::actor& whom, handler ended) {
-  auto& x = all_[whom.id()];
-  x.ended = std::move(ended);
-  if (x.whom)
+void monitors::add(const caf::actor& target, handler on_exit) {
+  auto& entry = monitored_[target.id()];
+  entry.on_exit = std::move(on_exit);
+  if (entry.target)
     return;
-  x.whom = whom.address();
-  x.listener = ends_of(whom).add([owner = owner_.address(), id = whom.id()](const caf::error& why) {
-    actors::anon_send(caf::actor_cast<caf::actor>(owner), actor_ended{id, why});
-  });
+  entry.target = target.address();
+  entry.listener = exit_listeners_of(target).add(
+    [owner = owner_.address(), id = target.id()](const caf::error& reason) {
+      actors::anon_send(caf::actor_cast<caf::actor>(owner), actor_ended{id, reason});
+    });
 }
 
-void monitors::remove(caf::actor_id whom) {
-  const auto found = all_.find(whom);
-  if (found == all_.end())
+void monitors::remove(caf::actor_id target) {
+  const auto found = monitored_.find(target);
+  if (found == monitored_.end())
     return;
   stop_listening(found->second);
-  all_.erase(found);
+  monitored_.erase(found);
 }
 
-void monitors::tell(const actor_ended& x) {
-  const auto found = all_.find(x.id);
-  if (found == all_.end())
+void monitors::tell(const actor_ended& event) {
+  const auto found = monitored_.find(event.id);
+  if (found == monitored_.end())
     return; // It ended when nobody waited for that any more.
-  const auto ended = std::move(found->second.ended);
-  all_.erase(found);
-  ended(x.why);
+  const auto on_exit = std::move(found->second.on_exit);
+  monitored_.erase(found);
+  on_exit(event.why);
 }
 
 void monitors::stop_listening(const monitored& x) {
-  if (const auto whom = caf::actor_cast<caf::actor>(x.whom))
-    ends_of(whom).remove(x.listener);
+  if (const auto target = caf::actor_cast<caf::actor>(x.target))
+    exit_listeners_of(target).remove(x.listener);
 }
 
 } // namespace quorate::actors

@@ -21,7 +21,7 @@ namespace quorate::actors {
 /// Thread safety: none; the owner's turns only.
 class monitors {
 public:
-  using handler = std::function<void(const caf::error& why)>;
+  using handler = std::function<void(const caf::error& reason)>;
 
   explicit monitors(caf::local_actor& owner);
   monitors(const monitors&) = delete;
@@ -30,22 +30,22 @@ public:
 
   /// Calls `ended` once, when that actor has ended, also if it had already. Of two for one actor,
   /// the newer counts.
-  void add(const caf::actor& whom, handler ended);
-  void remove(caf::actor_id whom);
+  void add(const caf::actor& target, handler on_exit);
+  void remove(caf::actor_id target);
 
-  void tell(const actor_ended& x);
+  void tell(const actor_ended& event);
 
 private:
   struct monitored {
-    caf::actor_addr whom;
-    end_listeners::ticket listener = 0;
-    handler ended;
+    caf::actor_addr target;
+    exit_listeners::listener_id listener = 0;
+    handler on_exit;
   };
 
   static void stop_listening(const monitored& x);
 
   caf::local_actor& owner_;
-  std::unordered_map<caf::actor_id, monitored> all_;
+  std::unordered_map<caf::actor_id, monitored> monitored_;
 };
 
 } // namespace quorate::actors

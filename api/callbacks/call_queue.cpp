@@ -121,7 +121,7 @@ void call_queue::leave() noexcept {
 }
 
 void call_queue::close(std::function<void()> last) {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_forked_child())
     return;
   auto& all = all_calls::get();
   std::unique_lock lock{all.mutex};
@@ -134,7 +134,7 @@ void call_queue::close(std::function<void()> last) {
   const auto over = [&] {
     return (!last_waits_ && !all.has(this)) || all.wait_for_this_thread(this);
   };
-  if (actors::process_exit::has_begun() || over())
+  if (actors::process_exit::is_exiting() || over())
     return;
   const thread_and_queue wait{std::this_thread::get_id(), this};
   all.awaited.push_back(wait);

@@ -116,7 +116,7 @@ void thread_pool::begin_thread(std::unique_lock<std::mutex>& lock) {
     if (!stay_ && at_exit_ == nullptr)
       at_exit_ = std::make_unique<actors::process_exit>([this] {
         if (!within_callback())
-          wait_until_idle(actors::process_exit::patience);
+          wait_until_idle(actors::process_exit::shutdown_timeout);
       });
     if (auto made = make_thread(&thread_pool::work); made.joinable())
       threads_.push_back(std::move(made));
@@ -207,7 +207,7 @@ user_threads::user_threads(bool here)
 }
 
 void user_threads::run(std::function<void()> call) {
-  if (here_ || actors::process_exit::has_begun())
+  if (here_ || actors::process_exit::is_exiting())
     call();
   else if (!threads_->run(call))
     late_threads_->run(call);

@@ -69,7 +69,7 @@ void client::lease(std::chrono::milliseconds ttl, on_lease_lost on_lost,
   auto made = std::make_shared<quorate::lease::state>(state_, std::move(on_lost));
   grant(ttl, {},
         [made = std::move(made), done = std::move(done),
-         asked = actors::unstopped_time()](const result<lease_state>& granted_state) {
+         asked = actors::boottime()](const result<lease_state>& granted_state) {
           if (!granted_state)
             return done ? done(granted_state.error()) : void();
           made->begin(granted_state->id, {asked, granted_state->ttl});

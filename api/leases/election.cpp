@@ -63,7 +63,7 @@ public:
   }
 
   void end() {
-    if (actors::process_exit::lacks_threads())
+    if (actors::process_exit::is_forked_child())
       return;
     all_.reset();
     calls_->close();

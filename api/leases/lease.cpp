@@ -51,7 +51,7 @@ std::chrono::milliseconds lease::state::ttl() const {
 /// Reads the clock under the lock, so that the lease is never valid again after it was lost.
 std::chrono::milliseconds lease::state::left() const {
   const std::lock_guard guard{mutex_};
-  return left_at(actors::unstopped_time());
+  return left_at(actors::boottime());
 }
 
 std::chrono::milliseconds lease::state::left_at(std::chrono::milliseconds now) const {
@@ -66,7 +66,7 @@ void lease::state::handle(const actors::lease_update& what) {
     return lose(*why);
   {
     const std::lock_guard guard{mutex_};
-    if (left_at(actors::unstopped_time()).count() > 0) {
+    if (left_at(actors::boottime()).count() > 0) {
       validity_ = std::get<actors::lease_validity>(what);
       return;
     }
@@ -112,7 +112,7 @@ void lease::state::revoke(client::callback<void> done) {
 }
 
 void lease::state::end() {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_forked_child())
     return;
   calls_->close();
   if (api::is_needed_by_others())

@@ -214,7 +214,7 @@ void lock::state::fail(const error& why) {
 
 /// Ends the lease last, after all callbacks: so nobody works under the lock when others get it.
 void lock::state::end() {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_forked_child())
     return;
   const auto last = take_parts();
   calls_->close();

@@ -39,8 +39,8 @@ wire::hello make_hello(tls::identity self) {
   return out;
 }
 
-std::shared_ptr<network::call_network> make_call_network(const network::network_settings& like,
-                                                         std::shared_ptr<actors::own_hello> self) {
+std::shared_ptr<network::call_network> make_call_network(
+  const network::network_settings& like, std::shared_ptr<actors::local_hello> self) {
   return std::make_shared<network::call_network>(network::call_network_options{
     std::move(self), like.tls, like.handshake_ms, like.heartbeat_ms, like.timeout_ms});
 }

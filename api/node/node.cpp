@@ -88,7 +88,7 @@ result<node> node::start_in(caf::actor_system* host, node_options options) {
   auto hello = api::make_hello(self);
   hello.address = address;
   node made{std::make_unique<state>(std::move(options), address,
-                                    std::make_shared<actors::own_hello>(std::move(hello)),
+                                    std::make_shared<actors::local_hello>(std::move(hello)),
                                     std::move(*tls), host)};
   made.state_->start(std::move(*storage), socket->release());
   return made;
@@ -161,7 +161,7 @@ std::function<term()> node::term_source() const {
 }
 
 result<node_troubles> node::troubles() {
-  auto out = state_->request<node_troubles>(actors::troubles_request{});
+  auto out = state_->request<node_troubles>(actors::diagnostics_request{});
   if (!out)
     return out;
   out->few_files = api::few_files(state_->options());

@@ -31,8 +31,8 @@ std::vector<std::string> seeds_of(const node_options& options) {
 }
 
 std::shared_ptr<const network::network_settings> share_network(
-  const node_options& options, const std::string& address, std::shared_ptr<actors::own_hello> self,
-  std::shared_ptr<network::tls_files> tls) {
+  const node_options& options, const std::string& address,
+  std::shared_ptr<actors::local_hello> self, std::shared_ptr<network::tls_files> tls) {
   auto settings = make_network_settings(options);
   settings.tls = std::move(tls);
   settings.self = std::move(self);
@@ -60,8 +60,8 @@ system_options system_options_of(const node_options& from,
 } // namespace api
 
 node::state::state(node_options options, std::string address,
-                   std::shared_ptr<actors::own_hello> self, std::shared_ptr<network::tls_files> tls,
-                   caf::actor_system* host)
+                   std::shared_ptr<actors::local_hello> self,
+                   std::shared_ptr<network::tls_files> tls, caf::actor_system* host)
   : options_(std::move(options)),
     address_(std::move(address)),
     network_(api::share_network(options_, address_, std::move(self), std::move(tls))),
@@ -107,14 +107,14 @@ void node::state::start(actors::disk storage, int socket) {
                                                           : node_kind::durable;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_;
-  network_->others->on_new = [report = report_](const error& why) {
+  network_->foreign_clusters->on_new = [report = report_](const error& why) {
     notice met;
     met.kind = notice_kind::other_cluster;
     met.why = why;
     report(std::move(met));
   };
   node_ = system_.start_node(std::move(setup));
-  actors::ends_of(node_).add([end = end_](const caf::error& why) { end->exited(why); });
+  actors::exit_listeners_of(node_).add([end = end_](const caf::error& why) { end->exited(why); });
   system_.listen(socket, node_);
   api::report_few_files(options_, report_);
 }

@@ -40,7 +40,7 @@ system_options system_options_of(const node_options& from,
 /// Thread safety: all methods but `start` may be called from any thread.
 class node::state {
 public:
-  state(node_options options, std::string address, std::shared_ptr<actors::own_hello> self,
+  state(node_options options, std::string address, std::shared_ptr<actors::local_hello> self,
         std::shared_ptr<network::tls_files> tls, caf::actor_system* host);
   ~state();
 
@@ -95,7 +95,7 @@ public:
     return system_;
   }
   std::shared_ptr<const std::atomic<term>> own_term() const noexcept {
-    return network_->own_term;
+    return network_->local_term;
   }
   actors::other_protocols& protocols() const noexcept {
     return *network_->protocols;

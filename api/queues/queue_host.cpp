@@ -42,7 +42,7 @@ void queue_host::finished(const handlers_returned& returned) {
 void queue_host::answered(std::uint64_t worker, queues::queue_worker::request_id id,
                           sharding::store_response answer) {
   if (const auto found = workers_.find(worker); found != workers_.end())
-    found->second.worker->on_store_reply(id, std::move(answer), actors::unstopped_ms());
+    found->second.worker->on_store_reply(id, std::move(answer), actors::boottime_ms());
 }
 
 bool queue_host::has_predecessor(std::uint64_t number, const std::string& queue) const {
@@ -56,7 +56,7 @@ void queue_host::act(lease_id lease, const error& lease_refusal, const sender& s
     auto& worker = *hosted.worker;
     worker.set_lease(worker.has_joined() || !has_predecessor(number, hosted.queue) ? lease
                                                                                    : lease_id{});
-    auto effects = worker.take_effects(actors::unstopped_ms(), actors::unix_time_ms());
+    auto effects = worker.take_effects(actors::boottime_ms(), actors::unix_time_ms());
     for (auto& [id, request] : std::exchange(effects.requests, {}))
       send(number, id, std::move(request));
     const auto& refusal = lease ? worker.failure() : lease_refusal;
@@ -86,7 +86,7 @@ std::uint64_t queue_host::due_ms() const {
 void queue_host::close() {
   for (auto& [number, hosted] : std::exchange(workers_, {})) {
     hosted.worker->set_lease({});
-    hosted.user->apply(hosted.worker->take_effects(actors::unstopped_ms(), actors::unix_time_ms()));
+    hosted.user->apply(hosted.worker->take_effects(actors::boottime_ms(), actors::unix_time_ms()));
     hosted.user->on_drained();
   }
 }

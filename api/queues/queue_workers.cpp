@@ -58,7 +58,7 @@ public:
 
   /// Drains, and waits for the user's functions.
   void end() {
-    if (actors::process_exit::lacks_threads())
+    if (actors::process_exit::is_forked_child())
       return;
     drain();
     callbacks_->close();
@@ -119,7 +119,7 @@ private:
       content.is_wanted = [is_lost] { return !*is_lost; };
       self->finish(started.id, self->call_handler(content));
     };
-    if (actors::process_exit::has_begun())
+    if (actors::process_exit::is_exiting())
       run(); // Calls no handler any more, and fails the attempt.
     else
       threads_->run(run);

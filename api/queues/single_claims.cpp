@@ -48,18 +48,18 @@ result<bool> renew(client& by, lease_id lease) {
 /// Polls until a job arrives or the wait is over.
 result<std::optional<kv::assigned_job>> await_job(client& by, kv::poll_request poll,
                                                   const claim_options& options) {
-  const auto until_ms = actors::unstopped_ms() + api::job_duration_ms(options.wait);
+  const auto until_ms = actors::boottime_ms() + api::job_duration_ms(options.wait);
   const auto wait_ms_max = api::poll_wait_ms(
     std::min(std::max(options.ttl, std::chrono::milliseconds{limits::lease_ttl_ms_min}),
              client::state::of(by)->work().how().deadline));
   for (;;) {
     ++poll.sequence;
     poll.wait_ms = static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(wait_ms_max, until_ms - std::min(until_ms, actors::unstopped_ms())));
+      std::min<std::uint64_t>(wait_ms_max, until_ms - std::min(until_ms, actors::boottime_ms())));
     auto reply = send_poll(by, poll);
     if (!reply)
       return reply.error();
-    const bool is_last = actors::unstopped_ms() >= until_ms
+    const bool is_last = actors::boottime_ms() >= until_ms
                          || (options.keep_waiting && !options.keep_waiting());
     if (reply->jobs.empty() && is_last)
       return std::optional<kv::assigned_job>{};

@@ -65,9 +65,9 @@ caf::message_handler participant_actor::user_handlers() {
     },
     [this](const drain_shards& x) {
       if (x.closes)
-        self_.close(set_of(x.user), actors::unstopped_ms());
+        self_.close(set_of(x.user), actors::boottime_ms());
       else
-        self_.drain(set_of(x.user), actors::unstopped_ms());
+        self_.drain(set_of(x.user), actors::boottime_ms());
       flush_soon();
     },
     [this](const follow_holders& x) {
@@ -90,12 +90,12 @@ caf::message_handler participant_actor::user_handlers() {
     [this](leave_work& x) {
       on_handed_off_.push_back(std::move(x.handed_off));
       on_left_.push_back(std::move(x.left));
-      self_.shut_down(actors::unstopped_ms());
+      self_.shut_down(actors::boottime_ms());
       queues_.drain(nullptr);
       flush_soon();
     },
     [this](const shard_call_returned& x) {
-      self_.on_callback_returned(x.set, x.number, x.failed, actors::unstopped_ms());
+      self_.on_callback_returned(x.set, x.number, x.failed, actors::boottime_ms());
       flush_soon();
     },
   };
@@ -107,12 +107,12 @@ caf::behavior participant_actor::make_behavior() {
     .or_else(caf::message_handler{
       // -- the cluster
       [this](work_answered& x) {
-        self_.on_reply(x.id, store_reply_in(std::move(x.answer)), actors::unstopped_ms());
+        self_.on_reply(x.id, store_reply_in(std::move(x.answer)), actors::boottime_ms());
         flush_soon();
       },
       [this](work_watched& x) {
         const bool is_batch = std::holds_alternative<kv::watch_batch>(x.news);
-        self_.on_watch_event(x.id, std::move(x.news), actors::unstopped_ms());
+        self_.on_watch_event(x.id, std::move(x.news), actors::boottime_ms());
         if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
           client_->acknowledge_watch(found->second);
         flush_soon();
@@ -138,7 +138,7 @@ void participant_actor::act() {
   flushes_soon_ = false;
   const bool had_queue_workers = !queues_.empty();
   self_.set_has_queue_workers(had_queue_workers);
-  auto todo = self_.take_effects(actors::unstopped_ms());
+  auto todo = self_.take_effects(actors::boottime_ms());
   for (const auto id : todo.watches_to_cancel)
     if (const auto found = watches_.find(id); found != watches_.end()) {
       client_->close_watch(found->second);
@@ -154,7 +154,7 @@ void participant_actor::act() {
   if (had_queue_workers && queues_.empty())
     flush_soon(); // The lease may no longer be needed.
   if (!on_present_.empty())
-    complete(on_present_, self_.announce_result(actors::unstopped_ms()));
+    complete(on_present_, self_.announce_result(actors::boottime_ms()));
   complete(on_handed_off_, self_.hand_off_result());
   if (self_.entry().has_left())
     complete(on_left_, result<void>{});
@@ -163,7 +163,7 @@ void participant_actor::act() {
 
 void participant_actor::run_queue_workers() {
   const auto& entry = self_.entry();
-  queues_.act(entry.lease(actors::unstopped_ms()), entry.failure(),
+  queues_.act(entry.lease(actors::boottime_ms()), entry.failure(),
               [this](std::uint64_t worker, auto id, sharding::request request) {
                 client_->submit(call_of(std::move(request)),
                                 [self = caf::actor_cast<caf::actor>(this), worker,
@@ -180,7 +180,7 @@ void participant_actor::complete(waiters& waiting, const std::optional<result<vo
 }
 
 void participant_actor::send(sharding::request_id id, sharding::request what) {
-  const auto now = actors::unstopped_ms();
+  const auto now = actors::boottime_ms();
   const auto at_most_ms = what.deadline_ms == actors::never
                             ? actors::never
                             : what.deadline_ms - std::min(now, what.deadline_ms);
@@ -255,7 +255,7 @@ void participant_actor::set_alarm() {
   if (due_ms >= alarm_ms_)
     return;
   alarm_ms_ = due_ms;
-  const auto now = actors::unstopped_ms();
+  const auto now = actors::boottime_ms();
   delayed_send(this, std::chrono::milliseconds{due_ms > now ? due_ms - now : 1},
                actors::alarm{due_ms});
 }

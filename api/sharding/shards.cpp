@@ -205,7 +205,7 @@ void shards::state::on_departed(const std::string& address) {
 std::vector<shard> shards::state::mine() const {
   std::vector<shard> out;
   const std::lock_guard guard{mutex_};
-  if (status_.is_drained || actors::unstopped_ms() >= valid_until_ms_)
+  if (status_.is_drained || actors::boottime_ms() >= valid_until_ms_)
     return out;
   for (const auto& [number, each] : mine_)
     out.push_back(each);
@@ -253,7 +253,7 @@ void shards::state::drain() {
 }
 
 void shards::state::end() {
-  if (actors::process_exit::lacks_threads() || has_ended_.exchange(true))
+  if (actors::process_exit::is_forked_child() || has_ended_.exchange(true))
     return;
   drain();
   calls_->linger();

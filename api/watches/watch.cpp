@@ -57,7 +57,7 @@ void watch::state::report_begun(const result<revision>& x) {
 }
 
 void watch::state::end() {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_forked_child())
     return;
   on_watch_updates dropped; // Destroyed after the lock is released, with all that it holds.
   const std::lock_guard guard{mutex_};

@@ -34,7 +34,7 @@ public:
   }
 
   void end() {
-    if (actors::process_exit::lacks_threads())
+    if (actors::process_exit::is_forked_child())
       return;
     locked([this] { ended_ = true; });
     changed_.notify_all();

@@ -124,7 +124,7 @@ public:
       return;
     }
     dialed_.emplace(address, dialed{node, nullptr, {}, {}});
-    if (!how_.self->is_known())
+    if (!how_.self->has_identity())
       return fail(address, "This process's node is still opening its storage.");
     if (const auto numeric = platform::parse_address(address))
       return resolved(address, numeric);

@@ -21,7 +21,7 @@
 namespace quorate::network {
 
 struct call_network_options {
-  std::shared_ptr<actors::own_hello> self;
+  std::shared_ptr<actors::local_hello> self;
   std::shared_ptr<tls_files> tls; ///< Null: connections are plain.
   std::uint64_t handshake_ms = 5'000;
   std::uint64_t heartbeat_ms = 500;

@@ -66,7 +66,7 @@ public:
   template <class Event>
   void update(Event event) {
     std::unique_lock lock{mutex_};
-    const auto now_ms = actors::unstopped_ms();
+    const auto now_ms = actors::boottime_ms();
     event(calls_, now_ms);
     perform_effects(lock, now_ms);
   }

@@ -54,7 +54,7 @@ protected:
     if (!mail.mid.is_response() || has_response_.exchange(true))
       return;
     const auto failure = error_in(mail.content());
-    if (mail.sender != nullptr || !actors::is_no_answer(failure) || !is_terminating(receiver_))
+    if (mail.sender != nullptr || !actors::is_missing_reply(failure) || !is_terminating(receiver_))
       context_->common->transport->handled(call_, reply_of(mail.content(), failure));
     else if (is_rejected_by_mailbox != nullptr)
       *is_rejected_by_mailbox = true;
@@ -65,7 +65,7 @@ protected:
 
 private:
   result<std::string> reply_of(const mail_content& content, const caf::error& failure) const {
-    if (failure && actors::is_no_answer(failure))
+    if (failure && actors::is_missing_reply(failure))
       return entity_did_not_reply();
     if (wants_reply_) {
       auto bytes = encode_answer(*context_->common->messages, content);

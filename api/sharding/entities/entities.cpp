@@ -82,17 +82,17 @@ void entities::state::start_host(spawn_function spawn, const entities_options& o
 }
 
 void entities::state::end() {
-  if (actors::process_exit::lacks_threads())
+  if (actors::process_exit::is_forked_child())
     return;
   set_->end();
   // Within a callback, the awaited work may need this thread.
-  const bool may_wait = !api::within_callback() && !actors::process_exit::has_begun();
+  const bool may_wait = !api::within_callback() && !actors::process_exit::is_exiting();
   const std::chrono::milliseconds timeout{may_wait ? transport()->options().callback_timeout_ms
                                                    : 0};
   if (const auto host = std::exchange(host_, nullptr)) {
     api::answer_promise<void> promise;
     const auto terminated = promise.future();
-    actors::ends_of(host).add([promise](const caf::error&) { promise({}); });
+    actors::exit_listeners_of(host).add([promise](const caf::error&) { promise({}); });
     actors::anon_send(host, actors::dismissed{});
     terminated.wait_for(timeout);
   }
@@ -108,11 +108,12 @@ void entities::state::send(const std::string& key, caf::mailbox_element& mail) {
   const bool is_request = mail.mid.is_request();
   client::callback<std::string> done;
   if (is_request)
-    done = [known = messages_, requester = actors::asker{mail}](const result<std::string>& reply) {
+    done = [known = messages_,
+            requester = actors::reply_target{mail}](const result<std::string>& reply) {
       auto content = reply ? api::decode_answer(*known, *reply)
                            : caf::make_message(to_caf_error(reply.error()));
       const bool is_error = static_cast<bool>(api::error_in(content));
-      requester.answer(std::move(content), is_error);
+      requester.reply(std::move(content), is_error);
     };
   else
     done = track_one_way(key);

@@ -30,7 +30,7 @@ caf::behavior entity_host_actor::make_behavior() {
     [this](entity_input_ready) { step_soon(); },
     [this](actors::flush) { step(); },
     [this](passivate_entity x) {
-      table_.request_passivation(x.id, actors::unstopped_ms());
+      table_.request_passivation(x.id, actors::boottime_ms());
       step_soon();
     },
     [this](const message_bounced& x) {
@@ -66,7 +66,7 @@ void entity_host_actor::step_soon() {
 }
 
 void entity_host_actor::step() {
-  const auto now_ms = actors::unstopped_ms();
+  const auto now_ms = actors::boottime_ms();
   if (is_dismissed_)
     table_.shut_down();
   auto effects = table_.step(*std::exchange(input_, std::nullopt), now_ms);
