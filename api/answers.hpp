@@ -15,32 +15,32 @@
 namespace quorate::api {
 
 /// Takes the reply of the store out of an answer, or the reason why there is none.
-inline result<kv::store_reply> store_reply_in(client_side::client_reply from) {
-  if (auto* failed = std::get_if<error>(&from))
+inline result<kv::store_reply> extract_store_reply(client_side::client_reply reply) {
+  if (auto* failed = std::get_if<error>(&reply))
     return std::move(*failed);
-  auto* store = std::get_if<kv::store_reply>(&from);
+  auto* store = std::get_if<kv::store_reply>(&reply);
   if (store == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   return std::move(*store);
 }
 
 /// Likewise, if it is of that kind.
 template <class Reply>
-result<Reply> reply_in(client_side::client_reply from) {
-  auto store = store_reply_in(std::move(from));
+result<Reply> extract_reply(client_side::client_reply reply) {
+  auto store = extract_store_reply(std::move(reply));
   if (!store)
     return store.error();
   auto* found = std::get_if<Reply>(&*store);
   if (found == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   return std::move(*found);
 }
 
 /// Makes the callback of one call: it converts the answer and calls the user once, on a thread that
 /// brings the answers of other calls, too.
 template <class T, class Convert>
-std::function<void(client_side::client_reply)> answer_callback(std::function<void(result<T>)> done,
-                                                               Convert convert) {
+std::function<void(client_side::client_reply)> make_reply_callback(
+  std::function<void(result<T>)> done, Convert convert) {
   if (!done)
     return [](const client_side::client_reply&) {};
   return [done = std::move(done), convert](client_side::client_reply x) mutable {
@@ -55,10 +55,10 @@ std::function<void(client_side::client_reply)> answer_callback(std::function<voi
 /// Starts a call by `start(done)`, and returns a future of its answer.
 template <class T, class Start>
 std::future<result<T>> call_async(Start start) {
-  answer_promise<T> promise;
+  reply_promise<T> promise;
   auto future = promise.future();
-  if (auto may = may_promise(); !may)
-    promise(may.error());
+  if (auto allowed = check_not_in_procedure(); !allowed)
+    promise(allowed.error());
   else
     start(std::move(promise));
   return future;
@@ -68,8 +68,8 @@ std::future<result<T>> call_async(Start start) {
 /// answer.
 template <class T, class Start>
 result<T> call_and_wait(Start start) {
-  if (auto may = may_wait(); !may)
-    return may.error();
+  if (auto allowed = check_may_block(); !allowed)
+    return allowed.error();
   return call_async<T>(std::move(start)).get();
 }
 

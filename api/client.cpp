@@ -36,7 +36,7 @@ result<revision> to_revision(client_side::client_reply from) {
     return std::move(*unanswered);
   const auto* written = std::get_if<kv::write_result>(&from);
   if (written == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   if (written->outcome == errc::none)
     return written->at;
   if (written->outcome != errc::precondition_failed)
@@ -54,7 +54,7 @@ result<std::optional<versioned_value>> to_value(client_side::client_reply from) 
     return std::move(*failed);
   auto* found = std::get_if<kv::read_result>(&from);
   if (found == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   std::optional<versioned_value> out;
   if (found->value)
     out = versioned_value{std::string{found->value->view()}, found->at};
@@ -72,14 +72,14 @@ client client::on_behalf_of(principal who) const {
 }
 
 client client::within(call_limits limits) const {
-  return client{std::make_shared<state>(state_, state_->handle().who(), std::move(limits))};
+  return client{std::make_shared<state>(state_, state_->handle().identity(), std::move(limits))};
 }
 
 // -- put ------------------------------------------------------------------------------------------
 
 void client::put(std::string key, std::string value, condition pre, callback<revision> done) {
   state_->handle().submit(kv::put{std::move(key), std::move(value), to_message(pre)},
-                          api::answer_callback(std::move(done), to_revision));
+                          api::make_reply_callback(std::move(done), to_revision));
 }
 
 std::future<result<revision>> client::async_put(std::string key, std::string value, condition pre) {
@@ -88,7 +88,7 @@ std::future<result<revision>> client::async_put(std::string key, std::string val
 }
 
 result<revision> client::put(std::string key, std::string value, condition pre) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return async_put(std::move(key), std::move(value), pre).get();
 }
@@ -97,7 +97,7 @@ result<revision> client::put(std::string key, std::string value, condition pre) 
 
 void client::get(std::string key, read_level level, callback<std::optional<versioned_value>> done) {
   state_->handle().submit(kv::read_request{std::move(key), to_message(level)},
-                          api::answer_callback(std::move(done), to_value));
+                          api::make_reply_callback(std::move(done), to_value));
 }
 
 std::future<result<std::optional<versioned_value>>> client::async_get(std::string key,
@@ -107,7 +107,7 @@ std::future<result<std::optional<versioned_value>>> client::async_get(std::strin
 }
 
 result<std::optional<versioned_value>> client::get(std::string key, read_level level) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return async_get(std::move(key), level).get();
 }
@@ -116,7 +116,7 @@ result<std::optional<versioned_value>> client::get(std::string key, read_level l
 
 void client::erase(std::string key, condition pre, callback<revision> done) {
   state_->handle().submit(kv::erase{std::move(key), to_message(pre)},
-                          api::answer_callback(std::move(done), to_revision));
+                          api::make_reply_callback(std::move(done), to_revision));
 }
 
 std::future<result<revision>> client::async_erase(std::string key, condition pre) {
@@ -124,7 +124,7 @@ std::future<result<revision>> client::async_erase(std::string key, condition pre
 }
 
 result<revision> client::erase(std::string key, condition pre) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return async_erase(std::move(key), pre).get();
 }

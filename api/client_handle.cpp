@@ -13,62 +13,63 @@ namespace quorate::api {
 client_handle::client_handle(caf::actor clients, actors::client_id id,
                              std::shared_ptr<user_threads> users,
                              std::shared_ptr<const common_deadline> deadline)
-  : line_(std::make_shared<line>()) {
-  line_->clients = std::move(clients);
-  line_->id = id;
-  line_->users = std::move(users);
-  line_->deadline = std::move(deadline);
+  : connection_(std::make_shared<shared_connection>()) {
+  connection_->clients = std::move(clients);
+  connection_->id = id;
+  connection_->users = std::move(users);
+  connection_->deadline = std::move(deadline);
 }
 
-client_handle::client_handle(const client_handle& first, principal who, call_limits limits)
-  : line_(first.line_),
-    who_(std::move(who)),
+client_handle::client_handle(const client_handle& parent, principal requester, call_limits limits)
+  : connection_(parent.connection_),
+    identity_(std::move(requester)),
     limits_(std::move(limits)),
-    owns_line_(false) {
+    owns_connection_(false) {
   // nop
 }
 
 /// How long a call may take that begins now.
-std::uint64_t client_handle::left_ms() const {
-  const auto left = std::min({line_->deadline->left(), time_until(limits_.until), limits_.each});
+std::uint64_t client_handle::remaining_ms() const {
+  const auto left = std::min(
+    {connection_->deadline->remaining(), time_until(limits_.until), limits_.each});
   return static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 0));
 }
 
 /// Answers on another thread, as the actor would, so that no callback runs within the call.
 template <class Callback>
 void client_handle::refuse(Callback callback) const {
-  line_->users->run([callback = std::move(callback)] {
+  connection_->users->run([callback = std::move(callback)] {
     const callback_scope scope{callback_kind::must_not_block};
     callback(make_error(errc::shutting_down));
   });
 }
 
-void client_handle::submit(client_side::client_request what,
+void client_handle::submit(client_side::client_request request,
                            std::function<void(client_side::client_reply)> done,
-                           std::uint64_t at_most_ms) {
+                           std::uint64_t timeout_ms) {
   {
-    const std::lock_guard guard{line_->mutex};
-    if (line_->clients)
-      return actors::anon_send(line_->clients,
-                               actors::client_call{line_->id, std::move(what), std::move(done),
-                                                   std::min(left_ms(), at_most_ms), who_,
-                                                   limits_.abandoned});
+    const std::lock_guard guard{connection_->mutex};
+    if (connection_->clients)
+      return actors::anon_send(
+        connection_->clients,
+        actors::client_call{connection_->id, std::move(request), std::move(done),
+                            std::min(remaining_ms(), timeout_ms), identity_, limits_.abandoned});
   }
   refuse(std::move(done));
 }
 
 void client_handle::call_soon(std::function<void()> call) {
-  const auto answered = [call = std::move(call)](const client_side::client_reply&) {
+  const auto on_reply = [call = std::move(call)](const client_side::client_reply&) {
     const callback_scope scope{callback_kind::must_not_block};
     call();
   };
   {
-    const std::lock_guard guard{line_->mutex};
-    if (line_->clients) // The actor doesn't know a client 0, and answers such calls at once.
-      return actors::anon_send(line_->clients,
-                               actors::client_call{actors::client_id{}, {}, answered});
+    const std::lock_guard guard{connection_->mutex};
+    if (connection_->clients) // The actor doesn't know a client 0, and answers such calls at once.
+      return actors::anon_send(connection_->clients,
+                               actors::client_call{actors::client_id{}, {}, on_reply});
   }
-  refuse(answered);
+  refuse(on_reply);
 }
 
 kv::watch_id client_handle::next_watch_id() {
@@ -76,71 +77,72 @@ kv::watch_id client_handle::next_watch_id() {
   return kv::watch_id{++last};
 }
 
-void client_handle::open_watch(kv::watch_begin what, bool progress,
+void client_handle::open_watch(kv::watch_begin request, bool progress,
                                std::function<void(client_side::watch_notification)> callback) {
-  what.by = who_;
+  request.by = identity_;
   {
-    const std::lock_guard guard{line_->mutex};
-    if (line_->clients)
-      return actors::anon_send(
-        line_->clients,
-        actors::open_watch{line_->id, std::move(what), progress, std::move(callback), left_ms()});
+    const std::lock_guard guard{connection_->mutex};
+    if (connection_->clients)
+      return actors::anon_send(connection_->clients,
+                               actors::open_watch{connection_->id, std::move(request), progress,
+                                                  std::move(callback), remaining_ms()});
   }
   refuse(std::move(callback));
 }
 
-void client_handle::acknowledge_watch(kv::watch_id which) {
-  const std::lock_guard guard{line_->mutex};
-  if (line_->clients)
-    actors::anon_send(line_->clients, actors::acknowledge_watch{which});
+void client_handle::acknowledge_watch(kv::watch_id id) {
+  const std::lock_guard guard{connection_->mutex};
+  if (connection_->clients)
+    actors::anon_send(connection_->clients, actors::acknowledge_watch{id});
 }
 
-void client_handle::request_watch_progress(kv::watch_id which, revision reached) {
-  const std::lock_guard guard{line_->mutex};
-  if (line_->clients)
-    actors::anon_send(line_->clients, actors::request_watch_progress{which, reached});
+void client_handle::request_watch_progress(kv::watch_id id, revision reached) {
+  const std::lock_guard guard{connection_->mutex};
+  if (connection_->clients)
+    actors::anon_send(connection_->clients, actors::request_watch_progress{id, reached});
 }
 
-void client_handle::close_watch(kv::watch_id which) {
-  const std::lock_guard guard{line_->mutex};
-  if (line_->clients)
-    actors::anon_send(line_->clients, actors::close_watch{which});
+void client_handle::close_watch(kv::watch_id id) {
+  const std::lock_guard guard{connection_->mutex};
+  if (connection_->clients)
+    actors::anon_send(connection_->clients, actors::close_watch{id});
 }
 
-void client_handle::keep_lease(lease_id which, actors::lease_validity since,
-                               std::function<void(actors::lease_update)> callback) {
+void client_handle::keep_lease_alive(lease_id id, actors::lease_validity validity,
+                                     std::function<void(actors::lease_update)> callback) {
   {
-    const std::lock_guard guard{line_->mutex};
-    if (line_->clients)
+    const std::lock_guard guard{connection_->mutex};
+    if (connection_->clients)
       return actors::anon_send(
-        line_->clients, actors::keep_lease_alive{line_->id, which, since, std::move(callback)});
+        connection_->clients,
+        actors::keep_lease_alive{connection_->id, id, validity, std::move(callback)});
   }
   refuse(std::move(callback));
 }
 
-void client_handle::forget_lease(lease_id which) {
-  const std::lock_guard guard{line_->mutex};
-  if (line_->clients)
-    actors::anon_send(line_->clients, actors::stop_renewing_lease{which});
+void client_handle::stop_keep_alive(lease_id id) {
+  const std::lock_guard guard{connection_->mutex};
+  if (connection_->clients)
+    actors::anon_send(connection_->clients, actors::stop_renewing_lease{id});
 }
 
-std::shared_ptr<call_queue> client_handle::queue_for_user() const {
-  return std::make_shared<call_queue>(line_->users);
+std::shared_ptr<callback_queue> client_handle::make_callback_queue() const {
+  return std::make_shared<callback_queue>(connection_->users);
 }
 
 void client_handle::close() {
-  if (!owns_line_ || actors::process_exit::is_forked_child())
+  if (!owns_connection_ || actors::process_exit::is_forked_child())
     return;
-  const std::lock_guard guard{line_->mutex};
-  if (!line_->clients)
+  const std::lock_guard guard{connection_->mutex};
+  if (!connection_->clients)
     return;
-  actors::anon_send(line_->clients, actors::close_client{line_->id});
-  line_->clients = nullptr;
+  actors::anon_send(connection_->clients, actors::close_client{connection_->id});
+  connection_->clients = nullptr;
 }
 
 bool client_handle::closed() const {
-  const std::lock_guard guard{line_->mutex};
-  return !line_->clients;
+  const std::lock_guard guard{connection_->mutex};
+  return !connection_->clients;
 }
 
 } // namespace quorate::api

@@ -31,14 +31,15 @@ public:
   client_handle(caf::actor clients, actors::client_id id, std::shared_ptr<user_threads> users,
                 std::shared_ptr<const common_deadline> deadline);
   /// By the same line, on other terms. It is closed with `first`, and only so.
-  client_handle(const client_handle& first, principal who, call_limits limits);
+  client_handle(const client_handle& parent, principal requester, call_limits limits);
 
   client_handle(const client_handle&) = delete;
   client_handle& operator=(const client_handle&) = delete;
 
   /// `at_most_ms`: how long it may take, if the client's own deadline is later.
-  void submit(client_side::client_request what, std::function<void(client_side::client_reply)> done,
-              std::uint64_t at_most_ms = actors::never);
+  void submit(client_side::client_request request,
+              std::function<void(client_side::client_reply)> done,
+              std::uint64_t timeout_ms = actors::never);
 
   /// Makes the call on the thread that brings answers, or on another one once the handle is closed.
   void call_soon(std::function<void()> call);
@@ -46,27 +47,27 @@ public:
   /// An id for a new watch, unique in this process.
   static kv::watch_id next_watch_id();
   /// `callback` is called as `done` above, the last time with an error.
-  void open_watch(kv::watch_begin what, bool progress,
+  void open_watch(kv::watch_begin request, bool progress,
                   std::function<void(client_side::watch_notification)> callback);
-  void acknowledge_watch(kv::watch_id which);
+  void acknowledge_watch(kv::watch_id id);
   /// Asks for one progress update as soon as all changes up to `reached` were reported.
-  void request_watch_progress(kv::watch_id which, revision reached);
-  void close_watch(kv::watch_id which);
+  void request_watch_progress(kv::watch_id id, revision reached);
+  void close_watch(kv::watch_id id);
 
   /// Keeps a lease alive that was granted. `callback` is called as above.
-  void keep_lease(lease_id which, actors::lease_validity since,
-                  std::function<void(actors::lease_update)> callback);
-  void forget_lease(lease_id which);
+  void keep_lease_alive(lease_id id, actors::lease_validity validity,
+                        std::function<void(actors::lease_update)> callback);
+  void stop_keep_alive(lease_id id);
 
   /// A queue for callbacks that may take their time.
-  std::shared_ptr<call_queue> queue_for_user() const;
+  std::shared_ptr<callback_queue> make_callback_queue() const;
 
   /// Refuses all further calls; those before are answered. Idempotent.
   void close();
 
   bool closed() const;
-  const principal& who() const noexcept {
-    return who_;
+  const principal& identity() const noexcept {
+    return identity_;
   }
   const call_limits& limits() const noexcept {
     return limits_;
@@ -75,9 +76,9 @@ public:
 private:
   template <class Callback>
   void refuse(Callback callback) const;
-  std::uint64_t left_ms() const;
+  std::uint64_t remaining_ms() const;
 
-  struct line {
+  struct shared_connection {
     std::mutex mutex;
     caf::actor clients; ///< None: closed.
     actors::client_id id;
@@ -85,17 +86,17 @@ private:
     std::shared_ptr<const common_deadline> deadline;
   };
 
-  const std::shared_ptr<line> line_;
-  const principal who_;
+  const std::shared_ptr<shared_connection> connection_;
+  const principal identity_;
   const call_limits limits_;
-  const bool owns_line_ = true;
+  const bool owns_connection_ = true;
 };
 
 /// A promise that can't be broken: its future gets `shutting_down` if it is dropped.
 template <class T>
-class answer_promise {
+class reply_promise {
 public:
-  answer_promise() : state_(std::make_shared<state>()) {
+  reply_promise() : state_(std::make_shared<state>()) {
     // nop
   }
 
@@ -104,17 +105,17 @@ public:
   }
 
   void operator()(result<T> answer) const {
-    state_->kept = true;
+    state_->is_fulfilled = true;
     state_->promise.set_value(std::move(answer));
   }
 
 private:
   struct state {
     std::promise<result<T>> promise;
-    bool kept = false;
+    bool is_fulfilled = false;
 
     ~state() {
-      if (!kept)
+      if (!is_fulfilled)
         promise.set_value(make_error(errc::shutting_down));
     }
   };

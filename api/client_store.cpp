@@ -17,55 +17,61 @@ namespace {
 
 // -- answers --------------------------------------------------------------------------------------
 
-result<kv::change_result> change_in(client_side::client_reply from) {
-  auto done = api::reply_in<kv::change_result>(std::move(from));
+result<kv::change_result> extract_change_result(client_side::client_reply reply) {
+  auto done = api::extract_reply<kv::change_result>(std::move(reply));
   if (!done || done->outcome == errc::none)
     return done;
-  auto why = make_error(done->outcome);
+  auto failure = make_error(done->outcome);
   if (done->outcome == errc::answer_forgotten && !done->done.blocks.empty()
       && !done->done.blocks.front().succeeded)
-    why.message = "The comparisons failed, so the transaction's else branch took effect. Its "
-                  "response was too large to be retained: read at its revision.";
-  why.at = done->at;
-  return why;
+    failure.message = "The comparisons failed, so the transaction's else branch took effect. Its "
+                      "response was too large to be retained: read at its revision.";
+  failure.at = done->at;
+  return failure;
 }
 
-result<revision> to_revision_after(client_side::client_reply from) {
-  const auto done = change_in(std::move(from));
+result<revision> to_revision_after(client_side::client_reply reply) {
+  const auto done = extract_change_result(std::move(reply));
   return done ? result<revision>{done->at} : done.error();
 }
 
-result<txn_result> to_txn_result(client_side::client_reply from) {
-  if (auto* store = std::get_if<kv::store_reply>(&from))
+result<txn_result> to_txn_result(client_side::client_reply reply) {
+  if (auto* store = std::get_if<kv::store_reply>(&reply))
     if (auto* read = std::get_if<kv::txn_read_reply>(store))
       return api::to_public(std::move(read->found), read->store);
-  auto done = change_in(std::move(from));
+  auto done = extract_change_result(std::move(reply));
   return done ? result<txn_result>{api::to_public(std::move(done->done), done->at)} : done.error();
 }
 
 /// The result of a transaction that has one step.
 template <class Step>
-result<Step> to_only_step(client_side::client_reply from) {
-  auto done = to_txn_result(std::move(from));
+result<Step> to_single_step_result(client_side::client_reply reply) {
+  auto done = to_txn_result(std::move(reply));
   if (!done)
     return done.error();
   auto* step = done->steps.empty() ? nullptr : std::get_if<Step>(&done->steps.front());
-  return step != nullptr ? result<Step>{std::move(*step)} : unexpected_answer();
+  return step != nullptr ? result<Step>{std::move(*step)} : unexpected_reply();
 }
 
-result<store_status> to_status(client_side::client_reply from) {
-  const auto x = api::reply_in<kv::store_state>(std::move(from));
-  if (!x)
-    return x.error();
-  return store_status{
-    x->current,       x->readable,           x->keys,   x->bytes,  x->history_events,
-    x->history_bytes, x->history_bytes_kept, x->leases, x->watches};
+result<store_status> to_status(client_side::client_reply reply) {
+  const auto state = api::extract_reply<kv::store_state>(std::move(reply));
+  if (!state)
+    return state.error();
+  return store_status{state->current,
+                      state->readable,
+                      state->keys,
+                      state->bytes,
+                      state->history_events,
+                      state->history_bytes,
+                      state->history_bytes_kept,
+                      state->leases,
+                      state->watches};
 }
 
 template <class Step>
-kv::change as_only_step(Step what) {
+kv::change make_single_step_txn(Step request) {
   kv::txn all;
-  all.blocks.emplace_back().then.emplace_back(api::to_message(std::move(what)));
+  all.blocks.emplace_back().then.emplace_back(api::to_message(std::move(request)));
   return all;
 }
 
@@ -74,13 +80,13 @@ kv::change as_only_step(Step what) {
 /// Reads a range in pages. All are of the first page's revision, whichever node answers.
 class paged_range : public std::enable_shared_from_this<paged_range> {
 public:
-  paged_range(std::shared_ptr<api::client_handle> to, const range_request& what,
+  paged_range(std::shared_ptr<api::client_handle> to, const range_request& request,
               client::callback<range_result> done)
     : handle_(std::move(to)),
-      query_(api::to_message(what)),
-      level_(api::to_message(what.how.level)),
+      query_(api::to_message(request)),
+      level_(api::to_message(request.how.level)),
       done_(std::move(done)),
-      counted_(query_.counted || query_.count_only) {
+      needs_count_(query_.counted || query_.count_only) {
     // nop
   }
 
@@ -92,37 +98,37 @@ public:
 
 private:
   void handle(client_side::client_reply answer) {
-    auto page = api::reply_in<kv::range_reply>(std::move(answer));
+    auto page = api::extract_reply<kv::range_reply>(std::move(answer));
     if (!page)
       return finish(page.error());
-    const bool first = !out_.at;
+    const bool first = !result_.at;
     if (first) {
-      out_.at = query_.at ? query_.at : page->store;
-      out_.newest = page->store;
+      result_.at = query_.at ? query_.at : page->store;
+      result_.newest = page->store;
     }
-    if (first && (counted_ || !page->found.more))
-      out_.count = page->found.count;
-    auto found = api::to_public(std::move(page->found), out_.at);
-    const auto got = found.entries.size();
-    std::move(found.entries.begin(), found.entries.end(), std::back_inserter(out_.entries));
-    out_.more = found.more;
-    const bool enough = query_.limit != 0 && got >= query_.limit;
-    if (!found.more || enough || got == 0 || query_.by != kv::ordering::key) {
-      if (!found.more && !first && !counted_)
-        out_.count = out_.entries.size();
-      return finish(std::move(out_));
+    if (first && (needs_count_ || !page->found.more))
+      result_.count = page->found.count;
+    auto found = api::to_public(std::move(page->found), result_.at);
+    const auto received = found.entries.size();
+    std::move(found.entries.begin(), found.entries.end(), std::back_inserter(result_.entries));
+    result_.more = found.more;
+    const bool enough = query_.limit != 0 && received >= query_.limit;
+    if (!found.more || enough || received == 0 || query_.by != kv::ordering::key) {
+      if (!found.more && !first && !needs_count_)
+        result_.count = result_.entries.size();
+      return finish(std::move(result_));
     }
-    continue_behind(out_.entries.back().key, got);
+    continue_after(result_.entries.back().key, received);
     request_page();
   }
 
-  void continue_behind(const std::string& last, std::size_t got) {
+  void continue_after(const std::string& last, std::size_t received) {
     if (query_.descending)
       query_.keys.to = last;
     else
       query_.keys.from = last + '\0';
-    query_.at = out_.at;
-    query_.limit -= query_.limit != 0 ? got : 0;
+    query_.at = result_.at;
+    query_.limit -= query_.limit != 0 ? received : 0;
     query_.counted = false;
     level_ = kv::consistency::linearizable; // Another replica may not have applied that revision
                                             // yet.
@@ -140,83 +146,89 @@ private:
   kv::range_query query_;
   kv::consistency level_;
   client::callback<range_result> done_;
-  const bool counted_;
-  range_result out_;
+  const bool needs_count_;
+  range_result result_;
 };
 
 } // namespace
 
 // -- range ----------------------------------------------------------------------------------------
 
-void client::range(key_range keys, range_options how, callback<range_result> done) {
-  std::make_shared<paged_range>(state_->shared_handle(), range_request{std::move(keys), how},
+void client::range(key_range keys, range_options options, callback<range_result> done) {
+  std::make_shared<paged_range>(state_->shared_handle(), range_request{std::move(keys), options},
                                 std::move(done))
     ->request_page();
 }
 
-std::future<result<range_result>> client::async_range(key_range keys, range_options how) {
+std::future<result<range_result>> client::async_range(key_range keys, range_options options) {
   return api::call_async<range_result>(
-    [&](auto done) { range(std::move(keys), how, std::move(done)); });
+    [&](auto done) { range(std::move(keys), options, std::move(done)); });
 }
 
-result<range_result> client::range(key_range keys, range_options how) {
+result<range_result> client::range(key_range keys, range_options options) {
   return api::call_and_wait<range_result>(
-    [&](auto done) { range(std::move(keys), how, std::move(done)); });
+    [&](auto done) { range(std::move(keys), options, std::move(done)); });
 }
 
 // -- put and erase --------------------------------------------------------------------------------
 
-void client::put(put_request what, callback<put_result> done) {
-  state_->handle().submit(as_only_step(std::move(what)),
-                          api::answer_callback(std::move(done), to_only_step<put_result>));
+void client::put(put_request request, callback<put_result> done) {
+  state_->handle().submit(
+    make_single_step_txn(std::move(request)),
+    api::make_reply_callback(std::move(done), to_single_step_result<put_result>));
 }
 
-std::future<result<put_result>> client::async_put(put_request what) {
-  return api::call_async<put_result>([&](auto done) { put(std::move(what), std::move(done)); });
+std::future<result<put_result>> client::async_put(put_request request) {
+  return api::call_async<put_result>([&](auto done) { put(std::move(request), std::move(done)); });
 }
 
-result<put_result> client::put(put_request what) {
-  return api::call_and_wait<put_result>([&](auto done) { put(std::move(what), std::move(done)); });
+result<put_result> client::put(put_request request) {
+  return api::call_and_wait<put_result>(
+    [&](auto done) { put(std::move(request), std::move(done)); });
 }
 
-void client::erase(erase_request what, callback<erase_result> done) {
-  state_->handle().submit(as_only_step(std::move(what)),
-                          api::answer_callback(std::move(done), to_only_step<erase_result>));
+void client::erase(erase_request request, callback<erase_result> done) {
+  state_->handle().submit(
+    make_single_step_txn(std::move(request)),
+    api::make_reply_callback(std::move(done), to_single_step_result<erase_result>));
 }
 
-std::future<result<erase_result>> client::async_erase(erase_request what) {
-  return api::call_async<erase_result>([&](auto done) { erase(std::move(what), std::move(done)); });
+std::future<result<erase_result>> client::async_erase(erase_request request) {
+  return api::call_async<erase_result>(
+    [&](auto done) { erase(std::move(request), std::move(done)); });
 }
 
-result<erase_result> client::erase(erase_request what) {
+result<erase_result> client::erase(erase_request request) {
   return api::call_and_wait<erase_result>(
-    [&](auto done) { erase(std::move(what), std::move(done)); });
+    [&](auto done) { erase(std::move(request), std::move(done)); });
 }
 
 // -- transactions ---------------------------------------------------------------------------------
 
-void client::run(txn what, callback<txn_result> done) {
-  auto all = api::to_message(what);
+void client::run(txn request, callback<txn_result> done) {
+  auto all = api::to_message(request);
   auto call = kv::has_writes(all)
                 ? client_side::client_request{kv::change{std::move(all)}}
                 : client_side::client_request{kv::store_request{
-                  kv::txn_read_request{std::move(all), api::to_message(what.level)}}};
-  state_->handle().submit(std::move(call), api::answer_callback(std::move(done), to_txn_result));
+                  kv::txn_read_request{std::move(all), api::to_message(request.level)}}};
+  state_->handle().submit(std::move(call),
+                          api::make_reply_callback(std::move(done), to_txn_result));
 }
 
-std::future<result<txn_result>> client::async_run(txn what) {
-  return api::call_async<txn_result>([&](auto done) { run(std::move(what), std::move(done)); });
+std::future<result<txn_result>> client::async_run(txn request) {
+  return api::call_async<txn_result>([&](auto done) { run(std::move(request), std::move(done)); });
 }
 
-result<txn_result> client::run(txn what) {
-  return api::call_and_wait<txn_result>([&](auto done) { run(std::move(what), std::move(done)); });
+result<txn_result> client::run(txn request) {
+  return api::call_and_wait<txn_result>(
+    [&](auto done) { run(std::move(request), std::move(done)); });
 }
 
 // -- the store as a whole -------------------------------------------------------------------------
 
 void client::compact(revision up_to, callback<revision> done) {
   state_->handle().submit(kv::change{kv::compaction{up_to}},
-                          api::answer_callback(std::move(done), to_revision_after));
+                          api::make_reply_callback(std::move(done), to_revision_after));
 }
 
 std::future<result<revision>> client::async_compact(revision up_to) {
@@ -229,7 +241,7 @@ result<revision> client::compact(revision up_to) {
 
 void client::limit_history(std::uint64_t bytes, callback<revision> done) {
   state_->handle().submit(kv::change{kv::history_limit{bytes}},
-                          api::answer_callback(std::move(done), to_revision_after));
+                          api::make_reply_callback(std::move(done), to_revision_after));
 }
 
 std::future<result<revision>> client::async_limit_history(std::uint64_t bytes) {
@@ -242,7 +254,7 @@ result<revision> client::limit_history(std::uint64_t bytes) {
 
 void client::status(read_level level, callback<store_status> done) {
   state_->handle().submit(kv::store_request{kv::store_status_request{api::to_message(level)}},
-                          api::answer_callback(std::move(done), to_status));
+                          api::make_reply_callback(std::move(done), to_status));
 }
 
 std::future<result<store_status>> client::async_status(read_level level) {

@@ -24,16 +24,16 @@ public:
 
   /// For calls that begin from now on. The maximum: there is none.
   void set(clock::time_point end) noexcept {
-    end_ = end;
+    deadline_ = end;
   }
 
   /// How long a call may take that begins now; the maximum if there is no common deadline.
-  std::chrono::milliseconds left() const noexcept {
-    return time_until(end_.load());
+  std::chrono::milliseconds remaining() const noexcept {
+    return time_until(deadline_.load());
   }
 
 private:
-  std::atomic<clock::time_point> end_{clock::time_point::max()};
+  std::atomic<clock::time_point> deadline_{clock::time_point::max()};
 };
 
 } // namespace quorate::api

@@ -13,16 +13,16 @@
 namespace quorate::api {
 
 std::function<void(notice)> notice_reporter_for(const node_options& options,
-                                                std::shared_ptr<call_queue> calls) {
-  return [name = options.name, user = options.on_notice, calls = std::move(calls)](notice news) {
-    if (!user && !is_trouble(news))
+                                                std::shared_ptr<callback_queue> calls) {
+  return [name = options.name, user = options.on_notice, calls = std::move(calls)](notice event) {
+    if (!user && !is_trouble(event))
       return;
-    news.node = name;
-    calls->add([user, news = std::move(news)] {
+    event.node = name;
+    calls->add([user, pending = std::move(event)] {
       if (user)
-        call_user(callback_kind::may_block, [&] { user(news); });
+        call_user(callback_kind::may_block, [&] { user(pending); });
       else if (!actors::process_exit::is_exiting())
-        std::cerr << single_line(to_string(news)) + '\n';
+        std::cerr << single_line(to_string(pending)) + '\n';
     });
   };
 }
@@ -38,7 +38,7 @@ exit_reporter::exit_reporter(std::function<void(notice)> report) : report_(std::
   // nop
 }
 
-void exit_reporter::expect() {
+void exit_reporter::expect_exit() {
   const std::lock_guard guard{mutex_};
   expected_ = true;
 }
@@ -51,22 +51,23 @@ void exit_reporter::exited(const caf::error& reason) {
     has_exited_.notify_all();
     if (expected_)
       return;
-    why_ = make_error(errc::node_halted, "The node stopped unexpectedly: " + caf::to_string(reason)
-                                           + ". Restart its process.");
-    out.why = why_;
+    exit_error_ = make_error(errc::node_halted,
+                             "The node stopped unexpectedly: " + caf::to_string(reason)
+                               + ". Restart its process.");
+    out.why = exit_error_;
   }
   report_(std::move(out));
 }
 
 error exit_reporter::get() const {
   const std::lock_guard guard{mutex_};
-  return why_;
+  return exit_error_;
 }
 
 error exit_reporter::wait() const {
   std::unique_lock lock{mutex_};
   has_exited_.wait_for(lock, exit_wait_max, [this] { return exited_ || expected_; });
-  return why_;
+  return exit_error_;
 }
 
 } // namespace quorate::api

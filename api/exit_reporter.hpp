@@ -17,7 +17,7 @@ namespace quorate::api {
 /// Makes a function that passes notices to the service's callback, or troubles to standard error if
 /// there is none. It may be called from any thread, and returns at once.
 std::function<void(notice)> notice_reporter_for(const node_options& options,
-                                                std::shared_ptr<call_queue> calls);
+                                                std::shared_ptr<callback_queue> calls);
 
 /// Reports that a node has ended, unless its stop was requested.
 ///
@@ -27,7 +27,7 @@ public:
   explicit exit_reporter(std::function<void(notice)> report);
 
   /// The stop was requested, so it isn't reported.
-  void expect();
+  void expect_exit();
   /// The node has ended.
   void exited(const caf::error& reason);
   /// Why the node has ended by itself; `none`: it hasn't.
@@ -42,7 +42,7 @@ private:
   mutable std::condition_variable has_exited_;
   bool expected_ = false;
   bool exited_ = false;
-  error why_;
+  error exit_error_;
 };
 
 } // namespace quorate::api

@@ -48,36 +48,36 @@ private:
 class client::state : public api::client_handle_owner {
 public:
   /// `work`: of the process that the client belongs to.
-  state(std::shared_ptr<api::client_handle> to, std::shared_ptr<api::work_host> work)
+  state(std::shared_ptr<api::client_handle> to, std::shared_ptr<api::sharding_host> host)
     : api::client_handle_owner(std::move(to)),
-      work_(std::move(work)) {
+      sharding_(std::move(host)) {
     // nop
   }
 
   /// Shares the session of `first`, and keeps that open.
-  state(std::shared_ptr<state> first, principal who, call_limits limits)
-    : api::client_handle_owner(
-      std::make_shared<api::client_handle>(first->handle(), std::move(who), std::move(limits))),
-      work_(first->work_),
-      first_(std::move(first)) {
+  state(std::shared_ptr<state> parent, principal requester, call_limits limits)
+    : api::client_handle_owner(std::make_shared<api::client_handle>(
+      parent->handle(), std::move(requester), std::move(limits))),
+      sharding_(parent->sharding_),
+      parent_(std::move(parent)) {
     // nop
   }
 
-  api::work_host& work() noexcept {
-    return *work_;
+  api::sharding_host& sharding() noexcept {
+    return *sharding_;
   }
 
   /// For functions that are given a client.
   static api::client_handle& handle_of(const client& x) noexcept {
     return x.state_->handle();
   }
-  static const std::shared_ptr<state>& of(const client& x) noexcept {
+  static const std::shared_ptr<state>& state_of(const client& x) noexcept {
     return x.state_;
   }
 
 private:
-  const std::shared_ptr<api::work_host> work_;
-  const std::shared_ptr<state> first_;
+  const std::shared_ptr<api::sharding_host> sharding_;
+  const std::shared_ptr<state> parent_;
 };
 
 class membership_client::state : public api::client_handle_owner {
@@ -89,7 +89,7 @@ public:
   }
 
   /// Names one intent; its retries carry the same.
-  op_id draw_op() {
+  op_id generate_op_id() {
     const std::lock_guard guard{mutex_};
     return {rng_.next(), rng_.next() | 1};
   }
@@ -104,12 +104,12 @@ std::future<result<nodes_view>> query_nodes(api::client_handle& to);
 
 /// Limits a wait to a century: `milliseconds::max()`, added to the present time, would be in the
 /// past.
-inline std::chrono::milliseconds countable(std::chrono::milliseconds wait) {
+inline std::chrono::milliseconds clamp_timeout(std::chrono::milliseconds wait) {
   constexpr std::chrono::hours century{24 * 365 * 100};
   return std::min<std::chrono::milliseconds>(wait, century);
 }
 
-inline error unexpected_answer() {
+inline error unexpected_reply() {
   return make_error(errc::malformed, "the cluster sent an unexpected response.");
 }
 

@@ -19,9 +19,9 @@ namespace {
 template <class T, class Convert>
 std::future<result<T>> call_async(api::client_handle& to, client_side::client_request what,
                                   Convert convert) {
-  api::answer_promise<T> promise;
+  api::reply_promise<T> promise;
   auto future = promise.future();
-  if (auto may = api::may_promise(); !may) {
+  if (auto may = api::check_not_in_procedure(); !may) {
     promise(may.error());
     return future;
   }
@@ -37,7 +37,7 @@ std::future<result<T>> call_async(api::client_handle& to, client_side::client_re
 /// The same, and waits for it.
 template <class T, class Convert>
 result<T> call_and_wait(api::client_handle& to, client_side::client_request what, Convert convert) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return call_async<T>(to, std::move(what), convert).get();
 }
@@ -45,7 +45,7 @@ result<T> call_and_wait(api::client_handle& to, client_side::client_request what
 result<membership_change> to_change(client_side::client_reply from) {
   auto* reply = std::get_if<membership::reconfigure_reply>(&from);
   if (reply == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
   return membership_change{reply->changed, reply->version};
@@ -54,7 +54,7 @@ result<membership_change> to_change(client_side::client_reply from) {
 result<nodes_view> to_view(client_side::client_reply from) {
   auto* boxed = std::get_if<base::boxed<ops::nodes_reply>>(&from);
   if (boxed == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   auto* reply = &**boxed;
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
@@ -67,7 +67,7 @@ result<T> to_answer(client_side::client_reply from, T Reply::*part) {
   auto* boxed = std::get_if<base::boxed<ops::question_reply>>(&from);
   auto* reply = boxed != nullptr ? std::get_if<Reply>(&**boxed) : nullptr;
   if (reply == nullptr)
-    return unexpected_answer();
+    return unexpected_reply();
   if (reply->refusal.code != errc::none)
     return std::move(reply->refusal);
   return std::move(reply->*part);
@@ -82,13 +82,13 @@ std::future<result<T>> query_async(api::client_handle& to, ops::question what, T
 
 template <class Reply, class T>
 result<T> query(api::client_handle& to, ops::question what, T Reply::*part) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return query_async(to, std::move(what), part).get();
 }
 
 result<nodes_view> nodes_of(api::client_handle& to) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return query_nodes(to).get();
 }
@@ -117,7 +117,7 @@ result<leadership_change> move_leadership(membership_client::state& from, node_i
     [led](client_side::client_reply answer) -> result<leadership_change> {
       auto* reply = std::get_if<ops::transfer_reply>(&answer);
       if (reply == nullptr)
-        return unexpected_answer();
+        return unexpected_reply();
       if (reply->refusal.code != errc::none)
         return std::move(reply->refusal);
       return leadership_change{reply->leader != led, reply->leader};
@@ -180,7 +180,7 @@ membership::replaced_fate to_message(replaced_becomes fate) {
 result<membership_change> submit(membership_client::state& from, membership::intent what,
                                  op_id op) {
   membership::reconfigure_request request;
-  request.op = op ? op : from.draw_op();
+  request.op = op ? op : from.generate_op_id();
   request.want = std::move(what);
   op = request.op;
   auto done = call_and_wait<membership_change>(from.handle(), std::move(request), to_change);
@@ -196,7 +196,7 @@ membership::pause_intent pause_for(std::chrono::milliseconds lasts, std::string 
 
 result<intent_preview> preview(membership_client::state& from, membership::intent what) {
   ops::dry_run_request request;
-  request.what.op = from.draw_op();
+  request.what.op = from.generate_op_id();
   request.what.want = std::move(what);
   return query(from.handle(), std::move(request), &ops::dry_run_reply::preview);
 }
@@ -252,7 +252,7 @@ result<leadership_change> membership_client::transfer_leadership(node_id to) {
 }
 
 op_id membership_client::draw_op() {
-  return state_->draw_op();
+  return state_->generate_op_id();
 }
 
 result<nodes_view> membership_client::nodes() {
@@ -275,7 +275,7 @@ result<nodes_page> membership_client::find_nodes(const nodes_filter& wanted) {
 /// The leader answers at once, so the members are given their time here.
 result<health_report> membership_client::check_health(std::chrono::milliseconds at_most) {
   using std::chrono::steady_clock;
-  const auto until = steady_clock::now() + countable(at_most);
+  const auto until = steady_clock::now() + clamp_timeout(at_most);
   constexpr std::chrono::milliseconds longest_nap{50};
   std::chrono::milliseconds nap{2};
   auto newest = query_new(state_->handle(), ops::health_request{}, &ops::health_reply::health);

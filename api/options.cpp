@@ -75,7 +75,7 @@ driver::options driver_options(const Options& from) {
   to.memory_limit_bytes = from.memory_limit_bytes != 0 ? from.memory_limit_bytes
                                                        : memory_for_data();
   to.queues.zones = api::find_zone;
-  to.procedures = runnable(from.procedures);
+  to.procedures = wrap_procedures(from.procedures);
   to.procedures_without_retry = names_without_retry(from.procedures);
   if constexpr (std::is_same_v<Options, node_options>) {
     to.has_plain_port = !from.tls.wanted() && from.tls_secret_file.empty();

@@ -20,39 +20,40 @@ class procedure_call::state {
 public:
   /// Ends a procedure whose run has failed. It is no `std::exception`, which the procedure might
   /// take for one of its own.
-  struct ended {};
+  struct aborted {};
 
-  explicit state(procedures::execution_context& in) : turn(in) {
+  explicit state(procedures::execution_context& in) : context(in) {
     // nop
   }
 
   /// After each step.
-  void go_on(bool is_write = false) {
+  void abort_if_failed(bool is_write = false) {
     // Threads have 8 MiB of stack as a rule, and the end of it is that of the process.
     constexpr std::uintptr_t stack_bytes_max = std::uintptr_t{512} << 10;
-    if (const auto here = stack_position(); here < began_at_ && began_at_ - here > stack_bytes_max)
-      turn.fail(make_error(
+    if (const auto here = stack_position();
+        here < stack_start_ && stack_start_ - here > stack_bytes_max)
+      context.fail(make_error(
         errc::procedure_failed,
         "The procedure used more than 512 KiB of stack. Check it for unbounded recursion."));
     // A second exception, from a destructor during the unwinding, would terminate the process.
-    if (turn.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
+    if (context.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
       return;
     // A procedure that has caught `ended` may still write from its destructors. Only a loop needs
     // another exception.
     if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_steps_max)
       return;
     has_thrown_ = true;
-    throw ended{};
+    throw aborted{};
   }
 
-  procedures::execution_context& turn;
+  procedures::execution_context& context;
 
 private:
   static std::uintptr_t stack_position() noexcept {
     return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
   }
 
-  const std::uintptr_t began_at_ = stack_position();
+  const std::uintptr_t stack_start_ = stack_position();
   const int exceptions_before_ = std::uncaught_exceptions();
   bool has_thrown_ = false;
   std::size_t ignored_writes_ = 0;
@@ -63,19 +64,19 @@ procedure_call::procedure_call(state& of) noexcept : state_(of) {
 }
 
 const std::string& procedure_call::input() const noexcept {
-  return state_.turn.input();
+  return state_.context.input();
 }
 
 std::optional<std::string> procedure_call::get(const std::string& key) {
-  const auto found = state_.turn.get(key);
-  state_.go_on();
+  const auto found = state_.context.get(key);
+  state_.abort_if_failed();
   return found ? std::optional{std::string{found->view()}} : std::nullopt;
 }
 
 std::vector<std::pair<std::string, std::string>> procedure_call::range(const key_range& keys,
                                                                        std::size_t limit) {
-  auto found = state_.turn.range(api::to_message(keys), limit);
-  state_.go_on();
+  auto found = state_.context.range(api::to_message(keys), limit);
+  state_.abort_if_failed();
   std::vector<std::pair<std::string, std::string>> out;
   out.reserve(found.size());
   for (auto& [key, value] : found)
@@ -83,20 +84,20 @@ std::vector<std::pair<std::string, std::string>> procedure_call::range(const key
   return out;
 }
 
-bool procedure_call::holds(const comparison& what) {
-  const bool out = state_.turn.holds(api::to_message(what));
-  state_.go_on();
+bool procedure_call::holds(const comparison& condition) {
+  const bool out = state_.context.holds(api::to_message(condition));
+  state_.abort_if_failed();
   return out;
 }
 
 void procedure_call::put(std::string key, std::string value, lease_id lease) {
-  state_.turn.put(std::move(key), std::move(value), lease);
-  state_.go_on(true);
+  state_.context.put(std::move(key), std::move(value), lease);
+  state_.abort_if_failed(true);
 }
 
 void procedure_call::erase(std::string key) {
-  state_.turn.erase(std::move(key));
-  state_.go_on(true);
+  state_.context.erase(std::move(key));
+  state_.abort_if_failed(true);
 }
 
 // -- running one ----------------------------------------------------------------------------------
@@ -104,16 +105,16 @@ void procedure_call::erase(std::string key) {
 namespace {
 
 procedures::timed_result run_procedure(const procedure& function,
-                                       procedures::execution_context& in) {
+                                       procedures::execution_context& context) {
   const auto began = std::chrono::steady_clock::now();
   std::optional<result<std::string>> answer;
   api::call_user(api::callback_kind::procedure, [&] {
-    procedure_call::state state{in};
+    procedure_call::state state{context};
     procedure_call call{state};
     try {
       answer = function(call);
-    } catch (const procedure_call::state::ended&) {
-      answer = in.failure();
+    } catch (const procedure_call::state::aborted&) {
+      answer = context.failure();
     } catch (const std::exception& x) {
       answer = make_error(errc::procedure_failed,
                           "The procedure threw an exception: " + std::string{x.what()});
@@ -128,7 +129,7 @@ procedures::timed_result run_procedure(const procedure& function,
 }
 
 result<procedure_result> to_procedure_result(client_side::client_reply from) {
-  const auto done = api::reply_in<kv::procedure_reply>(std::move(from));
+  const auto done = api::extract_reply<kv::procedure_reply>(std::move(from));
   if (!done)
     return done.error();
   if (done->outcome != errc::none)
@@ -136,20 +137,21 @@ result<procedure_result> to_procedure_result(client_side::client_reply from) {
   std::string text{done->answer.text.view()};
   if (done->answer.failure == errc::none)
     return procedure_result{std::move(text), done->at};
-  auto why = make_error(done->answer.failure, std::move(text));
-  why.at = done->at;
-  return why;
+  auto failure = make_error(done->answer.failure, std::move(text));
+  failure.at = done->at;
+  return failure;
 }
 
 } // namespace
 
-std::shared_ptr<const procedures::table> api::runnable(const procedure_table& all) {
+std::shared_ptr<const procedures::table> api::wrap_procedures(const procedure_table& all) {
   if (all.empty())
     return nullptr;
   auto out = std::make_shared<procedures::table>();
   for (const auto& [name, function] : all)
-    out->emplace(
-      name, [own = function](procedures::execution_context& in) { return run_procedure(own, in); });
+    out->emplace(name, [body = function](procedures::execution_context& in) {
+      return run_procedure(body, in);
+    });
   return out;
 }
 
@@ -165,7 +167,7 @@ std::set<std::string> api::names_without_retry(const procedure_table& all) {
 
 void client::call(std::string name, std::string input, callback<procedure_result> done) {
   state_->handle().submit(kv::invocation{std::move(name), std::move(input)},
-                          api::answer_callback(std::move(done), to_procedure_result));
+                          api::make_reply_callback(std::move(done), to_procedure_result));
 }
 
 std::future<result<procedure_result>> client::async_call(std::string name, std::string input) {

@@ -11,7 +11,7 @@
 namespace quorate::api {
 
 /// Each is timed, and returns whatever the user's function does. Null if there are none.
-std::shared_ptr<const procedures::table> runnable(const procedure_table& all);
+std::shared_ptr<const procedures::table> wrap_procedures(const procedure_table& all);
 
 std::set<std::string> names_without_retry(const procedure_table& all);
 

@@ -45,11 +45,11 @@ namespace {
 
 /// Both enumerations have the same order; the one that travels begins with 1.
 template <class To, class From>
-To same(From x) {
+To to_wire_enum(From x) {
   return static_cast<To>(static_cast<std::uint8_t>(x) + 1);
 }
 
-std::vector<key_value> all_of(std::vector<kv::record> all) {
+std::vector<key_value> to_key_values(std::vector<kv::record> all) {
   std::vector<key_value> out;
   out.reserve(all.size());
   for (auto& each : all)
@@ -64,8 +64,8 @@ kv::key_range to_message(const key_range& x) {
 }
 
 kv::comparison to_message(const comparison& x) {
-  return {to_message(x.keys), same<kv::compared>(x.field), same<kv::relation>(x.how), x.number,
-          shared_bytes{x.value}};
+  return {to_message(x.keys), to_wire_enum<kv::compared>(x.field),
+          to_wire_enum<kv::relation>(x.how), x.number, shared_bytes{x.value}};
 }
 
 kv::consistency to_message(read_level x) {
@@ -77,7 +77,7 @@ kv::range_query to_message(const range_request& request) {
   out.keys = to_message(request.keys);
   out.at = request.how.at;
   out.limit = request.how.limit;
-  out.by = same<kv::ordering>(request.how.order);
+  out.by = to_wire_enum<kv::ordering>(request.how.order);
   out.descending = request.how.descending;
   out.keys_only = request.how.keys_only;
   out.count_only = request.how.count_only;
@@ -100,7 +100,7 @@ kv::erase_step to_message(const erase_request& x) {
 
 kv::txn to_message(const txn& transaction) {
   kv::txn out;
-  std::vector<const txn*> all{&transaction}; // Each becomes the next block.
+  std::vector<const txn*> transactions{&transaction}; // Each becomes the next block.
   const auto step_of = [&](const txn_step& step) -> kv::txn_step {
     if (const auto* put = std::get_if<put_request>(&step))
       return to_message(*put);
@@ -110,16 +110,16 @@ kv::txn to_message(const txn& transaction) {
       return to_message(*range);
     static const txn nothing;
     const auto& inner = std::get<std::shared_ptr<const txn>>(step);
-    all.push_back(inner != nullptr ? inner.get() : &nothing);
-    return kv::block_step{static_cast<std::uint32_t>(all.size() - 1)};
+    transactions.push_back(inner != nullptr ? inner.get() : &nothing);
+    return kv::block_step{static_cast<std::uint32_t>(transactions.size() - 1)};
   };
   const auto add_all = [](const auto& from, auto& to, const auto& convert) {
     to.reserve(from.size());
     for (const auto& each : from)
       to.push_back(convert(each));
   };
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const auto& from = *all[i];
+  for (std::size_t i = 0; i < transactions.size(); ++i) {
+    const auto& from = *transactions[i];
     kv::txn_block block;
     add_all(from.when, block.when, [](const comparison& x) { return to_message(x); });
     add_all(from.then, block.then, step_of);
@@ -134,39 +134,41 @@ key_value to_public(kv::record x) {
 }
 
 range_result to_public(kv::range_result x, revision at) {
-  return {all_of(std::move(x.records)), x.more, x.count, at, at};
+  return {to_key_values(std::move(x.records)), x.more, x.count, at, at};
 }
 
 /// Inner results stand behind those that name them, so the last one is made first.
-txn_result to_public(kv::txn_result result, revision at) {
-  std::vector<txn_result> all(result.blocks.size());
+txn_result to_public(kv::txn_result result, revision store_revision) {
+  std::vector<txn_result> results(result.blocks.size());
   for (auto i = result.blocks.size(); i-- > 0;) {
-    all[i].succeeded = result.blocks[i].succeeded;
-    all[i].at = at;
-    auto& to = all[i].steps;
-    to.reserve(result.blocks[i].steps.size());
+    results[i].succeeded = result.blocks[i].succeeded;
+    results[i].at = store_revision;
+    auto& steps = results[i].steps;
+    steps.reserve(result.blocks[i].steps.size());
     for (auto& step : result.blocks[i].steps) {
       if (auto* put = std::get_if<kv::put_done>(&step))
-        to.emplace_back(put_result{
-          at, put->previous ? std::optional{to_public(std::move(*put->previous))} : std::nullopt});
+        steps.emplace_back(put_result{
+          store_revision,
+          put->previous ? std::optional{to_public(std::move(*put->previous))} : std::nullopt});
       else if (auto* erased = std::get_if<kv::erase_done>(&step))
-        to.emplace_back(erase_result{at, erased->count, all_of(std::move(erased->previous))});
+        steps.emplace_back(
+          erase_result{store_revision, erased->count, to_key_values(std::move(erased->previous))});
       else if (auto* found = std::get_if<kv::range_result>(&step))
-        to.emplace_back(to_public(std::move(*found), at));
+        steps.emplace_back(to_public(std::move(*found), store_revision));
       else
-        to.emplace_back(std::make_shared<const txn_result>(
-          std::move(all.at(std::get<kv::block_step>(step).block))));
+        steps.emplace_back(std::make_shared<const txn_result>(
+          std::move(results.at(std::get<kv::block_step>(step).block))));
     }
   }
-  return all.empty() ? txn_result{} : std::move(all.front());
+  return results.empty() ? txn_result{} : std::move(results.front());
 }
 
-key_event to_public(kv::watch_event x) {
+key_event to_public(kv::watch_event event) {
   key_event out;
-  out.erased = x.erased;
-  out.now = to_public(std::move(x.now));
-  if (x.before)
-    out.before = to_public(std::move(*x.before));
+  out.erased = event.erased;
+  out.now = to_public(std::move(event.now));
+  if (event.before)
+    out.before = to_public(std::move(*event.before));
   return out;
 }
 

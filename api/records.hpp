@@ -22,7 +22,7 @@ kv::comparison to_message(const comparison& x);
 key_value to_public(kv::record x);
 range_result to_public(kv::range_result x, revision at);
 /// `at` is the store's revision after it.
-txn_result to_public(kv::txn_result result, revision at);
-key_event to_public(kv::watch_event x);
+txn_result to_public(kv::txn_result result, revision store_revision);
+key_event to_public(kv::watch_event event);
 
 } // namespace quorate::api

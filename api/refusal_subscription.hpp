@@ -17,22 +17,23 @@ class refusal_subscription::state
   : public std::enable_shared_from_this<refusal_subscription::state> {
 public:
   state(std::function<void(const refusal_record&, std::uint64_t)> on_refusal,
-        std::shared_ptr<api::call_queue> calls)
+        std::shared_ptr<api::callback_queue> callbacks)
     : on_refusal_(std::move(on_refusal)),
-      calls_(std::move(calls)) {
+      callbacks_(std::move(callbacks)) {
     // nop
   }
 
-  void call(const refusal_record& x, std::uint64_t left_out) {
-    calls_->add_call([self = shared_from_this(), x, left_out] { self->on_refusal_(x, left_out); });
+  void notify(const refusal_record& x, std::uint64_t skipped) {
+    callbacks_->add_callback(
+      [self = shared_from_this(), x, skipped] { self->on_refusal_(x, skipped); });
   }
-  void end() {
-    calls_->close();
+  void cancel() {
+    callbacks_->close();
   }
 
 private:
   const std::function<void(const refusal_record&, std::uint64_t)> on_refusal_;
-  const std::shared_ptr<api::call_queue> calls_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
 };
 
 } // namespace quorate

@@ -20,7 +20,7 @@ namespace quorate {
 namespace {
 
 /// Says why that certificate isn't for a client with these options; empty: it is.
-std::string mismatch_of(const remote_options& options, const tls::identity& certified) {
+std::string describe_mismatch(const remote_options& options, const tls::identity& certified) {
   if (certified.role == wire::peer_role::node)
     return "; to connect from outside the cluster, use a client or operator certificate";
   if (!options.name.empty() && options.name != certified.name)
@@ -41,7 +41,7 @@ tls::identity identity_of(const remote_options& options, network::tls_files* tls
 result<std::shared_ptr<network::tls_files>> open_client_tls(const remote_options& options) {
   if (options.tls_secret_file.empty())
     return api::open_tls_files(options.tls, [&options](const tls::identity& certified) {
-      return mismatch_of(options, certified);
+      return describe_mismatch(options, certified);
     });
   auto self = identity_of(options, nullptr);
   if (self.cluster_name.empty())
@@ -51,8 +51,8 @@ result<std::shared_ptr<network::tls_files>> open_client_tls(const remote_options
 
 api::system_options system_options_of(const remote_options& from,
                                       std::shared_ptr<network::tls_files> tls) {
-  api::system_options to;
-  to.worker_threads = from.worker_threads;
+  api::system_options converted;
+  converted.worker_threads = from.worker_threads;
   auto settings = api::make_network_settings(from);
   settings.self = std::make_shared<actors::local_hello>(
     api::make_hello(identity_of(from, tls.get())));
@@ -63,8 +63,8 @@ api::system_options system_options_of(const remote_options& from,
     caller.name = from.work_name;
   settings.calls = api::make_call_network(settings,
                                           std::make_shared<actors::local_hello>(std::move(caller)));
-  to.network = std::make_shared<const network::network_settings>(std::move(settings));
-  return to;
+  converted.network = std::make_shared<const network::network_settings>(std::move(settings));
+  return converted;
 }
 
 } // namespace
@@ -75,35 +75,39 @@ public:
     : options_(std::move(options)),
       rng_(api::draw_seed()),
       system_(system_options_of(options_, std::move(tls))),
-      work_(system_.host_work({options_.work_name, options_.work_lease, options_.deadline, {}},
-                              api::caller_options(options_), next_seed())) {
+      sharding_(
+        system_.make_sharding_host({options_.work_name, options_.work_lease, options_.deadline, {}},
+                                   api::caller_options(options_), next_seed())) {
     // nop
   }
 
   /// What one node answers, or why there is no answer.
   template <class Reply, class Request>
-  result<Reply> request(const std::string& address, Request what, std::chrono::milliseconds at_most,
-                        std::chrono::milliseconds connect_max = {}) {
-    return api::request_from_node<Reply>(system_, address, std::move(what), at_most, connect_max);
+  result<Reply> request(const std::string& address, Request message,
+                        std::chrono::milliseconds timeout,
+                        std::chrono::milliseconds connect_timeout = {}) {
+    return api::request_from_node<Reply>(system_, address, std::move(message), timeout,
+                                         connect_timeout);
   }
 
   /// Reads the status of one node. If it can't be reached from here, other nodes forward the
   /// request.
-  result<node_status> status_of(const std::string& address, std::chrono::milliseconds at_most) {
+  result<node_status> status_of(const std::string& address, std::chrono::milliseconds timeout) {
     using std::chrono::steady_clock;
-    const auto until = steady_clock::now() + at_most;
-    constexpr std::chrono::seconds connect_max{1};
-    const auto own = request<node_status>(address, ops::status_request{}, at_most, connect_max);
-    if (own || own.error().code != errc::unreachable)
-      return own;
-    const wire::forward_request question{address, wire::enclose(ops::status_request{})};
-    auto failure = own.error();
-    for (const auto& by : options_.addresses) {
+    const auto until = steady_clock::now() + timeout;
+    constexpr std::chrono::seconds connect_timeout{1};
+    const auto direct = request<node_status>(address, ops::status_request{}, timeout,
+                                             connect_timeout);
+    if (direct || direct.error().code != errc::unreachable)
+      return direct;
+    const wire::forward_request forwarded{address, wire::enclose(ops::status_request{})};
+    auto failure = direct.error();
+    for (const auto& forwarder : options_.addresses) {
       const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
         until - steady_clock::now());
-      if (by == address || left.count() <= 0)
+      if (forwarder == address || left.count() <= 0)
         continue;
-      auto status = request<node_status>(by, question, left, connect_max);
+      auto status = request<node_status>(forwarder, forwarded, left, connect_timeout);
       if (status)
         return status;
       // If the other node couldn't reach it either, its reason says more than this one.
@@ -114,7 +118,7 @@ public:
     return failure;
   }
 
-  void end_calls_by(std::chrono::steady_clock::time_point end) {
+  void set_deadline(std::chrono::steady_clock::time_point end) {
     system_.deadline().set(end);
   }
 
@@ -130,8 +134,8 @@ public:
   const remote_options& options() const noexcept {
     return options_;
   }
-  const std::shared_ptr<api::work_host>& work() const noexcept {
-    return work_;
+  const std::shared_ptr<api::sharding_host>& sharding() const noexcept {
+    return sharding_;
   }
 
 private:
@@ -139,17 +143,17 @@ private:
   std::mutex mutex_; ///< Guards `rng_`.
   base::random rng_;
   api::system system_;
-  const std::shared_ptr<api::work_host> work_;
+  const std::shared_ptr<api::sharding_host> sharding_;
 };
 
 result<remote_cluster> remote_cluster::connect(remote_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
   options.work_name = api::process_name(options.work_name);
-  if (auto whole = api::make_absolute(options.tls); !whole)
-    return whole.error();
-  if (auto can = api::can_start(system_options_of(options, nullptr)); !can)
-    return can.error();
+  if (auto resolved = api::make_absolute(options.tls); !resolved)
+    return resolved.error();
+  if (auto startable = api::can_start(system_options_of(options, nullptr)); !startable)
+    return startable.error();
   auto tls = open_client_tls(options);
   if (!tls)
     return tls.error();
@@ -164,17 +168,17 @@ remote_cluster::remote_cluster(remote_cluster&&) noexcept = default;
 
 remote_cluster& remote_cluster::operator=(remote_cluster&& other) noexcept {
   if (this != &other)
-    api::end_outside_of_callbacks(std::exchange(state_, std::move(other.state_)));
+    api::destroy_outside_callbacks(std::exchange(state_, std::move(other.state_)));
   return *this;
 }
 
 remote_cluster::~remote_cluster() {
-  api::end_outside_of_callbacks(std::move(state_));
+  api::destroy_outside_callbacks(std::move(state_));
 }
 
 quorate::client remote_cluster::client() {
   return quorate::client{
-    std::make_shared<quorate::client::state>(state_->open_client(), state_->work())};
+    std::make_shared<quorate::client::state>(state_->open_client(), state_->sharding())};
 }
 
 quorate::membership_client remote_cluster::membership() {
@@ -183,18 +187,18 @@ quorate::membership_client remote_cluster::membership() {
 }
 
 void remote_cluster::end_calls_by(std::chrono::steady_clock::time_point end) {
-  state_->end_calls_by(end);
+  state_->set_deadline(end);
 }
 
 result<node_status> remote_cluster::status(const std::string& address,
-                                           std::chrono::milliseconds at_most) {
+                                           std::chrono::milliseconds timeout) {
   const auto deadline = state_->options().deadline;
-  at_most = at_most.count() > 0 ? std::min(at_most, deadline) : deadline;
+  timeout = timeout.count() > 0 ? std::min(timeout, deadline) : deadline;
   if (!address.empty())
-    return state_->status_of(address, at_most);
+    return state_->status_of(address, timeout);
   result<node_status> last = make_error(errc::unreachable);
   for (const auto& each : state_->options().addresses)
-    if (last = state_->request<node_status>(each, ops::status_request{}, at_most); last)
+    if (last = state_->request<node_status>(each, ops::status_request{}, timeout); last)
       return last;
   return last;
 }
@@ -211,10 +215,10 @@ result<membership_change> remote_cluster::provision(const std::string& address,
       errc::invalid_argument,
       "provision: give the address of the one node that should bootstrap the cluster.");
   const membership::provision_request request{state_->options().cluster_name, policy};
-  const auto at_most = state_->options().deadline;
+  const auto timeout = state_->options().deadline;
   const auto reply = force ? state_->request<ops::provision_reply>(
-                       address, membership::forced_provision_request{request}, at_most)
-                           : state_->request<ops::provision_reply>(address, request, at_most);
+                       address, membership::forced_provision_request{request}, timeout)
+                           : state_->request<ops::provision_reply>(address, request, timeout);
   if (!reply)
     return reply.error();
   if (reply->refusal.code != errc::none)

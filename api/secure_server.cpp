@@ -11,8 +11,8 @@ namespace quorate {
 
 class secure_connection::state {
 public:
-  explicit state(std::shared_ptr<const tls::credentials> own)
-    : session(std::move(own), tls::side::acceptor) {
+  explicit state(std::shared_ptr<const tls::credentials> credentials)
+    : session(std::move(credentials), tls::side::acceptor) {
     // nop
   }
 
@@ -30,13 +30,14 @@ secure_connection& secure_connection::operator=(secure_connection&&) noexcept = 
 secure_connection::~secure_connection() = default;
 
 result<void> secure_connection::received(std::string_view ciphertext) {
-  auto& my = *state_;
-  const bool was_established = my.session.established();
-  auto out = my.session.received(ciphertext);
-  if (!was_established && my.session.established()) {
-    const auto& who = my.session.peer();
-    my.peer = {who.cluster_name, static_cast<certificate_role>(who.role), who.name};
-    my.protocol = my.session.protocol();
+  auto& self = *state_;
+  const bool was_established = self.session.established();
+  auto out = self.session.received(ciphertext);
+  if (!was_established && self.session.established()) {
+    const auto& identity = self.session.peer();
+    self.peer = {identity.cluster_name, static_cast<certificate_role>(identity.role),
+                 identity.name};
+    self.protocol = self.session.protocol();
   }
   return out;
 }
@@ -57,8 +58,8 @@ const std::string& secure_connection::protocol() const {
   return state_->protocol;
 }
 
-result<std::size_t> secure_connection::read(std::string& plain, std::size_t at_most) {
-  return state_->session.read(plain, at_most);
+result<std::size_t> secure_connection::read(std::string& plain, std::size_t bytes_max) {
+  return state_->session.read(plain, bytes_max);
 }
 
 result<void> secure_connection::write(std::string_view plain) {

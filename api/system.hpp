@@ -97,21 +97,22 @@ public:
   std::shared_ptr<refusal_subscription::state> watch_refusals(
     std::function<void(const refusal_record&, std::uint64_t)> on_refusal);
   /// A queue for other callbacks of the user's.
-  std::shared_ptr<call_queue> queue_for_user();
+  std::shared_ptr<callback_queue> make_callback_queue();
 
   /// Calls the user with events, as fast as the user takes them.
   std::shared_ptr<membership_subscription::state> subscribe(
-    std::function<void(const membership_event&)> on_event, subscription_options how);
+    std::function<void(const membership_event&)> on_event, subscription_options options);
 
   /// Starts a leader task. It works for the nodes that are started with it, or get its
   /// `attach_task`.
   std::pair<caf::actor, std::shared_ptr<leader_task::state>> start_task(leader_callbacks user);
 
   /// For the clients of one process that shares work with others.
-  std::shared_ptr<work_host> host_work(const work_host::settings& how,
-                                       client_side::caller_options client, std::uint64_t seed);
+  std::shared_ptr<sharding_host> make_sharding_host(const sharding_host::settings& options,
+                                                    client_side::caller_options client,
+                                                    std::uint64_t seed);
 
-  void wait_until_joined(actors::join_wait what);
+  void wait_until_joined(actors::join_wait request);
 
   /// Tells all actors to end. Idempotent. (By hand: then run the scheduler until nothing is left to
   /// do.)
@@ -126,28 +127,29 @@ private:
   using refusal_callback = std::function<bool(const refusal_record&, std::uint64_t)>;
 
   void add_refusal_callback(refusal_callback callback);
-  void end_with_process();
-  void end_actors();
+  void stop_at_process_exit();
+  void stop_actors();
   std::vector<caf::actor> spawn_storages(std::size_t threads);
-  caf::actor start_work(const work_host::settings& how, client_side::caller_options client,
-                        std::uint64_t seed, std::function<void()> on_end);
+  caf::actor start_participant(const sharding_host::settings& options,
+                               client_side::caller_options client, std::uint64_t seed,
+                               std::function<void()> on_end);
   template <class Actor, class... Ts>
-  caf::actor spawn_where_it_works(Ts&&... xs);
+  caf::actor spawn_near_network(Ts&&... xs);
 
-  struct own_system {
-    explicit own_system(const system_options& options);
+  struct owned_actor_system {
+    explicit owned_actor_system(const system_options& options);
 
     caf::actor_system_config config;
     caf::actor_system system;
   };
 
-  const std::unique_ptr<own_system> own_; ///< Null: the actor system is a host's.
+  const std::unique_ptr<owned_actor_system> owned_system_; ///< Null: the actor system is a host's.
   caf::actor_system& system_;
   const std::shared_ptr<const network::network_settings> network_;
   const actors::live_actors alive_;  ///< All actors of this object, and those that they have
                                      ///< spawned.
   const actors::live_actors stores_; ///< The storage actors among them.
-  const std::shared_ptr<user_threads> users_;
+  const std::shared_ptr<user_threads> callback_threads_;
   const std::shared_ptr<common_deadline> deadline_ = std::make_shared<common_deadline>();
   const std::shared_ptr<in_process_callees> callees_ = std::make_shared<in_process_callees>();
   const std::shared_ptr<platform::task_thread>
@@ -159,9 +161,9 @@ private:
   bool clients_closed_ = false;
   std::vector<caf::actor_addr> nodes_; ///< Some may have ended: they are removed together.
   std::vector<caf::actor_addr> tasks_; ///< Likewise.
-  std::vector<std::shared_ptr<client_handle>> handles_; ///< Likewise.
-  std::vector<std::weak_ptr<work_host>> work_;          ///< Likewise.
-  std::vector<caf::actor> clients_;                     ///< New clients go to them in turn.
+  std::vector<std::shared_ptr<client_handle>> handles_;      ///< Likewise.
+  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_; ///< Likewise.
+  std::vector<caf::actor> clients_;                          ///< New clients go to them in turn.
   std::vector<caf::actor> storages_; ///< New disks go to them in turn; there is at least one.
   std::uint64_t clients_opened_ = 0;
   std::optional<actors::process_exit> at_exit_; ///< Until all have ended.

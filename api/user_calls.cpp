@@ -24,7 +24,7 @@ thread_local bool is_actor_thread = false;
 
 } // namespace
 
-result<void> may_promise() {
+result<void> check_not_in_procedure() {
   if (current_callback != callback_kind::procedure)
     return {};
   return make_error(
@@ -33,9 +33,9 @@ result<void> may_promise() {
     "write through its procedure_call.");
 }
 
-result<void> may_wait() {
+result<void> check_may_block() {
   if (current_callback != callback_kind::must_not_block)
-    return may_promise();
+    return check_not_in_procedure();
   return make_error(
     errc::invalid_argument,
     "This blocking call was made in a callback, on the thread that would deliver its response. "
@@ -46,20 +46,20 @@ bool within_callback() noexcept {
   return current_callback != callback_kind::none || is_actor_thread;
 }
 
-bool is_needed_by_others() noexcept {
+bool is_shared_thread() noexcept {
   return current_callback == callback_kind::none
            ? is_actor_thread
            : current_callback >= callback_kind::must_not_block;
 }
 
-callback_scope::callback_scope(callback_kind kind) noexcept : before_(current_callback) {
+callback_scope::callback_scope(callback_kind kind) noexcept : previous_kind_(current_callback) {
   current_callback = current_callback >= callback_kind::must_not_block
                        ? std::max(current_callback, kind)
                        : kind;
 }
 
 callback_scope::~callback_scope() {
-  current_callback = before_;
+  current_callback = previous_kind_;
 }
 
 void mark_actor_thread() noexcept {
@@ -71,16 +71,16 @@ void mark_actor_thread() noexcept {
 namespace {
 
 /// Writes to standard error what a callback has done wrong.
-void report_callback_failure(const std::string& what) noexcept {
+void report_callback_failure(const std::string& description) noexcept {
   try {
-    std::cerr << "quorate: a callback has " + single_line(what) + '\n';
+    std::cerr << "quorate: a callback has " + single_line(description) + '\n';
   } catch (const std::exception&) {
     return; // There is nowhere else to report it.
   }
 }
 
 /// Part of the Itanium C++ ABI, by which GCC and Clang handle exceptions.
-struct exceptions_of_thread {
+struct thread_exception_state {
   void* caught;
   unsigned int uncaught;
 };
@@ -90,33 +90,33 @@ struct exceptions_of_thread {
 /// `pthread_exit` unwinds the stack like an exception that nobody may keep: a handler that ends
 /// without throwing it on ends the process. So this one is left by a jump, behind which nothing is
 /// left to unwind.
-void call_contained(void (*call)(void*), void* with) noexcept {
+void call_and_catch_all(void (*call)(void*), void* argument) noexcept {
   std::jmp_buf next;
   if (_setjmp(next) != 0)
     return report_callback_failure("tried to exit its thread, which other callbacks need.");
   try {
-    call(with);
+    call(argument);
   } catch (const std::exception& x) {
     report_callback_failure("thrown: " + std::string{x.what()});
   } catch (const abi::__forced_unwind&) {
-    reinterpret_cast<exceptions_of_thread*>(abi::__cxa_get_globals())->caught = nullptr;
+    reinterpret_cast<thread_exception_state*>(abi::__cxa_get_globals())->caught = nullptr;
     std::longjmp(next, 1);
   } catch (...) {
     report_callback_failure("thrown something that isn't a std::exception.");
   }
 }
 
-void end_elsewhere(void (*end)(void*), void* object) noexcept {
+void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept {
   try {
     std::promise<void> promise;
-    const auto ended = std::make_shared<std::shared_future<void>>(promise.get_future());
+    const auto destroyed = std::make_shared<std::shared_future<void>>(promise.get_future());
     const platform::held_signals held;
-    std::thread{[end, object, ended, promise = std::move(promise)]() mutable {
-      const actors::process_exit at_exit{[ended] {
+    std::thread{[destroy, object, destroyed, promise = std::move(promise)]() mutable {
+      const actors::process_exit at_exit{[destroyed] {
         if (!within_callback()) // `end` may wait for the very callback that has called `exit`.
-          ended->wait_for(actors::process_exit::shutdown_timeout);
+          destroyed->wait_for(actors::process_exit::shutdown_timeout);
       }};
-      end(object);
+      destroy(object);
       promise.set_value();
     }}.detach();
   } catch (const std::exception& failure) { // Without a thread, the object is never destroyed.

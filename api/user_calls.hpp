@@ -11,17 +11,17 @@
 namespace quorate::api {
 
 /// Refuses to wait on the thread that would have to bring the answer: `invalid_argument`.
-result<void> may_wait();
+result<void> check_may_block();
 
 /// Whether this thread is within a callback, or is needed by quorate: waiting here for the end of
 /// something could take for ever.
 bool within_callback() noexcept;
 
 /// Whether other work, and maybe the very thing that is waited for, needs this thread.
-bool is_needed_by_others() noexcept;
+bool is_shared_thread() noexcept;
 
 /// Refuses all calls of a procedure that give a future: it could only wait for that for ever.
-result<void> may_promise();
+result<void> check_not_in_procedure();
 
 /// What a callback may do on its thread, each less than the one before: some threads bring the
 /// answers of other calls, too, and a procedure has that of its node.
@@ -37,7 +37,7 @@ public:
   ~callback_scope();
 
 private:
-  callback_kind before_;
+  callback_kind previous_kind_;
 };
 
 /// Marks this thread as one of the actor system: the last reference to one of the user's objects
@@ -46,7 +46,7 @@ void mark_actor_thread() noexcept;
 
 /// Calls `call(with)`, and returns also if that throws or ends its thread by `pthread_exit`,
 /// because others need the thread.
-void call_contained(void (*call)(void*), void* with) noexcept;
+void call_and_catch_all(void (*call)(void*), void* argument) noexcept;
 
 /// Calls a user's function, unless the process exits.
 template <class F>
@@ -55,25 +55,25 @@ void call_user(callback_kind kind, F&& f) noexcept {
     return;
   using function = std::remove_reference_t<F>;
   const callback_scope scope{kind};
-  call_contained([](void* x) { (*static_cast<function*>(x))(); },
-                 const_cast<std::remove_const_t<function>*>(std::addressof(f)));
+  call_and_catch_all([](void* x) { (*static_cast<function*>(x))(); },
+                     const_cast<std::remove_const_t<function>*>(std::addressof(f)));
 }
 
 /// Calls `end` on a thread of its own, which `exit` waits for.
-void end_elsewhere(void (*end)(void*), void* what) noexcept;
+void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept;
 
 /// Destroys an object that has threads for callbacks, and waits for those. Within a callback,
 /// another thread does that a little later. The object isn't destroyed if `exit` has ended it
 /// already, because what it uses may be gone, nor if it belongs to the process that this one was
 /// forked from.
 template <class T>
-void end_outside_of_callbacks(std::unique_ptr<T> x) noexcept {
-  if (x == nullptr)
+void destroy_outside_callbacks(std::unique_ptr<T> object) noexcept {
+  if (object == nullptr)
     return;
   if (actors::process_exit::is_exiting() || actors::process_exit::is_forked_child())
-    static_cast<void>(x.release());
+    static_cast<void>(object.release());
   else if (within_callback())
-    end_elsewhere([](void* kept) { delete static_cast<T*>(kept); }, x.release());
+    destroy_on_new_thread([](void* kept) { delete static_cast<T*>(kept); }, object.release());
 }
 
 } // namespace quorate::api

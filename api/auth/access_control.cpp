@@ -17,16 +17,16 @@ namespace {
 using auth::topic;
 using auth::verb;
 
-result<void> outcome_of_rights_change(client_side::client_reply from) {
-  const auto done = api::reply_in<kv::change_result>(std::move(from));
+result<void> to_auth_change_result(client_side::client_reply from) {
+  const auto done = api::extract_reply<kv::change_result>(std::move(from));
   if (!done)
     return done.error();
   return done->outcome == errc::none ? result<void>{} : make_error(done->outcome);
 }
 
 /// A cluster below feature level 4 has no users, and no rights.
-result<auth::report> report_in(client_side::client_reply from) {
-  auto found = api::reply_in<auth::report>(std::move(from));
+result<auth::report> extract_auth_report(client_side::client_reply from) {
+  auto found = api::extract_reply<auth::report>(std::move(from));
   return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
 }
 
@@ -45,7 +45,7 @@ auth::change token_change(std::string_view token, const principal& holder,
           static_cast<std::uint64_t>(ttl.count())};
 }
 
-bool is_verdict(errc code) {
+bool is_auth_denial(errc code) {
   return code == errc::not_authorised || code == errc::no_user || code == errc::invalid_token
          || code == errc::outdated_token;
 }
@@ -54,57 +54,60 @@ bool is_verdict(errc code) {
 
 class access_control::state {
 public:
-  explicit state(client from) : by(std::move(from)) {
+  explicit state(client from) : store(std::move(from)) {
     // nop
   }
 
-  void change(auth::change what, callback<void> done) const {
-    client::state::handle_of(by).submit(
-      std::move(what), api::answer_callback(std::move(done), outcome_of_rights_change));
+  void change(auth::change request, callback<void> done) const {
+    client::state::handle_of(store).submit(
+      std::move(request), api::make_reply_callback(std::move(done), to_auth_change_result));
   }
-  result<void> change(auth::change what) const {
-    return api::call_and_wait<void>([&](auto done) { change(std::move(what), std::move(done)); });
+  result<void> change(auth::change request) const {
+    return api::call_and_wait<void>(
+      [&](auto done) { change(std::move(request), std::move(done)); });
   }
 
-  result<auth::report> ask(topic about, std::string name = {},
-                           read_level level = read_level::linearizable) const {
+  result<auth::report> query(topic about, std::string name = {},
+                             read_level level = read_level::linearizable) const {
     return api::call_and_wait<auth::report>([&](callback<auth::report> done) {
-      client::state::handle_of(by).submit(
+      client::state::handle_of(store).submit(
         kv::store_request{auth::question{about, std::move(name), api::to_message(level)}},
-        api::answer_callback(std::move(done), report_in));
+        api::make_reply_callback(std::move(done), extract_auth_report));
     });
   }
 
   void report_failed_login(const std::string& user) const {
     constexpr std::size_t name_bytes_max = 255;
     constexpr std::uint64_t timeout_ms = 1'000;
-    api::client_handle handle{
-      client::state::handle_of(by), {proof::invalid, user.substr(0, name_bytes_max), 0, false}, {}};
+    api::client_handle handle{client::state::handle_of(store),
+                              {proof::invalid, user.substr(0, name_bytes_max), 0, false},
+                              {}};
     handle.submit(
       kv::store_request{auth::failed_login_report()}, [](const client_side::client_reply&) {},
       timeout_ms);
   }
 
   /// What an answer to `admit` means.
-  result<access_status> verdict(const result<auth::report>& found, const principal& who,
-                                read_level level) {
+  result<access_status> to_access_decision(const result<auth::report>& found,
+                                           const principal& requester, read_level level) {
     if (found) {
-      was_on_ = found->enabled;
+      auth_was_enabled_ = found->enabled;
       return access_status{found->enabled, found->revision};
     }
     const auto code = found.error().code;
-    if (is_verdict(code) && !who.needs_rights)
-      was_on_ = true;
-    const bool is_silence = code == errc::feature_level_too_low
-                            || (level == read_level::local && !is_verdict(code));
-    return is_silence && !was_on_ && !who.needs_rights ? result<access_status>{access_status{}}
-                                                       : found.error();
+    if (is_auth_denial(code) && !requester.needs_rights)
+      auth_was_enabled_ = true;
+    const bool is_inconclusive = code == errc::feature_level_too_low
+                                 || (level == read_level::local && !is_auth_denial(code));
+    return is_inconclusive && !auth_was_enabled_ && !requester.needs_rights
+             ? result<access_status>{access_status{}}
+             : found.error();
   }
 
-  const client by;
+  const client store;
 
 private:
-  std::atomic<bool> was_on_{false};
+  std::atomic<bool> auth_was_enabled_{false};
 };
 
 access_control::access_control(client by) : state_(std::make_shared<state>(std::move(by))) {
@@ -112,7 +115,7 @@ access_control::access_control(client by) : state_(std::make_shared<state>(std::
 }
 
 result<access_status> access_control::status(read_level level) const {
-  const auto found = state_->ask(topic::any_user, {}, level);
+  const auto found = state_->query(topic::any_user, {}, level);
   return found ? result<access_status>{access_status{found->enabled, found->revision}}
                : found.error();
 }
@@ -156,13 +159,13 @@ result<void> access_control::remove_role(std::string name) const {
   return state_->change({verb::remove_role, {}, std::move(name)});
 }
 
-result<void> access_control::grant(std::string role, permission what) const {
-  return state_->change(
-    {verb::grant_keys,
-     {},
-     std::move(role),
-     {},
-     {static_cast<auth::mode>(what.allows), {std::move(what.keys.from), std::move(what.keys.to)}}});
+result<void> access_control::grant(std::string role, permission granted) const {
+  return state_->change({verb::grant_keys,
+                         {},
+                         std::move(role),
+                         {},
+                         {static_cast<auth::mode>(granted.allows),
+                          {std::move(granted.keys.from), std::move(granted.keys.to)}}});
 }
 
 result<void> access_control::revoke(std::string role, key_range keys) const {
@@ -174,19 +177,19 @@ result<void> access_control::revoke(std::string role, key_range keys) const {
 }
 
 result<std::vector<std::string>> access_control::users() const {
-  return names_reported(state_->ask(topic::users));
+  return names_reported(state_->query(topic::users));
 }
 
 result<std::vector<std::string>> access_control::roles_of(std::string user) const {
-  return names_reported(state_->ask(topic::user, std::move(user)));
+  return names_reported(state_->query(topic::user, std::move(user)));
 }
 
 result<std::vector<std::string>> access_control::roles() const {
-  return names_reported(state_->ask(topic::roles));
+  return names_reported(state_->query(topic::roles));
 }
 
 result<std::vector<permission>> access_control::permissions_of(std::string role) const {
-  const auto found = state_->ask(topic::role, std::move(role));
+  const auto found = state_->query(topic::role, std::move(role));
   if (!found)
     return found.error();
   std::vector<permission> out;
@@ -199,7 +202,7 @@ result<std::vector<permission>> access_control::permissions_of(std::string role)
 
 result<principal> access_control::check_password(std::string user,
                                                  std::string_view password) const {
-  const auto found = state_->ask(topic::password, user);
+  const auto found = state_->query(topic::password, user);
   if (!found)
     return found.error();
   if (!found->enabled)
@@ -213,7 +216,7 @@ result<principal> access_control::check_password(std::string user,
 
 result<std::string> access_control::issue_token(const principal& holder,
                                                 std::chrono::milliseconds ttl) const {
-  auto token = api::draw_token();
+  auto token = api::generate_token();
   if (!token)
     return token;
   const auto kept = state_->change(token_change(*token, holder, ttl));
@@ -227,35 +230,36 @@ void access_control::prolong_token(std::string_view token, const principal& hold
 
 void access_control::find_token(std::string_view token, callback<token_state> done) const {
   const auto to_state = [](client_side::client_reply from) -> result<token_state> {
-    auto found = report_in(std::move(from));
+    auto found = extract_auth_report(std::move(from));
     if (!found)
       return found.error();
     return token_state{std::move(found->holder), std::chrono::milliseconds{found->left_ms}};
   };
-  client::state::handle_of(state_->by)
+  client::state::handle_of(state_->store)
     .submit(kv::store_request{auth::question{topic::token, api::hash_of_token(token),
                                              kv::consistency::linearizable}},
-            api::answer_callback(std::move(done), to_state));
+            api::make_reply_callback(std::move(done), to_state));
 }
 
-void access_control::admit(principal who, clearance needed, read_level level,
+void access_control::admit(principal requester, clearance needed, read_level level,
                            callback<access_status> done) const {
   constexpr std::uint64_t local_ms_max = 1'000;
-  const auth::question asked{
+  const auth::question query{
     needed == clearance::root ? topic::root : topic::any_user, {}, api::to_message(level)};
-  api::client_handle as{client::state::handle_of(state_->by), who, {}};
-  const auto to_verdict = [self = state_, who = std::move(who),
+  api::client_handle handle{client::state::handle_of(state_->store), requester, {}};
+  const auto to_verdict = [self = state_, identity = std::move(requester),
                            level](client_side::client_reply from) {
-    return self->verdict(api::reply_in<auth::report>(std::move(from)), who, level);
+    return self->to_access_decision(api::extract_reply<auth::report>(std::move(from)), identity,
+                                    level);
   };
-  as.submit(kv::store_request{asked}, api::answer_callback(std::move(done), to_verdict),
-            level == read_level::local ? local_ms_max : actors::never);
+  handle.submit(kv::store_request{query}, api::make_reply_callback(std::move(done), to_verdict),
+                level == read_level::local ? local_ms_max : actors::never);
 }
 
-result<access_status> access_control::admit(principal who, clearance needed,
+result<access_status> access_control::admit(principal requester, clearance needed,
                                             read_level level) const {
   return api::call_and_wait<access_status>(
-    [&](auto done) { admit(std::move(who), needed, level, std::move(done)); });
+    [&](auto done) { admit(std::move(requester), needed, level, std::move(done)); });
 }
 
 } // namespace quorate

@@ -10,7 +10,7 @@ namespace quorate {
 
 namespace {
 
-bool has_keys_of(const permission& a, const permission& b) {
+bool has_same_range(const permission& a, const permission& b) {
   return a.keys.from == b.keys.from && a.keys.to == b.keys.to;
 }
 
@@ -31,15 +31,15 @@ std::vector<permission> permissions_for_queue(std::string_view name) {
 
 bool is_shared_permission(const permission& granted) {
   const auto shared = permissions_for_shards({});
-  return has_keys_of(granted, shared[0]) || has_keys_of(granted, shared[1]);
+  return has_same_range(granted, shared[0]) || has_same_range(granted, shared[1]);
 }
 
 bool may_change_other_processes(const std::vector<permission>& role) {
   const auto shared = permissions_for_shards({});
   const auto writes_entries = [&](const permission& x) {
-    return has_keys_of(x, shared[0]) && x.allows != access_mode::read;
+    return has_same_range(x, shared[0]) && x.allows != access_mode::read;
   };
-  const auto confines = [&](const permission& x) { return has_keys_of(x, shared[1]); };
+  const auto confines = [&](const permission& x) { return has_same_range(x, shared[1]); };
   return std::any_of(role.begin(), role.end(), writes_entries)
          && std::none_of(role.begin(), role.end(), confines);
 }

@@ -78,7 +78,7 @@ bool password_matches(std::string_view password, const std::string& hash) {
          && CRYPTO_memcmp(found.data(), hash.data(), hash.size()) == 0;
 }
 
-result<std::string> draw_token() {
+result<std::string> generate_token() {
   std::array<unsigned char, 24> bits{};
   if (RAND_bytes(bits.data(), bits.size()) != 1)
     return make_error(errc::tls_unusable, "OpenSSL can't generate random numbers.");

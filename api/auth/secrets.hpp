@@ -14,7 +14,7 @@ namespace quorate::api {
 bool password_matches(std::string_view password, const std::string& hash);
 
 /// 192 random bits, in hexadecimal digits.
-result<std::string> draw_token();
+result<std::string> generate_token();
 /// SHA-256.
 std::string hash_of_token(std::string_view token);
 

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t read_bytes = std::size_t{1} << 20;
 
-std::string last_reason() {
+std::string errno_message() {
   return std::generic_category().message(errno);
 }
 
@@ -32,8 +32,8 @@ ssize_t read_some(const platform::descriptor& file, std::string& into) {
 
 } // namespace
 
-error about_file(const std::string& file, const error& why) {
-  return make_error(why.code, file + ": " + why.message);
+error with_file_name(const std::string& file, const error& failure) {
+  return make_error(failure.code, file + ": " + failure.message);
 }
 
 contents contents_of(const file_header& from) {
@@ -60,11 +60,11 @@ result<file_header> read_backup(const std::string& file,
                                 std::function<void(std::string_view)> image, bool head_only) {
   const platform::descriptor from{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   const auto unreadable = [&file] {
-    return make_error(errc::storage_unreadable, file + " can't be read: " + last_reason() + '.');
+    return make_error(errc::storage_unreadable, file + " can't be read: " + errno_message() + '.');
   };
   if (!from.is_open())
     return unreadable();
-  part_reader in{std::move(image)};
+  part_reader reader{std::move(image)};
   std::string bytes(read_bytes, '\0');
   for (bool is_first = true;;) {
     const auto got = read_some(from, bytes);
@@ -77,15 +77,15 @@ result<file_header> read_backup(const std::string& file,
       return make_error(errc::malformed, file
                                            + " is a snapshot of etcd, which can't be read from a "
                                            + "pipe: write it to a file first.");
-    const auto taken = in.add(next);
-    if (head_only && in.header())
-      return *in.header(); // Whatever is wrong behind it.
+    const auto taken = reader.add(next);
+    if (head_only && reader.header())
+      return *reader.header(); // Whatever is wrong behind it.
     if (!taken)
-      return about_file(file, taken.error());
+      return with_file_name(file, taken.error());
   }
-  if (auto whole = in.finish(); !whole)
-    return about_file(file, whole.error());
-  return *in.header();
+  if (auto whole = reader.finish(); !whole)
+    return with_file_name(file, whole.error());
+  return *reader.header();
 }
 
 } // namespace quorate::backup

@@ -12,7 +12,7 @@
 namespace quorate::backup {
 
 /// The same error, with the file's name in front.
-error about_file(const std::string& file, const error& why);
+error with_file_name(const std::string& file, const error& failure);
 
 /// What it has in front, for users.
 contents contents_of(const file_header& x);

@@ -30,24 +30,24 @@ public:
   static constexpr std::size_t bytes = 32;
 
   sha256() : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
-    is_right_ = state_ != nullptr && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
+    ok_ = state_ != nullptr && EVP_DigestInit_ex(state_.get(), EVP_sha256(), nullptr) == 1;
   }
 
   void add(std::string_view x) {
-    is_right_ = is_right_ && EVP_DigestUpdate(state_.get(), x.data(), x.size()) == 1;
+    ok_ = ok_ && EVP_DigestUpdate(state_.get(), x.data(), x.size()) == 1;
   }
 
   result<std::string> finish() {
     std::string out(bytes, '\0');
     auto* const into = reinterpret_cast<unsigned char*>(out.data());
-    if (!is_right_ || EVP_DigestFinal_ex(state_.get(), into, nullptr) != 1)
+    if (!ok_ || EVP_DigestFinal_ex(state_.get(), into, nullptr) != 1)
       return make_error(errc::tls_unusable, "OpenSSL has no SHA-256.");
     return out;
   }
 
 private:
   std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state_;
-  bool is_right_ = false;
+  bool ok_ = false;
 };
 
 /// A regular file, read in any order.
@@ -81,8 +81,8 @@ private:
 };
 
 /// Returns the SHA-256 of the database, if that is what stands behind it.
-result<std::string> check_sum(const bolt::source& from, std::uint64_t database_bytes,
-                              bool has_sum) {
+result<std::string> verify_checksum(const bolt::source& from, std::uint64_t database_bytes,
+                                    bool has_sum) {
   constexpr std::uint64_t piece_bytes = std::uint64_t{1} << 20;
   sha256 sum;
   std::string piece;
@@ -103,7 +103,8 @@ result<std::string> check_sum(const bolt::source& from, std::uint64_t database_b
   return found;
 }
 
-file_header head_of(const machine::machine& state, std::string_view sum, std::uint64_t file_bytes) {
+file_header make_header(const machine::machine& state, std::string_view sum,
+                        std::uint64_t file_bytes) {
   const auto part = [sum](std::size_t i) { return *etcd::read_number(sum.substr(8 * i, 8)); };
   file_header out;
   out.is_etcd_snapshot = true;
@@ -117,57 +118,57 @@ file_header head_of(const machine::machine& state, std::string_view sum, std::ui
   return out;
 }
 
-void tell_differences(const etcd::import_result& x,
-                      const std::function<void(const std::string&)>& to) {
-  if (x.keys_with_missing_lease != 0)
-    to(std::to_string(x.keys_with_missing_lease)
-       + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
-         "lease.");
-  for (const auto& [name, user] : x.state.auth_registry().users())
+void report_import_warnings(const etcd::import_result& snapshot,
+                            const std::function<void(const std::string&)>& warn) {
+  if (snapshot.keys_with_missing_lease != 0)
+    warn(std::to_string(snapshot.keys_with_missing_lease)
+         + " keys refer to a lease that the snapshot doesn't contain. They are restored without a "
+           "lease.");
+  for (const auto& [name, user] : snapshot.state.auth_registry().users())
     if (!user.hash.empty() && !password_hash::parse(user.hash))
-      to("The user " + name + " needs a new password: its hash isn't bcrypt's with a cost of 4 to "
-         + "15.");
-  if (x.state.auth_registry().enabled())
-    to("Auth is enabled, so start the nodes with TLS: see docs/security.md.");
+      warn("The user " + name
+           + " needs a new password: its hash isn't bcrypt's with a cost of 4 to " + "15.");
+  if (snapshot.state.auth_registry().enabled())
+    warn("Auth is enabled, so start the nodes with TLS: see docs/security.md.");
 }
 
 result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file_bytes,
-                                   const restore_options& how) {
+                                   const restore_options& options) {
   constexpr std::uint64_t sector_bytes = 512; // Pages are made of them.
   const bool has_sum = file_bytes % sector_bytes == sha256::bytes;
   const auto database_bytes = file_bytes - (has_sum ? sha256::bytes : 0);
   std::uint64_t done = 0;
   const bolt::source from = [&](std::uint64_t offset, std::size_t count, std::string& to) {
     done += count;
-    if (how.progress)
-      how.progress(std::min(done, 2 * file_bytes), 2 * file_bytes);
+    if (options.progress)
+      options.progress(std::min(done, 2 * file_bytes), 2 * file_bytes);
     return file.read(offset, count, to);
   };
   const auto layout = bolt::reader::layout_of(from, database_bytes);
   if (!layout)
     return layout.error();
-  if (!has_sum && (!how.without_checksum || file_bytes % sector_bytes != 0))
+  if (!has_sum && (!options.without_checksum || file_bytes % sector_bytes != 0))
     return make_error(
       errc::malformed,
       "The file doesn't end with a checksum, so it was truncated or extended. If it is "
       "the db file of a stopped etcd member, restore it with --without-checksum.");
-  const auto sum = check_sum(from, database_bytes, has_sum);
+  const auto sum = verify_checksum(from, database_bytes, has_sum);
   auto database = sum ? bolt::reader::open(from, *layout) : sum.error();
   if (!database)
     return database.error();
-  const auto limit = how.memory_limit_bytes != 0
-                       ? how.memory_limit_bytes
+  const auto limit = options.memory_limit_bytes != 0
+                       ? options.memory_limit_bytes
                        : machine::default_memory_limit(platform::process_memory_bytes());
-  auto found = etcd::import_snapshot(*database, {limit, how.nothing_followed});
+  auto found = etcd::import_snapshot(*database, {limit, options.nothing_followed});
   if (!found)
     return found.error();
-  if (how.progress)
-    how.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
-  if (how.warning)
-    tell_differences(*found, how.warning);
-  auto about = head_of(found->state, *sum, file_bytes);
-  about.created_ms = found->saved_ms;
-  return etcd_snapshot{std::move(about), std::move(found->state)};
+  if (options.progress)
+    options.progress(2 * file_bytes, 2 * file_bytes); // Free pages aren't read again.
+  if (options.warning)
+    report_import_warnings(*found, options.warning);
+  auto header = make_header(found->state, *sum, file_bytes);
+  header.created_ms = found->saved_ms;
+  return etcd_snapshot{std::move(header), std::move(found->state)};
 }
 
 } // namespace
@@ -180,41 +181,41 @@ bool is_etcd_snapshot(const std::string& file) {
          && bolt::has_bolt_magic(front);
 }
 
-result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& how) {
+result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& options) {
   std::error_code problem;
   const auto bytes = std::filesystem::file_size(file, problem);
   auto out = problem ? make_error(errc::storage_unreadable, problem.message() + '.')
-                     : read_checked(snapshot_file{file}, bytes, how);
+                     : read_checked(snapshot_file{file}, bytes, options);
   if (!out)
-    return about_file(file, out.error());
+    return with_file_name(file, out.error());
   return out;
 }
 
-result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& about,
-                                          const sink& to, const save_options& how) {
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& header,
+                                          const sink& output, const save_options& options) {
   const auto outline = machine::view_snapshot(image);
   if (!outline)
     return outline.error();
-  const auto buckets = etcd::buckets_of(*outline, about.facts.applied, about.created_ms);
+  const auto buckets = etcd::buckets_of(*outline, header.facts.applied, header.created_ms);
   const auto layout = bolt::measure(buckets);
-  const auto all = layout.bytes() + sha256::bytes;
+  const auto total_bytes = layout.bytes() + sha256::bytes;
   std::uint64_t done = 0;
   sha256 sum;
-  const auto hand_on = [&](std::string_view bytes) {
-    auto taken = to(bytes);
-    if (taken && how.progress)
-      how.progress(done += bytes.size(), all);
+  const auto emit = [&](std::string_view bytes) {
+    auto taken = output(bytes);
+    if (taken && options.progress)
+      options.progress(done += bytes.size(), total_bytes);
     return taken;
   };
-  if (how.progress)
-    how.progress(0, all);
+  if (options.progress)
+    options.progress(0, total_bytes);
   auto written = bolt::write(buckets, layout, [&](std::string_view pages) {
     sum.add(pages);
-    return hand_on(pages);
+    return emit(pages);
   });
-  const auto behind = written ? sum.finish() : written.error();
-  written = behind ? hand_on(*behind) : behind.error();
-  return written ? result<std::uint64_t>{all} : written.error();
+  const auto trailer = written ? sum.finish() : written.error();
+  written = trailer ? emit(*trailer) : trailer.error();
+  return written ? result<std::uint64_t>{total_bytes} : written.error();
 }
 
 } // namespace quorate::backup

@@ -15,16 +15,16 @@ namespace quorate::backup {
 bool is_etcd_snapshot(const std::string& file);
 
 struct etcd_snapshot {
-  file_header about; ///< Its checksum stands for the cluster and for the hash of the state.
+  file_header header; ///< Its checksum stands for the cluster and for the hash of the state.
   machine::machine state;
 };
 
 /// With history if nothing followed. Errors: those of `etcd::import_snapshot`, with the file's
 /// name; `storage_unreadable`.
-result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& how);
+result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& options);
 
 /// Returns the bytes of the file. Errors: `malformed` for the image; the sink's.
-result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& about,
-                                          const sink& to, const save_options& how);
+result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& header,
+                                          const sink& output, const save_options& options);
 
 } // namespace quorate::backup

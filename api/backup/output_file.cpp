@@ -21,15 +21,15 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto partial_mark = ".partial-";
-constexpr auto drawn_letters = "XXXXXX"; // As mkostemp() wants them.
+constexpr auto random_suffix_template = "XXXXXX"; // As mkostemp() wants them.
 /// That of every file system in use.
 constexpr std::size_t name_bytes_max = 255;
 /// As many as the system follows itself.
 constexpr int links_max = 40;
 /// Somebody may take a new file for one that was left behind, in the moment before it is locked.
-constexpr int names_tried_max = 10;
+constexpr int create_attempts_max = 10;
 
-std::string system_reason() {
+std::string errno_text() {
   return std::generic_category().message(errno);
 }
 
@@ -56,7 +56,7 @@ int descriptor_at(const std::string& path) {
   return read.ec == std::errc{} ? out : -1;
 }
 
-destination follow(std::string path) {
+destination resolve_links(std::string path) {
   for (int links = 0; links < links_max; ++links) {
     std::error_code problem;
     const auto next = fs::read_symlink(path, problem);
@@ -73,22 +73,22 @@ destination follow(std::string path) {
 std::string partial_prefix(const std::string& target) {
   const std::string mark{partial_mark};
   auto name = fs::path{target}.filename().string();
-  name.resize(
-    std::min(name.size(), name_bytes_max - mark.size() - std::string{drawn_letters}.size()));
+  name.resize(std::min(name.size(),
+                       name_bytes_max - mark.size() - std::string{random_suffix_template}.size()));
   return name + mark;
 }
 
 /// Whoever writes to one has it locked for as long as its process lives. Best effort.
 void remove_abandoned(const std::string& folder, const std::string& prefix) {
   std::error_code problem;
-  fs::directory_iterator at{folder, problem};
-  for (; !problem && at != fs::directory_iterator{}; at.increment(problem)) {
-    if (at->path().filename().string().rfind(prefix, 0) != 0)
+  fs::directory_iterator entry{folder, problem};
+  for (; !problem && entry != fs::directory_iterator{}; entry.increment(problem)) {
+    if (entry->path().filename().string().rfind(prefix, 0) != 0)
       continue;
     const platform::descriptor file{
-      ::open(at->path().c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+      ::open(entry->path().c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
     if (file.is_open() && ::flock(file.get(), LOCK_EX | LOCK_NB) == 0)
-      ::unlink(at->path().c_str());
+      ::unlink(entry->path().c_str());
   }
 }
 
@@ -99,20 +99,20 @@ output_file::output_file(std::string name) : name_(std::move(name)) {
 }
 
 output_file::~output_file() {
-  if (!partial_.empty())
-    ::unlink(partial_.c_str());
+  if (!partial_path_.empty())
+    ::unlink(partial_path_.c_str());
 }
 
-error output_file::failed(const std::string& what) const {
+error output_file::io_error(const std::string& action) const {
   return make_error(errc::storage_unreadable,
-                    name_ + " can't be " + what + ": " + system_reason() + '.');
+                    name_ + " can't be " + action + ": " + errno_text() + '.');
 }
 
 // -- open -----------------------------------------------------------------------------------------
 
 result<void> output_file::open() {
-  auto to = follow(name_);
-  target_ = std::move(to.path);
+  auto resolved = resolve_links(name_);
+  target_ = std::move(resolved.path);
   struct stat found {};
   const bool is_there = ::stat(target_.c_str(), &found) == 0;
   if (name_.empty())
@@ -120,9 +120,9 @@ result<void> output_file::open() {
   if (target_.back() == '/' || (is_there && S_ISDIR(found.st_mode)))
     return make_error(errc::storage_unreadable,
                       "'" + name_ + "' is a directory: name a file in it.");
-  if (to.descriptor >= 0 || (is_there && !S_ISREG(found.st_mode)))
-    return open_stream(to.descriptor);
-  return make_partial();
+  if (resolved.descriptor >= 0 || (is_there && !S_ISREG(found.st_mode)))
+    return open_stream(resolved.descriptor);
+  return create_partial_file();
 }
 
 /// A descriptor is used as it is: opened anew, a file would be written from its beginning.
@@ -131,29 +131,29 @@ result<void> output_file::open_stream(int descriptor) {
                                  ? ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
                                  : ::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
   if (!file_.is_open())
-    return failed("opened");
+    return io_error("opened");
   is_stream_ = true;
   return {};
 }
 
-result<void> output_file::make_partial() {
+result<void> output_file::create_partial_file() {
   const auto folder = folder_of(target_);
   const auto prefix = partial_prefix(target_);
   remove_abandoned(folder, prefix);
-  for (int tries = 0; tries < names_tried_max; ++tries) {
-    auto path = (fs::path{folder} / (prefix + drawn_letters)).string();
+  for (int tries = 0; tries < create_attempts_max; ++tries) {
+    auto path = (fs::path{folder} / (prefix + random_suffix_template)).string();
     file_ = platform::descriptor{::mkostemp(path.data(), O_CLOEXEC)}; // For its owner only.
     if (!file_.is_open())
-      return failed("made");
-    partial_ = std::move(path);
+      return io_error("made");
+    partial_path_ = std::move(path);
     const bool is_taken = ::flock(file_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
     struct stat own {};
     if (!is_taken && ::fstat(file_.get(), &own) == 0 && own.st_nlink != 0) {
-      take_owner_of_target();
+      copy_target_ownership();
       return {};
     }
-    ::unlink(partial_.c_str());
-    partial_.clear();
+    ::unlink(partial_path_.c_str());
+    partial_path_.clear();
     file_.close();
   }
   return make_error(errc::storage_unreadable,
@@ -161,7 +161,7 @@ result<void> output_file::make_partial() {
 }
 
 /// Whoever could read the last backup can read the next one, others than its owner's group never.
-void output_file::take_owner_of_target() const {
+void output_file::copy_target_ownership() const {
   struct stat last {};
   if (::stat(target_.c_str(), &last) != 0 || (last.st_mode & S_IRWXO) != 0)
     return;
@@ -178,7 +178,7 @@ result<void> output_file::write(std::string_view bytes) {
   while (!bytes.empty()) {
     const auto done = ::write(file_.get(), bytes.data(), bytes.size());
     if (done < 0 && errno != EINTR)
-      return failed("written");
+      return io_error("written");
     bytes.remove_prefix(done > 0 ? static_cast<std::size_t>(done) : 0);
   }
   return {};
@@ -188,24 +188,24 @@ result<void> output_file::finish() {
   const bool synced = ::fsync(file_.get()) == 0;
   if (is_stream_) // Pipes and the like have nothing to be synced.
     return synced || errno == EINVAL || errno == ENOTSUP || errno == EROFS ? result<void>{}
-                                                                           : failed("synced");
+                                                                           : io_error("synced");
   if (!synced)
-    return failed("synced");
-  if (::rename(partial_.c_str(), target_.c_str()) != 0)
-    return failed("given its name");
-  partial_.clear();
-  sync_names();
+    return io_error("synced");
+  if (::rename(partial_path_.c_str(), target_.c_str()) != 0)
+    return io_error("given its name");
+  partial_path_.clear();
+  sync_directory();
   return {};
 }
 
 /// Whoever may write to a directory needn't be allowed to read it. Then all of its file system is
 /// synced.
-void output_file::sync_names() {
+void output_file::sync_directory() {
   const auto folder = folder_of(target_);
   const platform::descriptor names{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   const bool synced = (names.is_open() && ::fsync(names.get()) == 0) || ::syncfs(file_.get()) == 0;
   if (!synced)
-    warning_ = name_ + " is complete, but " + folder + " can't be synced: " + system_reason()
+    warning_ = name_ + " is complete, but " + folder + " can't be synced: " + errno_text()
                + ". If the machine fails now, the file may be lost.";
 }
 

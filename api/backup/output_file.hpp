@@ -32,7 +32,7 @@ public:
   result<void> finish();
 
   /// Nothing was written that would stay if it is begun anew.
-  bool can_begin_anew() const noexcept {
+  bool can_restart() const noexcept {
     return !is_stream_;
   }
   /// Why it isn't sure that the file keeps its name if the machine fails now; empty: it is.
@@ -43,14 +43,14 @@ public:
 private:
   result<void> open();
   result<void> open_stream(int descriptor);
-  result<void> make_partial();
-  void take_owner_of_target() const;
-  void sync_names();
-  error failed(const std::string& what) const;
+  result<void> create_partial_file();
+  void copy_target_ownership() const;
+  void sync_directory();
+  error io_error(const std::string& action) const;
 
-  const std::string name_; ///< As it was given, for people.
-  std::string target_;     ///< Where its links lead.
-  std::string partial_;    ///< Empty: there is none.
+  const std::string name_;   ///< As it was given, for people.
+  std::string target_;       ///< Where its links lead.
+  std::string partial_path_; ///< Empty: there is none.
   std::string warning_;
   bool is_stream_ = false;
   platform::descriptor file_;

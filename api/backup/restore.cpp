@@ -21,17 +21,17 @@ namespace quorate::backup {
 namespace {
 
 struct loaded_file {
-  file_header about;
+  file_header header;
   std::string image;
   std::optional<machine::machine> state; ///< In its place, of a snapshot of etcd.
 };
 
-result<loaded_file> load(const std::string& file, const restore_options& how) {
+result<loaded_file> load(const std::string& file, const restore_options& options) {
   if (is_etcd_snapshot(file)) {
-    auto found = read_etcd_snapshot(file, how);
+    auto found = read_etcd_snapshot(file, options);
     if (!found)
       return found.error();
-    return loaded_file{std::move(found->about), {}, std::move(found->state)};
+    return loaded_file{std::move(found->header), {}, std::move(found->state)};
   }
   loaded_file out;
   auto about = read_backup(
@@ -40,11 +40,11 @@ result<loaded_file> load(const std::string& file, const restore_options& how) {
     return about.error();
   if (out.image.size() > limits::snapshot_bytes_max)
     return make_error(errc::malformed, file + " contains more data than a node can hold.");
-  out.about = std::move(*about);
+  out.header = std::move(*about);
   return out;
 }
 
-error not_empty(const std::string& directory, const storage::marker& owner) {
+error not_empty_error(const std::string& directory, const storage::marker& owner) {
   return make_error(errc::storage_not_empty,
                     directory + " contains the data of node " + owner.name
                       + (owner.cluster ? " of cluster " + to_string(owner.cluster) : "")
@@ -53,68 +53,71 @@ error not_empty(const std::string& directory, const storage::marker& owner) {
 
 /// A node that has been started there, and has never belonged to a cluster, has nothing to lose.
 /// One with a floor has had a log.
-bool may_be_replaced(const storage::recovered& disk, const std::string& by) {
+bool may_be_replaced(const storage::recovered& disk, const std::string& node_name) {
   const auto& owner = disk.identity;
   return !owner
-         || (owner->name == by && !owner->id && !owner->cluster && disk.image == nullptr
+         || (owner->name == node_name && !owner->id && !owner->cluster && disk.image == nullptr
              && disk.entries.empty() && !disk.lowest);
 }
 
 /// The directory has data already, and stays as it is. That is right only if it is what was asked
 /// for.
-result<outcome> left_alone(const loaded_file& from, const std::string& directory,
-                           const restore_options& as, const storage::recovered& disk) {
-  const auto earlier = find_earlier_restoration(from.about, disk);
+result<outcome> check_already_restored(const loaded_file& from, const std::string& directory,
+                                       const restore_options& options,
+                                       const storage::recovered& disk) {
+  const auto earlier = find_earlier_restoration(from.header, disk);
   if (!earlier)
-    return not_empty(directory, *disk.identity);
+    return not_empty_error(directory, *disk.identity);
   const auto& owner = disk.identity->name;
-  if (owner != as.name || (!as.cluster_name.empty() && as.cluster_name != earlier->cluster_name))
-    return make_error(errc::storage_not_empty,
-                      directory + " already contains this backup, restored for node " + owner
-                        + " of cluster " + earlier->cluster_name + ", and not for " + as.name
-                        + (as.cluster_name.empty() ? "" : " of cluster " + as.cluster_name)
-                        + ". Start " + owner + " there, or use an empty directory.");
+  if (owner != options.name
+      || (!options.cluster_name.empty() && options.cluster_name != earlier->cluster_name))
+    return make_error(
+      errc::storage_not_empty,
+      directory + " already contains this backup, restored for node " + owner + " of cluster "
+        + earlier->cluster_name + ", and not for " + options.name
+        + (options.cluster_name.empty() ? "" : " of cluster " + options.cluster_name) + ". Start "
+        + owner + " there, or use an empty directory.");
   outcome out;
-  out.what = contents_of(from.about);
+  out.what = contents_of(from.header);
   out.cluster = disk.identity->cluster;
   out.cluster_name = earlier->cluster_name;
   out.has_begun = earlier->has_writes;
   return out;
 }
 
-first_node first_node_of(const restore_options& as, const file_header& from,
+first_node first_node_of(const restore_options& options, const file_header& from,
                          const storage::recovered& disk) {
-  const auto draw = [] { return api::draw_seed() | 1; };
+  const auto random_id = [] { return api::draw_seed() | 1; };
   first_node out;
-  out.name = as.name;
-  out.address = as.address;
-  out.cluster_name = as.cluster_name;
-  out.storage = disk.identity ? disk.identity->storage : storage_id{draw(), draw()};
+  out.name = options.name;
+  out.address = options.address;
+  out.cluster_name = options.cluster_name;
+  out.storage = disk.identity ? disk.identity->storage : storage_id{random_id(), random_id()};
   out.boots = disk.identity ? disk.identity->boots + 1 : 1;
-  out.cluster = new_cluster_fingerprint(from, draw());
-  out.nonce = draw();
+  out.cluster = new_cluster_fingerprint(from, random_id());
+  out.nonce = random_id();
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   out.now_ms = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  out.no_later_writes = as.nothing_followed;
-  out.initial_node_count = as.initial_node_count;
+  out.no_later_writes = options.nothing_followed;
+  out.initial_node_count = options.initial_node_count;
   return out;
 }
 
 /// The directory is as it was until the last sync is through.
-result<void> write_all(storage::rocksdb_store& to, storage::write_batch batch) {
-  if (auto done = to.write(std::move(batch)); !done)
+result<void> write_all(storage::rocksdb_store& store, storage::write_batch batch) {
+  if (auto done = store.write(std::move(batch)); !done)
     return done;
-  if (auto done = to.sync(); !done)
+  if (auto done = store.sync(); !done)
     return done.error();
-  return to.close(); // For want of room, too.
+  return store.close(); // For want of room, too.
 }
 
 } // namespace
 
 result<outcome> restore(const std::string& file, const std::string& directory,
-                        const restore_options& as) {
-  auto from = load(file, as);
+                        const restore_options& requested) {
+  auto from = load(file, requested);
   if (!from)
     return from.error();
   storage::rocksdb_store::options options;
@@ -126,21 +129,22 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return disk.error();
   if (disk->damage.code != errc::none)
     return disk->damage;
-  if (!may_be_replaced(*disk, as.name))
-    return left_alone(*from, directory, as, *disk);
-  const auto first = first_node_of(as, from->about, *disk);
-  auto batch = from->state ? make_restore_batch(from->about, std::move(*from->state), first)
-                           : make_restore_batch(from->about, std::move(from->image), first);
+  if (!may_be_replaced(*disk, requested.name))
+    return check_already_restored(*from, directory, requested, *disk);
+  const auto first = first_node_of(requested, from->header, *disk);
+  auto batch = from->state ? make_restore_batch(from->header, std::move(*from->state), first)
+                           : make_restore_batch(from->header, std::move(from->image), first);
   if (!batch)
     return batch.error();
   if (auto done = write_all(store, std::move(*batch)); !done)
     return done.error();
   outcome out;
   out.changed = true;
-  out.what = contents_of(from->about);
+  out.what = contents_of(from->header);
   out.cluster = first.cluster;
-  out.cluster_name = as.cluster_name.empty() ? from->about.facts.cluster_name : as.cluster_name;
-  out.store = first_revision(from->about, first);
+  out.cluster_name = requested.cluster_name.empty() ? from->header.facts.cluster_name
+                                                    : requested.cluster_name;
+  out.store = first_revision(from->header, first);
   return out;
 }
 

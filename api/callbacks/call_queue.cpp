@@ -12,11 +12,11 @@ namespace {
 
 /// How long a callback may wait on a thread that brings the answers of other calls: what it waits
 /// for may itself wait for such an answer.
-constexpr std::chrono::seconds wait_max_if_must_not_block{1};
+constexpr std::chrono::seconds shared_thread_close_timeout{1};
 
 struct thread_and_queue {
   std::thread::id thread;
-  const call_queue* queue;
+  const callback_queue* queue;
 
   bool operator==(const thread_and_queue& other) const noexcept {
     return thread == other.thread && queue == other.queue;
@@ -25,28 +25,28 @@ struct thread_and_queue {
 
 /// All calls and waits of the process, because two callbacks may destroy each other's objects.
 /// Never destroyed, because static objects have callbacks, too.
-struct all_calls {
+struct callback_registry {
   std::mutex mutex; ///< Guards what follows.
   std::condition_variable returned;
-  std::vector<thread_and_queue> under_way;
+  std::vector<thread_and_queue> running;
   std::vector<thread_and_queue> awaited;
 
-  static all_calls& get() {
-    static auto* const one = new all_calls;
+  static callback_registry& get() {
+    static auto* const one = new callback_registry;
     return *one;
   }
 
-  bool has(const call_queue* queue) const {
-    return std::any_of(under_way.begin(), under_way.end(),
+  bool has_running_callback(const callback_queue* queue) const {
+    return std::any_of(running.begin(), running.end(),
                        [queue](const thread_and_queue& x) { return x.queue == queue; });
   }
 
   /// Returns whether a call of that queue has to wait for this thread.
-  bool wait_for_this_thread(const call_queue* queue) const {
+  bool would_deadlock(const callback_queue* queue) const {
     const auto self = std::this_thread::get_id();
-    std::vector<const call_queue*> found{queue};
+    std::vector<const callback_queue*> found{queue};
     for (std::size_t i = 0; i < found.size(); ++i)
-      for (const auto& call : under_way) {
+      for (const auto& call : running) {
         if (call.queue != found[i])
           continue;
         if (call.thread == self)
@@ -70,29 +70,29 @@ void remove_one(std::vector<thread_and_queue>& from, const thread_and_queue& x) 
 
 // -- one after the other --------------------------------------------------------------------------
 
-void call_queue::add(std::function<void()> job) {
+void callback_queue::add(std::function<void()> job) {
   {
     const std::lock_guard guard{mutex_};
     waiting_.push_back(std::move(job));
-    if (std::exchange(works_, true))
+    if (std::exchange(is_running_, true))
       return;
   }
-  threads_->run([self = shared_from_this()] { self->work(); });
+  threads_->run([self = shared_from_this()] { self->run_queued_jobs(); });
 }
 
-void call_queue::add_call(std::function<void()> user) {
+void callback_queue::add_callback(std::function<void()> user) {
   add([self = shared_from_this(), user = std::move(user)] {
     self->call(callback_kind::may_block, user);
   });
 }
 
-void call_queue::work() {
+void callback_queue::run_queued_jobs() {
   for (;;) {
     std::vector<std::function<void()>> next;
     {
       const std::lock_guard guard{mutex_};
       if (waiting_.empty()) {
-        works_ = false;
+        is_running_ = false;
         return;
       }
       next.swap(waiting_);
@@ -104,57 +104,58 @@ void call_queue::work() {
 
 // -- until it is closed ---------------------------------------------------------------------------
 
-bool call_queue::enter() {
-  auto& all = all_calls::get();
+bool callback_queue::enter() {
+  auto& all = callback_registry::get();
   const std::lock_guard guard{all.mutex};
   if (!closed_)
-    all.under_way.push_back({std::this_thread::get_id(), this});
+    all.running.push_back({std::this_thread::get_id(), this});
   return !closed_;
 }
 
-void call_queue::leave() noexcept {
-  auto& all = all_calls::get();
+void callback_queue::leave() noexcept {
+  auto& all = callback_registry::get();
   const std::lock_guard guard{all.mutex};
-  remove_one(all.under_way, {std::this_thread::get_id(), this});
+  remove_one(all.running, {std::this_thread::get_id(), this});
   if (!all.awaited.empty())
     all.returned.notify_all();
 }
 
-void call_queue::close(std::function<void()> last) {
+void callback_queue::close(std::function<void()> last) {
   if (actors::process_exit::is_forked_child())
     return;
-  auto& all = all_calls::get();
-  std::unique_lock lock{all.mutex};
+  auto& registry = callback_registry::get();
+  std::unique_lock lock{registry.mutex};
   if (!std::exchange(closed_, true) && last) {
-    last_waits_ = true;
+    final_callback_pending_ = true;
     lock.unlock();
-    add([self = shared_from_this(), last = std::move(last)] { self->call_last(last); });
+    add([self = shared_from_this(), last = std::move(last)] { self->run_final_callback(last); });
     lock.lock();
   }
-  const auto over = [&] {
-    return (!last_waits_ && !all.has(this)) || all.wait_for_this_thread(this);
+  const auto is_done = [&] {
+    return (!final_callback_pending_ && !registry.has_running_callback(this))
+           || registry.would_deadlock(this);
   };
-  if (actors::process_exit::is_exiting() || over())
+  if (actors::process_exit::is_exiting() || is_done())
     return;
   const thread_and_queue wait{std::this_thread::get_id(), this};
-  all.awaited.push_back(wait);
-  if (is_needed_by_others())
-    all.returned.wait_for(lock, wait_max_if_must_not_block, over);
+  registry.awaited.push_back(wait);
+  if (is_shared_thread())
+    registry.returned.wait_for(lock, shared_thread_close_timeout, is_done);
   else
-    all.returned.wait(lock, over);
-  remove_one(all.awaited, wait);
+    registry.returned.wait(lock, is_done);
+  remove_one(registry.awaited, wait);
 }
 
-void call_queue::call_last(const std::function<void()>& last) {
-  auto& all = all_calls::get();
+void callback_queue::run_final_callback(const std::function<void()>& last) {
+  auto& registry = callback_registry::get();
   {
-    const std::lock_guard guard{all.mutex};
-    all.under_way.push_back({std::this_thread::get_id(), this});
+    const std::lock_guard guard{registry.mutex};
+    registry.running.push_back({std::this_thread::get_id(), this});
   }
   call_user(callback_kind::may_block, last);
   {
-    const std::lock_guard guard{all.mutex};
-    last_waits_ = false;
+    const std::lock_guard guard{registry.mutex};
+    final_callback_pending_ = false;
   }
   leave();
 }

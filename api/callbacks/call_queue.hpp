@@ -16,9 +16,9 @@ namespace quorate::api {
 /// call that is under way.
 ///
 /// Thread safety: all methods may be called from any thread.
-class call_queue : public std::enable_shared_from_this<call_queue> {
+class callback_queue : public std::enable_shared_from_this<callback_queue> {
 public:
-  explicit call_queue(std::shared_ptr<user_threads> on) : threads_(std::move(on)) {
+  explicit callback_queue(std::shared_ptr<user_threads> on) : threads_(std::move(on)) {
     // nop
   }
 
@@ -41,7 +41,7 @@ public:
   }
 
   /// Calls the user behind all that was added before, unless this is closed.
-  void add_call(std::function<void()> user);
+  void add_callback(std::function<void()> user);
 
   /// Begins no more calls, except for `last`. Returns when those under way, and `last`, have
   /// returned. It can't wait for a call that it is made in, nor for one that waits for this thread,
@@ -51,17 +51,17 @@ public:
 private:
   bool enter();
   void leave() noexcept;
-  void work();
-  void call_last(const std::function<void()>& last);
+  void run_queued_jobs();
+  void run_final_callback(const std::function<void()>& last);
 
   const std::shared_ptr<user_threads> threads_;
   std::mutex mutex_; ///< Guards what follows.
   std::vector<std::function<void()>> waiting_;
-  bool works_ = false;
+  bool is_running_ = false;
 
   // These two are guarded by the lock of all queues.
   bool closed_ = false;
-  bool last_waits_ = false; ///< `last` waits to be called, or is under way.
+  bool final_callback_pending_ = false; ///< `last` waits to be called, or is under way.
 };
 
 } // namespace quorate::api

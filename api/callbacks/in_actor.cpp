@@ -15,9 +15,9 @@ namespace {
 class open_request {
 public:
   /// Called before any other thread knows this object.
-  void set(const caf::mailbox_element& mail) {
-    requester_ = mail.sender;
-    id_ = mail.mid.response_id();
+  void set(const caf::mailbox_element& message) {
+    requester_ = message.sender;
+    id_ = message.mid.response_id();
   }
 
   void close(bool responds) {
@@ -64,9 +64,9 @@ public:
   }
 
 protected:
-  void receive(caf::mailbox_element& mail) override {
-    request_->set(mail);
-    mail.sender->get()->attach(caf::attachable_ptr{new close_on_exit{request_}});
+  void receive(caf::mailbox_element& message) override {
+    request_->set(message);
+    message.sender->get()->attach(caf::attachable_ptr{new close_on_exit{request_}});
   }
 
 private:

@@ -15,20 +15,20 @@ namespace {
 constexpr std::chrono::milliseconds stuck_after{10};
 /// How long threads that don't stay wait for the next call: a caller that retries a dead node again
 /// and again needs no new thread each time.
-constexpr std::chrono::milliseconds until_they_leave{200};
+constexpr std::chrono::milliseconds thread_idle_timeout{200};
 
 } // namespace
 
 // -- one pool -------------------------------------------------------------------------------------
 
 thread_pool::~thread_pool() {
-  if (stay_)
-    end();
+  if (is_persistent_)
+    shut_down();
 }
 
 bool thread_pool::run(std::function<void()>& call) {
   std::unique_lock lock{mutex_};
-  if (ends_)
+  if (is_shutting_down_)
     return false;
   waiting_.push_back(std::move(call));
   wake_and_unlock(lock);
@@ -39,11 +39,11 @@ bool thread_pool::run(std::function<void()>& call) {
 /// short calls needs few threads and context switches.
 void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
   // Threads that stay are started right away, because none may be added once `end` has begun.
-  if (!ends_ && free_ < waiting_.size()) {
-    if (count_ >= eager_threads_)
+  if (!is_shutting_down_ && idle_workers_ < waiting_.size()) {
+    if (worker_count_ >= eager_threads_)
       wake_supervisor();
-    else if (stay_ || free_ == 0)
-      begin_thread(lock);
+    else if (is_persistent_ || idle_workers_ == 0)
+      start_worker(lock);
   }
   const bool wakes = !waiting_.empty() && !std::exchange(is_waking_, true);
   lock.unlock(); // Else the woken thread would wait for the lock.
@@ -53,7 +53,7 @@ void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
 
 std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
   const platform::held_signals held;
-  if (stay_)
+  if (is_persistent_)
     return std::thread{body, this};
   std::thread{[self = shared_from_this(), body] { (self.get()->*body)(); }}.detach();
   return {};
@@ -61,7 +61,7 @@ std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
 
 void thread_pool::wake_supervisor() {
   if (std::exchange(supervisor_waits_, false))
-    calls_pile_up_.notify_one();
+    backlog_grew_.notify_one();
   if (has_supervisor_)
     return;
   try {
@@ -74,11 +74,11 @@ void thread_pool::wake_supervisor() {
 
 /// False: the thread isn't needed any more.
 template <class Ready>
-bool thread_pool::wait(std::unique_lock<std::mutex>& lock, std::condition_variable& news,
+bool thread_pool::wait(std::unique_lock<std::mutex>& lock, std::condition_variable& condition,
                        Ready ready) {
-  if (!stay_)
-    return news.wait_for(lock, until_they_leave, ready);
-  news.wait(lock, [&] { return ready() || ends_; });
+  if (!is_persistent_)
+    return condition.wait_for(lock, thread_idle_timeout, ready);
+  condition.wait(lock, [&] { return ready() || is_shutting_down_; });
   return ready();
 }
 
@@ -87,43 +87,43 @@ void thread_pool::grow_pool_when_stuck() {
   std::size_t more = 1;
   std::unique_lock lock{mutex_};
   const auto calls_pile_up = [this] {
-    supervisor_waits_ = free_ >= waiting_.size(); // It is woken only when calls pile up.
+    supervisor_waits_ = idle_workers_ >= waiting_.size(); // It is woken only when calls pile up.
     return !supervisor_waits_;
   };
   for (;;) {
     if (!calls_pile_up())
       more = 1;
-    if (!wait(lock, calls_pile_up_, calls_pile_up))
+    if (!wait(lock, backlog_grew_, calls_pile_up))
       break;
-    const auto before = returned_;
+    const auto before = completed_tasks_;
     const auto until = std::chrono::steady_clock::now() + stuck_after;
-    calls_pile_up_.wait_until(lock, until, [] { return false; });
-    if (returned_ != before) {
+    backlog_grew_.wait_until(lock, until, [] { return false; });
+    if (completed_tasks_ != before) {
       more = 1;
       continue;
     }
     for (std::size_t i = 0; i < more && calls_pile_up(); ++i)
-      begin_thread(lock);
-    more = std::min(2 * more, count_);
+      start_worker(lock);
+    more = std::min(2 * more, worker_count_);
   }
   has_supervisor_ = supervisor_waits_ = false;
 }
 
 /// If the system refuses a thread, the present ones do all calls, or the caller's own if there are
 /// none.
-void thread_pool::begin_thread(std::unique_lock<std::mutex>& lock) {
+void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
   try {
-    if (!stay_ && at_exit_ == nullptr)
+    if (!is_persistent_ && at_exit_ == nullptr)
       at_exit_ = std::make_unique<actors::process_exit>([this] {
         if (!within_callback())
           wait_until_idle(actors::process_exit::shutdown_timeout);
       });
-    if (auto made = make_thread(&thread_pool::work); made.joinable())
+    if (auto made = make_thread(&thread_pool::worker_loop); made.joinable())
       threads_.push_back(std::move(made));
-    ++count_;
-    ++free_;
+    ++worker_count_;
+    ++idle_workers_;
   } catch (const std::system_error&) {
-    if (count_ != 0)
+    if (worker_count_ != 0)
       return;
     std::unique_ptr<actors::process_exit> unused;
     unused.swap(at_exit_);
@@ -137,7 +137,7 @@ void thread_pool::begin_thread(std::unique_lock<std::mutex>& lock) {
   }
 }
 
-void thread_pool::work() {
+void thread_pool::worker_loop() {
   const callback_scope scope{callback_kind::may_block}; // Covers also what is destroyed with a
                                                         // call, which may be the user's.
   std::unique_lock lock{mutex_};
@@ -147,7 +147,7 @@ void thread_pool::work() {
     return !waiting_.empty();
   };
   while (wait(lock, call_added_, has_call)) { // Each wait has its own copy of `has_slept`.
-    --free_;
+    --idle_workers_;
     {
       const auto call = std::move(waiting_.front());
       waiting_.pop_front();
@@ -155,59 +155,60 @@ void thread_pool::work() {
       call();
     } // Destroys what the call held before the lock is taken again.
     lock.lock();
-    ++free_;
-    ++returned_;
-    if (free_ == count_ && waiting_.empty())
+    ++idle_workers_;
+    ++completed_tasks_;
+    if (idle_workers_ == worker_count_ && waiting_.empty())
       idle_.notify_all();
   }
-  leave(lock);
+  exit_worker(lock);
 }
 
-void thread_pool::leave(std::unique_lock<std::mutex>& lock) {
-  --free_;
-  --count_;
+void thread_pool::exit_worker(std::unique_lock<std::mutex>& lock) {
+  --idle_workers_;
+  --worker_count_;
   std::unique_ptr<actors::process_exit> last;
-  if (count_ == 0)
+  if (worker_count_ == 0)
     last.swap(at_exit_);
   lock.unlock(); // Destroying `last` waits for `exit`, which may wait for this pool.
 }
 
-void thread_pool::wait_until_idle(std::chrono::milliseconds at_most) {
+void thread_pool::wait_until_idle(std::chrono::milliseconds timeout) {
   std::unique_lock lock{mutex_};
-  idle_.wait_for(lock, at_most, [this] { return free_ == count_ && waiting_.empty(); });
+  idle_.wait_for(lock, timeout,
+                 [this] { return idle_workers_ == worker_count_ && waiting_.empty(); });
 }
 
-void thread_pool::end() {
-  std::vector<std::thread> all;
+void thread_pool::shut_down() {
+  std::vector<std::thread> workers;
   std::thread supervisor; // Runs until no call waits.
   {
     const std::lock_guard guard{mutex_};
-    ends_ = true;
+    is_shutting_down_ = true;
     supervisor.swap(supervisor_);
   }
-  calls_pile_up_.notify_all();
+  backlog_grew_.notify_all();
   if (supervisor.joinable())
     supervisor.join();
   {
     const std::lock_guard guard{mutex_};
-    all.swap(threads_);
+    workers.swap(threads_);
   }
   call_added_.notify_all();
-  for (auto& each : all)
+  for (auto& each : workers)
     each.join();
 }
 
 // -- before and behind the end --------------------------------------------------------------------
 
-user_threads::user_threads(bool here)
-  : here_(here),
-    threads_(std::make_shared<thread_pool>(thread_pool::threads::stay)),
-    late_threads_(std::make_shared<thread_pool>(thread_pool::threads::leave)) {
+user_threads::user_threads(bool runs_inline)
+  : runs_inline_(runs_inline),
+    threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::persistent)),
+    late_threads_(std::make_shared<thread_pool>(thread_pool::thread_lifetime::transient)) {
   // nop
 }
 
 void user_threads::run(std::function<void()> call) {
-  if (here_ || actors::process_exit::is_exiting())
+  if (runs_inline_ || actors::process_exit::is_exiting())
     call();
   else if (!threads_->run(call))
     late_threads_->run(call);

@@ -22,15 +22,15 @@ namespace quorate::api {
 /// Thread safety: all methods may be called from any thread, except `end`.
 class thread_pool : public std::enable_shared_from_this<thread_pool> {
 public:
-  enum class threads {
-    stay, ///< They stay until `end`, which has to be called.
-    leave ///< They end when there was nothing to do for a while, and keep the pool until then.
+  enum class thread_lifetime {
+    persistent, ///< They stay until `end`, which has to be called.
+    transient ///< They end when there was nothing to do for a while, and keep the pool until then.
   };
 
   /// Up to `eager_threads` are started as soon as calls wait; more only when all are stuck. One
   /// write may concern thousands of watches, and a thread for each would cost more than the calls.
-  explicit thread_pool(threads which, std::size_t eager_threads = 4)
-    : stay_(which == threads::stay),
+  explicit thread_pool(thread_lifetime lifetime, std::size_t eager_threads = 4)
+    : is_persistent_(lifetime == thread_lifetime::persistent),
       eager_threads_(eager_threads) {
     // nop
   }
@@ -41,37 +41,37 @@ public:
   /// False: the pool has ended, and `call` is left as it was.
   bool run(std::function<void()>& call);
   /// For threads that stay. Returns when all calls have returned and the threads have ended.
-  void end();
+  void shut_down();
   /// Waits until all calls have returned, but not for longer than that.
-  void wait_until_idle(std::chrono::milliseconds at_most);
+  void wait_until_idle(std::chrono::milliseconds timeout);
 
 private:
   std::thread make_thread(void (thread_pool::*body)());
-  void begin_thread(std::unique_lock<std::mutex>& lock);
+  void start_worker(std::unique_lock<std::mutex>& lock);
   template <class Ready>
-  bool wait(std::unique_lock<std::mutex>& lock, std::condition_variable& news, Ready ready);
+  bool wait(std::unique_lock<std::mutex>& lock, std::condition_variable& condition, Ready ready);
   void wake_and_unlock(std::unique_lock<std::mutex>& lock);
-  void work();
-  void leave(std::unique_lock<std::mutex>& lock);
+  void worker_loop();
+  void exit_worker(std::unique_lock<std::mutex>& lock);
   void wake_supervisor();
   void grow_pool_when_stuck();
 
-  const bool stay_;
+  const bool is_persistent_;
   const std::size_t eager_threads_;
   std::mutex mutex_; ///< Guards what follows.
   std::condition_variable call_added_;
   std::condition_variable idle_;
   std::deque<std::function<void()>> waiting_;
-  std::vector<std::thread> threads_; ///< Threads that stay.
-  std::size_t count_ = 0;            ///< All threads but the supervisor.
-  std::size_t free_ = 0;             ///< Threads without a call.
-  std::uint64_t returned_ = 0;       ///< How many calls have returned.
+  std::vector<std::thread> threads_;  ///< Threads that stay.
+  std::size_t worker_count_ = 0;      ///< All threads but the supervisor.
+  std::size_t idle_workers_ = 0;      ///< Threads without a call.
+  std::uint64_t completed_tasks_ = 0; ///< How many calls have returned.
   std::thread supervisor_; ///< None until it is needed, and in a pool whose threads don't stay.
   bool has_supervisor_ = false;
   bool supervisor_waits_ = false;
-  std::condition_variable calls_pile_up_;
+  std::condition_variable backlog_grew_;
   bool is_waking_ = false; ///< A thread was notified, and hasn't run yet.
-  bool ends_ = false;
+  bool is_shutting_down_ = false;
   std::unique_ptr<actors::process_exit> at_exit_; ///< While there are threads that don't stay.
 };
 
@@ -82,26 +82,26 @@ private:
 class user_threads {
 public:
   /// `here`: calls are made by `run` itself, for tests with virtual time.
-  explicit user_threads(bool here);
+  explicit user_threads(bool runs_inline);
   user_threads(const user_threads&) = delete;
   user_threads& operator=(const user_threads&) = delete;
   ~user_threads() {
-    end();
+    shut_down();
   }
 
   /// Makes the call soon on another thread; at once on this one if the process exits, when users
   /// aren't called any more.
   void run(std::function<void()> call);
   /// Returns when all that was run before has returned, and its threads are gone. Idempotent.
-  void end() {
-    threads_->end();
+  void shut_down() {
+    threads_->shut_down();
   }
-  void wait_until_idle(std::chrono::milliseconds at_most) {
-    threads_->wait_until_idle(at_most);
+  void wait_until_idle(std::chrono::milliseconds timeout) {
+    threads_->wait_until_idle(timeout);
   }
 
 private:
-  const bool here_;
+  const bool runs_inline_;
   const std::shared_ptr<thread_pool> threads_;
   const std::shared_ptr<thread_pool> late_threads_; ///< For calls after `end`.
 };

@@ -21,15 +21,15 @@ std::uint64_t ttl_ms_of(std::chrono::milliseconds ttl) {
   return std::min(ms, limits::lease_ttl_ms_max);
 }
 
-result<kv::change_result> change_of_lease(client_side::client_reply from) {
-  auto done = api::reply_in<kv::change_result>(std::move(from));
+result<kv::change_result> extract_lease_change(client_side::client_reply from) {
+  auto done = api::extract_reply<kv::change_result>(std::move(from));
   if (!done || done->outcome == errc::none)
     return done;
   return make_error(done->outcome);
 }
 
 result<lease_state> to_granted(client_side::client_reply from) {
-  const auto done = change_of_lease(std::move(from));
+  const auto done = extract_lease_change(std::move(from));
   if (!done)
     return done.error();
   const std::chrono::milliseconds ttl{done->ttl_ms};
@@ -37,12 +37,12 @@ result<lease_state> to_granted(client_side::client_reply from) {
 }
 
 result<revision> to_revoked(client_side::client_reply from) {
-  const auto done = change_of_lease(std::move(from));
+  const auto done = extract_lease_change(std::move(from));
   return done ? result<revision>{done->at} : done.error();
 }
 
 result<std::vector<lease_state>> to_leases(client_side::client_reply from) {
-  auto found = api::reply_in<kv::lease_reply>(std::move(from));
+  auto found = api::extract_reply<kv::lease_reply>(std::move(from));
   if (!found)
     return found.error();
   std::vector<lease_state> out;
@@ -53,11 +53,11 @@ result<std::vector<lease_state>> to_leases(client_side::client_reply from) {
   return out;
 }
 
-result<lease_state> to_only_lease(client_side::client_reply from) {
+result<lease_state> to_single_lease(client_side::client_reply from) {
   auto found = to_leases(std::move(from));
   if (!found)
     return found.error();
-  return found->size() == 1 ? result<lease_state>{std::move(found->front())} : unexpected_answer();
+  return found->size() == 1 ? result<lease_state>{std::move(found->front())} : unexpected_reply();
 }
 
 } // namespace
@@ -69,10 +69,10 @@ void client::lease(std::chrono::milliseconds ttl, on_lease_lost on_lost,
   auto made = std::make_shared<quorate::lease::state>(state_, std::move(on_lost));
   grant(ttl, {},
         [made = std::move(made), done = std::move(done),
-         asked = actors::boottime()](const result<lease_state>& granted_state) {
+         requested_at = actors::boottime()](const result<lease_state>& granted_state) {
           if (!granted_state)
             return done ? done(granted_state.error()) : void();
-          made->begin(granted_state->id, {asked, granted_state->ttl});
+          made->start_keep_alive(granted_state->id, {requested_at, granted_state->ttl});
           quorate::lease granted{made};
           if (done)
             done(std::move(granted));
@@ -96,7 +96,7 @@ void client::grant(std::chrono::milliseconds ttl, lease_id id, callback<lease_st
   if (!id)
     id = kv::random_lease_id(api::draw_seed());
   state_->handle().submit(kv::change{kv::lease_grant{id, ttl_ms_of(ttl)}},
-                          api::answer_callback(std::move(done), to_granted));
+                          api::make_reply_callback(std::move(done), to_granted));
 }
 
 std::future<result<lease_state>> client::async_grant(std::chrono::milliseconds ttl, lease_id id) {
@@ -109,23 +109,22 @@ result<lease_state> client::grant(std::chrono::milliseconds ttl, lease_id id) {
 
 void client::keep_alive(std::vector<lease_id> which, callback<std::vector<lease_state>> done) {
   state_->handle().submit(kv::store_request{kv::keep_alive_request{std::move(which)}},
-                          api::answer_callback(std::move(done), to_leases));
+                          api::make_reply_callback(std::move(done), to_leases));
 }
 
-std::future<result<std::vector<lease_state>>> client::async_keep_alive(
-  std::vector<lease_id> which) {
+std::future<result<std::vector<lease_state>>> client::async_keep_alive(std::vector<lease_id> ids) {
   return api::call_async<std::vector<lease_state>>(
-    [&](auto done) { keep_alive(std::move(which), std::move(done)); });
+    [&](auto done) { keep_alive(std::move(ids), std::move(done)); });
 }
 
-result<std::vector<lease_state>> client::keep_alive(std::vector<lease_id> which) {
+result<std::vector<lease_state>> client::keep_alive(std::vector<lease_id> ids) {
   return api::call_and_wait<std::vector<lease_state>>(
-    [&](auto done) { keep_alive(std::move(which), std::move(done)); });
+    [&](auto done) { keep_alive(std::move(ids), std::move(done)); });
 }
 
 void client::revoke(lease_id which, callback<revision> done) {
   state_->handle().submit(kv::change{kv::lease_revocation{which}},
-                          api::answer_callback(std::move(done), to_revoked));
+                          api::make_reply_callback(std::move(done), to_revoked));
 }
 
 std::future<result<revision>> client::async_revoke(lease_id which) {
@@ -138,20 +137,21 @@ result<revision> client::revoke(lease_id which) {
 
 namespace {
 
-void look_at_lease(api::client_handle& by, kv::lease_request asked,
-                   client::callback<lease_state> done) {
-  if (!asked.lease) // To the cluster, that would mean all of them.
-    return by.call_soon(
-      [callback = api::answer_callback(std::move(done), [](const client_side::client_reply&) {
+void query_lease(api::client_handle& handle, kv::lease_request request,
+                 client::callback<lease_state> done) {
+  if (!request.lease) // To the cluster, that would mean all of them.
+    return handle.call_soon(
+      [callback = api::make_reply_callback(std::move(done), [](const client_side::client_reply&) {
          return result<lease_state>{lease_state{}};
        })]() mutable { callback({}); });
-  by.submit(kv::store_request{asked}, api::answer_callback(std::move(done), to_only_lease));
+  handle.submit(kv::store_request{request},
+                api::make_reply_callback(std::move(done), to_single_lease));
 }
 
 } // namespace
 
 void client::time_left(lease_id which, callback<lease_state> done) {
-  look_at_lease(state_->handle(), {which, false}, std::move(done));
+  query_lease(state_->handle(), {which, false}, std::move(done));
 }
 
 std::future<result<lease_state>> client::async_time_left(lease_id which) {
@@ -163,7 +163,7 @@ result<lease_state> client::time_left(lease_id which) {
 }
 
 void client::time_to_live(lease_id which, callback<lease_state> done) {
-  look_at_lease(state_->handle(), {which, true}, std::move(done));
+  query_lease(state_->handle(), {which, true}, std::move(done));
 }
 
 std::future<result<lease_state>> client::async_time_to_live(lease_id which) {
@@ -176,7 +176,7 @@ result<lease_state> client::time_to_live(lease_id which) {
 
 void client::leases(callback<std::vector<lease_state>> done) {
   state_->handle().submit(kv::store_request{kv::lease_request{}},
-                          api::answer_callback(std::move(done), to_leases));
+                          api::make_reply_callback(std::move(done), to_leases));
 }
 
 std::future<result<std::vector<lease_state>>> client::async_leases() {

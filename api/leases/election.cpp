@@ -40,11 +40,11 @@ public:
   state(const client& in, std::string prefix, on_leader_change callback)
     : prefix_(std::move(prefix)),
       callback_(std::move(callback)),
-      calls_(client::state::handle_of(in).queue_for_user()) {
+      callbacks_(client::state::handle_of(in).make_callback_queue()) {
     // nop
   }
 
-  result<void> begin(client in) {
+  result<void> start(client in) {
     auto made = watched_map::start(
       std::move(in), quorate::prefix(prefix_),
       [self = weak_from_this()](const watched_map& all, const std::vector<std::string>&) {
@@ -57,16 +57,16 @@ public:
     if (!made)
       return made.error();
     update_leader(*made, true);
-    all_.emplace(std::move(*made));
-    calls_->add([self = shared_from_this()] { self->call_user(); });
+    candidates_.emplace(std::move(*made));
+    callbacks_->add([self = shared_from_this()] { self->call_user(); });
     return {};
   }
 
-  void end() {
+  void stop() {
     if (actors::process_exit::is_forked_child())
       return;
-    all_.reset();
-    calls_->close();
+    candidates_.reset();
+    callbacks_->close();
   }
 
 private:
@@ -75,12 +75,12 @@ private:
     auto now = as_elected(
       oldest_of(entries, prefix_, [](const auto& x) -> const key_value& { return x.second; }));
     const std::lock_guard guard{mutex_};
-    if (is_first && known_)
+    if (is_first && is_leader_known_)
       return; // A change has updated it already.
-    const bool same = now ? last_ && last_->token == now->token && last_->value == now->value
-                          : !last_;
-    changed_ |= !std::exchange(known_, true) || !same;
-    last_ = std::move(now);
+    const bool same = now ? leader_ && leader_->token == now->token && leader_->value == now->value
+                          : !leader_;
+    changed_ |= !std::exchange(is_leader_known_, true) || !same;
+    leader_ = std::move(now);
   }
 
   /// Makes one call at a time, so that the last one has the newest leader: the thread that makes
@@ -88,32 +88,32 @@ private:
   void call_user() {
     {
       const std::lock_guard guard{mutex_};
-      if (std::exchange(calls_user_, true))
+      if (std::exchange(is_notifying_, true))
         return;
     }
     for (;;) {
       std::optional<elected> now;
       {
         const std::lock_guard guard{mutex_};
-        calls_user_ = std::exchange(changed_, false);
-        if (!calls_user_)
+        is_notifying_ = std::exchange(changed_, false);
+        if (!is_notifying_)
           return;
-        now = last_;
+        now = leader_;
       }
       if (callback_)
-        calls_->call(api::callback_kind::may_block, [&] { callback_(now); });
+        callbacks_->call(api::callback_kind::may_block, [&] { callback_(now); });
     }
   }
 
   const std::string prefix_;
   const on_leader_change callback_;
-  const std::shared_ptr<api::call_queue> calls_;
-  std::optional<watched_map> all_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
+  std::optional<watched_map> candidates_;
   std::mutex mutex_; ///< Guards what follows.
-  bool known_ = false;
-  std::optional<elected> last_;
+  bool is_leader_known_ = false;
+  std::optional<elected> leader_;
   bool changed_ = false; ///< The user doesn't know the newest leader yet.
-  bool calls_user_ = false;
+  bool is_notifying_ = false;
 };
 
 election_watch::election_watch(std::shared_ptr<state> from) : state_(std::move(from)) {
@@ -125,7 +125,7 @@ election_watch::election_watch(election_watch&&) noexcept = default;
 election_watch& election_watch::operator=(election_watch&& other) noexcept {
   if (this != &other) {
     if (state_)
-      state_->end();
+      state_->stop();
     state_ = std::move(other.state_);
   }
   return *this;
@@ -133,7 +133,7 @@ election_watch& election_watch::operator=(election_watch&& other) noexcept {
 
 election_watch::~election_watch() {
   if (state_)
-    state_->end();
+    state_->stop();
 }
 
 // -- the election ---------------------------------------------------------------------------------
@@ -142,14 +142,14 @@ election::election(client in, std::string name) : client_(std::move(in)), name_(
   // nop
 }
 
-result<lock> election::campaign(std::string value, lock_options how) {
-  how.value = std::move(value);
-  return client_.lock(name_, std::move(how));
+result<lock> election::campaign(std::string value, lock_options options) {
+  options.value = std::move(value);
+  return client_.lock(name_, std::move(options));
 }
 
-lock election::campaign(std::string value, lock_options how, on_lock_held held) {
-  how.value = std::move(value);
-  return client_.lock(name_, std::move(how), std::move(held));
+lock election::campaign(std::string value, lock_options options, on_lock_held held) {
+  options.value = std::move(value);
+  return client_.lock(name_, std::move(options), std::move(held));
 }
 
 /// The oldest key is enough, unless the names of other elections begin with this one's.
@@ -173,7 +173,7 @@ result<std::optional<elected>> election::leader() {
 result<election_watch> election::observe(on_leader_change callback) {
   auto made = std::make_shared<election_watch::state>(client_, client_side::queue_prefix(name_),
                                                       std::move(callback));
-  if (auto begun = made->begin(client_); !begun)
+  if (auto begun = made->start(client_); !begun)
     return begun.error();
   return election_watch{std::move(made)};
 }

@@ -12,30 +12,31 @@ namespace quorate {
 namespace {
 
 /// Whoever ends its process at once would leave others waiting for the lease's time.
-constexpr std::chrono::seconds patience_at_end{1};
+constexpr std::chrono::seconds revoke_timeout{1};
 
 } // namespace
 
-lease::state::state(std::shared_ptr<client::state> of, on_lease_lost on_lost)
-  : client_(std::move(of)),
+lease::state::state(std::shared_ptr<client::state> owner, on_lease_lost on_lost)
+  : client_(std::move(owner)),
     on_lost_(std::move(on_lost)),
-    calls_(client_->handle().queue_for_user()) {
+    callbacks_(client_->handle().make_callback_queue()) {
   // nop
 }
 
-void lease::state::begin(lease_id id, actors::lease_validity since) {
+void lease::state::start_keep_alive(lease_id id, actors::lease_validity since) {
   {
     const std::lock_guard guard{mutex_};
     id_ = id;
     validity_ = since;
   }
-  client_->handle().keep_lease(id, since, [self = weak_from_this()](const actors::lease_update& x) {
-    const api::callback_scope scope{api::callback_kind::must_not_block}; // The last reference to
-                                                                         // the lease may be dropped
-                                                                         // here.
-    if (const auto alive = self.lock())
-      alive->handle(x);
-  });
+  client_->handle().keep_lease_alive(
+    id, since, [self = weak_from_this()](const actors::lease_update& update) {
+      const api::callback_scope scope{api::callback_kind::must_not_block}; // The last reference to
+                                                                           // the lease may be
+                                                                           // dropped here.
+      if (const auto alive = self.lock())
+        alive->handle(update);
+    });
 }
 
 lease_id lease::state::id() const {
@@ -51,39 +52,40 @@ std::chrono::milliseconds lease::state::ttl() const {
 /// Reads the clock under the lock, so that the lease is never valid again after it was lost.
 std::chrono::milliseconds lease::state::left() const {
   const std::lock_guard guard{mutex_};
-  return left_at(actors::boottime());
+  return remaining_at(actors::boottime());
 }
 
-std::chrono::milliseconds lease::state::left_at(std::chrono::milliseconds now) const {
+std::chrono::milliseconds lease::state::remaining_at(std::chrono::milliseconds now) const {
   using namespace std::chrono_literals;
-  return over_ ? 0ms : std::max(validity_.since + validity_.ttl - now, 0ms);
+  return is_invalid_ ? 0ms : std::max(validity_.since + validity_.ttl - now, 0ms);
 }
 
 // -- what it hears --------------------------------------------------------------------------------
 
-void lease::state::handle(const actors::lease_update& what) {
-  if (const auto* why = std::get_if<error>(&what))
-    return lose(*why);
+void lease::state::handle(const actors::lease_update& update) {
+  if (const auto* reason = std::get_if<error>(&update))
+    return mark_lost(*reason);
   {
     const std::lock_guard guard{mutex_};
-    if (left_at(actors::boottime()).count() > 0) {
-      validity_ = std::get<actors::lease_validity>(what);
+    if (remaining_at(actors::boottime()).count() > 0) {
+      validity_ = std::get<actors::lease_validity>(update);
       return;
     }
   }
-  lose(make_error(errc::deadline_exceeded, "The lease expired before a keep-alive succeeded."));
+  mark_lost(
+    make_error(errc::deadline_exceeded, "The lease expired before a keep-alive succeeded."));
 }
 
-void lease::state::lose(const error& why) {
+void lease::state::mark_lost(const error& reason) {
   {
     const std::lock_guard guard{mutex_};
-    gone_ |= why.code == errc::lease_unknown;
-    if (std::exchange(over_, true))
+    is_revoked_ |= reason.code == errc::lease_unknown;
+    if (std::exchange(is_invalid_, true))
       return;
-    client_->handle().forget_lease(id_);
+    client_->handle().stop_keep_alive(id_);
   }
   if (on_lost_)
-    calls_->add_call([self = shared_from_this(), why] { self->on_lost_(why); });
+    callbacks_->add_callback([self = shared_from_this(), reason] { self->on_lost_(reason); });
 }
 
 // -- its end --------------------------------------------------------------------------------------
@@ -92,8 +94,8 @@ void lease::state::revoke(client::callback<void> done) {
   lease_id id;
   {
     const std::lock_guard guard{mutex_};
-    over_ = true;
-    if (!std::exchange(gone_, true))
+    is_invalid_ = true;
+    if (!std::exchange(is_revoked_, true))
       id = id_;
   }
   if (!id) {
@@ -101,24 +103,24 @@ void lease::state::revoke(client::callback<void> done) {
       done({});
     return;
   }
-  client_->handle().forget_lease(id);
+  client_->handle().stop_keep_alive(id);
   // The session stays open until this is answered.
   client{client_}.revoke(
-    id, [of = client_, done = std::move(done)](const result<revision>& revoked) {
+    id, [owner = client_, done = std::move(done)](const result<revision>& revoked) {
       const bool ended = revoked || revoked.error().code == errc::lease_unknown;
       if (done)
         done(ended ? result<void>{} : revoked.error());
     });
 }
 
-void lease::state::end() {
+void lease::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
-  calls_->close();
-  if (api::is_needed_by_others())
+  callbacks_->close();
+  if (api::is_shared_thread())
     return revoke({});
   auto ended = api::call_async<void>([this](auto done) { revoke(std::move(done)); });
-  static_cast<void>(ended.wait_for(patience_at_end));
+  static_cast<void>(ended.wait_for(revoke_timeout));
 }
 
 // -- the public class -----------------------------------------------------------------------------
@@ -132,14 +134,14 @@ lease::lease(lease&&) noexcept = default;
 lease& lease::operator=(lease&& other) noexcept {
   if (this != &other) {
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->close();
   }
   return *this;
 }
 
 lease::~lease() {
   if (state_)
-    state_->end();
+    state_->close();
 }
 
 lease_id lease::id() const {

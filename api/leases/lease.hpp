@@ -20,10 +20,10 @@ namespace quorate {
 class lease::state : public std::enable_shared_from_this<lease::state> {
 public:
   /// Keeps the client's session open.
-  state(std::shared_ptr<client::state> of, on_lease_lost on_lost);
+  state(std::shared_ptr<client::state> owner, on_lease_lost on_lost);
 
   /// Called once the lease was granted. Keeps it alive.
-  void begin(lease_id id, actors::lease_validity since);
+  void start_keep_alive(lease_id id, actors::lease_validity since);
 
   lease_id id() const;
   std::chrono::milliseconds ttl() const;
@@ -33,22 +33,23 @@ public:
   void revoke(client::callback<void> done);
   /// Ends the lease for its user: afterwards no callback is under way. Waits a little for the
   /// cluster, on threads that may wait.
-  void end();
+  void close();
 
 private:
-  void handle(const actors::lease_update& what);
-  void lose(const error& why);
-  std::chrono::milliseconds left_at(std::chrono::milliseconds now) const;
+  void handle(const actors::lease_update& update);
+  void mark_lost(const error& reason);
+  std::chrono::milliseconds remaining_at(std::chrono::milliseconds now) const;
 
   const std::shared_ptr<client::state> client_;
   const on_lease_lost on_lost_;
-  const std::shared_ptr<api::call_queue> calls_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
 
   mutable std::mutex mutex_; ///< Guards what follows.
   lease_id id_{};
   actors::lease_validity validity_;
-  bool over_ = false; ///< The lease was lost, or ended by its user.
-  bool gone_ = false; ///< The cluster doesn't have the lease any more, or was asked to end it.
+  bool is_invalid_ = false; ///< The lease was lost, or ended by its user.
+  bool is_revoked_ = false; ///< The cluster doesn't have the lease any more, or was asked to end
+                            ///< it.
 };
 
 } // namespace quorate

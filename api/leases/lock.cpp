@@ -13,54 +13,56 @@ namespace {
 
 /// Returns whether to repeat a request after that error: its outcome isn't known, and repeating it
 /// is safe. There is no pause, because these errors take their time.
-bool may_be_repeated(errc why) {
-  return why == errc::deadline_exceeded || why == errc::outcome_unknown;
+bool is_retryable(errc reason) {
+  return reason == errc::deadline_exceeded || reason == errc::outcome_unknown;
 }
 
 } // namespace
 
-lock::state::state(std::shared_ptr<client::state> of, std::string name, lock_options how)
-  : client_(std::move(of)),
+lock::state::state(std::shared_ptr<client::state> owner, std::string name, lock_options options)
+  : client_(std::move(owner)),
     name_(std::move(name)),
-    how_(std::move(how)),
-    calls_(client_->handle().queue_for_user()) {
+    options_(std::move(options)),
+    callbacks_(client_->handle().make_callback_queue()) {
   // nop
 }
 
 // -- to the front of the queue --------------------------------------------------------------------
 
-void lock::state::begin(on_lock_held held) {
+void lock::state::acquire(on_lock_held held) {
   {
     const std::lock_guard guard{mutex_};
-    parts_.held = std::move(held);
+    resources_.held = std::move(held);
   }
-  if (how_.lease)
-    return enqueue(how_.lease);
+  if (options_.lease)
+    return enqueue(options_.lease);
   client{client_}.lease(
-    how_.ttl,
-    [self = weak_from_this()](const error& why) {
+    options_.ttl,
+    [self = weak_from_this()](const error& reason) {
       if (const auto alive = self.lock())
-        alive->fail(why);
+        alive->fail(reason);
     },
-    [self = shared_from_this()](result<quorate::lease> x) { self->enter(std::move(x)); });
+    [self = shared_from_this()](result<quorate::lease> x) {
+      self->on_lease_granted(std::move(x));
+    });
 }
 
-void lock::state::begin_for_user(on_lock_held held) {
-  begin([calls = calls_, held = std::move(held)](const result<fencing_token>& x) {
+void lock::state::acquire_with_user_callback(on_lock_held held) {
+  acquire([calls = callbacks_, held = std::move(held)](const result<fencing_token>& x) {
     if (held)
-      calls->add_call([held, x] { held(x); });
+      calls->add_callback([held, x] { held(x); });
   });
 }
 
-void lock::state::enter(result<quorate::lease> granted) {
+void lock::state::on_lease_granted(result<quorate::lease> granted) {
   if (!granted)
     return fail(granted.error());
   const auto id = granted->id();
   {
     const std::lock_guard guard{mutex_};
-    if (over_)
+    if (is_closed_)
       return;
-    parts_.lease.emplace(std::move(granted).value());
+    resources_.lease.emplace(std::move(granted).value());
   }
   enqueue(id);
 }
@@ -68,24 +70,24 @@ void lock::state::enter(result<quorate::lease> granted) {
 void lock::state::enqueue(lease_id lease) {
   {
     const std::lock_guard guard{mutex_};
-    if (over_)
+    if (is_closed_)
       return;
     entry_.emplace(name_, lease);
   }
-  enter_or_query();
+  enqueue_or_query();
 }
 
-void lock::state::enter_or_query() {
+void lock::state::enqueue_or_query() {
   client_side::client_request call;
   {
     const std::lock_guard guard{mutex_};
-    if (over_)
+    if (is_closed_)
       return;
     if (entry_->created())
       call = kv::store_request{
         kv::range_request{entry_->predecessor_query(), kv::consistency::linearizable}};
     else
-      call = kv::change{entry_->enqueue(shared_bytes{how_.value})};
+      call = kv::change{entry_->enqueue(shared_bytes{options_.value})};
   }
   client_->handle().submit(
     std::move(call), [self = shared_from_this()](client_side::client_reply x) {
@@ -95,54 +97,54 @@ void lock::state::enter_or_query() {
 
 void lock::state::handle(client_side::client_reply answer) {
   if (const auto* failure = std::get_if<error>(&answer))
-    return may_be_repeated(failure->code) && !tries_ ? enter_or_query() : fail(*failure);
+    return is_retryable(failure->code) && !is_try_lock_ ? enqueue_or_query() : fail(*failure);
   const auto* store = std::get_if<kv::store_reply>(&answer);
   const auto* entered = store != nullptr ? std::get_if<kv::change_result>(store) : nullptr;
   const auto* found = store != nullptr ? std::get_if<kv::range_reply>(store) : nullptr;
   if (entered != nullptr && entered->outcome != errc::none)
     return fail(make_error(entered->outcome));
   if (entered == nullptr && found == nullptr)
-    return fail(unexpected_answer());
+    return fail(unexpected_reply());
   client_side::lock_queue_entry::next_step next;
   bool is_unwanted = false;
   {
     const std::lock_guard guard{mutex_};
-    is_unwanted = entered != nullptr && over_;
+    is_unwanted = entered != nullptr && is_closed_;
     next = entered != nullptr ? entry_->on_reply(entered->done, entered->at)
                               : entry_->on_reply(found->found, found->store);
   }
   if (is_unwanted) // The lock was ended before its key was there.
     return erase_key({});
-  act(next);
+  run_step(next);
 }
 
-void lock::state::act(const client_side::lock_queue_entry::next_step& what) {
+void lock::state::run_step(const client_side::lock_queue_entry::next_step& step) {
   using entry = client_side::lock_queue_entry;
-  if (const auto* grant = std::get_if<entry::lock_grant>(&what))
-    return hold(grant->from);
-  if (const auto* before = std::get_if<entry::predecessor>(&what)) {
-    if (!tries_)
+  if (const auto* grant = std::get_if<entry::lock_grant>(&step))
+    return on_acquired(grant->from);
+  if (const auto* before = std::get_if<entry::predecessor>(&step)) {
+    if (!is_try_lock_)
       return watch_key(before->key, before->from);
     is_occupied_ = true;
     return fail(make_error(errc::deadline_exceeded, "Another client holds the lock."));
   }
-  if (std::holds_alternative<entry::query_again>(what))
-    return enter_or_query();
+  if (std::holds_alternative<entry::query_again>(step))
+    return enqueue_or_query();
   fail(make_error(errc::key_absent, "The lock's key was deleted, or its lease expired."));
 }
 
 /// Called when the lock is granted, and again whenever its watch was interrupted.
-void lock::state::hold(revision from) {
+void lock::state::on_acquired(revision from) {
   std::string key;
   on_lock_held held;
   fencing_token token;
   {
     const std::lock_guard guard{mutex_};
-    if (over_)
+    if (is_closed_)
       return;
     key = entry_->key();
     token = token_ = fencing_token{entry_->created().value};
-    held = std::exchange(parts_.held, nullptr);
+    held = std::exchange(resources_.held, nullptr);
   }
   watch_key(key, from);
   if (held)
@@ -156,77 +158,78 @@ void lock::state::watch_key(const std::string& key, revision from) {
   std::uint64_t number = 0;
   {
     const std::lock_guard guard{mutex_};
-    if (over_)
+    if (is_closed_)
       return;
-    number = ++watches_;
+    number = ++watch_generation_;
   }
   watch_options options;
   options.from = from;
   options.puts = false;
-  std::optional opened{api::own_watch{
+  std::optional opened{api::internal_watch{
     client_, only(key), options, [self = weak_from_this(), number](const result<watch_update>& x) {
       if (const auto alive = self.lock())
         alive->handle(x, number);
     }}};
   const std::lock_guard guard{mutex_};
-  if (!over_ && number == watches_) // The new watch may have reported something already, and be
-                                    // replaced.
-    std::swap(parts_.watch, opened);
+  if (!is_closed_ && number == watch_generation_) // The new watch may have reported something
+                                                  // already, and be replaced.
+    std::swap(resources_.watch, opened);
 }
 
-void lock::state::handle(const result<watch_update>& update, std::uint64_t of_watch) {
+void lock::state::handle(const result<watch_update>& update, std::uint64_t generation) {
   bool holds = false;
   {
     const std::lock_guard guard{mutex_};
-    if (over_ || of_watch != watches_)
+    if (is_closed_ || generation != watch_generation_)
       return;
     holds = static_cast<bool>(token_);
   }
-  if (!update && update.error().code != errc::compacted && !may_be_repeated(update.error().code))
+  if (!update && update.error().code != errc::compacted && !is_retryable(update.error().code))
     return fail(update.error());
   if (update && update->events.empty())
     return;
   if (update && holds)
     return fail(make_error(errc::key_absent, "The lock's key was deleted."));
-  enter_or_query();
+  enqueue_or_query();
 }
 
 // -- its end --------------------------------------------------------------------------------------
 
-std::optional<lock::state::parts> lock::state::take_parts() {
+std::optional<lock::state::resources> lock::state::take_resources() {
   const std::lock_guard guard{mutex_};
-  if (std::exchange(over_, true))
+  if (std::exchange(is_closed_, true))
     return std::nullopt;
-  return std::exchange(parts_, {});
+  return std::exchange(resources_, {});
 }
 
-void lock::state::fail(const error& why) {
-  const auto last = take_parts();
+void lock::state::fail(const error& reason) {
+  const auto last = take_resources();
   if (!last)
     return;
-  if (why.code != errc::key_absent)
+  if (reason.code != errc::key_absent)
     erase_key({});
   if (last->held)
-    last->held(why);
-  else if (how_.on_lost)
-    calls_->add_call([self = shared_from_this(), why] { self->how_.on_lost(why); });
+    last->held(reason);
+  else if (options_.on_lost)
+    callbacks_->add_callback(
+      [self = shared_from_this(), reason] { self->options_.on_lost(reason); });
 }
 
 /// Ends the lease last, after all callbacks: so nobody works under the lock when others get it.
-void lock::state::end() {
+void lock::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
-  const auto last = take_parts();
-  calls_->close();
+  const auto last = take_resources();
+  callbacks_->close();
   if (last)
     erase_key({});
 }
 
 result<void> lock::state::release() {
-  auto last = take_parts();
-  if (!last || !how_.lease)
+  auto last = take_resources();
+  if (!last || !options_.lease)
     return last && last->lease ? last->lease->revoke() : result<void>{};
-  if (auto may = api::may_wait(); !may) {
+  if (auto may = api::check_may_block(); !may) {
     erase_key({});
     return may.error();
   }
@@ -236,9 +239,9 @@ result<void> lock::state::release() {
 void lock::state::detach() {
   {
     const std::lock_guard guard{mutex_};
-    is_detached_ = how_.lease && token_;
+    is_detached_ = options_.lease && token_;
   }
-  end();
+  close();
 }
 
 /// If the key isn't there yet, the answer to `enqueue` has it erased.
@@ -246,7 +249,7 @@ void lock::state::erase_key(client::callback<void> done) {
   txn change;
   {
     const std::lock_guard guard{mutex_};
-    if (how_.lease && !is_detached_ && entry_ && entry_->created()) {
+    if (options_.lease && !is_detached_ && entry_ && entry_->created()) {
       change.when = {{only(entry_->key()),
                       compared_field::created,
                       relation::equal,
@@ -256,11 +259,11 @@ void lock::state::erase_key(client::callback<void> done) {
     }
   }
   if (!change.then.empty())
-    return client{client_}.run(std::move(change),
-                               [of = client_, done = std::move(done)](const result<txn_result>& x) {
-                                 if (done)
-                                   done(x ? result<void>{} : x.error());
-                               });
+    return client{client_}.run(
+      std::move(change), [owner = client_, done = std::move(done)](const result<txn_result>& x) {
+        if (done)
+          done(x ? result<void>{} : x.error());
+      });
   if (done)
     done({});
 }
@@ -269,8 +272,9 @@ void lock::state::erase_key(client::callback<void> done) {
 
 bool lock::state::held() const {
   const std::lock_guard guard{mutex_};
-  const bool has_time = how_.lease || (parts_.lease && parts_.lease->left().count() > 0);
-  return token_ && !over_ && has_time;
+  const bool has_time = options_.lease
+                        || (resources_.lease && resources_.lease->left().count() > 0);
+  return token_ && !is_closed_ && has_time;
 }
 
 fencing_token lock::state::token() const {
@@ -311,14 +315,14 @@ lock::lock(lock&&) noexcept = default;
 lock& lock::operator=(lock&& other) noexcept {
   if (this != &other) {
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->close();
   }
   return *this;
 }
 
 lock::~lock() {
   if (state_)
-    state_->end();
+    state_->close();
 }
 
 bool lock::held() const {
@@ -353,43 +357,46 @@ bool is_key_of_lock(std::string_view key, std::string_view name) {
 
 // -- how a client asks for one --------------------------------------------------------------------
 
-quorate::lock client::lock(std::string name, lock_options how, on_lock_held held) {
-  auto wanted = std::make_shared<quorate::lock::state>(state_, std::move(name), std::move(how));
-  wanted->begin_for_user(std::move(held));
-  return quorate::lock{std::move(wanted)};
+quorate::lock client::lock(std::string name, lock_options options, on_lock_held held) {
+  auto pending = std::make_shared<quorate::lock::state>(state_, std::move(name),
+                                                        std::move(options));
+  pending->acquire_with_user_callback(std::move(held));
+  return quorate::lock{std::move(pending)};
 }
 
-result<std::optional<quorate::lock>> client::try_lock(std::string name, lock_options how) {
-  if (auto may = api::may_wait(); !may)
+result<std::optional<quorate::lock>> client::try_lock(std::string name, lock_options options) {
+  if (auto may = api::check_may_block(); !may)
     return may.error();
-  auto wanted = std::make_shared<quorate::lock::state>(state_, std::move(name), std::move(how));
-  wanted->try_only();
-  quorate::lock out{wanted};
+  auto pending = std::make_shared<quorate::lock::state>(state_, std::move(name),
+                                                        std::move(options));
+  pending->try_only();
+  quorate::lock out{pending};
   const auto token = api::call_async<fencing_token>([&](auto done) {
-                       wanted->begin(std::move(done));
+                       pending->acquire(std::move(done));
                      }).get();
   if (token)
     return std::optional{std::move(out)};
-  if (wanted->is_occupied())
+  if (pending->is_occupied())
     return std::optional<quorate::lock>{};
   return token.error();
 }
 
-result<quorate::lock> client::lock(std::string name, lock_options how) {
-  if (how.wait.count() <= 0) {
-    auto tried = try_lock(std::move(name), std::move(how));
+result<quorate::lock> client::lock(std::string name, lock_options options) {
+  if (options.wait.count() <= 0) {
+    auto tried = try_lock(std::move(name), std::move(options));
     if (!tried)
       return tried.error();
     if (!*tried)
       return make_error(errc::deadline_exceeded, "Another client holds the lock.");
     return std::move(**tried);
   }
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
-  const auto wait = countable(how.wait);
-  auto wanted = std::make_shared<quorate::lock::state>(state_, std::move(name), std::move(how));
-  quorate::lock out{wanted};
-  auto held = api::call_async<fencing_token>([&](auto done) { wanted->begin(std::move(done)); });
+  const auto wait = clamp_timeout(options.wait);
+  auto pending = std::make_shared<quorate::lock::state>(state_, std::move(name),
+                                                        std::move(options));
+  quorate::lock out{pending};
+  auto held = api::call_async<fencing_token>([&](auto done) { pending->acquire(std::move(done)); });
   if (held.wait_for(wait) != std::future_status::ready)
     return make_error(errc::deadline_exceeded,
                       "Another client holds the lock, or is ahead in its queue.");

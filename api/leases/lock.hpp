@@ -25,22 +25,22 @@ namespace quorate {
 /// the lock.
 class lock::state : public std::enable_shared_from_this<lock::state> {
 public:
-  state(std::shared_ptr<client::state> of, std::string name, lock_options how);
+  state(std::shared_ptr<client::state> owner, std::string name, lock_options options);
 
   /// To be called before `begin`: it is held at once or not at all.
   void try_only() noexcept {
-    tries_ = true;
+    is_try_lock_ = true;
   }
   /// It was only tried, and somebody else has it or waits for it.
   bool is_occupied() const noexcept {
     return is_occupied_;
   }
   /// `held` is called once at most, on any thread; never if the user ends the lock before.
-  void begin(on_lock_held held);
+  void acquire(on_lock_held held);
   /// The same, with a callback of the user's.
-  void begin_for_user(on_lock_held held);
+  void acquire_with_user_callback(on_lock_held held);
   /// Ends the lock as a lease's destructor does.
-  void end();
+  void close();
   result<void> release();
   void detach();
 
@@ -50,41 +50,41 @@ public:
   result<revision> announce(std::string value) const;
 
 private:
-  struct parts {
+  struct resources {
     std::optional<quorate::lease> lease;
-    std::optional<api::own_watch> watch;
+    std::optional<api::internal_watch> watch;
     on_lock_held held;
   };
 
-  void enter(result<quorate::lease> granted);
+  void on_lease_granted(result<quorate::lease> granted);
   void enqueue(lease_id lease);
   /// Enters the queue, or asks which entry is before.
-  void enter_or_query();
+  void enqueue_or_query();
   void handle(client_side::client_reply x);
-  void act(const client_side::lock_queue_entry::next_step& what);
-  void hold(revision from);
+  void run_step(const client_side::lock_queue_entry::next_step& step);
+  void on_acquired(revision from);
   void watch_key(const std::string& key, revision from);
-  void handle(const result<watch_update>& x, std::uint64_t of_watch);
-  void fail(const error& why);
+  void handle(const result<watch_update>& x, std::uint64_t generation);
+  void fail(const error& reason);
   /// None: the lock has ended already.
-  std::optional<parts> take_parts();
+  std::optional<resources> take_resources();
   /// Erases the key if the lease is the caller's: a lease of the lock's own takes the key with it.
   void erase_key(client::callback<void> done);
 
   const std::shared_ptr<client::state> client_;
   const std::string name_;
-  const lock_options how_;
-  const std::shared_ptr<api::call_queue> calls_;
-  bool tries_ = false;
+  const lock_options options_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
+  bool is_try_lock_ = false;
   std::atomic<bool> is_occupied_{false};
 
   mutable std::mutex mutex_; ///< Guards what follows.
-  bool over_ = false;
+  bool is_closed_ = false;
   bool is_detached_ = false;
-  parts parts_;
+  resources resources_;
   std::optional<client_side::lock_queue_entry> entry_; ///< Since the lease was granted.
   fencing_token token_{};                              ///< Set when the lock is held.
-  std::uint64_t watches_ = 0; ///< Counts the watches; only the newest one matters.
+  std::uint64_t watch_generation_ = 0; ///< Counts the watches; only the newest one matters.
 };
 
 } // namespace quorate

@@ -40,9 +40,10 @@ wire::hello make_hello(tls::identity self) {
 }
 
 std::shared_ptr<network::call_network> make_call_network(
-  const network::network_settings& like, std::shared_ptr<actors::local_hello> self) {
-  return std::make_shared<network::call_network>(network::call_network_options{
-    std::move(self), like.tls, like.handshake_ms, like.heartbeat_ms, like.timeout_ms});
+  const network::network_settings& settings, std::shared_ptr<actors::local_hello> self) {
+  return std::make_shared<network::call_network>(
+    network::call_network_options{std::move(self), settings.tls, settings.handshake_ms,
+                                  settings.heartbeat_ms, settings.timeout_ms});
 }
 
 } // namespace quorate::api

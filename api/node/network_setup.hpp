@@ -42,7 +42,7 @@ network::network_settings make_network_settings(const Options& from) {
 }
 
 /// Connections of their own for calls to the holders of shards. `self`: who calls.
-std::shared_ptr<network::call_network> make_call_network(const network::network_settings& like,
+std::shared_ptr<network::call_network> make_call_network(const network::network_settings& settings,
                                                          std::shared_ptr<actors::local_hello> self);
 
 } // namespace quorate::api

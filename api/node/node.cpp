@@ -102,12 +102,12 @@ node::node(node&&) noexcept = default;
 
 node& node::operator=(node&& other) noexcept {
   if (this != &other)
-    api::end_outside_of_callbacks(std::exchange(state_, std::move(other.state_)));
+    api::destroy_outside_callbacks(std::exchange(state_, std::move(other.state_)));
   return *this;
 }
 
 node::~node() {
-  api::end_outside_of_callbacks(std::move(state_));
+  api::destroy_outside_callbacks(std::move(state_));
 }
 
 const std::string& node::name() const noexcept {
@@ -157,39 +157,39 @@ result<node_status> node::status() {
 }
 
 std::function<term()> node::term_source() const {
-  return [own = state_->own_term()] { return own->load(std::memory_order_relaxed); };
+  return [own = state_->current_term()] { return own->load(std::memory_order_relaxed); };
 }
 
 result<node_troubles> node::troubles() {
   auto out = state_->request<node_troubles>(actors::diagnostics_request{});
   if (!out)
     return out;
-  out->few_files = api::few_files(state_->options());
-  for (const auto& [shards, counts] : state_->work()->counts())
+  out->few_files = api::check_file_limit(state_->options());
+  for (const auto& [shards, counts] : state_->sharding()->counts())
     for (const auto number : counts.hanging)
       out->hanging_shards.push_back(shards + '/' + std::to_string(number));
-  out->hanging_calls = state_->work()->calls()->hanging();
+  out->hanging_calls = state_->sharding()->calls()->stuck_calls();
   return out;
 }
 
-result<node_status> node::status_of(const std::string& address, std::chrono::milliseconds at_most) {
+result<node_status> node::status_of(const std::string& address, std::chrono::milliseconds timeout) {
   if (address == state_->address())
     return state_->status();
   return api::request_from_node<node_status>(state_->system(), address, ops::status_request{},
-                                             std::min(at_most, state_->options().deadline));
+                                             std::min(timeout, state_->options().deadline));
 }
 
 void node::serves(const std::string& protocol, const std::string& where) {
   state_->protocols().serve(protocol, where);
 }
 
-result<void> node::wait_until_joined(std::chrono::milliseconds at_most) {
-  return state_->wait_until_joined(at_most);
+result<void> node::wait_until_joined(std::chrono::milliseconds timeout) {
+  return state_->wait_until_joined(timeout);
 }
 
 quorate::client node::client() {
   return quorate::client{
-    std::make_shared<quorate::client::state>(state_->open_client(), state_->work())};
+    std::make_shared<quorate::client::state>(state_->open_client(), state_->sharding())};
 }
 
 quorate::membership_client node::membership() {
@@ -212,13 +212,13 @@ refusal_subscription node::watch_refusals(
   return refusal_subscription{state_->system().watch_refusals(std::move(on_refusal))};
 }
 
-result<leader_task> node::run_on_leader(leader_callbacks work) {
+result<leader_task> node::run_on_leader(leader_callbacks callbacks) {
   const auto handle = state_->handle();
   if (!handle)
-    return api::node_has_ended();
-  auto [task, user] = state_->system().start_task(std::move(work));
+    return api::node_stopped_error();
+  auto [task, user] = state_->system().start_task(std::move(callbacks));
   if (!task)
-    return api::node_has_ended();
+    return api::node_stopped_error();
   actors::send_as(task, handle, actors::attach_task{});
   return leader_task{std::move(user)};
 }

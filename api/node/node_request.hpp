@@ -21,23 +21,23 @@ namespace quorate::api {
 /// Returns the answer of the node at that address, or why there is none. `connect_max`: how long to
 /// wait for a connection; zero: until the attempt fails.
 template <class Reply, class Request>
-result<Reply> request_from_node(system& by, const std::string& address, Request content,
-                                std::chrono::milliseconds at_most,
-                                std::chrono::milliseconds connect_max = {}) {
-  if (auto may = may_wait(); !may)
+result<Reply> request_from_node(system& process, const std::string& address, Request content,
+                                std::chrono::milliseconds timeout,
+                                std::chrono::milliseconds connect_timeout = {}) {
+  if (auto may = check_may_block(); !may)
     return may.error();
-  at_most = std::min(at_most, by.deadline().left());
-  if (at_most.count() == 0)
+  timeout = std::min(timeout, process.deadline().remaining());
+  if (timeout.count() == 0)
     return make_error(errc::deadline_exceeded,
                       "The timeout expired before a request could be sent to " + address + '.');
-  const auto to = by.find_peer(address);
-  if (!to)
+  const auto peer = process.find_peer(address);
+  if (!peer)
     return make_error(errc::shutting_down);
   result<Reply> out = make_error(errc::shutting_down);
-  caf::scoped_actor self{by.caf()};
+  caf::scoped_actor self{process.caf()};
   actors::request(
-    self, to, at_most,
-    actors::node_call{std::move(content), static_cast<std::uint64_t>(connect_max.count())})
+    self, peer, timeout,
+    actors::node_call{std::move(content), static_cast<std::uint64_t>(connect_timeout.count())})
     .receive(
       [&](actors::node_call_reply& reply) {
         if (auto* found = std::get_if<Reply>(&reply.answer))
@@ -45,10 +45,10 @@ result<Reply> request_from_node(system& by, const std::string& address, Request 
         else if (auto* refused = std::get_if<error>(&reply.answer))
           out = std::move(*refused);
         else
-          out = unexpected_answer();
+          out = unexpected_reply();
       },
-      [&](const caf::error& why) {
-        if (why == caf::sec::request_timeout)
+      [&](const caf::error& failure) {
+        if (failure == caf::sec::request_timeout)
           out = make_error(errc::deadline_exceeded, address + " didn't respond in time.");
       });
   return out;

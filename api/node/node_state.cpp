@@ -30,7 +30,7 @@ std::vector<std::string> seeds_of(const node_options& options) {
   return out;
 }
 
-std::shared_ptr<const network::network_settings> share_network(
+std::shared_ptr<const network::network_settings> make_node_network(
   const node_options& options, const std::string& address,
   std::shared_ptr<actors::local_hello> self, std::shared_ptr<network::tls_files> tls) {
   auto settings = make_network_settings(options);
@@ -49,12 +49,12 @@ std::shared_ptr<const network::network_settings> share_network(
 
 system_options system_options_of(const node_options& from,
                                  std::shared_ptr<const network::network_settings> network) {
-  system_options to;
-  to.worker_threads = from.worker_threads;
-  to.ticker = {from.tick};
-  to.storage_threads = from.data_dir.empty() && from.storage == nullptr ? 0 : 1;
-  to.network = std::move(network);
-  return to;
+  system_options converted;
+  converted.worker_threads = from.worker_threads;
+  converted.ticker = {from.tick};
+  converted.storage_threads = from.data_dir.empty() && from.storage == nullptr ? 0 : 1;
+  converted.network = std::move(network);
+  return converted;
 }
 
 } // namespace api
@@ -64,18 +64,19 @@ node::state::state(node_options options, std::string address,
                    std::shared_ptr<network::tls_files> tls, caf::actor_system* host)
   : options_(std::move(options)),
     address_(std::move(address)),
-    network_(api::share_network(options_, address_, std::move(self), std::move(tls))),
+    network_(api::make_node_network(options_, address_, std::move(self), std::move(tls))),
     rng_(api::draw_seed()),
     system_(api::system_options_of(options_, network_), host),
-    work_(system_.host_work({options_.name, options_.work_lease, options_.deadline, address_},
-                            client_options(), next_seed())),
-    report_(api::notice_reporter_for(options_, system_.queue_for_user())),
-    end_(std::make_shared<api::exit_reporter>(report_)) {
+    sharding_(
+      system_.make_sharding_host({options_.name, options_.work_lease, options_.deadline, address_},
+                                 client_options(), next_seed())),
+    report_(api::notice_reporter_for(options_, system_.make_callback_queue())),
+    exit_reporter_(std::make_shared<api::exit_reporter>(report_)) {
   // nop
 }
 
 node::state::~state() {
-  end_->expect();
+  exit_reporter_->expect_exit();
 }
 
 void node::state::start(actors::disk storage, int socket) {
@@ -107,22 +108,23 @@ void node::state::start(actors::disk storage, int socket) {
                                                           : node_kind::durable;
   setup.slow_request_ms = static_cast<std::uint64_t>(options_.slow_request.count());
   setup.on_notice = report_;
-  network_->foreign_clusters->on_new = [report = report_](const error& why) {
+  network_->foreign_clusters->on_new = [report = report_](const error& reason) {
     notice met;
     met.kind = notice_kind::other_cluster;
-    met.why = why;
+    met.why = reason;
     report(std::move(met));
   };
   node_ = system_.start_node(std::move(setup));
-  actors::exit_listeners_of(node_).add([end = end_](const caf::error& why) { end->exited(why); });
+  actors::exit_listeners_of(node_).add(
+    [end = exit_reporter_](const caf::error& reason) { end->exited(reason); });
   system_.listen(socket, node_);
-  api::report_few_files(options_, report_);
+  api::report_low_file_limit(options_, report_);
 }
 
 result<node_status> node::state::status() {
   auto out = request<node_status>(ops::status_request{});
   if (out)
-    add_work(*out);
+    add_sharding_counters(*out);
   if (out || out.error().code != errc::node_halted)
     return out;
   node_status ended;
@@ -134,63 +136,63 @@ result<node_status> node::state::status() {
 }
 
 /// The node itself doesn't know what else its process does.
-void node::state::add_work(node_status& to) const {
+void node::state::add_sharding_counters(node_status& report) const {
   using base::metric;
-  for (const auto& [shards, counts] : work_->counts()) {
-    base::add(to.counters, metric::shards_begun_total, counts.begun_total, shards);
-    base::add(to.counters, metric::shards_hanging, counts.hanging.size(), shards);
-    base::add(to.counters, metric::shards_held, counts.held, shards);
+  for (const auto& [shards, counts] : sharding_->counts()) {
+    base::add(report.counters, metric::shards_begun_total, counts.acquired_total, shards);
+    base::add(report.counters, metric::shards_hanging, counts.hanging.size(), shards);
+    base::add(report.counters, metric::shards_held, counts.held, shards);
   }
-  for (const auto& [queue, counts] : work_->counts_of_jobs()) {
-    base::add(to.counters, metric::jobs_done_total, counts.done_total, queue);
-    base::add(to.counters, metric::jobs_failed_total, counts.failed_total, queue);
-    base::add(to.counters, metric::jobs_running, counts.running, queue);
-    base::add(to.counters, metric::jobs_worker_errors_total, counts.problems_total, queue);
+  for (const auto& [queue, counts] : sharding_->counts_of_jobs()) {
+    base::add(report.counters, metric::jobs_done_total, counts.done_total, queue);
+    base::add(report.counters, metric::jobs_failed_total, counts.failed_total, queue);
+    base::add(report.counters, metric::jobs_running, counts.running, queue);
+    base::add(report.counters, metric::jobs_worker_errors_total, counts.problems_total, queue);
   }
-  api::add_counters(to.counters, *work_->calls());
+  api::add_counters(report.counters, *sharding_->calls());
 }
 
-error node::state::why_ended() const {
-  auto own = end_->wait();
-  return own.code != errc::none ? own : api::node_has_ended();
+error node::state::exit_error() const {
+  auto cause = exit_reporter_->wait();
+  return cause.code != errc::none ? cause : api::node_stopped_error();
 }
 
-result<void> node::state::wait_until_joined(std::chrono::milliseconds at_most) {
-  if (auto may = api::may_wait(); !may)
+result<void> node::state::wait_until_joined(std::chrono::milliseconds timeout) {
+  if (auto may = api::check_may_block(); !may)
     return may;
-  auto to = handle();
-  if (!to)
-    return api::node_has_ended();
-  api::answer_promise<void> promise;
+  auto actor = handle();
+  if (!actor)
+    return api::node_stopped_error();
+  api::reply_promise<void> promise;
   auto future = promise.future();
   actors::join_wait wait;
-  wait.nodes.emplace_back(options_.name, std::move(to));
-  wait.at_most = countable(at_most);
+  wait.nodes.emplace_back(options_.name, std::move(actor));
+  wait.at_most = clamp_timeout(timeout);
   wait.done = std::move(promise);
   system_.wait_until_joined(std::move(wait));
   auto out = future.get();
   if (out)
     return out;
   const bool has_gone = out.error().code == errc::unknown_node;
-  const auto own = has_gone ? end_->wait() : end_->get();
-  return own.code == errc::none ? out : own;
+  const auto cause = has_gone ? exit_reporter_->wait() : exit_reporter_->get();
+  return cause.code == errc::none ? out : cause;
 }
 
 result<void> node::state::stop() {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may;
-  const auto to = handle();
-  if (!to)
-    return api::node_has_ended();
-  end_->expect();
-  const auto handed_off = work_->shut_down(); // First, because this node may be the leader.
-  api::answer_promise<void> promise;
+  const auto actor = handle();
+  if (!actor)
+    return api::node_stopped_error();
+  exit_reporter_->expect_exit();
+  const auto handed_off = sharding_->shut_down(); // First, because this node may be the leader.
+  api::reply_promise<void> promise;
   auto future = promise.future();
   // If the node has ended, the message is dropped, and with it the promise.
-  actors::anon_send(to, actors::stop_node{[done = std::exchange(promise, {})] { done({}); }});
+  actors::anon_send(actor, actors::stop_node{[done = std::exchange(promise, {})] { done({}); }});
   const bool in_time = future.wait_for(options_.deadline) == std::future_status::ready;
   if (!in_time)
-    system_.kill(to);
+    system_.kill(actor);
   system_.close_clients();
   const std::lock_guard guard{mutex_};
   node_ = nullptr;

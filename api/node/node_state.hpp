@@ -27,7 +27,7 @@ namespace quorate {
 
 namespace api {
 
-inline error node_has_ended() {
+inline error node_stopped_error() {
   return make_error(errc::shutting_down, "The node has stopped.");
 }
 
@@ -52,27 +52,27 @@ public:
   /// The answer of the node to one request, or why there is none.
   template <class Reply, class Request>
   result<Reply> request(Request content) {
-    if (auto may = api::may_wait(); !may)
+    if (auto may = api::check_may_block(); !may)
       return may.error();
-    const auto to = handle();
-    if (!to)
-      return api::node_has_ended();
+    const auto actor = handle();
+    if (!actor)
+      return api::node_stopped_error();
     std::optional<result<Reply>> out;
     caf::scoped_actor self{system_.caf()};
-    actors::request(self, to, options_.deadline, std::move(content))
+    actors::request(self, actor, options_.deadline, std::move(content))
       .receive([&](Reply& reply) { out = std::move(reply); },
-               [&](const caf::error& why) {
-                 if (why == caf::sec::request_timeout)
+               [&](const caf::error& reason) {
+                 if (reason == caf::sec::request_timeout)
                    out = make_error(errc::deadline_exceeded);
                });
-    return out ? std::move(*out) : why_ended();
+    return out ? std::move(*out) : exit_error();
   }
 
-  result<void> wait_until_joined(std::chrono::milliseconds at_most);
+  result<void> wait_until_joined(std::chrono::milliseconds timeout);
   result<void> stop();
   std::shared_ptr<api::client_handle> open_client();
-  const std::shared_ptr<api::work_host>& work() const noexcept {
-    return work_;
+  const std::shared_ptr<api::sharding_host>& sharding() const noexcept {
+    return sharding_;
   }
   std::uint64_t next_seed();
   /// Null once the node was stopped.
@@ -94,7 +94,7 @@ public:
   api::system& system() noexcept {
     return system_;
   }
-  std::shared_ptr<const std::atomic<term>> own_term() const noexcept {
+  std::shared_ptr<const std::atomic<term>> current_term() const noexcept {
     return network_->local_term;
   }
   actors::other_protocols& protocols() const noexcept {
@@ -103,9 +103,9 @@ public:
 
 private:
   client_side::caller_options client_options() const;
-  void add_work(node_status& to) const;
+  void add_sharding_counters(node_status& report) const;
   /// Called when the node didn't answer: says why it has ended.
-  error why_ended() const;
+  error exit_error() const;
 
   const node_options options_;
   const std::string address_;
@@ -115,9 +115,9 @@ private:
   base::random rng_;
   caf::actor node_; ///< None: it was stopped.
   api::system system_;
-  const std::shared_ptr<api::work_host> work_;
+  const std::shared_ptr<api::sharding_host> sharding_;
   const std::function<void(notice)> report_;
-  const std::shared_ptr<api::exit_reporter> end_;
+  const std::shared_ptr<api::exit_reporter> exit_reporter_;
 };
 
 } // namespace quorate

@@ -50,23 +50,23 @@ public:
   }
 
   procedures::timed_result run(const procedures::function& function,
-                               procedures::execution_context& turn) {
+                               procedures::execution_context& context) {
     struct registration {
       procedure_watchdog& watchdog;
       ~registration() {
         watchdog.set_running(nullptr);
       }
     };
-    set_running(&turn);
+    set_running(&context);
     const registration until_return{*this};
     const platform::crash_hook hook{report_crash, this};
-    return function(turn);
+    return function(context);
   }
 
 private:
-  void set_running(const procedures::execution_context* turn) {
+  void set_running(const procedures::execution_context* context) {
     const std::lock_guard guard{mutex_};
-    running_ = turn;
+    running_ = context;
     checks_ = 0;
   }
 
@@ -122,17 +122,17 @@ private:
 } // namespace
 
 std::shared_ptr<const procedures::table> with_watchdog(
-  const std::shared_ptr<const procedures::table>& all,
+  const std::shared_ptr<const procedures::table>& registered,
   std::shared_ptr<const network::network_settings> network,
   std::chrono::milliseconds election_timeout) {
-  if (all == nullptr)
+  if (registered == nullptr)
     return nullptr;
   const auto watchdog = std::make_shared<procedure_watchdog>(std::move(network), election_timeout);
   auto out = std::make_shared<procedures::table>();
-  for (const auto& entry : *all)
+  for (const auto& entry : *registered)
     out->emplace(entry.first,
-                 [watchdog, function = entry.second](procedures::execution_context& turn) {
-                   return watchdog->run(function, turn);
+                 [watchdog, function = entry.second](procedures::execution_context& context) {
+                   return watchdog->run(function, context);
                  });
   return out;
 }

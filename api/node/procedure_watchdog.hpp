@@ -15,7 +15,7 @@ namespace quorate::api {
 /// Returns the same procedures under supervision; null for null. The watchdog's thread lives as
 /// long as the result. Only one of the procedures may run at a time.
 std::shared_ptr<const procedures::table> with_watchdog(
-  const std::shared_ptr<const procedures::table>& all,
+  const std::shared_ptr<const procedures::table>& registered,
   std::shared_ptr<const network::network_settings> network,
   std::chrono::milliseconds election_timeout);
 

@@ -20,14 +20,14 @@ namespace quorate::api {
 namespace {
 
 /// A file's name is these in hexadecimal digits, with `-` between them.
-std::array<std::uint64_t*, 7> numbers_in(kv::chunk_name& x) {
+std::array<std::uint64_t*, 7> name_fields_of(kv::chunk_name& x) {
   return {&x.cluster.high, &x.cluster.low, &x.from.at.value, &x.from.skip,
           &x.to.at.value,  &x.to.skip,     &x.log_time_ms};
 }
 
 std::string file_name_of(kv::chunk_name name) {
   std::string out;
-  for (const auto* number : numbers_in(name)) {
+  for (const auto* number : name_fields_of(name)) {
     std::array<char, 16> digits{};
     out += out.empty() ? "" : "-";
     out.append(digits.data(), std::to_chars(digits.begin(), digits.end(), *number, 16).ptr);
@@ -36,11 +36,11 @@ std::string file_name_of(kv::chunk_name name) {
 }
 
 /// None: the file is somebody else's.
-std::optional<kv::chunk_name> chunk_in(const std::string& file) {
+std::optional<kv::chunk_name> parse_chunk_name(const std::string& file) {
   kv::chunk_name out;
   const auto* next = file.data();
   const auto* const end = next + file.size();
-  for (auto* number : numbers_in(out)) {
+  for (auto* number : name_fields_of(out)) {
     next = std::from_chars(next, end, *number, 16).ptr;
     next += next != end ? 1 : 0;
   }
@@ -48,7 +48,7 @@ std::optional<kv::chunk_name> chunk_in(const std::string& file) {
 }
 
 /// What root makes in the directory of another user is that user's.
-void give_to_owner(const std::string& directory, const std::string& made) {
+void chown_to_data_owner(const std::string& directory, const std::string& made) {
   struct stat mark {};
   if (::geteuid() == 0 && ::stat((directory + "/durable_mark").c_str(), &mark) == 0) {
     [[maybe_unused]] const auto given = ::lchown(made.c_str(), mark.st_uid, mark.st_gid);
@@ -76,7 +76,7 @@ kv::archive_contents archive_files::list() {
   for (fs::directory_iterator at{folder_, problem}; !problem && at != fs::directory_iterator{};
        at.increment(problem)) {
     std::error_code gone;
-    const auto name = chunk_in(at->path().filename().string());
+    const auto name = parse_chunk_name(at->path().filename().string());
     if (const auto bytes = at->file_size(gone); name && !gone)
       out.chunks.push_back({*name, bytes});
   }
@@ -85,13 +85,13 @@ kv::archive_contents archive_files::list() {
 
 void archive_files::write(const kv::chunk_name& name, const shared_bytes& content) {
   if (::mkdir(folder_.c_str(), S_IRWXU) == 0)
-    give_to_owner(directory_, folder_);
+    chown_to_data_owner(directory_, folder_);
   const auto path = path_of(name);
   const platform::descriptor file{
     ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR)};
   if (!file.is_open())
     return;
-  give_to_owner(directory_, path);
+  chown_to_data_owner(directory_, path);
   if (::write(file.get(), content.view().data(), content.size())
       != static_cast<ssize_t>(content.size()))
     drop(name); // The disk is full.

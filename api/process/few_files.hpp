@@ -10,9 +10,9 @@
 namespace quorate::api {
 
 /// An error if the process's soft limit is too low for these options; `none`: it is high enough.
-error few_files(const node_options& of);
+error check_file_limit(const node_options& options);
 
 /// Reports that error, once in a process.
-void report_few_files(const node_options& of, const std::function<void(notice)>& report);
+void report_low_file_limit(const node_options& options, const std::function<void(notice)>& report);
 
 } // namespace quorate::api

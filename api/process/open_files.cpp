@@ -24,13 +24,13 @@ std::size_t open_files(std::size_t limit) {
   ::close(next);
   if (static_cast<std::size_t>(next) < limit / 4)
     return 0;
-  auto* all = ::opendir("/proc/self/fd");
-  if (all == nullptr)
+  auto* directory = ::opendir("/proc/self/fd");
+  if (directory == nullptr)
     return static_cast<std::size_t>(next);
   std::size_t out = 0;
-  while (::readdir(all) != nullptr)
+  while (::readdir(directory) != nullptr)
     ++out;
-  ::closedir(all);
+  ::closedir(directory);
   constexpr std::size_t others = 3; // `.`, `..` and the directory's own.
   return out - others;
 }

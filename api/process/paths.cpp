@@ -18,8 +18,8 @@ result<void> make_absolute(std::string& path) {
   return {};
 }
 
-result<void> make_absolute(tls_options& of) {
-  for (auto* path : {&of.ca_file, &of.certificate_file, &of.key_file})
+result<void> make_absolute(tls_options& options) {
+  for (auto* path : {&options.ca_file, &options.certificate_file, &options.key_file})
     if (auto done = make_absolute(*path); !done)
       return done;
   return {};

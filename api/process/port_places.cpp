@@ -18,14 +18,14 @@ public:
 
   port_id open(port_use use) {
     const std::lock_guard guard{mutex_};
-    look();
+    refresh();
     return budget_.open(use);
   }
   void close(port_id port) {
     const std::lock_guard guard{mutex_};
     budget_.close(port);
   }
-  std::size_t own(port_id port) {
+  std::size_t reserved_slots(port_id port) {
     const std::lock_guard guard{mutex_};
     return budget_.reserved(port);
   }
@@ -35,8 +35,8 @@ public:
   }
   surplus_connections surplus(port_id port) {
     const std::lock_guard guard{mutex_};
-    if (clock::now() - looked_ >= look_every)
-      look();
+    if (clock::now() - last_refresh_ >= refresh_interval)
+      refresh();
     return budget_.surplus(port);
   }
 
@@ -44,10 +44,10 @@ private:
   using clock = std::chrono::steady_clock;
 
   /// Many ports ask, each once a second.
-  static constexpr std::chrono::milliseconds look_every{900};
+  static constexpr std::chrono::milliseconds refresh_interval{900};
 
-  void look() {
-    looked_ = clock::now();
+  void refresh() {
+    last_refresh_ = clock::now();
     const auto limit = api::files_max();
     const auto open = api::open_files(limit);
     const auto otherwise = open - std::min(open, budget_.taken());
@@ -56,7 +56,7 @@ private:
 
   std::mutex mutex_;
   wire::connection_budget budget_{0};
-  clock::time_point looked_;
+  clock::time_point last_refresh_;
 };
 
 /// Never destroyed: a server may end after all static objects have.
@@ -69,7 +69,7 @@ shared_budget& budget_of_process() {
 
 port_places::port_places(port_use use)
   : port_(budget_of_process().open(use)),
-    own_(budget_of_process().own(port_)) {
+    own_(budget_of_process().reserved_slots(port_)) {
   // nop
 }
 

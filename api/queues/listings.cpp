@@ -37,14 +37,14 @@ job_info info_of(job_state state, std::string name, const std::string& text) {
 }
 
 /// `created` has the revision that created each job's key.
-result<void> add_details(client& by, const queues::queue_keys& keys, std::vector<job_info>& listed,
-                         const std::vector<revision>& created) {
+result<void> add_details(client& store, const queues::queue_keys& keys,
+                         std::vector<job_info>& listed, const std::vector<revision>& created) {
   for (std::size_t first = 0; first < listed.size(); first += details_per_read) {
     const auto count = std::min(details_per_read, listed.size() - first);
     txn read;
     for (std::size_t i = 0; i < count; ++i)
       read.then.emplace_back(range_request{only(keys.details(listed[first + i].name))});
-    const auto found = by.run(read);
+    const auto found = store.run(read);
     if (!found)
       return found.error();
     for (std::size_t i = 0; i < count; ++i) {
@@ -71,13 +71,13 @@ result<job_page> queue::list(job_state state, const std::string& cursor) {
 
 result<job_page> queue::list(job_state state, const std::string& cursor, std::size_t limit) {
   const queues::queue_keys keys{name_};
-  const auto all = state == job_state::waiting   ? keys.jobs_and_schedules()
-                   : state == job_state::running ? keys.claims()
-                   : state == job_state::done    ? keys.all_done()
-                                                 : keys.all_failed();
+  const auto span = state == job_state::waiting   ? keys.jobs_and_schedules()
+                    : state == job_state::running ? keys.claims()
+                    : state == job_state::done    ? keys.all_done()
+                                                  : keys.all_failed();
   range_options options;
   options.limit = std::clamp<std::size_t>(limit, 1, jobs_per_page_max);
-  const auto found = client_.range({std::max(all.from, cursor), all.to}, options);
+  const auto found = client_.range({std::max(span.from, cursor), span.to}, options);
   if (!found)
     return found.error();
   job_page out;

@@ -25,8 +25,8 @@ std::uint64_t due_ms_of(const job_options& options) {
   return at.count() > 0 ? static_cast<std::uint64_t>(at.count()) + delay_ms : 0;
 }
 
-result<kv::txn_block> adding_block(const std::string& queue, const std::string& name,
-                                   const std::string& value, const job_options& options) {
+result<kv::txn_block> make_enqueue_block(const std::string& queue, const std::string& name,
+                                         const std::string& value, const job_options& options) {
   if (auto valid = api::check_new_job(queue, name, value); !valid)
     return valid.error();
   return queues::add_job(queues::queue_keys{queue}, name,
@@ -36,14 +36,14 @@ result<kv::txn_block> adding_block(const std::string& queue, const std::string& 
 
 /// Calls `visit` with the names of the jobs in `keys`, a page at a time, and sums up its results.
 template <class Visit>
-result<std::uint64_t> sum_over_pages(const client& by, kv::key_range keys, Visit visit) {
+result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Visit visit) {
   std::uint64_t sum = 0;
   kv::range_request page;
   page.what.keys = std::move(keys);
   page.what.limit = jobs_per_removal;
   page.what.keys_only = true;
   for (;;) {
-    const auto reply = api::request_and_wait<kv::range_reply>(by, kv::store_request{page});
+    const auto reply = api::request_and_wait<kv::range_reply>(store, kv::store_request{page});
     if (!reply)
       return reply.error();
     std::vector<std::string> names;
@@ -70,7 +70,7 @@ queue::queue(client store, std::string name) : client_(std::move(store)), name_(
 
 void queue::add(const std::string& name, std::string value, job_options options,
                 client::callback<bool> done) {
-  auto block = adding_block(name_, name, std::exchange(value, {}), options);
+  auto block = make_enqueue_block(name_, name, std::exchange(value, {}), options);
   if (!block) {
     if (done)
       done(block.error());
@@ -80,9 +80,9 @@ void queue::add(const std::string& name, std::string value, job_options options,
   transaction.blocks.push_back(std::move(*block));
   client::state::handle_of(client_).submit(
     kv::change{std::move(transaction)},
-    api::answer_callback<bool>(
+    api::make_reply_callback<bool>(
       std::move(done), [](client_side::client_reply answer) -> result<bool> {
-        const auto written = api::reply_in<kv::change_result>(std::move(answer));
+        const auto written = api::extract_reply<kv::change_result>(std::move(answer));
         if (!written)
           return written.error();
         if (written->outcome != errc::none)
@@ -98,14 +98,14 @@ std::future<result<bool>> queue::async_add(std::string name, std::string value,
 }
 
 result<bool> queue::add(std::string name, std::string value, job_options options) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return async_add(std::move(name), std::move(value), options).get();
 }
 
 result<void> enqueue(txn& transaction, const std::string& queue, const std::string& name,
                      const std::string& value, const job_options& options) {
-  const auto block = adding_block(queue, name, value, options);
+  const auto block = make_enqueue_block(queue, name, value, options);
   if (!block)
     return block.error();
   auto adding = std::make_shared<txn>();
@@ -121,7 +121,7 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
 
 result<bool> enqueue(procedure_call& call, const std::string& queue, const std::string& name,
                      const std::string& value, const job_options& options) {
-  const auto block = adding_block(queue, name, value, options);
+  const auto block = make_enqueue_block(queue, name, value, options);
   if (!block)
     return block.error();
   for (const auto& absent : block->when)

@@ -32,14 +32,14 @@ void queue_host::drain(const queue_user* user) {
     }
 }
 
-void queue_host::finished(const handlers_returned& returned) {
+void queue_host::on_handlers_returned(const handlers_returned& returned) {
   for (auto& [number, hosted] : workers_)
     if (hosted.user == returned.user)
       for (auto& [id, outcome] : returned.take())
         hosted.worker->on_handler_returned(id, std::move(outcome));
 }
 
-void queue_host::answered(std::uint64_t worker, queues::queue_worker::request_id id,
+void queue_host::on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                           sharding::store_response answer) {
   if (const auto found = workers_.find(worker); found != workers_.end())
     found->second.worker->on_store_reply(id, std::move(answer), actors::boottime_ms());
@@ -50,7 +50,7 @@ bool queue_host::has_predecessor(std::uint64_t number, const std::string& queue)
                      [&](const auto& entry) { return entry.second.queue == queue; });
 }
 
-void queue_host::act(lease_id lease, const error& lease_refusal, const sender& send) {
+void queue_host::run_effects(lease_id lease, const error& lease_refusal, const sender& send) {
   for (auto next = workers_.begin(); next != workers_.end();) {
     auto& [number, hosted] = *next;
     auto& worker = *hosted.worker;

@@ -55,12 +55,12 @@ public:
   void join(join_queue request);
   /// Drains the user's worker, or all workers if `user` is null.
   void drain(const queue_user* user);
-  void finished(const handlers_returned& returned);
-  void answered(std::uint64_t worker, queues::queue_worker::request_id id,
+  void on_handlers_returned(const handlers_returned& returned);
+  void on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                 sharding::store_response answer);
 
   /// Carries out what the workers want. `lease_refusal` says why the process gets no lease.
-  void act(lease_id lease, const error& lease_refusal, const sender& send);
+  void run_effects(lease_id lease, const error& lease_refusal, const sender& send);
   std::uint64_t due_ms() const;
   bool empty() const noexcept {
     return workers_.empty();

@@ -55,8 +55,8 @@ std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline) {
     std::min<std::uint64_t>(limits::poll_wait_ms_max, job_duration_ms(deadline) / 2));
 }
 
-result<kv::txn_result> write_and_wait(const client& by, kv::txn transaction) {
-  auto written = request_and_wait<kv::change_result>(by, kv::change{std::move(transaction)});
+result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) {
+  auto written = request_and_wait<kv::change_result>(store, kv::change{std::move(transaction)});
   if (!written)
     return written.error();
   if (written->outcome != errc::none)

@@ -30,15 +30,15 @@ std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline);
 
 /// Sends one request and waits for its reply.
 template <class Reply>
-result<Reply> request_and_wait(const client& by, client_side::client_request request) {
+result<Reply> request_and_wait(const client& store, client_side::client_request request) {
   return call_and_wait<Reply>([&](auto done) {
-    client::state::handle_of(by).submit(
+    client::state::handle_of(store).submit(
       std::move(request),
-      [done](client_side::client_reply answer) { done(reply_in<Reply>(std::move(answer))); });
+      [done](client_side::client_reply answer) { done(extract_reply<Reply>(std::move(answer))); });
   });
 }
 
 /// Runs a transaction, and returns the results of its blocks.
-result<kv::txn_result> write_and_wait(const client& by, kv::txn transaction);
+result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction);
 
 } // namespace quorate::api

@@ -29,35 +29,36 @@ public:
       keys_(queue),
       handle_(std::move(handle)),
       on_problem_(std::move(on_problem)),
-      callbacks_(client_->handle().queue_for_user()),
-      threads_(std::make_shared<api::thread_pool>(api::thread_pool::threads::leave, concurrency)) {}
+      callbacks_(client_->handle().make_callback_queue()),
+      threads_(std::make_shared<api::thread_pool>(api::thread_pool::thread_lifetime::transient,
+                                                  concurrency)) {}
 
   /// Returns when the cluster has accepted or refused the worker.
   result<void> join(queues::worker_options options) {
-    if (!client_->work().send(api::join_queue{std::move(options), shared_from_this()}))
+    if (!client_->sharding().send(api::join_queue{std::move(options), shared_from_this()}))
       on_drained();
     std::unique_lock lock{mutex_};
-    if (!changed_.wait_for(lock, client_->work().how().deadline,
+    if (!changed_.wait_for(lock, client_->sharding().options().deadline,
                            [this] { return joined_ || is_drained_; }))
       return make_error(errc::deadline_exceeded);
     return joined_.value_or(make_error(errc::shutting_down));
   }
 
   void request_drain() {
-    if (!client_->work().send_if_started(api::drain_queue{shared_from_this()}))
+    if (!client_->sharding().send_if_started(api::drain_queue{shared_from_this()}))
       on_drained();
   }
 
   void drain() {
     request_drain();
-    if (!api::may_wait() || api::within_callback())
+    if (!api::check_may_block() || api::within_callback())
       return;
     std::unique_lock lock{mutex_};
     changed_.wait(lock, [this] { return is_drained_; });
   }
 
   /// Drains, and waits for the user's functions.
-  void end() {
+  void close() {
     if (actors::process_exit::is_forked_child())
       return;
     drain();
@@ -78,7 +79,7 @@ public:
 
   void apply(queues::queue_worker::effects effects) override {
     if (!effects.started.empty())
-      count([&](auto& counts) { counts.running += effects.started.size(); });
+      update_counts([&](auto& counts) { counts.running += effects.started.size(); });
     for (auto& started : effects.started)
       start(std::move(started));
     for (const auto id : effects.lost) {
@@ -87,9 +88,9 @@ public:
         *found->second = true;
     }
     for (auto& problem : effects.problems) {
-      count([](auto& counts) { ++counts.problems_total; });
+      update_counts([](auto& counts) { ++counts.problems_total; });
       if (on_problem_)
-        callbacks_->add_call([self = shared_from_this(), problem = std::move(problem)] {
+        callbacks_->add_callback([self = shared_from_this(), problem = std::move(problem)] {
           self->on_problem_(problem);
         });
     }
@@ -103,8 +104,8 @@ public:
 
 private:
   template <class Change>
-  void count(Change change) {
-    client_->work().count_jobs(queue_, change);
+  void update_counts(Change change) {
+    client_->sharding().update_job_counts(queue_, change);
   }
 
   void start(queues::queue_worker::started_job started) {
@@ -141,7 +142,7 @@ private:
   }
 
   void finish(queues::attempt_id id, result<std::string> outcome) {
-    count([&](auto& counts) {
+    update_counts([&](auto& counts) {
       --counts.running;
       ++(outcome ? counts.done_total : counts.failed_total);
     });
@@ -152,10 +153,11 @@ private:
       if (returned_.size() > 1) // The actor already has a message.
         return;
     }
-    client_->work().send_if_started(api::handlers_returned{shared_from_this(), [this] {
-                                                             const std::lock_guard guard{mutex_};
-                                                             return std::exchange(returned_, {});
-                                                           }});
+    client_->sharding().send_if_started(
+      api::handlers_returned{shared_from_this(), [this] {
+                               const std::lock_guard guard{mutex_};
+                               return std::exchange(returned_, {});
+                             }});
   }
 
   const std::shared_ptr<client::state> client_;
@@ -163,7 +165,7 @@ private:
   const queues::queue_keys keys_;
   const handler handle_;
   const std::function<void(const error&)> on_problem_;
-  const std::shared_ptr<api::call_queue> callbacks_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
   const std::shared_ptr<api::thread_pool> threads_;
 
   std::mutex mutex_; ///< Guards the following members.
@@ -184,16 +186,16 @@ result<queue_workers> queue::work(std::size_t concurrency,
     return make_error(errc::invalid_argument,
                       "queue::work needs a handler, a concurrency of 1 to 10,000, and limits of at "
                       "least one attempt and one crash.");
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
-  const auto& owner = client::state::of(client_);
+  const auto& owner = client::state::state_of(client_);
   queues::worker_options worker;
   worker.queue = name_;
-  worker.process = owner->work().how().name;
+  worker.process = owner->sharding().options().name;
   worker.concurrency = concurrency;
   worker.policy = api::policy_of(options);
   worker.timeout_ms = api::job_duration_ms(options.timeout);
-  worker.wait_ms = api::poll_wait_ms(owner->work().how().deadline);
+  worker.wait_ms = api::poll_wait_ms(owner->sharding().options().deadline);
   worker.zones = api::find_zone;
   auto started = std::make_shared<queue_workers::state>(owner, name_, concurrency,
                                                         std::move(handler), options.on_problem);
@@ -214,13 +216,13 @@ queue_workers::queue_workers(queue_workers&&) noexcept = default;
 queue_workers& queue_workers::operator=(queue_workers&& other) noexcept {
   if (this != &other)
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->close();
   return *this;
 }
 
 queue_workers::~queue_workers() {
   if (state_)
-    state_->end();
+    state_->close();
 }
 
 void queue_workers::drain() {

@@ -57,7 +57,7 @@ result<bool> queue::unschedule(const std::string& name) {
 }
 
 result<std::vector<schedule_info>> queue::schedules() {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   const queues::queue_keys keys{name_};
   std::vector<std::future<result<range_result>>> shards;

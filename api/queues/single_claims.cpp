@@ -19,12 +19,12 @@ namespace {
 constexpr std::uint64_t heartbeat_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
 constexpr std::uint64_t result_sequence = heartbeat_sequence + 1;
 
-result<kv::poll_reply> send_poll(const client& by, const kv::poll_request& poll) {
-  return api::request_and_wait<kv::poll_reply>(by, kv::store_request{poll});
+result<kv::poll_reply> send_poll(const client& store, const kv::poll_request& poll) {
+  return api::request_and_wait<kv::poll_reply>(store, kv::store_request{poll});
 }
 
-kv::poll_request poll_about(const std::string& queue, const claim_handle& claim,
-                            const work_options& options) {
+kv::poll_request make_claim_poll(const std::string& queue, const claim_handle& claim,
+                                 const work_options& options) {
   kv::poll_request out;
   out.queue = queue;
   out.worker = claim.worker;
@@ -39,31 +39,31 @@ bool has_timed_out(const claim_handle& claim) {
 }
 
 /// Returns whether the lease still exists.
-result<bool> renew(client& by, lease_id lease) {
-  const auto renewed = by.keep_alive({lease});
+result<bool> renew(client& store, lease_id lease) {
+  const auto renewed = store.keep_alive({lease});
   return renewed ? result<bool>{!renewed->empty() && renewed->front().ttl.count() > 0}
                  : renewed.error();
 }
 
 /// Polls until a job arrives or the wait is over.
-result<std::optional<kv::assigned_job>> await_job(client& by, kv::poll_request poll,
+result<std::optional<kv::assigned_job>> await_job(client& store, kv::poll_request poll,
                                                   const claim_options& options) {
   const auto until_ms = actors::boottime_ms() + api::job_duration_ms(options.wait);
   const auto wait_ms_max = api::poll_wait_ms(
     std::min(std::max(options.ttl, std::chrono::milliseconds{limits::lease_ttl_ms_min}),
-             client::state::of(by)->work().how().deadline));
+             client::state::state_of(store)->sharding().options().deadline));
   for (;;) {
     ++poll.sequence;
     poll.wait_ms = static_cast<std::uint32_t>(
       std::min<std::uint64_t>(wait_ms_max, until_ms - std::min(until_ms, actors::boottime_ms())));
-    auto reply = send_poll(by, poll);
+    auto reply = send_poll(store, poll);
     if (!reply)
       return reply.error();
     const bool is_last = actors::boottime_ms() >= until_ms
                          || (options.keep_waiting && !options.keep_waiting());
     if (reply->jobs.empty() && is_last)
       return std::optional<kv::assigned_job>{};
-    const auto is_alive = renew(by, poll.lease);
+    const auto is_alive = renew(store, poll.lease);
     if (!is_alive || !*is_alive)
       return is_alive ? make_error(errc::lease_unknown) : is_alive.error();
     if (!reply->jobs.empty())
@@ -82,7 +82,7 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   work_options policy;
   policy.crashes_max = options.crashes_max;
   claim_handle handle{{}, {}, lease->id, options.worker, 0};
-  auto poll = poll_about(name_, handle, policy);
+  auto poll = make_claim_poll(name_, handle, policy);
   poll.free_slots = 1;
   auto assigned = await_job(client_, poll, options);
   if (!assigned || !*assigned) {
@@ -95,7 +95,7 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   if (content.timeout.count() != 0)
     handle.deadline_ms = actors::unix_time_ms() + api::job_duration_ms(content.timeout);
   if (options.keep_waiting && !options.keep_waiting()) { // Nobody is left to run the job.
-    poll = poll_about(name_, handle, policy);
+    poll = make_claim_poll(name_, handle, policy);
     poll.sequence = result_sequence;
     poll.results = {{{handle.name, poll.received}, kv::attempt_outcome::released, {}}};
     static_cast<void>(send_poll(client_, poll)); // After an error, the revocation frees the job.
@@ -111,7 +111,7 @@ result<bool> queue::heartbeat(const claim_handle& claim, const work_options& opt
   auto is_alive = renew(client_, claim.lease);
   if (!is_alive || !*is_alive)
     return is_alive;
-  auto poll = poll_about(name_, claim, options);
+  auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = heartbeat_sequence;
   poll.held = 1;
   const auto reply = send_poll(client_, poll);
@@ -125,7 +125,7 @@ result<bool> queue::complete(const claim_handle& claim, result<std::string> outc
   const bool is_late = has_timed_out(claim);
   if (is_late)
     outcome = make_error(errc::deadline_exceeded, "The job timed out.");
-  auto poll = poll_about(name_, claim, options);
+  auto poll = make_claim_poll(name_, claim, options);
   poll.sequence = result_sequence;
   poll.results = {queues::to_attempt_result({claim.name, poll.received}, std::move(outcome))};
   const auto reply = send_poll(client_, poll);

@@ -12,7 +12,7 @@ namespace {
 constexpr const char* zone_directory = "/usr/share/zoneinfo/";
 
 /// Nothing but what names of zones have: it becomes a path.
-bool is_name_of_zone(const std::string& name) {
+bool is_valid_zone_name(const std::string& name) {
   const auto fits = [](unsigned char x) {
     return std::isalnum(x) != 0 || x == '/' || x == '_' || x == '-' || x == '+';
   };
@@ -23,7 +23,7 @@ bool is_name_of_zone(const std::string& name) {
 } // namespace
 
 std::shared_ptr<const queues::time_zone> find_zone(const std::string& name) {
-  if (!is_name_of_zone(name))
+  if (!is_valid_zone_name(name))
     return nullptr;
   // cctz caches every name forever, also after a failure, so it gets only canonical paths that
   // exist.

@@ -14,20 +14,20 @@ namespace quorate::api {
 
 namespace {
 
-client_side::client_request call_of(sharding::request what) {
+client_side::client_request to_client_request(sharding::request request) {
   return std::visit([](auto& x) { return client_side::client_request{std::move(x)}; },
-                    what.content);
+                    request.content);
 }
 
 } // namespace
 
-participant_actor::participant_actor(caf::actor_config& config, sharding::entry_options how,
-                                     std::uint64_t seed, std::shared_ptr<client_handle> by,
+participant_actor::participant_actor(caf::actor_config& config, sharding::entry_options options,
+                                     std::uint64_t seed, std::shared_ptr<client_handle> handle,
                                      std::function<void()> on_end)
   : actors::event_actor(config),
-    self_(std::move(how), base::random{seed}),
+    participant_(std::move(options), base::random{seed}),
     queues_(base::random{seed}.fork(1)),
-    client_(std::move(by)),
+    client_(std::move(handle)),
     on_end_(std::move(on_end)) {
   // nop
 }
@@ -47,11 +47,11 @@ caf::message_handler participant_actor::queue_handlers() {
       flush_soon();
     },
     [this](const handlers_returned& x) {
-      queues_.finished(x);
+      queues_.on_handlers_returned(x);
       flush_soon();
     },
-    [this](poll_answered& x) {
-      queues_.answered(x.worker, x.id, store_reply_in(std::move(x.answer)));
+    [this](queue_poll_reply& x) {
+      queues_.on_reply(x.worker, x.id, extract_store_reply(std::move(x.reply)));
       flush_soon();
     },
   };
@@ -60,42 +60,43 @@ caf::message_handler participant_actor::queue_handlers() {
 caf::message_handler participant_actor::user_handlers() {
   return {
     [this](join_shards& x) {
-      sets_.emplace(self_.join(x.how), std::move(x.user));
+      sets_.emplace(participant_.join(x.options), std::move(x.user));
       flush_soon();
     },
     [this](const drain_shards& x) {
       if (x.closes)
-        self_.close(set_of(x.user), actors::boottime_ms());
+        participant_.close(set_of(x.user), actors::boottime_ms());
       else
-        self_.drain(set_of(x.user), actors::boottime_ms());
+        participant_.drain(set_of(x.user), actors::boottime_ms());
       flush_soon();
     },
-    [this](const follow_holders& x) {
-      self_.subscribe_to_owners(set_of(x.user));
+    [this](const subscribe_to_owners& x) {
+      participant_.subscribe_to_owners(set_of(x.user));
       flush_soon();
     },
     [this](const report_reachability& x) {
-      self_.set_reachable(set_of(x.user), x.owner.process, x.owner.address, x.owner.is_reachable);
+      participant_.set_reachable(set_of(x.user), x.owner.process, x.owner.address,
+                                 x.owner.is_reachable);
       flush_soon();
     },
     [this](begin_presence& x) {
-      self_.announce(x.id, std::move(x.value));
+      participant_.announce(x.id, std::move(x.value));
       on_present_.push_back(std::move(x.done));
       flush_soon();
     },
     [this](end_presence x) {
-      self_.withdraw(x.id);
+      participant_.withdraw(x.id);
       flush_soon();
     },
-    [this](leave_work& x) {
+    [this](shut_down_participant& x) {
       on_handed_off_.push_back(std::move(x.handed_off));
       on_left_.push_back(std::move(x.left));
-      self_.shut_down(actors::boottime_ms());
+      participant_.shut_down(actors::boottime_ms());
       queues_.drain(nullptr);
       flush_soon();
     },
-    [this](const shard_call_returned& x) {
-      self_.on_callback_returned(x.set, x.number, x.failed, actors::boottime_ms());
+    [this](const shard_callback_returned& x) {
+      participant_.on_callback_returned(x.set, x.number, x.failed, actors::boottime_ms());
       flush_soon();
     },
   };
@@ -106,13 +107,13 @@ caf::behavior participant_actor::make_behavior() {
     .or_else(user_handlers())
     .or_else(caf::message_handler{
       // -- the cluster
-      [this](work_answered& x) {
-        self_.on_reply(x.id, store_reply_in(std::move(x.answer)), actors::boottime_ms());
+      [this](participant_reply& x) {
+        participant_.on_reply(x.id, extract_store_reply(std::move(x.reply)), actors::boottime_ms());
         flush_soon();
       },
-      [this](work_watched& x) {
-        const bool is_batch = std::holds_alternative<kv::watch_batch>(x.news);
-        self_.on_watch_event(x.id, std::move(x.news), actors::boottime_ms());
+      [this](participant_watch_update& x) {
+        const bool is_batch = std::holds_alternative<kv::watch_batch>(x.update);
+        participant_.on_watch_event(x.id, std::move(x.update), actors::boottime_ms());
         if (const auto found = watches_.find(x.id); is_batch && found != watches_.end())
           client_->acknowledge_watch(found->second);
         flush_soon();
@@ -123,22 +124,22 @@ caf::behavior participant_actor::make_behavior() {
           alarm_ms_ = actors::never;
         flush_soon();
       },
-      [this](actors::flush) { act(); },
+      [this](actors::flush) { run_effects(); },
       [this](actors::dismissed) { quit(); },
     });
 }
 
 void participant_actor::flush_soon() {
-  if (!std::exchange(flushes_soon_, true))
+  if (!std::exchange(flush_scheduled_, true))
     actors::event_actor::send(this, actors::flush{});
 }
 
 /// Everything that waited in the mailbox was handled.
-void participant_actor::act() {
-  flushes_soon_ = false;
+void participant_actor::run_effects() {
+  flush_scheduled_ = false;
   const bool had_queue_workers = !queues_.empty();
-  self_.set_has_queue_workers(had_queue_workers);
-  auto todo = self_.take_effects(actors::boottime_ms());
+  participant_.set_has_queue_workers(had_queue_workers);
+  auto todo = participant_.take_effects(actors::boottime_ms());
   for (const auto id : todo.watches_to_cancel)
     if (const auto found = watches_.find(id); found != watches_.end()) {
       client_->close_watch(found->second);
@@ -148,29 +149,30 @@ void participant_actor::act() {
     watch(std::move(each));
   notify_users(todo);
   // Now that calls know which shards are given up: others may have those as soon as this is read.
-  for (auto& [id, what] : todo.requests)
-    send(id, std::move(what));
+  for (auto& [id, request] : todo.requests)
+    send(id, std::move(request));
   run_queue_workers();
   if (had_queue_workers && queues_.empty())
     flush_soon(); // The lease may no longer be needed.
   if (!on_present_.empty())
-    complete(on_present_, self_.announce_result(actors::boottime_ms()));
-  complete(on_handed_off_, self_.hand_off_result());
-  if (self_.entry().has_left())
+    complete(on_present_, participant_.announce_result(actors::boottime_ms()));
+  complete(on_handed_off_, participant_.hand_off_result());
+  if (participant_.entry().has_left())
     complete(on_left_, result<void>{});
   set_alarm();
 }
 
 void participant_actor::run_queue_workers() {
-  const auto& entry = self_.entry();
-  queues_.act(entry.lease(actors::boottime_ms()), entry.failure(),
-              [this](std::uint64_t worker, auto id, sharding::request request) {
-                client_->submit(call_of(std::move(request)),
-                                [self = caf::actor_cast<caf::actor>(this), worker,
-                                 id](client_side::client_reply x) {
-                                  actors::anon_send(self, poll_answered{worker, id, std::move(x)});
-                                });
-              });
+  const auto& entry = participant_.entry();
+  queues_.run_effects(
+    entry.lease(actors::boottime_ms()), entry.failure(),
+    [this](std::uint64_t worker, auto id, sharding::request request) {
+      client_->submit(
+        to_client_request(std::move(request)),
+        [self = caf::actor_cast<caf::actor>(this), worker, id](client_side::client_reply x) {
+          actors::anon_send(self, queue_poll_reply{worker, id, std::move(x)});
+        });
+    });
 }
 
 void participant_actor::complete(waiters& waiting, const std::optional<result<void>>& outcome) {
@@ -179,26 +181,26 @@ void participant_actor::complete(waiters& waiting, const std::optional<result<vo
       done(*outcome);
 }
 
-void participant_actor::send(sharding::request_id id, sharding::request what) {
+void participant_actor::send(sharding::request_id id, sharding::request request) {
   const auto now = actors::boottime_ms();
-  const auto at_most_ms = what.deadline_ms == actors::never
+  const auto timeout_ms = request.deadline_ms == actors::never
                             ? actors::never
-                            : what.deadline_ms - std::min(now, what.deadline_ms);
+                            : request.deadline_ms - std::min(now, request.deadline_ms);
   client_->submit(
-    call_of(std::move(what)),
+    to_client_request(std::move(request)),
     [self = caf::actor_cast<caf::actor>(this), id](client_side::client_reply x) {
-      actors::anon_send(self, work_answered{id, std::move(x)});
+      actors::anon_send(self, participant_reply{id, std::move(x)});
     },
-    at_most_ms);
+    timeout_ms);
 }
 
-void participant_actor::watch(kv::watch_begin what) {
-  const auto own = std::exchange(what.id, client_handle::next_watch_id());
-  watches_[own] = what.id;
+void participant_actor::watch(kv::watch_begin request) {
+  const auto local_id = std::exchange(request.id, client_handle::next_watch_id());
+  watches_[local_id] = request.id;
   client_->open_watch(
-    std::move(what), false,
-    [self = caf::actor_cast<caf::actor>(this), own](client_side::watch_notification x) {
-      actors::anon_send(self, work_watched{own, std::move(x)});
+    std::move(request), false,
+    [self = caf::actor_cast<caf::actor>(this), local_id](client_side::watch_notification x) {
+      actors::anon_send(self, participant_watch_update{local_id, std::move(x)});
     });
 }
 
@@ -215,43 +217,43 @@ void participant_actor::notify_users(const sharding::participant::effects& effec
     if (each.event.is_lost())
       call_user(each);
   for (const auto& [id, user] : sets_)
-    user->set_valid_until(self_.entry().valid_until_ms());
+    user->set_valid_until(participant_.entry().valid_until_ms());
   for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
       call_user(each);
   for (const auto& [id, moved] : effects.owner_changes)
-    report_holders(id, moved);
+    report_owners(id, moved);
   for (const auto& [id, address] : effects.departed)
     sets_.at(id)->on_departed(address);
   for (const auto& [id, status] : effects.statuses)
     sets_.at(id)->set_status(status);
   for (auto next = sets_.begin(); next != sets_.end();)
-    next = self_.find(next->first) == nullptr ? sets_.erase(next) : std::next(next);
+    next = participant_.find(next->first) == nullptr ? sets_.erase(next) : std::next(next);
 }
 
 void participant_actor::call_user(const sharding::participant::user_callback& x) {
-  sets_.at(x.set)->call(x.event, [self = caf::actor_cast<caf::actor_addr>(this), set = x.set,
-                                  number = x.event.number](bool failed) {
+  sets_.at(x.set)->run_callback(x.event, [self = caf::actor_cast<caf::actor_addr>(this),
+                                          set = x.set, number = x.event.number](bool failed) {
     if (const auto alive = caf::actor_cast<caf::actor>(self))
-      actors::anon_send(alive, shard_call_returned{set, number, failed});
+      actors::anon_send(alive, shard_callback_returned{set, number, failed});
   });
 }
 
-void participant_actor::report_holders(sharding::set_id id,
-                                       const std::vector<std::uint32_t>& moved) {
+void participant_actor::report_owners(sharding::set_id id,
+                                      const std::vector<std::uint32_t>& moved) {
   const auto found = sets_.find(id);
-  const auto* holders = self_.owners(id);
+  const auto* holders = participant_.owners(id);
   if (found == sets_.end() || holders == nullptr)
     return;
   std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> out;
   out.reserve(moved.size());
   for (const auto number : moved)
     out.emplace_back(number, holders->find(number));
-  found->second->set_holders(std::move(out));
+  found->second->update_owners(std::move(out));
 }
 
 void participant_actor::set_alarm() {
-  const auto due_ms = std::min(self_.due_ms(), queues_.due_ms());
+  const auto due_ms = std::min(participant_.due_ms(), queues_.due_ms());
   if (due_ms >= alarm_ms_)
     return;
   alarm_ms_ = due_ms;

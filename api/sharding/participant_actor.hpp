@@ -35,12 +35,13 @@ public:
   virtual ~shard_user() = default;
 
   /// Calls the user, and then `returned`, which says whether the callback has thrown.
-  virtual void call(const sharding::shard_event& what, std::function<void(bool)> returned) = 0;
+  virtual void run_callback(const sharding::shard_event& event,
+                            std::function<void(bool)> returned) = 0;
   /// The earliest expiry of the process's lease, as an `unstopped_time`; zero: there is no lease.
   virtual void set_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::set_status& status) = 0;
   /// These shards have another holder than before; as of now, all holders are known.
-  virtual void set_holders(
+  virtual void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
   /// The unreachable process at this address has left the set.
   virtual void on_departed(const std::string& address) = 0;
@@ -49,7 +50,7 @@ public:
 // -- messages -------------------------------------------------------------------------------------
 
 struct join_shards {
-  sharding::shard_options how;
+  sharding::shard_options options;
   std::shared_ptr<shard_user> user;
 };
 
@@ -59,7 +60,7 @@ struct drain_shards {
 };
 
 /// Answered by `set_holders`, again and again.
-struct follow_holders {
+struct subscribe_to_owners {
   const shard_user* user = nullptr;
 };
 
@@ -80,28 +81,28 @@ struct end_presence {
 };
 
 /// Starts a graceful shutdown.
-struct leave_work {
+struct shut_down_participant {
   std::function<void(result<void>)> handed_off; ///< All shard callbacks have returned or timed out.
   std::function<void(result<void>)> left;       ///< The lease is revoked.
 };
 
-struct work_answered {
+struct participant_reply {
   sharding::request_id id{};
-  client_side::client_reply answer;
+  client_side::client_reply reply;
 };
 
-struct poll_answered {
+struct queue_poll_reply {
   std::uint64_t worker = 0;
   queues::queue_worker::request_id id{};
-  client_side::client_reply answer;
+  client_side::client_reply reply;
 };
 
-struct work_watched {
+struct participant_watch_update {
   kv::watch_id id{};
-  client_side::watch_notification news;
+  client_side::watch_notification update;
 };
 
-struct shard_call_returned {
+struct shard_callback_returned {
   sharding::set_id set{};
   std::uint32_t number = 0;
   bool failed = false;
@@ -112,8 +113,8 @@ struct shard_call_returned {
 class participant_actor final : public actors::event_actor {
 public:
   /// `on_end` is called when it has ended.
-  participant_actor(caf::actor_config& config, sharding::entry_options how, std::uint64_t seed,
-                    std::shared_ptr<client_handle> by, std::function<void()> on_end);
+  participant_actor(caf::actor_config& config, sharding::entry_options options, std::uint64_t seed,
+                    std::shared_ptr<client_handle> handle, std::function<void()> on_end);
 
   const char* name() const override;
 
@@ -127,18 +128,18 @@ private:
   caf::message_handler user_handlers();
   caf::message_handler queue_handlers();
   void flush_soon();
-  void act();
-  void send(sharding::request_id id, sharding::request what);
+  void run_effects();
+  void send(sharding::request_id id, sharding::request request);
   void run_queue_workers();
-  void watch(kv::watch_begin what);
+  void watch(kv::watch_begin request);
   sharding::set_id set_of(const shard_user* user) const;
   void notify_users(const sharding::participant::effects& effects);
   void call_user(const sharding::participant::user_callback& x);
-  void report_holders(sharding::set_id id, const std::vector<std::uint32_t>& moved);
+  void report_owners(sharding::set_id id, const std::vector<std::uint32_t>& moved);
   static void complete(waiters& waiting, const std::optional<result<void>>& outcome);
   void set_alarm();
 
-  sharding::participant self_;
+  sharding::participant participant_;
   queue_host queues_;
   const std::shared_ptr<client_handle> client_;
   std::function<void()> on_end_;
@@ -149,7 +150,7 @@ private:
   waiters on_handed_off_;
   waiters on_left_;
   std::uint64_t alarm_ms_ = actors::never;
-  bool flushes_soon_ = false;
+  bool flush_scheduled_ = false;
 };
 
 } // namespace quorate::api
@@ -157,17 +158,17 @@ private:
 QUORATE_MESSAGES_AFTER(resolver, shared_work)
 QUORATE_MESSAGE(shared_work, quorate::api::join_shards)
 QUORATE_MESSAGE(shared_work, quorate::api::drain_shards)
-QUORATE_MESSAGE(shared_work, quorate::api::follow_holders)
+QUORATE_MESSAGE(shared_work, quorate::api::subscribe_to_owners)
 QUORATE_MESSAGE(shared_work, quorate::api::begin_presence)
 QUORATE_MESSAGE(shared_work, quorate::api::end_presence)
-QUORATE_MESSAGE(shared_work, quorate::api::leave_work)
-QUORATE_MESSAGE(shared_work, quorate::api::work_answered)
-QUORATE_MESSAGE(shared_work, quorate::api::work_watched)
-QUORATE_MESSAGE(shared_work, quorate::api::shard_call_returned)
+QUORATE_MESSAGE(shared_work, quorate::api::shut_down_participant)
+QUORATE_MESSAGE(shared_work, quorate::api::participant_reply)
+QUORATE_MESSAGE(shared_work, quorate::api::participant_watch_update)
+QUORATE_MESSAGE(shared_work, quorate::api::shard_callback_returned)
 QUORATE_MESSAGE(shared_work, quorate::api::join_queue)
 QUORATE_MESSAGE(shared_work, quorate::api::drain_queue)
 QUORATE_MESSAGE(shared_work, quorate::api::handlers_returned)
-QUORATE_MESSAGE(shared_work, quorate::api::poll_answered)
+QUORATE_MESSAGE(shared_work, quorate::api::queue_poll_reply)
 QUORATE_MESSAGE(shared_work, quorate::api::report_reachability)
 QUORATE_MESSAGE(shared_work, quorate::api::entity_input_ready)
 QUORATE_MESSAGE(shared_work, quorate::api::passivate_entity)

@@ -36,58 +36,59 @@ class presence::state {
 public:
   state(std::shared_ptr<client::state> of, watched_map all)
     : client_(std::move(of)),
-      all_(std::move(all)) {
+      processes_(std::move(all)) {
     // nop
   }
 
   /// Returns when others see it.
-  result<void> begin(std::string value) {
-    api::answer_promise<void> promise;
+  result<void> announce(std::string value) {
+    api::reply_promise<void> promise;
     auto seen = promise.future();
-    announced_ = client_->work().send(
+    announced_ = client_->sharding().send(
       api::begin_presence{id_, std::move(value), std::move(promise)});
     if (!announced_)
       return make_error(errc::shutting_down);
-    const bool in_time = seen.wait_for(client_->work().how().deadline) == std::future_status::ready;
+    const bool in_time = seen.wait_for(client_->sharding().options().deadline)
+                         == std::future_status::ready;
     return in_time ? seen.get() : make_error(errc::deadline_exceeded);
   }
-  void end() {
+  void withdraw() {
     if (std::exchange(announced_, false))
-      client_->work().send_if_started(api::end_presence{id_});
+      client_->sharding().send_if_started(api::end_presence{id_});
   }
 
-  std::vector<present_process> others() const {
-    return processes_in(all_, name());
+  std::vector<present_process> other_processes() const {
+    return processes_in(processes_, name());
   }
   const std::string& name() const noexcept {
-    return client_->work().how().name;
+    return client_->sharding().options().name;
   }
 
 private:
   const std::shared_ptr<client::state> client_;
-  const watched_map all_;
+  const watched_map processes_;
   static inline std::atomic<std::uint64_t> last_id{0};
   const std::uint64_t id_ = ++last_id;
   bool announced_ = false;
 };
 
-result<presence> presence::announce(client in, std::string value, on_change changed) {
+result<presence> presence::announce(client store, std::string value, on_change changed) {
   if (value.size() > limits::process_value_bytes_max)
     return make_error(errc::value_too_large, "A presence value is limited to 4 KiB.");
-  auto of = client::state::of(in);
+  auto owner = client::state::state_of(store);
   watched_map::on_change callback;
   if (changed)
-    callback = [self = of->work().how().name, changed = std::move(changed)](
+    callback = [self = owner->sharding().options().name, changed = std::move(changed)](
                  const watched_map& all, const std::vector<std::string>&) {
       changed(processes_in(all, self));
     };
-  auto all = watched_map::start(std::move(in), prefix(sharding::processes_prefix()),
+  auto all = watched_map::start(std::move(store), prefix(sharding::processes_prefix()),
                                 std::move(callback));
   if (!all)
     return all.error();
-  auto made = std::make_shared<state>(std::move(of), std::move(*all));
-  if (auto begun = made->begin(std::move(value)); !begun) {
-    made->end();
+  auto made = std::make_shared<state>(std::move(owner), std::move(*all));
+  if (auto begun = made->announce(std::move(value)); !begun) {
+    made->withdraw();
     return begun.error();
   }
   return presence{std::move(made)};
@@ -102,17 +103,17 @@ presence::presence(presence&&) noexcept = default;
 presence& presence::operator=(presence&& other) noexcept {
   if (this != &other)
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->withdraw();
   return *this;
 }
 
 presence::~presence() {
   if (state_)
-    state_->end();
+    state_->withdraw();
 }
 
 std::vector<present_process> presence::others() const {
-  return state_->others();
+  return state_->other_processes();
 }
 
 const std::string& presence::name() const noexcept {

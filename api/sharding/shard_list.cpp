@@ -12,13 +12,13 @@ namespace quorate {
 namespace {
 
 /// Gathers one set from its keys.
-class set_reader {
+class shard_set_builder {
 public:
-  void add(const sharding::shard_key& key, const key_value& x) {
+  void add(const sharding::shard_key& key, const key_value& entry) {
     using kind = sharding::shard_key_kind;
-    const auto number = sharding::read_number(x.value);
+    const auto number = sharding::read_number(entry.value);
     if (key.kind == kind::count)
-      add_layout(x);
+      add_layout(entry);
     else if (key.kind == kind::quota)
       failing_.insert(key.process);
     else if (key.kind == kind::unreachable)
@@ -28,18 +28,18 @@ public:
     else if (key.kind == kind::deaths && number)
       deaths_[key.process] = *number;
     else if (key.kind == kind::member)
-      add_member(key.process, x);
+      add_member(key.process, entry);
     else if (key.kind == kind::held)
-      add_holder(places_[key.number], x);
+      set_owner(placements_[key.number], entry);
     else if (key.kind == kind::assigned)
-      places_[key.number].assigned = key.process;
+      placements_[key.number].assigned = key.process;
   }
 
   shard_set finish(std::string name) {
     set_.name = std::move(name);
-    for (auto& [number, place] : places_)
+    for (auto& [number, placement] : placements_)
       if (number < set_.shards.size())
-        set_.shards[number] = std::move(place);
+        set_.shards[number] = std::move(placement);
     for (auto& [since, member] : members_) {
       member.deaths = deaths_[member.process];
       member.is_failing = failing_.count(member.process) != 0;
@@ -57,7 +57,7 @@ private:
     }
   }
 
-  static void add_holder(shard_place& to, const key_value& x) {
+  static void set_owner(shard_place& to, const key_value& x) {
     to.holder = x.value;
     to.token = fencing_token{x.created.value};
   }
@@ -72,24 +72,24 @@ private:
   std::map<std::string, std::vector<std::string>> reporters_; ///< By unreachable process.
   std::map<std::string, std::uint64_t> deaths_;
   std::map<revision, shard_member> members_; ///< In the order in which they joined.
-  std::map<std::uint32_t, shard_place> places_;
+  std::map<std::uint32_t, shard_place> placements_;
 };
 
 } // namespace
 
 result<std::vector<shard_set>> list_shards(client from, const std::string& name) {
-  const auto all = std::string{kv::internal_keys_v1_prefix} + "shards/";
-  const auto found = from.range(prefix(name.empty() ? all : sharding::shard_keys{name}.prefix()));
+  const auto root = std::string{kv::internal_keys_v1_prefix} + "shards/";
+  const auto found = from.range(prefix(name.empty() ? root : sharding::shard_keys{name}.prefix()));
   if (!found)
     return found.error();
-  std::map<std::string, set_reader> sets;
-  for (const auto& each : found->entries) {
-    const auto part = each.key.substr(all.size(), each.key.find('/', all.size()) - all.size());
+  std::map<std::string, shard_set_builder> sets;
+  for (const auto& entry : found->entries) {
+    const auto part = entry.key.substr(root.size(), entry.key.find('/', root.size()) - root.size());
     const auto set = sharding::unescaped(part);
     if (!set)
       continue;
-    if (const auto key = sharding::shard_keys{*set}.parse(each.key))
-      sets[*set].add(*key, each);
+    if (const auto key = sharding::shard_keys{*set}.parse(entry.key))
+      sets[*set].add(*key, entry);
   }
   std::vector<shard_set> out;
   out.reserve(sets.size());

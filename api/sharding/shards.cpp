@@ -11,39 +11,39 @@ namespace quorate {
 
 namespace {
 
-result<void> check_shards(const std::string& name, const shards_options& how) {
+result<void> check_shards(const std::string& name, const shards_options& options) {
   const auto refuse = [](const char* what) { return make_error(errc::invalid_argument, what); };
   if (name.empty() || name.size() > limits::name_bytes_max)
     return refuse("The name of a shard set must have 1 to 255 bytes.");
-  if (how.count == 0 || how.count > limits::shards_max)
+  if (options.count == 0 || options.count > limits::shards_max)
     return refuse("shards_options::count must be 1 to 4,096.");
-  if (how.weight > limits::shard_weight_max)
+  if (options.weight > limits::shard_weight_max)
     return refuse("shards_options::weight is limited to 1,000,000.");
-  if (how.value.size() > limits::process_value_bytes_max)
+  if (options.value.size() > limits::process_value_bytes_max)
     return refuse("shards_options::value is limited to 4 KiB.");
-  if (how.patience <= std::chrono::milliseconds::zero())
+  if (options.patience <= std::chrono::milliseconds::zero())
     return refuse("shards_options::patience must be greater than zero.");
-  if (how.mailbox_max == 0 || how.handler_threads_max == 0)
+  if (options.mailbox_max == 0 || options.handler_threads_max == 0)
     return refuse("shards_options::mailbox_max and handler_threads_max must be greater than zero.");
   return {};
 }
 
-sharding::shard_options message_of(const std::string& name, const shards_options& how,
-                                   std::string address) {
+sharding::shard_options to_shard_options(const std::string& name, const shards_options& options,
+                                         std::string address) {
   sharding::shard_options out;
   out.name = name;
-  out.count = how.count;
-  out.hash = how.hash;
-  out.weight = how.weight;
-  out.value = how.value;
+  out.count = options.count;
+  out.hash = options.hash;
+  out.weight = options.weight;
+  out.value = options.value;
   out.address = std::move(address);
-  out.callback_timeout_ms = static_cast<std::uint64_t>(countable(how.patience).count());
+  out.callback_timeout_ms = static_cast<std::uint64_t>(clamp_timeout(options.patience).count());
   return out;
 }
 
 /// False: the callback has thrown, or its queue is closed.
-bool run_shard_callback(api::call_queue& queue, const std::function<void(const shard&)>& callback,
-                        const shard& owned) {
+bool run_shard_callback(api::callback_queue& queue,
+                        const std::function<void(const shard&)>& callback, const shard& owned) {
   bool succeeded = callback == nullptr;
   if (callback)
     queue.call(api::callback_kind::may_block, [&] {
@@ -56,7 +56,7 @@ bool run_shard_callback(api::call_queue& queue, const std::function<void(const s
 auto reachability_reporter(std::weak_ptr<client::state> store, const api::shard_user* user) {
   return [store = std::move(store), user](calls::reachability owner) {
     if (const auto alive = store.lock())
-      alive->work().send_if_started(api::report_reachability{user, std::move(owner)});
+      alive->sharding().send_if_started(api::report_reachability{user, std::move(owner)});
   };
 }
 
@@ -69,13 +69,13 @@ result<std::shared_ptr<shards::state>> shards::state::make(const client& store,
                                                            bool has_entities) {
   if (auto valid = check_shards(name, options); !valid)
     return valid.error();
-  const auto& process = client::state::of(store);
-  if ((callbacks.on_call || has_entities) && process->work().how().address.empty())
+  const auto& process = client::state::state_of(store);
+  if ((callbacks.on_call || has_entities) && process->sharding().options().address.empty())
     return make_error(
       errc::invalid_argument,
       "shard_callbacks::on_call: this process has no node, so it can't receive calls. "
       "Start a node with `node::start`.");
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return std::make_shared<state>(process, name, std::move(callbacks), options, has_entities);
 }
@@ -84,23 +84,24 @@ shards::state::state(std::shared_ptr<client::state> store, const std::string& na
                      shard_callbacks callbacks, const shards_options& options, bool has_entities)
   : client_(std::move(store)),
     callbacks_(std::move(callbacks)),
-    options_(message_of(name, options,
-                        callbacks_.on_call || has_entities ? client_->work().how().address : "")),
-    calls_(client_->work().calls()->join(
+    options_(to_shard_options(
+      name, options,
+      callbacks_.on_call || has_entities ? client_->sharding().options().address : "")),
+    calls_(client_->sharding().calls()->join(
       {{name, options_.layout(), options_.callback_timeout_ms, options.mailbox_max, has_entities},
-       static_cast<std::uint64_t>(client_->work().how().lease.count()),
+       static_cast<std::uint64_t>(client_->sharding().options().lease.count()),
        options.handler_threads_max,
        callbacks_.on_call,
        reachability_reporter(client_, this)},
-      client_->handle().queue_for_user())) {
+      client_->handle().make_callback_queue())) {
   // nop
 }
 
 result<void> shards::state::join() {
-  if (!client_->work().send(api::join_shards{options_, shared_from_this()}))
+  if (!client_->sharding().send(api::join_shards{options_, shared_from_this()}))
     set_status({false, make_error(errc::shutting_down), {}, true});
   std::unique_lock lock{mutex_};
-  if (!changed_.wait_for(lock, countable(client_->work().how().deadline),
+  if (!changed_.wait_for(lock, clamp_timeout(client_->sharding().options().deadline),
                          [this] { return status_.membership_error.code != errc::unreachable; }))
     return make_error(errc::deadline_exceeded);
   return status_.membership_error.code == errc::name_taken ? error{} : status_.membership_error;
@@ -109,27 +110,29 @@ result<void> shards::state::join() {
 // -- events from the participant ------------------------------------------------------------------
 
 /// `mine` lists a shard from before `on_begin` until its hand-off starts.
-void shards::state::call(const sharding::shard_event& event, std::function<void(bool)> returned) {
+void shards::state::run_callback(const sharding::shard_event& event,
+                                 std::function<void(bool)> returned) {
   auto owned = api::make_shard(options_.name, event.number, event.token);
-  std::shared_ptr<api::call_queue> queue;
+  std::shared_ptr<api::callback_queue> queue;
   {
     const std::lock_guard guard{mutex_};
     auto& known = queues_[event.number];
     if (known == nullptr) {
-      known = client_->handle().queue_for_user();
+      known = client_->handle().make_callback_queue();
       if (are_queues_closed_)
         known->close();
     }
     queue = known;
     if (event.is_start)
-      mine_.insert_or_assign(event.number, owned);
+      owned_.insert_or_assign(event.number, owned);
     else
-      mine_.erase(event.number);
+      owned_.erase(event.number);
   }
-  client_->work().count(options_.name, [&](api::work_host::shard_counts& counts) {
-    counts.begun_total += event.is_start ? 1 : 0;
-    counts.held = event.is_start ? counts.held + 1 : counts.held - 1;
-  });
+  client_->sharding().update_shard_counts(
+    options_.name, [&](api::sharding_host::shard_counts& counts) {
+      counts.acquired_total += event.is_start ? 1 : 0;
+      counts.held = event.is_start ? counts.held + 1 : counts.held - 1;
+    });
   if (!event.is_start)
     return calls_->drain(event.number, event.reason,
                          [self = shared_from_this(), queue, owned, returned](bool is_graceful) {
@@ -144,9 +147,10 @@ void shards::state::call(const sharding::shard_event& event, std::function<void(
     [self = shared_from_this(), queue, owned = std::move(owned), returned = std::move(returned)] {
       const bool has_begun = run_shard_callback(*queue, self->callbacks_.on_begin, owned);
       if (has_begun)
-        self->calls_->begin(owned);
+        self->calls_->activate_shard(owned);
       else // No `on_end` follows.
-        self->client_->work().count(self->options_.name, [](auto& counts) { --counts.held; });
+        self->client_->sharding().update_shard_counts(self->options_.name,
+                                                      [](auto& counts) { --counts.held; });
       returned(!has_begun);
     });
 }
@@ -157,7 +161,7 @@ void shards::state::set_valid_until(std::uint64_t ms) {
 }
 
 void shards::state::set_status(const sharding::set_status& status) {
-  auto& process = client_->work();
+  auto& process = client_->sharding();
   if (status.is_registered && !status.is_drained)
     process.calls()->route_to(calls_);
   calls_->update([&](auto& all, std::uint64_t) {
@@ -166,16 +170,16 @@ void shards::state::set_status(const sharding::set_status& status) {
   });
   const std::lock_guard guard{mutex_};
   if (status.is_registered && !status_.is_drained)
-    process.count(options_.name, [&](auto& counts) {
+    process.update_shard_counts(options_.name, [&](auto& counts) {
       counts.hanging = status.is_drained ? std::vector<std::uint32_t>{} : status.stuck_shards;
     });
   status_ = status;
   for (const auto number : status.stuck_shards)
-    mine_.erase(number);
+    owned_.erase(number);
   changed_.notify_all();
 }
 
-void shards::state::set_holders(
+void shards::state::update_owners(
   std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) {
   calls_->update([&](auto& all, std::uint64_t now) {
     for (const auto& [number, owner] : moved)
@@ -186,13 +190,13 @@ void shards::state::set_holders(
         now);
   });
   const std::lock_guard guard{mutex_};
-  knows_holders_ = true;
+  knows_owners_ = true;
   for (auto& [number, owner] : moved)
     if (owner)
-      holders_[number] = {std::move(owner->process), std::move(owner->value),
-                          fencing_token{owner->token.value}};
+      owners_[number] = {std::move(owner->process), std::move(owner->value),
+                         fencing_token{owner->token.value}};
     else
-      holders_.erase(number);
+      owners_.erase(number);
   changed_.notify_all();
 }
 
@@ -202,62 +206,64 @@ void shards::state::on_departed(const std::string& address) {
 
 // -- requests from the user -----------------------------------------------------------------------
 
-std::vector<shard> shards::state::mine() const {
+std::vector<shard> shards::state::owned_shards() const {
   std::vector<shard> out;
   const std::lock_guard guard{mutex_};
   if (status_.is_drained || actors::boottime_ms() >= valid_until_ms_)
     return out;
-  for (const auto& [number, each] : mine_)
+  for (const auto& [number, each] : owned_)
     out.push_back(each);
   return out;
 }
 
-result<void> shards::state::takes_part() const {
+result<void> shards::state::check_participating() const {
   const std::lock_guard guard{mutex_};
   return status_.membership_error;
 }
 
-void shards::state::follow_holders() {
-  if (!follows_holders_ && !follows_holders_.exchange(true))
-    client_->work().send_if_started(api::follow_holders{this});
+void shards::state::subscribe_to_owners() {
+  if (!is_subscribed_to_owners_ && !is_subscribed_to_owners_.exchange(true))
+    client_->sharding().send_if_started(api::subscribe_to_owners{this});
 }
 
 /// The first call waits until the owners are read.
-std::optional<shard_holder> shards::state::holder(std::uint32_t number) {
-  follow_holders();
-  const bool may_wait = static_cast<bool>(api::may_wait());
+std::optional<shard_holder> shards::state::owner_of(std::uint32_t number) {
+  subscribe_to_owners();
+  const bool may_wait = static_cast<bool>(api::check_may_block());
   std::unique_lock lock{mutex_};
   if (may_wait)
-    changed_.wait_for(lock, countable(client_->work().how().deadline),
-                      [this] { return knows_holders_ || status_.is_drained; });
-  const auto found = holders_.find(number);
-  return found != holders_.end() ? std::optional{found->second} : std::nullopt;
+    changed_.wait_for(lock, clamp_timeout(client_->sharding().options().deadline),
+                      [this] { return knows_owners_ || status_.is_drained; });
+  const auto found = owners_.find(number);
+  return found != owners_.end() ? std::optional{found->second} : std::nullopt;
 }
 
-void shards::state::call(std::string key, std::string input, std::chrono::milliseconds at_most,
+void shards::state::call(std::string key, std::string input,
+                         std::chrono::milliseconds requested_timeout,
                          client::callback<std::string> done) {
-  follow_holders();
-  const auto timeout = at_most.count() > 0 ? at_most : client_->work().how().deadline;
-  calls_->start(std::move(key), std::move(input), countable(timeout), std::move(done));
+  subscribe_to_owners();
+  const auto timeout = requested_timeout.count() > 0 ? requested_timeout
+                                                     : client_->sharding().options().deadline;
+  calls_->start(std::move(key), std::move(input), clamp_timeout(timeout), std::move(done));
 }
 
 /// At the latest, the callbacks time out and the lease expires.
 void shards::state::drain() {
-  client_->work().send_if_started(api::drain_shards{this, false});
-  if (!api::may_wait() || api::within_callback())
+  client_->sharding().send_if_started(api::drain_shards{this, false});
+  if (!api::check_may_block() || api::within_callback())
     return;
   std::unique_lock lock{mutex_};
   const auto timeout = std::chrono::milliseconds{options_.callback_timeout_ms}
-                       + client_->work().how().lease;
+                       + client_->sharding().options().lease;
   changed_.wait_for(lock, timeout, [this] { return status_.is_drained; });
 }
 
-void shards::state::end() {
-  if (actors::process_exit::is_forked_child() || has_ended_.exchange(true))
+void shards::state::close() {
+  if (actors::process_exit::is_forked_child() || is_closed_.exchange(true))
     return;
   drain();
-  calls_->linger();
-  client_->work().send_if_started(api::drain_shards{this, true});
+  calls_->await_one_way_messages();
+  client_->sharding().send_if_started(api::drain_shards{this, true});
   std::unique_lock lock{mutex_};
   are_queues_closed_ = true;
   const auto queues = queues_;
@@ -290,13 +296,13 @@ shards::shards(shards&&) noexcept = default;
 shards& shards::operator=(shards&& other) noexcept {
   if (this != &other)
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->close();
   return *this;
 }
 
 shards::~shards() {
   if (state_)
-    state_->end();
+    state_->close();
 }
 
 std::uint32_t shards::of(std::string_view key) const noexcept {
@@ -304,33 +310,33 @@ std::uint32_t shards::of(std::string_view key) const noexcept {
 }
 
 std::optional<shard_holder> shards::holder(std::uint32_t number) const {
-  return state_->holder(number);
+  return state_->owner_of(number);
 }
 
 std::vector<shard> shards::mine() const {
-  return state_->mine();
+  return state_->owned_shards();
 }
 
 result<void> shards::takes_part() const {
-  return state_->takes_part();
+  return state_->check_participating();
 }
 
 result<std::string> shards::call(std::string key, std::string input,
-                                 std::chrono::milliseconds at_most) const {
-  if (auto may = api::may_wait(); !may)
+                                 std::chrono::milliseconds timeout) const {
+  if (auto may = api::check_may_block(); !may)
     return may.error();
-  return async_call(std::move(key), std::move(input), at_most).get();
+  return async_call(std::move(key), std::move(input), timeout).get();
 }
 
 std::future<result<std::string>> shards::async_call(std::string key, std::string input,
-                                                    std::chrono::milliseconds at_most) const {
+                                                    std::chrono::milliseconds timeout) const {
   return api::call_async<std::string>(
-    [&](auto done) { call(std::move(key), std::move(input), at_most, std::move(done)); });
+    [&](auto done) { call(std::move(key), std::move(input), timeout, std::move(done)); });
 }
 
-void shards::call(std::string key, std::string input, std::chrono::milliseconds at_most,
+void shards::call(std::string key, std::string input, std::chrono::milliseconds timeout,
                   client::callback<std::string> done) const {
-  state_->call(std::move(key), std::move(input), at_most, std::move(done));
+  state_->call(std::move(key), std::move(input), timeout, std::move(done));
 }
 
 void shards::drain() {

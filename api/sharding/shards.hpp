@@ -39,45 +39,46 @@ public:
   result<void> join();
   void drain();
   /// Drains, and waits for running callbacks. Idempotent.
-  void end();
+  void close();
 
-  const std::shared_ptr<api::set_calls>& calls() const noexcept {
+  const std::shared_ptr<api::shard_set_calls>& calls() const noexcept {
     return calls_;
   }
-  std::optional<shard_holder> holder(std::uint32_t number);
-  void call(std::string key, std::string input, std::chrono::milliseconds at_most,
+  std::optional<shard_holder> owner_of(std::uint32_t number);
+  void call(std::string key, std::string input, std::chrono::milliseconds requested_timeout,
             client::callback<std::string> done);
-  std::vector<shard> mine() const;
-  result<void> takes_part() const;
+  std::vector<shard> owned_shards() const;
+  result<void> check_participating() const;
 
   // -- what the actor says ------------------------------------------------------------------------
-  void call(const sharding::shard_event& what, std::function<void(bool)> returned) override;
+  void run_callback(const sharding::shard_event& event,
+                    std::function<void(bool)> returned) override;
   void set_valid_until(std::uint64_t ms) override;
   void set_status(const sharding::set_status& status) override;
-  void set_holders(
+  void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>> moved) override;
   void on_departed(const std::string& address) override;
 
 private:
-  void follow_holders();
+  void subscribe_to_owners();
 
   const std::shared_ptr<client::state> client_;
   const shard_callbacks callbacks_;
   const sharding::shard_options options_;
-  const std::shared_ptr<api::set_calls> calls_;
-  std::atomic<bool> follows_holders_{false};
-  std::atomic<bool> has_ended_{false};
+  const std::shared_ptr<api::shard_set_calls> calls_;
+  std::atomic<bool> is_subscribed_to_owners_{false};
+  std::atomic<bool> is_closed_{false};
   std::atomic<std::uint64_t> valid_until_ms_{0};
 
   mutable std::mutex mutex_; ///< Guards what follows: the actor's state, copied for other threads.
   std::condition_variable changed_;
   sharding::set_status status_{false, make_error(errc::unreachable), {}, false};
-  std::map<std::uint32_t, shard> mine_;
-  std::map<std::uint32_t, std::shared_ptr<api::call_queue>> queues_; ///< For each shard's
-                                                                     ///< callbacks.
+  std::map<std::uint32_t, shard> owned_;
+  std::map<std::uint32_t, std::shared_ptr<api::callback_queue>> queues_; ///< For each shard's
+                                                                         ///< callbacks.
   bool are_queues_closed_ = false;
-  bool knows_holders_ = false;
-  std::map<std::uint32_t, shard_holder> holders_;
+  bool knows_owners_ = false;
+  std::map<std::uint32_t, shard_holder> owners_;
 };
 
 } // namespace quorate

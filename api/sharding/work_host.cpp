@@ -8,33 +8,35 @@
 
 namespace quorate::api {
 
-result<void> work_host::shut_down() {
-  answer_promise<void> on_handed_off;
-  answer_promise<void> on_left;
+result<void> sharding_host::shut_down() {
+  reply_promise<void> on_handed_off;
+  reply_promise<void> on_left;
   auto handed_off = on_handed_off.future();
   const auto left = on_left.future();
-  if (!send_if_started(leave_work{std::exchange(on_handed_off, {}), std::exchange(on_left, {})}))
+  if (!send_if_started(
+        shut_down_participant{std::exchange(on_handed_off, {}), std::exchange(on_left, {})}))
     return {};
-  const auto sets = calls_->all();
+  const auto sets = calls_->joined_sets();
   result<void> outcome;
   if (!within_callback()) { // The hand-off may be waiting for that very callback.
-    std::uint64_t patience_ms = 0;
+    std::uint64_t callback_timeout_ms = 0;
     for (const auto& each : sets)
-      patience_ms = std::max(patience_ms, each->options().callback_timeout_ms);
+      callback_timeout_ms = std::max(callback_timeout_ms, each->options().callback_timeout_ms);
     // A shard may still need its `on_begin` and its `on_end`.
-    const auto timeout = countable(std::chrono::milliseconds{2 * patience_ms}) + how_.deadline;
+    const auto timeout = clamp_timeout(std::chrono::milliseconds{2 * callback_timeout_ms})
+                         + options_.deadline;
     outcome = handed_off.wait_for(timeout) == std::future_status::ready
                 ? handed_off.get()
                 : make_error(errc::deadline_exceeded, "The hand-off of the shards timed out.");
   }
   // A stuck callback keeps the lease, so then only the release of its shard is awaited.
-  left.wait_for(outcome ? how_.deadline : std::chrono::seconds{1});
+  left.wait_for(outcome ? options_.deadline : std::chrono::seconds{1});
   for (const auto& each : sets)
-    each->linger();
+    each->await_one_way_messages();
   return outcome;
 }
 
-void work_host::close() {
+void sharding_host::close() {
   {
     const std::lock_guard guard{mutex_};
     start_ = nullptr;

@@ -23,7 +23,7 @@ class call_host;
 /// Starts its `participant_actor` when the first user comes. May outlive the actor system.
 ///
 /// Thread safety: all methods may be called from any thread.
-class work_host {
+class sharding_host {
 public:
   struct settings {
     std::string name;                     ///< Of the process.
@@ -32,15 +32,16 @@ public:
     std::string address; ///< Where it takes calls to its shards; empty: others can't call it.
   };
 
-  work_host(settings how, std::shared_ptr<call_host> calls, std::function<caf::actor()> start)
-    : how_(std::move(how)),
+  sharding_host(settings config, std::shared_ptr<call_host> calls,
+                std::function<caf::actor()> start)
+    : options_(std::move(config)),
       calls_(std::move(calls)),
       start_(std::move(start)) {
     // nop
   }
 
-  const settings& how() const noexcept {
-    return how_;
+  const settings& options() const noexcept {
+    return options_;
   }
 
   const std::shared_ptr<call_host>& calls() const noexcept {
@@ -49,38 +50,38 @@ public:
 
   /// False: the actor has ended, or can't start any more.
   template <class Message>
-  bool send(Message what) {
+  bool send(Message message) {
     const std::lock_guard guard{mutex_};
     if (start_)
       actor_ = std::exchange(start_, nullptr)();
     if (actor_)
-      actors::anon_send(actor_, std::move(what));
+      actors::anon_send(actor_, std::move(message));
     return static_cast<bool>(actor_);
   }
 
   /// As `send`, if there is an actor already.
   template <class Message>
-  bool send_if_started(Message what) {
+  bool send_if_started(Message message) {
     const std::lock_guard guard{mutex_};
     if (actor_)
-      actors::anon_send(actor_, std::move(what));
+      actors::anon_send(actor_, std::move(message));
     return static_cast<bool>(actor_);
   }
 
   /// What the process has of the shards of one name.
   struct shard_counts {
-    std::uint64_t begun_total = 0;
+    std::uint64_t acquired_total = 0;
     std::uint64_t held = 0;
     std::vector<std::uint32_t> hanging;
   };
   /// Changes the counts of that name.
   template <class Change>
-  void count(const std::string& shards, Change change) {
-    const std::lock_guard guard{counting_};
+  void update_shard_counts(const std::string& shards, Change change) {
+    const std::lock_guard guard{counts_mutex_};
     change(counts_[shards]);
   }
   std::map<std::string, shard_counts> counts() const {
-    const std::lock_guard guard{counting_};
+    const std::lock_guard guard{counts_mutex_};
     return counts_;
   }
 
@@ -92,12 +93,12 @@ public:
     std::uint64_t problems_total = 0;
   };
   template <class Change>
-  void count_jobs(const std::string& queue, Change change) {
-    const std::lock_guard guard{counting_};
+  void update_job_counts(const std::string& queue, Change change) {
+    const std::lock_guard guard{counts_mutex_};
     change(job_counts_[queue]);
   }
   std::map<std::string, job_counts> counts_of_jobs() const {
-    const std::lock_guard guard{counting_};
+    const std::lock_guard guard{counts_mutex_};
     return job_counts_;
   }
 
@@ -110,12 +111,12 @@ public:
   void close();
 
 private:
-  const settings how_;
+  const settings options_;
   const std::shared_ptr<call_host> calls_;
   std::mutex mutex_; ///< Guards what follows.
   std::function<caf::actor()> start_;
   caf::actor actor_;
-  mutable std::mutex counting_; ///< Guards the counts.
+  mutable std::mutex counts_mutex_; ///< Guards the counts.
   std::map<std::string, shard_counts> counts_;
   std::map<std::string, job_counts> job_counts_;
 };

@@ -13,17 +13,17 @@
 
 namespace quorate {
 
-watch::state::state(std::shared_ptr<client::state> of, on_watch_update on_update)
-  : client_(std::move(of)),
+watch::state::state(std::shared_ptr<client::state> owner, on_watch_update on_update)
+  : client_(std::move(owner)),
     id_(api::client_handle::next_watch_id()),
     on_update_(std::move(on_update)),
-    calls_(client_->handle().queue_for_user()) {
+    callbacks_(client_->handle().make_callback_queue()) {
   // nop
 }
 
-void watch::state::begin(key_range keys, const watch_options& options,
-                         std::function<void(result<revision>)> begun) {
-  begun_ = std::move(begun);
+void watch::state::start(key_range keys, const watch_options& options,
+                         std::function<void(result<revision>)> on_started) {
+  on_started_ = std::move(on_started);
   wants_interruptions_ = options.interruptions;
   kv::watch_begin request;
   request.id = id_;
@@ -34,60 +34,60 @@ void watch::state::begin(key_range keys, const watch_options& options,
   request.erasures = options.erasures;
   // Only the user keeps this object alive.
   client_->handle().open_watch(std::move(request), options.progress,
-                               [self = weak_from_this()](client_side::watch_notification x) {
+                               [self = weak_from_this()](client_side::watch_notification event) {
                                  const api::callback_scope scope{
                                    api::callback_kind::must_not_block}; // The last reference to
                                                                         // the watch may be
                                                                         // dropped here.
                                  if (const auto alive = self.lock())
-                                   alive->handle(std::move(x));
+                                   alive->handle(std::move(event));
                                });
 }
 
-void watch::state::report_begun(const result<revision>& x) {
-  std::function<void(result<revision>)> begun;
+void watch::state::report_started(const result<revision>& outcome) {
+  std::function<void(result<revision>)> on_started;
   {
     const std::lock_guard guard{mutex_};
-    begun = std::exchange(begun_, nullptr);
-    if (x)
-      from_ = *x;
+    on_started = std::exchange(on_started_, nullptr);
+    if (outcome)
+      start_revision_ = *outcome;
   }
-  if (begun)
-    begun(x);
+  if (on_started)
+    on_started(outcome);
 }
 
-void watch::state::end() {
+void watch::state::cancel() {
   if (actors::process_exit::is_forked_child())
     return;
   on_watch_updates dropped; // Destroyed after the lock is released, with all that it holds.
   const std::lock_guard guard{mutex_};
-  if (std::exchange(ended_, true))
+  if (std::exchange(is_cancelled_, true))
     return;
   dropped = std::exchange(on_next_, nullptr);
   client_->handle().close_watch(id_);
-  news_.notify_all();
+  changed_.notify_all();
 }
 
 void watch::state::close() {
-  end();
-  calls_->close();
+  cancel();
+  callbacks_->close();
 }
 
-revision watch::state::from() const {
+revision watch::state::start_revision() const {
   const std::lock_guard guard{mutex_};
-  return from_;
+  return start_revision_;
 }
 
 // -- what it hears --------------------------------------------------------------------------------
 
-void watch::state::handle(client_side::watch_notification news) {
-  if (const auto* started = std::get_if<client_side::watch_started>(&news)) {
-    report_begun(started->from);
-  } else if (auto* batch = std::get_if<kv::watch_batch>(&news)) {
+void watch::state::handle(client_side::watch_notification event) {
+  if (const auto* started = std::get_if<client_side::watch_started>(&event)) {
+    report_started(started->from);
+  } else if (auto* batch = std::get_if<kv::watch_batch>(&event)) {
     handle(std::move(*batch));
-  } else if (const auto* progress = std::get_if<client_side::watch_progress>(&news)) {
+  } else if (const auto* progress = std::get_if<client_side::watch_progress>(&event)) {
     add({{revision{progress->next.value - 1}, {}, true}}, false);
-  } else if (const auto* service = std::get_if<client_side::watch_availability>(&news)) {
+  } else if (const auto* service = std::get_if<client_side::watch_availability>(&event)) {
     if (wants_interruptions_)
       add({{revision{std::max<std::uint64_t>(service->next.value, 1) - 1},
             {},
@@ -95,57 +95,57 @@ void watch::state::handle(client_side::watch_notification news) {
             !service->is_available}},
           false);
   } else {
-    handle(std::get<error>(news));
+    handle(std::get<error>(event));
   }
 }
 
 /// Makes one update of all events of a revision.
 void watch::state::handle(kv::watch_batch batch) {
-  std::vector<watch_update> all;
+  std::vector<watch_update> updates;
   for (auto& each : batch.events) {
-    if (all.empty() || each.now.modified != all.back().at)
-      all.push_back({each.now.modified, {}, true});
-    all.back().events.push_back(api::to_public(std::move(each)));
+    if (updates.empty() || each.now.modified != updates.back().at)
+      updates.push_back({each.now.modified, {}, true});
+    updates.back().events.push_back(api::to_public(std::move(each)));
   }
-  all.back().complete = batch.whole;
-  add(std::move(all), true);
+  updates.back().complete = batch.whole;
+  add(std::move(updates), true);
 }
 
-void watch::state::handle(const error& why) {
+void watch::state::handle(const error& reason) {
   {
     const std::lock_guard guard{mutex_};
-    failure_ = why;
-    news_.notify_all();
+    failure_ = reason;
+    changed_.notify_all();
   }
-  report_begun(why);
+  report_started(reason);
   if (on_update_)
-    call_user(why);
+    call_user(reason);
   deliver_updates();
 }
 
-void watch::state::add(std::vector<watch_update> all, bool is_last) {
+void watch::state::add(std::vector<watch_update> updates, bool is_last) {
   if (on_update_) {
-    for (auto& each : all)
+    for (auto& each : updates)
       call_user(std::move(each));
     if (is_last)
-      calls_->add(
+      callbacks_->add(
         [self = shared_from_this()] { self->client_->handle().acknowledge_watch(self->id_); });
     return;
   }
   {
     const std::lock_guard guard{mutex_};
     // A newer progress update replaces an older one.
-    if (all.front().events.empty() && !waiting_.empty() && waiting_.back().events.empty())
+    if (updates.front().events.empty() && !waiting_.empty() && waiting_.back().events.empty())
       waiting_.pop_back();
-    std::move(all.begin(), all.end(), std::back_inserter(waiting_));
-    owes_acknowledgement_ |= is_last;
-    news_.notify_all();
+    std::move(updates.begin(), updates.end(), std::back_inserter(waiting_));
+    ack_pending_ |= is_last;
+    changed_.notify_all();
   }
   deliver_updates();
 }
 
 void watch::state::call_user(result<watch_update> x) {
-  calls_->add_call([self = shared_from_this(), x = std::move(x)] { self->on_update_(x); });
+  callbacks_->add_callback([self = shared_from_this(), x = std::move(x)] { self->on_update_(x); });
 }
 
 // -- what its user takes --------------------------------------------------------------------------
@@ -154,26 +154,26 @@ result<std::optional<watch_update>> watch::state::next(
   std::optional<std::chrono::milliseconds> wait) {
   if (on_update_)
     return make_error(errc::invalid_argument, "This watch delivers its updates to its callback.");
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   std::unique_lock lock{mutex_};
   const auto ready = [this] { return is_ready(); };
   if (!wait)
-    news_.wait(lock, ready);
-  else if (!news_.wait_for(lock, countable(*wait), ready))
+    changed_.wait(lock, ready);
+  else if (!changed_.wait_for(lock, clamp_timeout(*wait), ready))
     return std::optional<watch_update>{};
   if (waiting_.empty())
     return failure_.code != errc::none ? failure_ : make_error(errc::shutting_down);
   std::optional out{std::move(waiting_.front())};
   waiting_.pop_front();
-  if (waiting_.empty() && std::exchange(owes_acknowledgement_, false))
+  if (waiting_.empty() && std::exchange(ack_pending_, false))
     client_->handle().acknowledge_watch(id_);
   return out;
 }
 
 void watch::state::next(on_watch_updates on_update) {
   const auto refuse = [&](const char* text) {
-    client_->handle().call_soon([calls = calls_, on_update = std::move(on_update), text] {
+    client_->handle().call_soon([calls = callbacks_, on_update = std::move(on_update), text] {
       calls->call(api::callback_kind::must_not_block,
                   [&] { on_update(make_error(errc::invalid_argument, text)); });
     });
@@ -197,34 +197,34 @@ void watch::state::next(on_watch_updates on_update) {
 }
 
 bool watch::state::is_ready() const {
-  return !waiting_.empty() || failure_.code != errc::none || ended_;
+  return !waiting_.empty() || failure_.code != errc::none || is_cancelled_;
 }
 
 void watch::state::deliver_updates() {
   on_watch_updates on_update;
-  std::vector<watch_update> all;
-  error over;
+  std::vector<watch_update> updates;
+  error failure;
   {
     const std::lock_guard guard{mutex_};
     if (!on_next_ || !is_ready())
       return;
     on_update = std::exchange(on_next_, nullptr);
-    over = failure_;
-    all.assign(std::move_iterator{waiting_.begin()}, std::move_iterator{waiting_.end()});
+    failure = failure_;
+    updates.assign(std::move_iterator{waiting_.begin()}, std::move_iterator{waiting_.end()});
     waiting_.clear();
-    if (std::exchange(owes_acknowledgement_, false))
+    if (std::exchange(ack_pending_, false))
       client_->handle().acknowledge_watch(id_);
   }
-  calls_->call(api::callback_kind::must_not_block, [&] {
+  callbacks_->call(api::callback_kind::must_not_block, [&] {
     const auto once = std::exchange(on_update, nullptr);
-    if (all.empty())
-      once(std::move(over));
+    if (updates.empty())
+      once(std::move(failure));
     else
-      once(std::move(all));
+      once(std::move(updates));
   });
 }
 
-void watch::state::report_at(revision reached) {
+void watch::state::request_progress(revision reached) {
   client_->handle().request_watch_progress(id_, reached);
 }
 
@@ -250,7 +250,7 @@ watch::~watch() {
 }
 
 revision watch::from() const {
-  return state_->from();
+  return state_->start_revision();
 }
 
 result<watch_update> watch::next() {
@@ -267,29 +267,29 @@ void watch::next(on_watch_updates on_update) {
 }
 
 void watch::report_at(revision reached) {
-  state_->report_at(reached);
+  state_->request_progress(reached);
 }
 
 // -- one of quorate's own -------------------------------------------------------------------------
 
 namespace api {
 
-own_watch::own_watch(std::shared_ptr<client::state> of, key_range keys,
-                     const watch_options& options, on_watch_update on_update)
-  : state_(std::make_shared<watch::state>(std::move(of), std::move(on_update))) {
-  state_->begin(std::move(keys), options, {});
+internal_watch::internal_watch(std::shared_ptr<client::state> owner, key_range keys,
+                               const watch_options& options, on_watch_update on_update)
+  : state_(std::make_shared<watch::state>(std::move(owner), std::move(on_update))) {
+  state_->start(std::move(keys), options, {});
 }
 
-own_watch& own_watch::operator=(own_watch&& other) noexcept {
+internal_watch& internal_watch::operator=(internal_watch&& other) noexcept {
   if (this != &other)
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->cancel();
   return *this;
 }
 
-own_watch::~own_watch() {
+internal_watch::~internal_watch() {
   if (state_)
-    state_->end();
+    state_->cancel();
 }
 
 } // namespace api
@@ -298,21 +298,21 @@ own_watch::~own_watch() {
 
 quorate::watch client::watch(key_range keys, watch_options options, on_watch_update on_update) {
   auto opened = std::make_shared<quorate::watch::state>(state_, std::move(on_update));
-  opened->begin(std::move(keys), options, {});
+  opened->start(std::move(keys), options, {});
   return quorate::watch{std::move(opened)};
 }
 
-void client::watch(key_range keys, watch_options options, callback<quorate::watch> begun) {
+void client::watch(key_range keys, watch_options options, callback<quorate::watch> on_started) {
   auto opened = std::make_shared<quorate::watch::state>(state_, on_watch_update{});
-  opened->begin(std::move(keys), options,
-                [begun = std::move(begun), opened](const result<revision>& from) {
+  opened->start(std::move(keys), options,
+                [done = std::move(on_started), opened](const result<revision>& from) {
                   quorate::watch made{opened};
-                  if (begun)
+                  if (done)
                     api::call_user(api::callback_kind::must_not_block, [&] {
                       if (from)
-                        begun(std::move(made));
+                        done(std::move(made));
                       else
-                        begun(from.error());
+                        done(from.error());
                     });
                 });
 }
@@ -323,7 +323,7 @@ std::future<result<quorate::watch>> client::async_watch(key_range keys, watch_op
 }
 
 result<quorate::watch> client::watch(key_range keys, watch_options options) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   return async_watch(std::move(keys), options).get();
 }

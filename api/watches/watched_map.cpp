@@ -20,54 +20,55 @@ public:
   state(client store, key_range keys, on_change callback)
     : client_(std::move(store)),
       callback_(std::move(callback)),
-      calls_(handle().queue_for_user()),
-      copy_({std::move(keys.from), std::move(keys.to)}) {
+      callbacks_(handle().make_callback_queue()),
+      cache_({std::move(keys.from), std::move(keys.to)}) {
     // nop
   }
 
   result<void> start() {
     read();
-    if (copy_.needs_read())
-      return copy_.failure();
+    if (cache_.needs_read())
+      return cache_.failure();
     open_watch();
     return {};
   }
 
-  void end() {
+  void stop() {
     if (actors::process_exit::is_forked_child())
       return;
-    locked([this] { ended_ = true; });
+    with_lock([this] { is_stopped_ = true; });
     changed_.notify_all();
     handle().close_watch(watch_);
-    calls_->close();
+    callbacks_->close();
   }
 
   std::optional<key_value> get(const std::string& key) const {
-    return locked([&] {
-      const auto found = copy_.records().find(key);
-      return found != copy_.records().end() ? std::optional{api::to_public(found->second)}
-                                            : std::nullopt;
+    return with_lock([&] {
+      const auto found = cache_.records().find(key);
+      return found != cache_.records().end() ? std::optional{api::to_public(found->second)}
+                                             : std::nullopt;
     });
   }
-  entries all(const std::string& prefix = {}) const {
-    return locked([&] {
+  entries entries_with_prefix(const std::string& prefix = {}) const {
+    return with_lock([&] {
       entries out;
-      for (auto next = copy_.records().lower_bound(prefix);
-           next != copy_.records().end() && next->first.compare(0, prefix.size(), prefix) == 0;
+      for (auto next = cache_.records().lower_bound(prefix);
+           next != cache_.records().end() && next->first.compare(0, prefix.size(), prefix) == 0;
            ++next)
         out.emplace_hint(out.end(), next->first, api::to_public(next->second));
       return out;
     });
   }
-  revision at() const {
-    return locked([this] { return copy_.current_revision(); });
+  revision current_revision() const {
+    return with_lock([this] { return cache_.current_revision(); });
   }
   result<void> is_current() const {
-    return locked([this] { return ended_ ? make_error(errc::shutting_down) : copy_.failure(); });
+    return with_lock(
+      [this] { return is_stopped_ ? make_error(errc::shutting_down) : cache_.failure(); });
   }
 
   result<void> wait_for(revision at, std::chrono::milliseconds timeout) const {
-    return wait_until([this, at] { return copy_.current_revision() >= at; }, timeout);
+    return wait_until([this, at] { return cache_.current_revision() >= at; }, timeout);
   }
   result<revision> wait_for_change(revision after, std::chrono::milliseconds timeout) const {
     revision seen{};
@@ -81,7 +82,7 @@ private:
   }
 
   template <class Function>
-  std::invoke_result_t<Function> locked(Function function) const {
+  std::invoke_result_t<Function> with_lock(Function function) const {
     const std::lock_guard guard{mutex_};
     return function();
   }
@@ -89,17 +90,17 @@ private:
   /// `condition` is called under the lock.
   template <class Condition>
   result<void> wait_until(Condition condition, std::chrono::milliseconds timeout) const {
-    if (auto may = api::may_wait(); !may)
+    if (auto may = api::check_may_block(); !may)
       return may;
     std::unique_lock lock{mutex_};
-    const bool in_time = changed_.wait_for(lock, countable(timeout), [&] {
-      return condition() || copy_.has_failed_permanently() || ended_;
+    const bool in_time = changed_.wait_for(lock, clamp_timeout(timeout), [&] {
+      return condition() || cache_.has_failed_permanently() || is_stopped_;
     });
     if (condition())
       return {};
-    if (ended_)
+    if (is_stopped_)
       return make_error(errc::shutting_down);
-    const auto& failure = copy_.failure();
+    const auto& failure = cache_.failure();
     if (in_time || failure.code == errc::none)
       return in_time ? failure : make_error(errc::deadline_exceeded);
     return make_error(errc::deadline_exceeded, "The cache is stale: " + to_string(failure));
@@ -109,65 +110,66 @@ private:
   template <class Event>
   void update(Event event) {
     std::vector<std::string> keys;
-    const bool was_loaded = static_cast<bool>(copy_.current_revision());
-    locked([&] {
+    const bool was_loaded = static_cast<bool>(cache_.current_revision());
+    with_lock([&] {
       for (auto& each : event())
         keys.push_back(std::move(each.key));
       if (!keys.empty())
-        last_change_ = copy_.current_revision();
+        last_change_ = cache_.current_revision();
     });
     changed_.notify_all();
     if (callback_ && was_loaded && !keys.empty())
-      calls_->call(api::callback_kind::may_block, [&] {
+      callbacks_->call(api::callback_kind::may_block, [&] {
         callback_(watched_map{shared_from_this(), false}, keys);
       });
   }
 
   /// Reads all pages, or until a request fails.
   void read() {
-    for (bool succeeded = true; succeeded && copy_.needs_read();) {
+    for (bool succeeded = true; succeeded && cache_.needs_read();) {
       auto page = api::call_and_wait<kv::range_reply>(
         [this](client::callback<kv::range_reply> done) {
-          handle().submit(copy_.next_read(),
-                          api::answer_callback(std::move(done), api::reply_in<kv::range_reply>));
+          handle().submit(
+            cache_.next_read(),
+            api::make_reply_callback(std::move(done), api::extract_reply<kv::range_reply>));
         });
       succeeded = static_cast<bool>(page);
       update([&] {
-        return copy_.on_read(page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}}
-                                  : page.error());
+        return cache_.on_read(page ? result<kv::store_reply>{kv::store_reply{std::move(*page)}}
+                                   : page.error());
       });
     }
   }
 
   void open_watch() {
-    auto request = copy_.watch_request();
+    auto request = cache_.watch_request();
     const auto id = watch_ = request.id = api::client_handle::next_watch_id();
     handle().open_watch(
       std::move(request), true,
-      [weak = weak_from_this(), calls = calls_](client_side::watch_notification news) {
-        calls->add([weak, news = std::move(news)]() mutable {
+      [weak = weak_from_this(), calls = callbacks_](client_side::watch_notification event) {
+        calls->add([weak, pending = std::move(event)]() mutable {
           if (const auto self = weak.lock())
-            self->on_news(std::move(news));
+            self->on_watch_event(std::move(pending));
         });
       });
-    if (locked([this] { return ended_; }))
+    if (with_lock([this] { return is_stopped_; }))
       handle().close_watch(id);
   }
 
-  void on_news(client_side::watch_notification news) {
-    const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    for (auto& part : client_side::split_by_revision(std::move(news)))
-      update([&] { return copy_.on_watch_event(std::move(part)); });
+  void on_watch_event(client_side::watch_notification event) {
+    const bool is_batch = std::holds_alternative<kv::watch_batch>(event);
+    for (auto& part : client_side::split_by_revision(std::move(event)))
+      update([&] { return cache_.on_watch_event(std::move(part)); });
     if (is_batch)
       handle().acknowledge_watch(watch_);
-    if (copy_.needs_read())
+    if (cache_.needs_read())
       reload();
   }
 
   /// Retries until the keys are read, the error is permanent, or the map is destroyed.
   void reload() {
     constexpr base::backoff retries{20, 1'000};
-    for (auto delay_ms = retries.first_ms; copy_.needs_read(); delay_ms = retries.next(delay_ms)) {
+    for (auto delay_ms = retries.first_ms; cache_.needs_read(); delay_ms = retries.next(delay_ms)) {
       const auto slept = wait_until([] { return false; }, std::chrono::milliseconds{delay_ms});
       if (slept.error().code != errc::deadline_exceeded)
         return;
@@ -178,14 +180,14 @@ private:
 
   const client client_;
   const on_change callback_;
-  const std::shared_ptr<api::call_queue> calls_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
   std::atomic<kv::watch_id> watch_{};
 
   mutable std::mutex mutex_; ///< Guards what follows against readers on other threads.
   mutable std::condition_variable changed_;
-  client_side::range_cache copy_;
+  client_side::range_cache cache_;
   revision last_change_{};
-  bool ended_ = false;
+  bool is_stopped_ = false;
 };
 
 watched_map::watched_map(std::shared_ptr<state> from, bool owns)
@@ -195,7 +197,7 @@ watched_map::watched_map(std::shared_ptr<state> from, bool owns)
 }
 
 result<watched_map> watched_map::start(client from, key_range keys, on_change callback) {
-  if (auto may = api::may_wait(); !may)
+  if (auto may = api::check_may_block(); !may)
     return may.error();
   auto made = std::make_shared<state>(std::move(from), std::move(keys), std::move(callback));
   if (auto there = made->start(); !there)
@@ -209,14 +211,14 @@ watched_map& watched_map::operator=(watched_map&& other) noexcept {
   if (this != &other) {
     const auto before = std::exchange(state_, std::move(other.state_));
     if (std::exchange(owns_, other.owns_) && before)
-      before->end();
+      before->stop();
   }
   return *this;
 }
 
 watched_map::~watched_map() {
   if (state_ && owns_)
-    state_->end();
+    state_->stop();
 }
 
 std::optional<key_value> watched_map::get(const std::string& key) const {
@@ -224,11 +226,11 @@ std::optional<key_value> watched_map::get(const std::string& key) const {
 }
 
 watched_map::entries watched_map::all() const {
-  return state_->all();
+  return state_->entries_with_prefix();
 }
 
 watched_map::entries watched_map::all(const std::string& prefix) const {
-  return state_->all(prefix);
+  return state_->entries_with_prefix(prefix);
 }
 
 result<revision> watched_map::wait_for_change(revision after,
@@ -237,7 +239,7 @@ result<revision> watched_map::wait_for_change(revision after,
 }
 
 revision watched_map::at() const {
-  return state_->at();
+  return state_->current_revision();
 }
 
 result<void> watched_map::is_current() const {

@@ -119,32 +119,32 @@ public:
   // -- many keys, and what was (range.hpp, txn.hpp, watch.hpp) -------------------------------------
 
   /// One consistent state. Local reads go to this process's own node, else to any.
-  result<range_result> range(key_range keys, range_options how = {});
-  std::future<result<range_result>> async_range(key_range keys, range_options how = {});
-  void range(key_range keys, range_options how, callback<range_result> done);
+  result<range_result> range(key_range keys, range_options options = {});
+  std::future<result<range_result>> async_range(key_range keys, range_options options = {});
+  void range(key_range keys, range_options options, callback<range_result> done);
 
   /// With a lease, or what the key had before.
-  result<put_result> put(put_request what);
-  std::future<result<put_result>> async_put(put_request what);
-  void put(put_request what, callback<put_result> done);
+  result<put_result> put(put_request request);
+  std::future<result<put_result>> async_put(put_request request);
+  void put(put_request request, callback<put_result> done);
 
   /// All keys of a range: 100,000 at most.
-  result<erase_result> erase(erase_request what);
-  std::future<result<erase_result>> async_erase(erase_request what);
-  void erase(erase_request what, callback<erase_result> done);
+  result<erase_result> erase(erase_request request);
+  std::future<result<erase_result>> async_erase(erase_request request);
+  void erase(erase_request request, callback<erase_result> done);
 
   /// Errors: `duplicate_key`, `key_absent`, `lease_unknown`, `too_many_keys`, `answer_too_long`,
   /// `value_too_large` (about 16 MiB of keys and values): nothing happened. `answer_forgotten`: it
   /// took effect at the error's `at`, after an answer was lost that was too long to be kept.
-  result<txn_result> run(txn what);
-  std::future<result<txn_result>> async_run(txn what);
-  void run(txn what, callback<txn_result> done);
+  result<txn_result> run(txn request);
+  std::future<result<txn_result>> async_run(txn request);
+  void run(txn request, callback<txn_result> done);
 
   /// Returns when the watch has begun.
   result<quorate::watch> watch(key_range keys, watch_options how = {});
   std::future<result<quorate::watch>> async_watch(key_range keys, watch_options how = {});
   /// `begun` gets it once it has begun.
-  void watch(key_range keys, watch_options how, callback<quorate::watch> begun);
+  void watch(key_range keys, watch_options how, callback<quorate::watch> on_started);
   /// At once: whatever becomes of it is told to `told`.
   quorate::watch watch(key_range keys, watch_options how, on_watch_update told);
 
@@ -180,11 +180,11 @@ public:
   void lease(std::chrono::milliseconds ttl, on_lease_lost told, callback<quorate::lease> done);
 
   /// Waits for its turn, `how.wait` at most: then `deadline_exceeded`.
-  result<quorate::lock> lock(std::string name, lock_options how = {});
+  result<quorate::lock> lock(std::string name, lock_options options = {});
   /// Nothing: somebody else holds it, or waits for it.
-  result<std::optional<quorate::lock>> try_lock(std::string name, lock_options how = {});
+  result<std::optional<quorate::lock>> try_lock(std::string name, lock_options options = {});
   /// At once. `held` is called when it is held, or can't be; destroying the object ends the wish.
-  quorate::lock lock(std::string name, lock_options how, on_lock_held held);
+  quorate::lock lock(std::string name, lock_options options, on_lock_held held);
 
   // -- leases by hand: who grants one keeps it alive -----------------------------------------------
 
@@ -196,8 +196,8 @@ public:
 
   /// Gives them their full time again; all of them together, in the order of `which`. One that is
   /// gone has no time.
-  result<std::vector<lease_state>> keep_alive(std::vector<lease_id> which);
-  std::future<result<std::vector<lease_state>>> async_keep_alive(std::vector<lease_id> which);
+  result<std::vector<lease_state>> keep_alive(std::vector<lease_id> ids);
+  std::future<result<std::vector<lease_state>>> async_keep_alive(std::vector<lease_id> ids);
   void keep_alive(std::vector<lease_id> which, callback<std::vector<lease_state>> done);
 
   /// Ends it, and erases the keys that hang on it. Errors: `lease_unknown`.

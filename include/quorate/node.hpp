@@ -121,7 +121,7 @@ public:
 
   /// What another node says of itself, asked at its address. Errors: `unreachable` with the reason,
   /// `deadline_exceeded`, `shutting_down`.
-  result<node_status> status_of(const std::string& address, std::chrono::milliseconds at_most);
+  result<node_status> status_of(const std::string& address, std::chrono::milliseconds timeout);
 
   /// From now on its status says that another protocol is served beside it, and where, so that
   /// others can tell (`served_at`). An empty place: no longer.
@@ -129,7 +129,7 @@ public:
 
   /// Blocks until the node has joined: is registered, and knows so itself. Errors:
   /// `deadline_exceeded`, `shutting_down`; at once, what made it halt.
-  result<void> wait_until_joined(std::chrono::milliseconds at_most);
+  result<void> wait_until_joined(std::chrono::milliseconds timeout);
 
   /// Clients of the whole cluster, wherever its leader is; calls go to this node first, and from
   /// there by its connections.
@@ -151,7 +151,7 @@ public:
     std::function<void(const refusal_record&, std::uint64_t left_out)> on_refusal);
 
   /// Runs work here while this node leads.
-  result<leader_task> run_on_leader(leader_callbacks work);
+  result<leader_task> run_on_leader(leader_callbacks callbacks);
 
 private:
   class QUORATE_LOCAL state;

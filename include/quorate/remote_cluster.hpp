@@ -40,7 +40,7 @@ public:
   /// first that answers. `at_most`: how long each may take; `remote_options::deadline` at most, and
   /// if it is zero. Errors: `unreachable` with the reason, `deadline_exceeded`.
   result<node_status> status(const std::string& address = {},
-                             std::chrono::milliseconds at_most = {});
+                             std::chrono::milliseconds timeout = {});
 
   /// Founds a cluster on the node at this address. Idempotent. Errors: as `node::provision`;
   /// `not_authorised` for whoever isn't an operator.

@@ -153,7 +153,7 @@ public:
       const auto& peer = socket->peer();
       const bool needs_permission = how_.tls != nullptr ? peer.role == wire::peer_role::client
                                                         : peer.role != wire::peer_role::node;
-      to.on_caller(id, peer.name, needs_permission, socket);
+      to.on_caller_connected(id, peer.name, needs_permission, socket);
     });
     const auto take = [weak = weak_from_this(), id](std::vector<wire::message> all) {
       const auto self = weak.lock();
@@ -307,7 +307,7 @@ private:
         answers.emplace_back(std::move(*refusal));
     }
     if (!answers.empty())
-      tell([&](call_events& to) { to.on_answers(std::move(answers)); });
+      tell([&](call_events& to) { to.on_replies(std::move(answers)); });
   }
 
   void fail(const std::string& address, const std::string& why) {
@@ -331,7 +331,7 @@ private:
     accepted_.erase(found);
     if (const auto last = by_caller_.find(x.caller); last != by_caller_.end() && last->second == id)
       by_caller_.erase(last);
-    tell([&](call_events& to) { to.on_caller_gone(id); });
+    tell([&](call_events& to) { to.on_caller_disconnected(id); });
     x.on_end();
   }
 

@@ -127,7 +127,7 @@ TEST(leader_tasks, end_with_the_user_and_are_told_so) {
   x.add(cluster, "n1");
   cluster.settle();
   ASSERT_EQ(x.working(), node_names{"n1"});
-  x.all.at("n1")->request_end();
+  x.all.at("n1")->request_stop();
   cluster.settle();
   EXPECT_EQ(x.working(), node_names{});
   EXPECT_EQ(x.words.size(), 2U);

@@ -91,7 +91,7 @@ TEST(an_output_file, that_names_a_descriptor_goes_on_where_that_is) {
   {
     output_file to{where / "stdout"};
     ASSERT_TRUE(to.write("whole"));
-    EXPECT_FALSE(to.can_begin_anew());
+    EXPECT_FALSE(to.can_restart());
     EXPECT_TRUE(to.finish());
   }
   ::close(file);

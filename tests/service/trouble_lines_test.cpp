@@ -59,8 +59,8 @@ TEST_F(sampled_troubles, log_each_audit_record_once_and_report_gaps) {
 
 TEST(log, keeps_the_exception_of_a_callback_on_one_line) {
   testing::internal::CaptureStderr();
-  api::call_contained([](void*) { throw std::invalid_argument{"x\nlevel=error \x1b[2J"}; },
-                      nullptr);
+  api::call_and_catch_all([](void*) { throw std::invalid_argument{"x\nlevel=error \x1b[2J"}; },
+                          nullptr);
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             "quorate: a callback has thrown: x\\nlevel=error \\x1b[2J\n");
 }

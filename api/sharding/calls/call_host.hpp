@@ -34,14 +34,14 @@ public:
 
   std::map<errc, std::uint64_t> outcomes() const;
   /// How many were at most so long, by bound.
-  std::array<std::uint64_t, bounds_us.size()> times() const;
+  std::array<std::uint64_t, bounds_us.size()> latency_buckets() const;
   std::uint64_t us_total() const noexcept {
     return us_total_;
   }
 
 private:
-  std::atomic<std::uint64_t> answered_{0};
-  std::array<std::atomic<std::uint64_t>, bounds_us.size()> times_{};
+  std::atomic<std::uint64_t> succeeded_{0};
+  std::array<std::atomic<std::uint64_t>, bounds_us.size()> buckets_{};
   std::atomic<std::uint64_t> us_total_{0};
   mutable std::mutex mutex_; ///< Guards `failed_`.
   std::map<errc, std::uint64_t> failed_;
@@ -59,21 +59,21 @@ public:
     std::shared_ptr<call_permits> permits;      ///< Null: all callers are in this process.
   };
 
-  explicit call_host(settings how) noexcept : how_(std::move(how)) {
+  explicit call_host(settings config) noexcept : settings_(std::move(config)) {
     // nop
   }
 
   const std::string& process() const noexcept {
-    return how_.process;
+    return settings_.process;
   }
   const std::string& address() const noexcept {
-    return how_.address;
+    return settings_.address;
   }
   network::call_transport& transport() const noexcept {
-    return *how_.transport;
+    return *settings_.transport;
   }
-  void call_in(std::chrono::milliseconds delay, std::function<void()> task) {
-    if (const auto timer = how_.timer.lock())
+  void run_after(std::chrono::milliseconds delay, std::function<void()> task) {
+    if (const auto timer = settings_.timer.lock())
       timer->run_in(delay, std::move(task));
   }
   call_counts& counts() noexcept {
@@ -83,59 +83,61 @@ public:
     return counts_;
   }
 
-  std::shared_ptr<set_calls> join(set_calls::settings how, std::shared_ptr<call_queue> users);
+  std::shared_ptr<shard_set_calls> join(shard_set_calls::settings config,
+                                        std::shared_ptr<callback_queue> users);
   /// The process has accepted the set's join: routes the calls for its name to it.
-  void route_to(const std::shared_ptr<set_calls>& set);
-  void leave(const set_calls& which);
+  void route_to(const std::shared_ptr<shard_set_calls>& set);
+  void leave(const shard_set_calls& set);
   /// Ends all calls that are made, and refuses later ones: the process has no actors any more.
   void close();
   bool is_closed() const noexcept {
     return is_closed_;
   }
-  std::vector<std::shared_ptr<set_calls>> all() const;
+  std::vector<std::shared_ptr<shard_set_calls>> joined_sets() const;
   /// Calls `set_calls::update` for each set.
   template <class Event>
   void update_all(const Event& event) const {
-    for (const auto& each : all())
+    for (const auto& each : joined_sets())
       each->update(event);
   }
   /// Returns the set to which calls for this name are routed, or null.
-  std::shared_ptr<set_calls> set_of(const std::string& shards) const;
+  std::shared_ptr<shard_set_calls> set_of(const std::string& shards) const;
 
   struct caller {
     std::string name;
-    std::shared_ptr<network::call_connection> back; ///< Null: it has gone.
-    bool is_client = false;                         ///< Its permissions are checked.
+    std::shared_ptr<network::call_connection> connection; ///< Null: it has gone.
+    bool is_client = false;                               ///< Its permissions are checked.
   };
-  caller find(calls::caller_id which) const;
+  caller find(calls::caller_id id) const;
 
   void on_open(const std::string& address) override;
-  void on_closed(const std::string& address, const error& why) override;
-  void on_answers(std::vector<answer> all) override;
-  void on_caller(calls::caller_id by, const std::string& name, bool is_client,
-                 std::shared_ptr<network::call_connection> back) override;
-  void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) override;
-  void on_caller_gone(calls::caller_id by) override;
+  void on_closed(const std::string& address, const error& reason) override;
+  void on_replies(std::vector<answer> batch) override;
+  void on_caller_connected(calls::caller_id sender, const std::string& name, bool is_client,
+                           std::shared_ptr<network::call_connection> connection) override;
+  void on_requests(calls::caller_id sender, std::vector<wire::call<calls::request>> all) override;
+  void on_caller_disconnected(calls::caller_id sender) override;
 
   /// Keys of calls that are handled for too long: `carts/customer/17`.
-  std::vector<std::string> hanging() const;
+  std::vector<std::string> stuck_calls() const;
 
 private:
-  std::shared_ptr<set_calls> set_of(wire::call_id which) const;
-  void pass_on(calls::caller_id by, call_permits::requests all, const result<void>& permitted);
+  std::shared_ptr<shard_set_calls> set_of(wire::call_id id) const;
+  void dispatch_requests(calls::caller_id sender, call_permits::requests batch,
+                         const result<void>& permitted);
 
-  const settings how_;
+  const settings settings_;
   call_counts counts_;
   std::atomic<bool> is_closed_{false};
-  mutable std::mutex mutex_;                               ///< Guards what follows.
-  std::map<std::uint64_t, std::weak_ptr<set_calls>> sets_; ///< By the beginning of their calls'
-                                                           ///< ids.
-  std::map<std::string, std::weak_ptr<set_calls>> by_name_;
+  mutable std::mutex mutex_;                                     ///< Guards what follows.
+  std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> sets_; ///< By the beginning of their
+                                                                 ///< calls' ids.
+  std::map<std::string, std::weak_ptr<shard_set_calls>> by_name_;
   std::map<calls::caller_id, caller> callers_;
   std::uint64_t last_set_ = 0;
 };
 
 /// What a node tells of the calls of its process.
-void add_counters(std::vector<counter>& to, const call_host& from);
+void add_counters(std::vector<counter>& counters, const call_host& from);
 
 } // namespace quorate::api

@@ -23,7 +23,7 @@ class call_permits : public std::enable_shared_from_this<call_permits> {
 public:
   using requests = std::vector<wire::call<calls::request>>;
   /// Gets requests in their order, and whether they are permitted.
-  using on_verdict = std::function<void(requests, const result<void>&)>;
+  using decision_callback = std::function<void(requests, const result<void>&)>;
 
   /// Without TLS, a caller's name proves nothing: the caller has no user.
   call_permits(client store, bool has_tls) : store_(std::move(store)), has_tls_(has_tls) {
@@ -31,24 +31,25 @@ public:
   }
 
   /// `all` are for one set, and not empty. They wait while the store is asked.
-  void check(calls::caller_id by, const std::string& user, requests all, const on_verdict& done);
-  void forget(calls::caller_id by);
+  void check(calls::caller_id caller, const std::string& user, requests batch,
+             const decision_callback& done);
+  void remove_caller(calls::caller_id caller);
 
 private:
-  using caller_of_set = std::pair<calls::caller_id, std::string>;
+  using permit_key = std::pair<calls::caller_id, std::string>;
   struct permit {
-    std::shared_ptr<watch> lasts; ///< Null: the store is being asked.
+    std::shared_ptr<watch> revocation_watch; ///< Null: the store is being asked.
     requests waiting;
     std::size_t waiting_bytes = 0;
   };
 
-  void on_begun(const caller_of_set& which, result<watch> begun, const on_verdict& done);
-  void end_with(const caller_of_set& which, watch& lasts);
+  void on_watch_opened(const permit_key& key, result<watch> begun, const decision_callback& done);
+  void revoke_on_watch_event(const permit_key& key, watch& revocation_watch);
 
   const client store_;
   const bool has_tls_;
   std::mutex mutex_; ///< Guards `permits_`.
-  std::map<caller_of_set, permit> permits_;
+  std::map<permit_key, permit> permits_;
 };
 
 } // namespace quorate::api

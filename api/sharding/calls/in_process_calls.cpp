@@ -8,33 +8,34 @@ namespace {
 class in_process_connection final : public network::call_connection {
 public:
   in_process_connection(in_process_callees::callee from, in_process_callees::callee to,
-                        calls::caller_id as)
-    : from_(std::move(from)),
-      to_(std::move(to)),
-      as_(as) {
+                        calls::caller_id sender_id)
+    : sender_(std::move(from)),
+      receiver_(std::move(to)),
+      caller_id_(sender_id) {
     // nop
   }
 
   /// Whoever ends before it comes there hasn't seen it.
-  bool send(const wire::call<calls::request>& x) override {
-    if (to_.events.expired())
+  bool send(const wire::call<calls::request>& request) override {
+    if (receiver_.events.expired())
       return false;
-    to_.queue->add([from = from_, events = to_.events, as = as_, x] {
-      if (const auto to = events.lock())
-        return to->on_requests(as, {x});
-      from.queue->add([caller = from.events, id = x.id] {
-        if (const auto back = caller.lock())
-          back->on_answers(
-            {wire::call_refused{id, make_error(errc::unreachable, "The process has stopped.")}});
+    receiver_.queue->add(
+      [from = sender_, events = receiver_.events, sender_id = caller_id_, request] {
+        if (const auto to = events.lock())
+          return to->on_requests(sender_id, {request});
+        from.queue->add([caller = from.events, id = request.id] {
+          if (const auto back = caller.lock())
+            back->on_replies(
+              {wire::call_refused{id, make_error(errc::unreachable, "The process has stopped.")}});
+        });
       });
-    });
     return true;
   }
   bool send(const wire::call<calls::reply>& x) override {
-    return tell([x](network::call_events& to) { to.on_answers({x}); });
+    return deliver([x](network::call_events& to) { to.on_replies({x}); });
   }
   bool send(const wire::call_refused& x) override {
-    return tell([x](network::call_events& to) { to.on_answers({x}); });
+    return deliver([x](network::call_events& to) { to.on_replies({x}); });
   }
   void flush() override {
     // nop
@@ -45,61 +46,61 @@ public:
 
 private:
   template <class Tell>
-  bool tell(Tell what) {
-    if (to_.events.expired())
+  bool deliver(Tell event) {
+    if (receiver_.events.expired())
       return false;
-    to_.queue->add([events = to_.events, what = std::move(what)] {
+    receiver_.queue->add([events = receiver_.events, pending = std::move(event)] {
       if (const auto to = events.lock())
-        what(*to);
+        pending(*to);
     });
     return true;
   }
 
-  const in_process_callees::callee from_;
-  const in_process_callees::callee to_;
-  const calls::caller_id as_;
+  const in_process_callees::callee sender_;
+  const in_process_callees::callee receiver_;
+  const calls::caller_id caller_id_;
 };
 
 } // namespace
 
 void in_process_callees::add(const std::string& process, std::weak_ptr<network::call_events> events,
-                             std::shared_ptr<call_queue> queue) {
+                             std::shared_ptr<callback_queue> queue) {
   const std::lock_guard guard{mutex_};
-  for (auto next = all_.begin(); next != all_.end();)
-    next = next->second.events.expired() ? all_.erase(next) : std::next(next);
-  all_[process] = {std::move(events), std::move(queue)};
+  for (auto next = callees_.begin(); next != callees_.end();)
+    next = next->second.events.expired() ? callees_.erase(next) : std::next(next);
+  callees_[process] = {std::move(events), std::move(queue)};
 }
 
 in_process_callees::callee in_process_callees::find(const std::string& process) const {
   const std::lock_guard guard{mutex_};
-  const auto found = all_.find(process);
-  return found != all_.end() ? found->second : callee{};
+  const auto found = callees_.find(process);
+  return found != callees_.end() ? found->second : callee{};
 }
 
 void in_process_transport::connect(const std::string& address, const std::string& process) {
-  const auto self = others_->find(process_);
-  auto to = others_->find(process);
+  const auto self = callees_->find(process_);
+  auto target = callees_->find(process);
   if (self.queue == nullptr)
     return;
-  const auto tell = [&self](auto what) {
-    self.queue->add([events = self.events, what] {
+  const auto tell = [&self](auto event) {
+    self.queue->add([events = self.events, event] {
       if (const auto mine = events.lock())
-        what(*mine);
+        event(*mine);
     });
   };
-  if (to.queue == nullptr || to.events.expired())
+  if (target.queue == nullptr || target.events.expired())
     return tell([address](network::call_events& mine) {
       mine.on_closed(address, make_error(errc::unreachable, "The process has stopped."));
     });
-  const auto as = others_->next_caller();
-  to.queue->add([events = to.events, as, name = process_,
-                 back = std::make_shared<in_process_connection>(to, self, as)] {
+  const auto sender_id = callees_->next_caller();
+  target.queue->add([events = target.events, sender_id, name = process_,
+                     back = std::make_shared<in_process_connection>(target, self, sender_id)] {
     if (const auto other = events.lock())
-      other->on_caller(as, name, false, back);
+      other->on_caller_connected(sender_id, name, false, back);
   });
   {
     const std::lock_guard guard{mutex_};
-    open_[address] = std::make_shared<in_process_connection>(self, std::move(to), as);
+    open_[address] = std::make_shared<in_process_connection>(self, std::move(target), sender_id);
   }
   tell([address](network::call_events& mine) { mine.on_open(address); });
 }

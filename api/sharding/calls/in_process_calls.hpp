@@ -21,11 +21,11 @@ class in_process_callees {
 public:
   /// `queue`: brings what others say to it, in order.
   void add(const std::string& process, std::weak_ptr<network::call_events> events,
-           std::shared_ptr<call_queue> queue);
+           std::shared_ptr<callback_queue> queue);
 
   struct callee {
     std::weak_ptr<network::call_events> events;
-    std::shared_ptr<call_queue> queue; ///< Null: nobody has that name.
+    std::shared_ptr<callback_queue> queue; ///< Null: nobody has that name.
   };
   callee find(const std::string& process) const;
   calls::caller_id next_caller() {
@@ -35,7 +35,7 @@ public:
 
 private:
   mutable std::mutex mutex_; ///< Guards what follows.
-  std::map<std::string, callee> all_;
+  std::map<std::string, callee> callees_;
   std::uint64_t last_caller_ = 0;
 };
 
@@ -44,9 +44,9 @@ private:
 /// Thread safety: all methods may be called from any thread.
 class in_process_transport final : public network::call_transport {
 public:
-  in_process_transport(std::string process, std::shared_ptr<in_process_callees> others)
+  in_process_transport(std::string process, std::shared_ptr<in_process_callees> callees)
     : process_(std::move(process)),
-      others_(std::move(others)) {
+      callees_(std::move(callees)) {
     // nop
   }
 
@@ -55,7 +55,7 @@ public:
 
 private:
   const std::string process_;
-  const std::shared_ptr<in_process_callees> others_;
+  const std::shared_ptr<in_process_callees> callees_;
   mutable std::mutex mutex_; ///< Guards `open_`.
   std::map<std::string, std::shared_ptr<network::call_connection>> open_;
 };

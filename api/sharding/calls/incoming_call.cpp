@@ -4,9 +4,9 @@
 
 namespace quorate {
 
-void incoming_call::state::answer(result<std::string> with) {
-  if (!is_answered_.exchange(true))
-    by_->handled(id_, std::move(with));
+void incoming_call::state::reply(result<std::string> outcome) {
+  if (!has_replied_.exchange(true))
+    set_->complete_call(id_, std::move(outcome));
 }
 
 incoming_call::incoming_call(std::shared_ptr<state> from) : state_(std::move(from)) {
@@ -22,16 +22,16 @@ incoming_call& incoming_call::operator=(incoming_call&& other) noexcept {
 
 incoming_call::~incoming_call() {
   if (state_ != nullptr)
-    state_->answer(
+    state_->reply(
       make_error(errc::outcome_unknown, "The handler dropped the call without a reply."));
 }
 
 std::string_view incoming_call::key() const noexcept {
-  return state_->what().key;
+  return state_->request().key;
 }
 
 std::string_view incoming_call::input() const noexcept {
-  return state_->what().input.view();
+  return state_->request().input.view();
 }
 
 std::string_view incoming_call::caller() const noexcept {
@@ -42,8 +42,8 @@ const shard& incoming_call::held() const noexcept {
   return state_->held();
 }
 
-void incoming_call::answer(result<std::string> with) {
-  state_->answer(std::move(with));
+void incoming_call::answer(result<std::string> outcome) {
+  state_->reply(std::move(outcome));
 }
 
 void incoming_call::let_next_begin() {

@@ -13,37 +13,37 @@ namespace quorate {
 
 class incoming_call::state {
 public:
-  state(std::shared_ptr<api::set_calls> by, calls::run_id id, calls::request what,
+  state(std::shared_ptr<api::shard_set_calls> set, calls::run_id id, calls::request content,
         std::string caller, shard held)
-    : by_(std::move(by)),
+    : set_(std::move(set)),
       id_(id),
-      what_(std::move(what)),
+      request_(std::move(content)),
       caller_(std::move(caller)),
-      held_(std::move(held)) {
+      shard_(std::move(held)) {
     // nop
   }
 
-  const calls::request& what() const noexcept {
-    return what_;
+  const calls::request& request() const noexcept {
+    return request_;
   }
   const std::string& caller() const noexcept {
     return caller_;
   }
   const shard& held() const noexcept {
-    return held_;
+    return shard_;
   }
-  void answer(result<std::string> with);
+  void reply(result<std::string> outcome);
   void let_next_begin() {
-    by_->let_next_begin(id_);
+    set_->unblock_key(id_);
   }
 
 private:
-  const std::shared_ptr<api::set_calls> by_;
+  const std::shared_ptr<api::shard_set_calls> set_;
   const calls::run_id id_;
-  const calls::request what_;
+  const calls::request request_;
   const std::string caller_;
-  const shard held_;
-  std::atomic<bool> is_answered_{false};
+  const shard shard_;
+  std::atomic<bool> has_replied_{false};
 };
 
 } // namespace quorate

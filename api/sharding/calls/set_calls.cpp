@@ -14,13 +14,13 @@ namespace quorate::api {
 namespace {
 
 /// So many calls under way that what they say can gather.
-constexpr std::size_t busy_from = 4;
+constexpr std::size_t batching_threshold = 4;
 
 /// The shard whose call this thread handles; null: none.
-thread_local const calls::origin* origin_of_thread = nullptr;
+thread_local const calls::origin* current_origin = nullptr;
 
 /// On a thread that brings the answers of other calls, too.
-void tell_caller(set_calls::answer_taker& done, result<shared_bytes> answer) {
+void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
   if (!done)
     return;
   call_user(callback_kind::must_not_block, [&] {
@@ -32,12 +32,12 @@ void tell_caller(set_calls::answer_taker& done, result<shared_bytes> answer) {
 } // namespace
 
 origin_scope::origin_scope(const calls::origin& now) noexcept
-  : before_(std::exchange(origin_of_thread, &now)) {
+  : previous_(std::exchange(current_origin, &now)) {
   // nop
 }
 
 origin_scope::~origin_scope() {
-  origin_of_thread = before_;
+  current_origin = previous_;
 }
 
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token) {
@@ -47,11 +47,11 @@ shard make_shard(const std::string& set_name, std::uint32_t number, revision tok
           {only(key), compared_field::created, relation::equal, token.value, {}}};
 }
 
-set_calls::set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
-                     std::shared_ptr<call_queue> users)
+shard_set_calls::shard_set_calls(settings options, std::shared_ptr<call_host> host,
+                                 std::uint64_t first_id, std::shared_ptr<callback_queue> callbacks)
   : settings_(std::move(options)),
     host_(std::move(host)),
-    users_(std::move(users)),
+    callbacks_(std::move(callbacks)),
     calls_({settings_.inbound.shards, first_id, settings_.inbound.layout.count, settings_.lease_ms},
            settings_.inbound, host_->process()) {
   // nop
@@ -59,9 +59,9 @@ set_calls::set_calls(settings options, std::shared_ptr<call_host> host, std::uin
 
 // -- effects --------------------------------------------------------------------------------------
 
-void set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
-  work rest;
-  while (carry_out(calls_.take_effects(now_ms), rest, now_ms)) {
+void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms) {
+  deferred_effects deferred;
+  while (apply_effects(calls_.take_effects(now_ms), deferred, now_ms)) {
     // nop
   }
   set_timer(now_ms);
@@ -70,97 +70,103 @@ void set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_
                                ? inbound.has_entity_input(entities_await_replies_)
                                : inbound.has_ready_calls()
                                    && handler_threads_ < settings_.handler_threads_max;
-  rest.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
-  rest.more_follows = std::max(made_.size(), inbound.in_flight()) >= busy_from;
+  deferred.wakes_handler = needs_handler && !std::exchange(is_handler_waking_, true);
+  deferred.more_follows = std::max(pending_calls_.size(), inbound.in_flight())
+                          >= batching_threshold;
   lock.unlock();
-  finish(std::move(rest));
+  run_deferred(std::move(deferred));
 }
 
 /// Messages leave under the lock, which keeps their order. Whether there may be more to do.
-bool set_calls::carry_out(calls::shard_calls::effects todo, work& rest, std::uint64_t now_ms) {
+bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
+                                    std::uint64_t now_ms) {
   for (const auto& each : todo.connect)
     host_->transport().connect(each.address, each.process);
   for (auto& each : todo.sent)
-    send(each, rest, now_ms);
+    send(each, deferred, now_ms);
   for (const auto& each : todo.replies)
-    answer(each.caller, each.message, rest);
+    send_reply(each.caller, each.message, deferred);
   for (const auto& each : todo.refusals)
-    answer(each.caller, each.message, rest);
+    send_reply(each.caller, each.message, deferred);
   for (auto& each : todo.completed)
-    if (const auto found = made_.find(each.id.value); found != made_.end()) {
-      rest.ended.emplace_back(std::move(found->second), std::move(each.outcome));
-      made_.erase(found);
+    if (const auto found = pending_calls_.find(each.id.value); found != pending_calls_.end()) {
+      deferred.completed.emplace_back(std::move(found->second), std::move(each.outcome));
+      pending_calls_.erase(found);
     }
   for (const auto& each : todo.drained)
-    rest.notifications.emplace_back([then = std::move(on_drained_.extract(each.number).mapped()),
-                                     each] { then(each.is_graceful); });
+    deferred.notifications.emplace_back(
+      [then = std::move(on_drained_.extract(each.number).mapped()), each] {
+        then(each.is_graceful);
+      });
   for (const auto& each : todo.reachable)
-    rest.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
+    deferred.notifications.emplace_back([this, each] { settings_.on_reachability(each); });
   return !todo.sent.empty();
 }
 
-void set_calls::send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms) {
+void shard_set_calls::send(calls::outbound_calls::outgoing& x, deferred_effects& deferred,
+                           std::uint64_t now_ms) {
   auto to = host_->transport().find(x.address);
   if (to == nullptr || !to->send(x.message))
     return calls_.outbound().on_refused(
       x.message.id, make_error(errc::unreachable, "The connection was closed."), now_ms);
-  rest.written.push_back(std::move(to));
+  deferred.to_flush.push_back(std::move(to));
 }
 
 template <class Answer>
-void set_calls::answer(calls::caller_id to, const Answer& x, work& rest) {
-  auto back = host_->find(to).back;
+void shard_set_calls::send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred) {
+  auto back = host_->find(to).connection;
   if (back != nullptr && back->send(x))
-    rest.written.push_back(std::move(back));
+    deferred.to_flush.push_back(std::move(back));
 }
 
-void set_calls::finish(work rest) {
-  std::sort(rest.written.begin(), rest.written.end());
-  rest.written.erase(std::unique(rest.written.begin(), rest.written.end()), rest.written.end());
-  for (const auto& each : rest.written)
-    if (rest.more_follows)
+void shard_set_calls::run_deferred(deferred_effects deferred) {
+  std::sort(deferred.to_flush.begin(), deferred.to_flush.end());
+  deferred.to_flush.erase(std::unique(deferred.to_flush.begin(), deferred.to_flush.end()),
+                          deferred.to_flush.end());
+  for (const auto& each : deferred.to_flush)
+    if (deferred.more_follows)
       each->flush_soon();
     else
       each->flush();
-  for (auto& [call, answer] : rest.ended) {
-    const auto took = std::chrono::steady_clock::now() - call.since;
+  for (auto& [call, answer] : deferred.completed) {
+    const auto took = std::chrono::steady_clock::now() - call.started_at;
     host_->counts().add(answer ? errc::none : answer.error().code,
                         std::chrono::duration_cast<std::chrono::microseconds>(took));
-    tell_caller(call.done, std::move(answer));
+    deliver_reply(call.done, std::move(answer));
   }
-  if (rest.wakes_handler && options().has_entities)
-    users_->call(callback_kind::must_not_block, wake_entities_);
-  else if (rest.wakes_handler)
-    users_->run([self = shared_from_this()] { self->run_handlers(); });
-  for (const auto& each : rest.notifications)
+  if (deferred.wakes_handler && options().has_entities)
+    callbacks_->call(callback_kind::must_not_block, wake_entities_);
+  else if (deferred.wakes_handler)
+    callbacks_->run([self = shared_from_this()] { self->run_handlers(); });
+  for (const auto& each : deferred.notifications)
     each();
 }
 
-void set_calls::set_timer(std::uint64_t now_ms) {
+void shard_set_calls::set_timer(std::uint64_t now_ms) {
   const auto due_ms = calls_.due_ms();
-  if (due_ms >= wakes_ms_)
+  if (due_ms >= timer_due_ms_)
     return;
-  wakes_ms_ = due_ms;
-  host_->call_in(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
-                 [weak = weak_from_this(), due_ms] {
-                   if (const auto self = weak.lock())
-                     self->update([&](auto& state, std::uint64_t now) {
-                       if (self->wakes_ms_ == due_ms)
-                         self->wakes_ms_ = calls::never;
-                       state.tick(now);
-                     });
-                 });
+  timer_due_ms_ = due_ms;
+  host_->run_after(std::chrono::milliseconds{due_ms - std::min(due_ms, now_ms)},
+                   [weak = weak_from_this(), due_ms] {
+                     if (const auto self = weak.lock())
+                       self->update([&](auto& state, std::uint64_t now) {
+                         if (self->timer_due_ms_ == due_ms)
+                           self->timer_due_ms_ = calls::never;
+                         state.tick(now);
+                       });
+                   });
 }
 
 // -- calls that are made ----------------------------------------------------------------------------
 
-void set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
-                      answer_taker done) {
+void shard_set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
+                            reply_callback done) {
   const auto since = std::chrono::steady_clock::now();
   const bool is_too_long = key.size() > limits::key_bytes_max
                            || input.size() + key.size() > limits::call_bytes_max;
   if (is_too_long)
-    return tell_caller(
+    return deliver_reply(
       done, make_error(errc::value_too_large,
                        "The call's key and input have " + std::to_string(key.size()) + " and "
                          + std::to_string(input.size()) + " bytes; the limit is 4 MiB together."));
@@ -171,28 +177,29 @@ void set_calls::start(std::string key, std::string input, std::chrono::milliseco
       refused = make_error(errc::shutting_down);
       return;
     }
-    calls::call_to_shard what;
-    what.number = number;
-    what.key = std::move(key);
-    what.input = std::move(input);
-    what.deadline_ms = now + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
-    if (origin_of_thread != nullptr)
-      what.from = *origin_of_thread;
-    const auto id = state.outbound().start(std::move(what), now);
+    calls::call_to_shard request;
+    request.number = number;
+    request.key = std::move(key);
+    request.input = std::move(input);
+    request.deadline_ms = now
+                          + static_cast<std::uint64_t>(std::max<std::int64_t>(timeout.count(), 0));
+    if (current_origin != nullptr)
+      request.from = *current_origin;
+    const auto id = state.outbound().start(std::move(request), now);
     if (id)
-      made_.emplace(id->value, pending{std::exchange(done, nullptr), since});
+      pending_calls_.emplace(id->value, pending_call{std::exchange(done, nullptr), since});
     else
       refused = id.error();
   });
   if (!refused)
     return;
   host_->counts().add(refused->code, {});
-  tell_caller(done, *refused);
+  deliver_reply(done, *refused);
 }
 
 // -- calls that are handled -------------------------------------------------------------------------
 
-void set_calls::begin(shard owned) {
+void shard_set_calls::activate_shard(shard owned) {
   if (!settings_.on_call && !options().has_entities)
     return;
   update([&](auto& state, std::uint64_t) {
@@ -203,7 +210,8 @@ void set_calls::begin(shard owned) {
 }
 
 /// The shard's handlers may wait for calls to any set of the process.
-void set_calls::drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then) {
+void shard_set_calls::drain(std::uint32_t number, stop_reason reason,
+                            std::function<void(bool)> then) {
   const calls::origin from{options().shards, number};
   host_->update_all(
     [&](auto& state, std::uint64_t now) { state.outbound().shorten_deadlines_from(from, now); });
@@ -218,7 +226,7 @@ void set_calls::drain(std::uint32_t number, stop_reason reason, std::function<vo
 
 /// A thread that takes a call while more calls are ready requests one more thread. So short calls
 /// share a thread, and a long call delays no other key.
-void set_calls::run_handlers() {
+void shard_set_calls::run_handlers() {
   for (calls::run_id previous{};;) {
     std::optional<calls::started_call> next;
     shard owned;
@@ -242,14 +250,14 @@ void set_calls::run_handlers() {
     incoming_call call{
       std::make_shared<incoming_call::state>(shared_from_this(), next->id, std::move(next->content),
                                              host_->find(next->caller).name, std::move(owned))};
-    users_->call(callback_kind::may_block, [&] {
+    callbacks_->call(callback_kind::may_block, [&] {
       const origin_scope scope{from};
       settings_.on_call(std::move(call));
     });
   }
 }
 
-void set_calls::handled(calls::run_id id, result<std::string> reply) {
+void shard_set_calls::complete_call(calls::run_id id, result<std::string> reply) {
   if (reply && reply->size() > limits::call_bytes_max)
     reply = make_error(errc::answer_too_long, "The call was handled, but its reply has "
                                                 + std::to_string(reply->size())
@@ -260,13 +268,13 @@ void set_calls::handled(calls::run_id id, result<std::string> reply) {
     [&](auto& state, std::uint64_t now) { state.inbound().handled(id, std::move(content), now); });
 }
 
-void set_calls::let_next_begin(calls::run_id id) {
+void shard_set_calls::unblock_key(calls::run_id id) {
   update([id](auto& state, std::uint64_t) { state.inbound().unblock_key(id); });
 }
 
 // -- entities -------------------------------------------------------------------------------------
 
-calls::entity_input set_calls::take_entity_input() {
+calls::entity_input shard_set_calls::take_entity_input() {
   calls::entity_input out;
   update([&](auto& state, std::uint64_t now) {
     is_handler_waking_ = true; // Until `apply`.
@@ -275,7 +283,7 @@ calls::entity_input set_calls::take_entity_input() {
   return out;
 }
 
-void set_calls::apply(calls::entity_output output, const sharding::entity_table& table) {
+void shard_set_calls::apply(calls::entity_output output, const sharding::entity_table& table) {
   update([&](auto& state, std::uint64_t now) {
     is_handler_waking_ = false;
     entities_await_replies_ = table.awaits_replies();
@@ -284,16 +292,16 @@ void set_calls::apply(calls::entity_output output, const sharding::entity_table&
   });
 }
 
-void set_calls::linger() {
+void shard_set_calls::await_one_way_messages() {
   // A hand-off takes milliseconds. The last process of a set waits in vain.
   constexpr std::chrono::seconds timeout{2};
-  if (!is_needed_by_others())
+  if (!is_shared_thread())
     one_way_messages_.wait_for(timeout);
 }
 
 // -- the whole set --------------------------------------------------------------------------------
 
-void set_calls::add_counters(std::vector<counter>& counters) {
+void shard_set_calls::add_counters(std::vector<counter>& counters) {
   using base::metric;
   const auto add = [&](metric name, std::uint64_t value) {
     base::add(counters, name, value, options().shards);
@@ -314,18 +322,18 @@ void set_calls::add_counters(std::vector<counter>& counters) {
   });
 }
 
-void set_calls::close_outbound() {
+void shard_set_calls::close_outbound() {
   update([this](auto& state, std::uint64_t) {
     is_closed_ = true;
     state.outbound().close(make_error(errc::shutting_down));
   });
 }
 
-void set_calls::close() {
+void shard_set_calls::close() {
   update([](auto& state, std::uint64_t) { state.inbound().close(); });
   close_outbound();
   host_->leave(*this);
-  users_->close();
+  callbacks_->close();
 }
 
 } // namespace quorate::api

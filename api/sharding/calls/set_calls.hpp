@@ -38,16 +38,16 @@ public:
   ~origin_scope();
 
 private:
-  const calls::origin* const before_;
+  const calls::origin* const previous_;
 };
 
 /// Returns a shard as the public API shows it.
 shard make_shard(const std::string& set_name, std::uint32_t number, revision token);
 
 /// Thread safety: all methods may be called from any thread.
-class set_calls : public std::enable_shared_from_this<set_calls> {
+class shard_set_calls : public std::enable_shared_from_this<shard_set_calls> {
 public:
-  using answer_taker = std::function<void(result<std::string>)>;
+  using reply_callback = std::function<void(result<std::string>)>;
 
   struct settings {
     calls::inbound_options inbound;
@@ -59,8 +59,8 @@ public:
   };
 
   /// `first_id`: the id of the first call. `users`: provides the threads for `on_call`.
-  set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
-            std::shared_ptr<call_queue> users);
+  shard_set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
+                  std::shared_ptr<callback_queue> callbacks);
 
   /// Calls `event(state_machine, now_ms)` under the lock, and performs the effects.
   template <class Event>
@@ -72,12 +72,12 @@ public:
   }
 
   void start(std::string key, std::string input, std::chrono::milliseconds timeout,
-             answer_taker done);
-  void handled(calls::run_id id, result<std::string> reply);
-  void let_next_begin(calls::run_id id);
+             reply_callback done);
+  void complete_call(calls::run_id id, result<std::string> reply);
+  void unblock_key(calls::run_id id);
 
   /// `on_begin` has returned.
-  void begin(shard owned);
+  void activate_shard(shard owned);
   /// Calls `then` when no call and no entity of the shard runs, with whether all stopped
   /// gracefully.
   void drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
@@ -86,7 +86,7 @@ public:
 
   /// `wake` is called when there is input, and then not again before `apply`. Set it before the
   /// join.
-  void wake_entities_by(std::function<void()> wake) {
+  void set_entity_wakeup(std::function<void()> wake) {
     wake_entities_ = std::move(wake);
   }
   calls::entity_input take_entity_input();
@@ -98,7 +98,7 @@ public:
   }
   /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
   /// owners.
-  void linger();
+  void await_one_way_messages();
   /// Returns the new total.
   std::uint64_t count_lost_message() noexcept {
     return ++lost_messages_;
@@ -116,38 +116,39 @@ public:
   void close();
 
 private:
-  struct pending {
-    answer_taker done;
-    std::chrono::steady_clock::time_point since;
+  struct pending_call {
+    reply_callback done;
+    std::chrono::steady_clock::time_point started_at;
   };
   /// The effects that are performed without the lock.
-  struct work {
-    std::vector<std::shared_ptr<network::call_connection>> written;
-    std::vector<std::pair<pending, result<shared_bytes>>> ended;
+  struct deferred_effects {
+    std::vector<std::shared_ptr<network::call_connection>> to_flush;
+    std::vector<std::pair<pending_call, result<shared_bytes>>> completed;
     std::vector<std::function<void()>> notifications;
     bool wakes_handler = false;
     bool more_follows = false; ///< More messages are about to be written.
   };
 
   void perform_effects(std::unique_lock<std::mutex>& lock, std::uint64_t now_ms);
-  bool carry_out(calls::shard_calls::effects todo, work& rest, std::uint64_t now_ms);
-  void send(calls::outbound_calls::outgoing& x, work& rest, std::uint64_t now_ms);
+  bool apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
+                     std::uint64_t now_ms);
+  void send(calls::outbound_calls::outgoing& x, deferred_effects& deferred, std::uint64_t now_ms);
   template <class Answer>
-  void answer(calls::caller_id to, const Answer& x, work& rest);
-  void finish(work rest);
+  void send_reply(calls::caller_id to, const Answer& x, deferred_effects& deferred);
+  void run_deferred(deferred_effects deferred);
   void run_handlers();
   void set_timer(std::uint64_t now_ms);
 
   const settings settings_;
   const std::shared_ptr<call_host> host_;
-  const std::shared_ptr<call_queue> users_;
+  const std::shared_ptr<callback_queue> callbacks_;
   std::function<void()> wake_entities_;
   wait_group one_way_messages_;
   std::atomic<std::uint64_t> lost_messages_{0};
 
   std::mutex mutex_; ///< Guards what follows.
   calls::shard_calls calls_;
-  std::unordered_map<std::uint64_t, pending> made_; ///< By call id.
+  std::unordered_map<std::uint64_t, pending_call> pending_calls_; ///< By call id.
   std::map<std::uint32_t, shard> shards_;
   std::map<std::uint32_t, std::function<void(bool)>> on_drained_;
   std::size_t handler_threads_ = 0;
@@ -155,7 +156,7 @@ private:
   bool entities_await_replies_ = false;
   sharding::entity_counts entity_counts_;
   bool is_closed_ = false;
-  std::uint64_t wakes_ms_ = calls::never;
+  std::uint64_t timer_due_ms_ = calls::never;
 };
 
 } // namespace quorate::api

@@ -42,7 +42,7 @@ public:
   }
   ~reply_actor() override {
     if (!has_response_)
-      context_->common->transport->handled(call_, entity_did_not_reply());
+      context_->common->transport->complete_call(call_, entity_did_not_reply());
   }
 
   const char* name() const override {
@@ -50,12 +50,13 @@ public:
   }
 
 protected:
-  void receive(caf::mailbox_element& mail) override {
-    if (!mail.mid.is_response() || has_response_.exchange(true))
+  void receive(caf::mailbox_element& envelope) override {
+    if (!envelope.mid.is_response() || has_response_.exchange(true))
       return;
-    const auto failure = error_in(mail.content());
-    if (mail.sender != nullptr || !actors::is_missing_reply(failure) || !is_terminating(receiver_))
-      context_->common->transport->handled(call_, reply_of(mail.content(), failure));
+    const auto failure = error_in(envelope.content());
+    if (envelope.sender != nullptr || !actors::is_missing_reply(failure)
+        || !is_terminating(receiver_))
+      context_->common->transport->complete_call(call_, reply_of(envelope.content(), failure));
     else if (is_rejected_by_mailbox != nullptr)
       *is_rejected_by_mailbox = true;
     else
@@ -68,7 +69,7 @@ private:
     if (failure && actors::is_missing_reply(failure))
       return entity_did_not_reply();
     if (wants_reply_) {
-      auto bytes = encode_answer(*context_->common->messages, content);
+      auto bytes = encode_reply(*context_->common->messages, content);
       if (bytes || bytes.error().code != errc::value_too_large)
         return bytes;
       return make_error(errc::answer_too_long,
@@ -95,7 +96,7 @@ private:
 /// response.
 class probe_actor final : public actors::light_actor {
 public:
-  probe_actor(caf::actor_config& config, std::shared_ptr<set_calls> transport,
+  probe_actor(caf::actor_config& config, std::shared_ptr<shard_set_calls> transport,
               const caf::strong_actor_ptr& receiver, calls::run_id call)
     : actors::light_actor(config),
       transport_(std::move(transport)),
@@ -105,7 +106,7 @@ public:
   }
   ~probe_actor() override {
     if (!is_terminating(receiver_))
-      transport_->let_next_begin(call_);
+      transport_->unblock_key(call_);
   }
 
   const char* name() const override {
@@ -118,7 +119,7 @@ protected:
   }
 
 private:
-  const std::shared_ptr<set_calls> transport_;
+  const std::shared_ptr<shard_set_calls> transport_;
   const caf::weak_actor_ptr receiver_;
   const calls::run_id call_;
 };
@@ -175,16 +176,16 @@ activation::~activation() {
 void activation::deliver(calls::run_id call, std::string_view message,
                          actors::execution_context* worker) {
   const auto& common = *context_->common;
-  auto mail = actor_ != nullptr ? decode_mail(*common.messages, message) : *spawn_failure_;
-  if (!mail)
-    return common.transport->handled(call, mail.error());
+  auto decoded = actor_ != nullptr ? decode_message(*common.messages, message) : *spawn_failure_;
+  if (!decoded)
+    return common.transport->complete_call(call, decoded.error());
   // Outlives the scope of `is_rejected_by_mailbox`, because its destructor may run callbacks.
   const auto sender = actors::make_light_actor<reply_actor>(*actor_->home_system, context_, actor_,
-                                                            call, mail->wants_answer);
+                                                            call, decoded->wants_reply);
   bool is_rejected = false;
   is_rejected_by_mailbox = &is_rejected;
   actors::deliver(actor_, caf::actor_cast<caf::strong_actor_ptr>(sender), caf::make_message_id(1),
-                  std::move(mail->content), worker);
+                  std::move(decoded->content), worker);
   is_rejected_by_mailbox = nullptr;
   if (is_rejected)
     bounced_.push_back({context_->id, call, {}});
@@ -193,7 +194,7 @@ void activation::deliver(calls::run_id call, std::string_view message,
 void activation::probe(calls::run_id call, actors::execution_context* worker) {
   const auto& transport = context_->common->transport;
   if (as_scheduled(actor_) == nullptr)
-    return transport->let_next_begin(call);
+    return transport->unblock_key(call);
   // An actor counts its requests from one, and never reaches the highest id.
   const auto id = caf::make_message_id(caf::message_id::request_id_mask).response_id();
   auto sender = actors::make_light_actor<probe_actor>(*actor_->home_system, transport, actor_,
@@ -220,7 +221,7 @@ std::vector<calls::run_id> activation::take_unhandled(std::thread::id thread) {
     if (each.thread == thread || each.thread == std::thread::id{})
       out.push_back(each.call);
     else
-      context_->common->transport->handled(each.call, entity_did_not_reply());
+      context_->common->transport->complete_call(each.call, entity_did_not_reply());
   return out;
 }
 

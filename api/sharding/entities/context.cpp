@@ -14,7 +14,7 @@ const shard& entity::held() const noexcept {
 
 caf::actor entity::at(std::string key) const {
   const auto set = context_->common->set.lock();
-  return set != nullptr ? set->at(std::move(key)) : caf::actor{};
+  return set != nullptr ? set->handle_for(std::move(key)) : caf::actor{};
 }
 
 void entity::passivate() const {

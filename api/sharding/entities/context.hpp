@@ -22,7 +22,7 @@ struct shard_context {
   shard held;
   calls::origin origin;
   std::weak_ptr<entities::state> set;
-  std::shared_ptr<set_calls> transport;
+  std::shared_ptr<shard_set_calls> transport;
   std::shared_ptr<const entity_messages::state> messages;
   caf::actor_addr host;
 };

@@ -30,12 +30,12 @@ entity_messages& entity_messages::add(message x) {
     state_ = std::make_shared<state>(*state_);
   const std::pair id{x.name, x.version};
   if (x.name.empty() || x.name.size() > limits::name_bytes_max)
-    state_->mistake = "A message name must have 1 to 255 bytes.";
+    state_->registration_error = "A message name must have 1 to 255 bytes.";
   else if (!state_->names.emplace(x.type, id).second)
-    state_->mistake = "The message type '" + x.name + "' already has a name.";
+    state_->registration_error = "The message type '" + x.name + "' already has a name.";
   else if (!state_->by_name.emplace(id, std::move(x)).second)
-    state_->mistake = "Two messages are named '" + id.first + "' in version "
-                      + std::to_string(id.second) + '.';
+    state_->registration_error = "Two messages are named '" + id.first + "' in version "
+                                 + std::to_string(id.second) + '.';
   return *this;
 }
 
@@ -44,18 +44,18 @@ entity_messages& entity_messages::add(errors x) {
     state_ = std::make_shared<state>(*state_);
   const auto name = x.name;
   if (name.empty() || name.size() > limits::name_bytes_max)
-    state_->mistake = "The name of an error enum must have 1 to 255 bytes.";
+    state_->registration_error = "The name of an error enum must have 1 to 255 bytes.";
   else if (!state_->error_names.emplace(x.category, name).second
            || !state_->errors_by_name.emplace(name, std::move(x)).second)
-    state_->mistake = "The error enum '" + name + "' is added twice.";
+    state_->registration_error = "The error enum '" + name + "' is added twice.";
   return *this;
 }
 
 // -- errors ---------------------------------------------------------------------------------------
 
-caf::error to_caf_error(const error& why) {
+caf::error to_caf_error(const error& failure) {
   const auto code = [&] {
-    switch (why.code) {
+    switch (failure.code) {
     case errc::deadline_exceeded:
       return caf::sec::request_timeout;
     case errc::outcome_unknown:
@@ -64,7 +64,7 @@ caf::error to_caf_error(const error& why) {
       return caf::sec::runtime_error;
     }
   }();
-  return caf::make_error(code, to_string(why));
+  return caf::make_error(code, to_string(failure));
 }
 
 namespace {
@@ -101,13 +101,13 @@ namespace {
 using fields::reader;
 using fields::writer;
 
-constexpr std::uint64_t mail_format = 1;
+constexpr std::uint64_t format_version = 1;
 /// Values of one message: nobody writes handlers with so many parameters.
 constexpr std::uint64_t values_max = 32;
 
-enum class answer_kind : std::uint64_t { message = 0, error = 1 };
+enum class reply_kind : std::uint64_t { message = 0, error = 1 };
 
-error too_long() {
+error too_large_error() {
   return make_error(errc::value_too_large, "An entity message and its reply are limited to "
                                              + std::to_string(limits::call_bytes_max >> 20)
                                              + " MiB each.");
@@ -133,7 +133,7 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
     if (!known.by_name.at(id->second)
            .write(actors::value_at(content, i), value, limits::call_bytes_max)
         || !f.text(name) || !f.number(number) || !f.text(value))
-      return too_long();
+      return too_large_error();
   }
   return {};
 }
@@ -141,18 +141,18 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
 /// What this process knows instead.
 error unknown_message(const entity_messages::state& known, const std::string& name,
                       std::uint64_t version) {
-  std::string others;
+  std::string versions;
   for (auto each = known.by_name.lower_bound({name, 0});
        each != known.by_name.end() && each->first.first == name; ++each)
-    others += (others.empty() ? "" : ", ") + std::to_string(each->first.second);
+    versions += (versions.empty() ? "" : ", ") + std::to_string(each->first.second);
   return make_error(
     errc::malformed,
-    others.empty()
+    versions.empty()
       ? "The message '" + name.substr(0, limits::name_bytes_max)
           + "' is unknown to the other process. Send it only after all processes run a release "
             "that knows it."
       : "The message '" + name + "' is unknown to the other process in version "
-          + std::to_string(version) + "; that process knows version " + others
+          + std::to_string(version) + "; that process knows version " + versions
           + ". Send that version until all processes are upgraded.");
 }
 
@@ -190,13 +190,13 @@ result<caf::message> read_content(const entity_messages::state& known, reader& f
   return out;
 }
 
-void write_error(const entity_messages::state& known, const caf::error& x, writer& f) {
-  const auto name = known.error_names.find(static_cast<std::uint64_t>(x.category()));
-  const auto own_text = text_of(x);
+void write_error(const entity_messages::state& known, const caf::error& failure, writer& f) {
+  const auto name = known.error_names.find(static_cast<std::uint64_t>(failure.category()));
+  const auto own_text = text_of(failure);
   const bool has_name = name != known.error_names.end() && own_text;
   auto category = has_name ? name->second : std::string{};
-  std::uint64_t code = has_name ? x.code() : 0;
-  auto text = (has_name ? *own_text : caf::to_string(x)).substr(0, limits::option_bytes_max);
+  std::uint64_t code = has_name ? failure.code() : 0;
+  auto text = (has_name ? *own_text : caf::to_string(failure)).substr(0, limits::option_bytes_max);
   f.text(category);
   f.number(code);
   f.text(text);
@@ -223,11 +223,11 @@ caf::error error_in(const mail_content& content) {
   return content.get_as<caf::error>(0);
 }
 
-result<std::string> encode_mail(const entity_messages::state& known, const mail_content& content,
-                                bool wants_answer) {
+result<std::string> encode_message(const entity_messages::state& known, const mail_content& content,
+                                   bool wants_reply) {
   std::string out;
   writer f{out, limits::call_bytes_max};
-  std::uint64_t head[]{mail_format, wants_answer ? 1U : 0U};
+  std::uint64_t head[]{format_version, wants_reply ? 1U : 0U};
   f.number(head[0]);
   f.number(head[1]);
   if (auto done = write_content(known, content, out); !done)
@@ -235,11 +235,12 @@ result<std::string> encode_mail(const entity_messages::state& known, const mail_
   return out;
 }
 
-result<entity_mail> decode_mail(const entity_messages::state& known, std::string_view bytes) {
+result<entity_envelope> decode_message(const entity_messages::state& known,
+                                       std::string_view bytes) {
   reader f{bytes};
   std::uint64_t format = 0;
-  std::uint64_t wants_answer = 0;
-  if (!f.number(format) || format != mail_format || !f.number(wants_answer) || wants_answer > 1)
+  std::uint64_t wants_reply = 0;
+  if (!f.number(format) || format != format_version || !f.number(wants_reply) || wants_reply > 1)
     return make_error(
       errc::malformed,
       "The call is not an entity message. All processes that join under this name must "
@@ -247,15 +248,14 @@ result<entity_mail> decode_mail(const entity_messages::state& known, std::string
   auto content = read_content(known, f);
   if (!content)
     return content.error();
-  return entity_mail{wants_answer == 1, std::move(*content)};
+  return entity_envelope{wants_reply == 1, std::move(*content)};
 }
 
-result<std::string> encode_answer(const entity_messages::state& known,
-                                  const mail_content& content) {
+result<std::string> encode_reply(const entity_messages::state& known, const mail_content& content) {
   std::string out;
   writer f{out, limits::call_bytes_max};
   const auto failure = error_in(content);
-  auto kind = static_cast<std::uint64_t>(failure ? answer_kind::error : answer_kind::message);
+  auto kind = static_cast<std::uint64_t>(failure ? reply_kind::error : reply_kind::message);
   f.number(kind);
   if (failure)
     write_error(known, failure, f);
@@ -264,10 +264,10 @@ result<std::string> encode_answer(const entity_messages::state& known,
   return out;
 }
 
-caf::message decode_answer(const entity_messages::state& known, std::string_view bytes) {
+caf::message decode_reply(const entity_messages::state& known, std::string_view bytes) {
   reader f{bytes};
   std::uint64_t kind = 0;
-  if (f.number(kind) && kind == static_cast<std::uint64_t>(answer_kind::error))
+  if (f.number(kind) && kind == static_cast<std::uint64_t>(reply_kind::error))
     return caf::make_message(read_error(known, f));
   auto content = kind == 0 ? read_content(known, f) : make_error(errc::malformed);
   return content ? std::move(*content) : caf::make_message(to_caf_error(content.error()));

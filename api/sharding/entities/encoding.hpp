@@ -25,28 +25,28 @@ public:
   std::map<caf_type, std::pair<std::string, std::uint32_t>> names;
   std::map<std::string, errors> errors_by_name;
   std::map<std::uint64_t, std::string> error_names; ///< By category.
-  std::string mistake;                              ///< What `add` was given wrongly.
+  std::string registration_error;                   ///< What `add` was given wrongly.
 };
 
 namespace api {
 
 using actors::mail_content;
 
-struct entity_mail {
-  bool wants_answer = false;
+struct entity_envelope {
+  bool wants_reply = false;
   caf::message content;
 };
 
 /// Errors: `invalid_argument`: a type that isn't among `known`; `value_too_large`.
-result<std::string> encode_mail(const entity_messages::state& known, const mail_content& content,
-                                bool wants_answer);
+result<std::string> encode_message(const entity_messages::state& known, const mail_content& content,
+                                   bool wants_reply);
 /// Errors: `malformed`.
-result<entity_mail> decode_mail(const entity_messages::state& known, std::string_view bytes);
+result<entity_envelope> decode_message(const entity_messages::state& known, std::string_view bytes);
 
 /// An answer of an actor: also one that is an error. Errors: as `encode_mail`.
-result<std::string> encode_answer(const entity_messages::state& known, const mail_content& content);
+result<std::string> encode_reply(const entity_messages::state& known, const mail_content& content);
 /// What the asker gets: an error where `bytes` is one, or nothing that is known here.
-caf::message decode_answer(const entity_messages::state& known, std::string_view bytes);
+caf::message decode_reply(const entity_messages::state& known, std::string_view bytes);
 
 /// The error that a message is, or none.
 caf::error error_in(const mail_content& content);

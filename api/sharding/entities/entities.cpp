@@ -20,7 +20,7 @@ namespace api {
 namespace {
 
 /// Of an actor that is linked to a handle, or monitored by it: an entity has neither.
-bool is_of_system(const mail_content& x) {
+bool is_system_message(const mail_content& x) {
   return x.size() == 1 && (x.match_element<caf::exit_msg>(0) || x.match_element<caf::down_msg>(0));
 }
 
@@ -29,7 +29,7 @@ public:
   entity_actor(caf::actor_config& config, std::string key, std::shared_ptr<entities::state> all)
     : actors::light_actor(config),
       key_(std::move(key)),
-      all_(std::move(all)) {
+      set_(std::move(all)) {
     // nop
   }
 
@@ -38,14 +38,14 @@ public:
   }
 
 protected:
-  void receive(caf::mailbox_element& mail) override {
-    if (!mail.mid.is_response() && !is_of_system(mail.content()))
-      all_->send(key_, mail);
+  void receive(caf::mailbox_element& envelope) override {
+    if (!envelope.mid.is_response() && !is_system_message(envelope.content()))
+      set_->send(key_, envelope);
   }
 
 private:
   const std::string key_;
-  const std::shared_ptr<entities::state> all_;
+  const std::shared_ptr<entities::state> set_;
 };
 
 } // namespace
@@ -57,12 +57,12 @@ private:
 entities::state::state(caf::actor_system& system,
                        std::shared_ptr<const entity_messages::state> known,
                        const entities_options& options, std::shared_ptr<shards::state> set,
-                       std::shared_ptr<api::call_queue> users)
+                       std::shared_ptr<api::callback_queue> callbacks)
   : system_(system),
     messages_(std::move(known)),
     deadline_(options.deadline),
     on_lost_(options.on_lost),
-    users_(std::move(users)),
+    callbacks_(std::move(callbacks)),
     set_(std::move(set)),
     processes_(set_) {
   // nop
@@ -70,58 +70,58 @@ entities::state::state(caf::actor_system& system,
 
 void entities::state::start_host(spawn_function spawn, const entities_options& options) {
   const auto ms = [](std::chrono::milliseconds x) {
-    return static_cast<std::uint64_t>(countable(x).count());
+    return static_cast<std::uint64_t>(clamp_timeout(x).count());
   };
   const sharding::entity_options lifecycle{options.actors_max, ms(options.quiet_time),
                                            ms(options.drain_timeout), ms(options.shards.patience)};
   const actors::logger_scope scope;
   host_ = system_.spawn<api::entity_host_actor, caf::hidden>(lifecycle, shared_from_this(),
                                                              std::move(spawn));
-  transport()->wake_entities_by(
+  transport()->set_entity_wakeup(
     [host = host_.address()] { api::notify_host(host, api::entity_input_ready{}); });
 }
 
-void entities::state::end() {
+void entities::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
-  set_->end();
+  set_->close();
   // Within a callback, the awaited work may need this thread.
   const bool may_wait = !api::within_callback() && !actors::process_exit::is_exiting();
   const std::chrono::milliseconds timeout{may_wait ? transport()->options().callback_timeout_ms
                                                    : 0};
   if (const auto host = std::exchange(host_, nullptr)) {
-    api::answer_promise<void> promise;
+    api::reply_promise<void> promise;
     const auto terminated = promise.future();
     actors::exit_listeners_of(host).add([promise](const caf::error&) { promise({}); });
     actors::anon_send(host, actors::dismissed{});
     terminated.wait_for(timeout);
   }
   transport()->one_way_messages().wait_for(timeout);
-  users_->close();
+  callbacks_->close();
 }
 
-caf::actor entities::state::at(std::string key) {
+caf::actor entities::state::handle_for(std::string key) {
   return actors::make_light_actor<api::entity_actor>(system_, std::move(key), shared_from_this());
 }
 
-void entities::state::send(const std::string& key, caf::mailbox_element& mail) {
-  const bool is_request = mail.mid.is_request();
+void entities::state::send(const std::string& key, caf::mailbox_element& envelope) {
+  const bool is_request = envelope.mid.is_request();
   client::callback<std::string> done;
   if (is_request)
     done = [known = messages_,
-            requester = actors::reply_target{mail}](const result<std::string>& reply) {
-      auto content = reply ? api::decode_answer(*known, *reply)
+            requester = actors::reply_target{envelope}](const result<std::string>& reply) {
+      auto content = reply ? api::decode_reply(*known, *reply)
                            : caf::make_message(to_caf_error(reply.error()));
       const bool is_error = static_cast<bool>(api::error_in(content));
       requester.reply(std::move(content), is_error);
     };
   else
     done = track_one_way(key);
-  auto bytes = api::encode_mail(*messages_, mail.content(), is_request);
+  auto bytes = api::encode_message(*messages_, envelope.content(), is_request);
   if (!bytes)
     return done(bytes.error());
   // A hand-off shortens the timeouts of an entity's requests, except those of its exit handler.
-  const auto sender = is_request ? api::entity_of(mail.sender) : nullptr;
+  const auto sender = is_request ? api::entity_of(envelope.sender) : nullptr;
   std::optional<api::origin_scope> scope;
   if (sender != nullptr && sender->reason == stop_reason::none)
     scope.emplace(sender->common->origin);
@@ -133,7 +133,7 @@ client::callback<std::string> entities::state::track_one_way(const std::string& 
   return [self = shared_from_this(), key](const result<std::string>& outcome) {
     if (outcome)
       return self->transport()->one_way_messages().done();
-    self->users_->add([self, key, reason = outcome.error()] {
+    self->callbacks_->add([self, key, reason = outcome.error()] {
       self->report_lost(key, reason);
       self->transport()->one_way_messages().done();
     });
@@ -145,7 +145,7 @@ void entities::state::report_lost(const std::string& key, const error& reason) {
   const auto total = transport()->count_lost_message();
   bool is_reported = false;
   if (on_lost_)
-    users_->call(api::callback_kind::may_block, [&] {
+    callbacks_->call(api::callback_kind::may_block, [&] {
       is_reported = true;
       on_lost_(key, reason);
     });
@@ -160,8 +160,8 @@ result<entities> entities::join(const client& store, caf::actor_system& host, st
                                 const entity_messages& messages, spawn_function spawn,
                                 const entities_options& options) {
   const std::shared_ptr<const entity_messages::state> known = messages.all();
-  if (!known->mistake.empty())
-    return make_error(errc::invalid_argument, known->mistake);
+  if (!known->registration_error.empty())
+    return make_error(errc::invalid_argument, known->registration_error);
   if (options.quiet_time <= std::chrono::milliseconds::zero())
     return make_error(errc::invalid_argument,
                       "entities_options::quiet_time must be greater than zero.");
@@ -173,7 +173,7 @@ result<entities> entities::join(const client& store, caf::actor_system& host, st
   if (!set)
     return set.error();
   entities out{std::make_shared<state>(host, known, options, *set,
-                                       client::state::handle_of(store).queue_for_user())};
+                                       client::state::handle_of(store).make_callback_queue())};
   if (hosts_entities)
     out.state_->start_host(std::move(spawn), options);
   if (const auto joined = (*set)->join(); !joined)
@@ -190,17 +190,17 @@ entities::entities(entities&&) noexcept = default;
 entities& entities::operator=(entities&& other) noexcept {
   if (this != &other)
     if (const auto before = std::exchange(state_, std::move(other.state_)))
-      before->end();
+      before->close();
   return *this;
 }
 
 entities::~entities() {
   if (state_)
-    state_->end();
+    state_->close();
 }
 
 caf::actor entities::at(std::string key) const {
-  return state_->at(std::move(key));
+  return state_->handle_for(std::move(key));
 }
 
 const shards& entities::processes() const noexcept {

@@ -23,20 +23,20 @@ public:
   /// `users`: provides the threads for `on_lost`.
   state(caf::actor_system& system, std::shared_ptr<const entity_messages::state> known,
         const entities_options& options, std::shared_ptr<shards::state> set,
-        std::shared_ptr<api::call_queue> users);
+        std::shared_ptr<api::callback_queue> callbacks);
 
   void start_host(spawn_function spawn, const entities_options& options);
   /// Stops this process's entities. Later messages from this process fail with `shutting_down`.
-  void end();
+  void close();
 
-  caf::actor at(std::string key);
+  caf::actor handle_for(std::string key);
   /// Takes a message that was sent to the handle of `key`.
-  void send(const std::string& key, caf::mailbox_element& mail);
+  void send(const std::string& key, caf::mailbox_element& envelope);
 
   const quorate::shards& processes() const noexcept {
     return processes_;
   }
-  const std::shared_ptr<api::set_calls>& transport() const noexcept {
+  const std::shared_ptr<api::shard_set_calls>& transport() const noexcept {
     return set_->calls();
   }
   const std::shared_ptr<const entity_messages::state>& messages() const noexcept {
@@ -51,7 +51,7 @@ private:
   const std::shared_ptr<const entity_messages::state> messages_;
   const std::chrono::milliseconds deadline_;
   const std::function<void(const std::string&, const error&)> on_lost_;
-  const std::shared_ptr<api::call_queue> users_;
+  const std::shared_ptr<api::callback_queue> callbacks_;
   const std::shared_ptr<shards::state> set_;
   const quorate::shards processes_;
   caf::actor host_; ///< Null: the process only sends messages.

@@ -37,7 +37,7 @@ caf::behavior entity_host_actor::make_behavior() {
       if (const auto found = activations_.find(x.id); found != activations_.end())
         found->second.on_bounced(x);
       else
-        set_->transport()->handled(x.call, entity_did_not_reply());
+        set_->transport()->complete_call(x.call, entity_did_not_reply());
     },
     [this](const entity_terminated& x) {
       if (const auto found = activations_.extract(x.id))
