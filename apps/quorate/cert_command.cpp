@@ -197,8 +197,8 @@ int make_owner(const cert_settings& settings, certificate_role role) {
     return refuse(by.error(),
                   "The CA's certificate is " + path_in(settings.ca_dir, authority_stem, ".pem."));
   if (by->cluster_name.empty() && !settings.cluster)
-    return refuse_usage("cert",
-                        "the CA's certificate names no cluster; give the name with --cluster.");
+    return report_usage_error(
+      "cert", "the CA's certificate names no cluster; give the name with --cluster.");
   const certificate_owner owner{settings.cluster.value_or(by->cluster_name), role,
                                 *settings.operand};
   const auto wanted = validity(settings, owner_days);
@@ -289,14 +289,14 @@ int cert_command(int argc, const char* const* argv) {
     }
     po::notify(given);
   } catch (const po::error& wrong) {
-    return refuse_usage("cert", std::string{wrong.what()} + '.');
+    return report_usage_error("cert", std::string{wrong.what()} + '.');
   }
   const kind* chosen = nullptr;
   for (const auto& each : kinds())
     if (each.word == settings.what)
       chosen = &each;
   if (const auto no = objection(settings, given, chosen))
-    return refuse_usage("cert", *no);
+    return report_usage_error("cert", *no);
   return run(settings, *chosen);
 }
 

@@ -26,26 +26,26 @@ process_options process_presets(const node_options& node) {
   return out;
 }
 
-result<void> begin(node& alone, const node_options& options, std::ostream& out) {
-  constexpr std::chrono::seconds patience{60}; // A large store has to be read.
-  if (const auto own = alone.status(); own && !own->cluster) {
-    membership_policy one;
-    one.target_members = 1;
-    one.warm_spares = 0;
-    if (auto founded = alone.provision(one); !founded)
-      return founded.error();
+result<void> start_cluster(node& self, const node_options& options, std::ostream& out) {
+  constexpr std::chrono::seconds join_timeout{60}; // A large store has to be read.
+  if (const auto status = self.status(); status && !status->cluster) {
+    membership_policy policy;
+    policy.target_members = 1;
+    policy.warm_spares = 0;
+    if (auto provisioned = self.provision(policy); !provisioned)
+      return provisioned.error();
   }
-  auto joined = alone.wait_until_joined(patience);
-  const auto own = joined ? alone.status() : joined.error();
-  if (!own)
-    return own.error();
-  if (const auto read = alone.client().get("health"); !read) // Its election may be a tick away.
+  auto joined = self.wait_until_joined(join_timeout);
+  const auto status = joined ? self.status() : joined.error();
+  if (!status)
+    return status.error();
+  if (const auto read = self.client().get("health"); !read) // Its election may be a tick away.
     return read.error();
-  out << "quorate  " << own->address << '\n';
-  if (const auto url = served_at(*own, "etcd"); !url.empty())
+  out << "quorate  " << status->address << '\n';
+  if (const auto url = served_at(*status, "etcd"); !url.empty())
     out << "etcd     " << url << '\n';
-  if (const auto at = served_at(*own, "http"); !at.empty())
-    out << "page     http://" << at << "/\n";
+  if (const auto address = served_at(*status, "http"); !address.empty())
+    out << "page     http://" << address << "/\n";
   out << "data     " << (options.data_dir.empty() ? "in memory" : options.data_dir) << std::endl;
   return {};
 }

@@ -15,6 +15,6 @@ node_options node_presets();
 process_options process_presets(const node_options& node);
 
 /// Founds the cluster unless the node's data has one, and says where it is once it takes writes.
-result<void> begin(node& alone, const node_options& options, std::ostream& out);
+result<void> start_cluster(node& self, const node_options& options, std::ostream& out);
 
 } // namespace quorate::app::dev

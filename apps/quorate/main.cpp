@@ -28,7 +28,7 @@ void warn_about_etcd_variables(const std::string& verb) {
 } // namespace
 
 int main(int argc, char** argv) {
-  app::hold_standard_streams();
+  app::reserve_standard_streams();
   std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
   if (argc > 0 && std::filesystem::path{argv[0]}.filename() == "etcd")
     words.insert(words.begin(), "etcd");
@@ -43,5 +43,5 @@ int main(int argc, char** argv) {
   const int code = app::run_command(
     words,
     {std::cin, std::cout, std::cerr, quorate::process_environment, app::connect_remotely, table});
-  return app::with_output_written(code);
+  return app::exit_code_after_flush(code);
 }

@@ -22,8 +22,9 @@ int recover_command(int argc, const char* const* argv);
 int serve_command(int argc, const char* const* argv);
 
 /// Says what is wrong with the words after `quorate VERB`. Returns the exit code.
-inline int refuse_usage(const std::string& verb, const std::string& sentence) {
-  std::cerr << "quorate " << verb << ": " << sentence << "\nTry 'quorate " << verb << " --help'.\n";
+inline int report_usage_error(const std::string& subcommand, const std::string& message) {
+  std::cerr << "quorate " << subcommand << ": " << message << "\nTry 'quorate " << subcommand
+            << " --help'.\n";
   return exit_usage;
 }
 

@@ -150,7 +150,7 @@ int recover_command(int argc, const char* const* argv) {
     }
     po::notify(given);
   } catch (const po::error& wrong) {
-    return refuse_usage("recover", std::string{wrong.what()} + '.');
+    return report_usage_error("recover", std::string{wrong.what()} + '.');
   }
   if (given.count("word") != 0) {
     const auto& words = given["word"].as<std::vector<std::string>>();
@@ -158,7 +158,7 @@ int recover_command(int argc, const char* const* argv) {
     settings.directories.assign(words.begin() + 1, words.end());
   }
   if (const auto no = objection(settings))
-    return refuse_usage("recover", *no);
+    return report_usage_error("recover", *no);
   return run(settings);
 }
 

@@ -12,8 +12,8 @@ std::uint32_t extend(std::uint32_t crc, const char* bytes,
                      std::size_t size) __asm__("__wrap__ZN7rocksdb6crc32c6ExtendEjPKcm");
 
 std::uint32_t extend(std::uint32_t crc, const char* bytes, std::size_t size) {
-  static const bool is_quick = has_crc32c();
-  return is_quick ? crc32c(crc, bytes, size) : extend_by_table(crc, bytes, size);
+  static const bool is_accelerated = has_crc32c();
+  return is_accelerated ? crc32c(crc, bytes, size) : extend_by_table(crc, bytes, size);
 }
 
 } // namespace quorate::app

@@ -46,17 +46,17 @@ po::options_description all_options() {
 }
 
 /// The node's own port has the same rule.
-result<void> check_etcd(const serve_options& x) {
-  const auto& etcd = x.process.etcd;
-  const bool has_tls = x.etcd_tls_files().wanted();
-  if (etcd == "off" || has_tls || x.node.insecure || is_loopback(*parse_endpoint(etcd)))
+result<void> check_etcd_security(const serve_options& options) {
+  const auto& etcd = options.process.etcd;
+  const bool has_tls = options.etcd_tls_files().wanted();
+  if (etcd == "off" || has_tls || options.node.insecure || is_loopback(*parse_endpoint(etcd)))
     return {};
-  if (!x.node.tls_secret_file.empty())
+  if (!options.node.tls_secret_file.empty())
     return make_error(errc::invalid_argument,
                       "--etcd is '" + etcd
                         + "', and --tls-secret doesn't secure that port; give --etcd-cert and "
                           "--etcd-key, or listen on 127.0.0.1, or add --insecure.");
-  if (x.node.tls.wanted())
+  if (options.node.tls.wanted())
     return make_error(
       errc::invalid_argument,
       "--etcd is '" + etcd
@@ -69,24 +69,24 @@ result<void> check_etcd(const serve_options& x) {
         "--tls-cert and --tls-key, or listen on 127.0.0.1, or add --insecure.");
 }
 
-std::vector<setting_note> notes_for(const node_options& node) {
+std::vector<setting_note> setting_warnings(const node_options& node) {
   std::vector<setting_note> notes;
   for (auto& variable : etcd_variables())
     notes.push_back({std::move(variable), "Ignored: only 'quorate etcd' reads etcd's variables."});
-  const auto is_own = [&node](const std::string& entry) {
+  const auto is_this_node = [&node](const std::string& entry) {
     const auto name = entry.substr(0, entry.rfind('='));
     return name.substr(0, name.find_last_not_of(" \t") + 1) == node.name;
   };
   const auto& listed = node.initial_nodes;
-  if (!listed.empty() && std::none_of(listed.begin(), listed.end(), is_own))
+  if (!listed.empty() && std::none_of(listed.begin(), listed.end(), is_this_node))
     notes.push_back({"--initial-nodes", "This node isn't listed, so it uses the list as seeds."});
   return notes;
 }
 
 /// Tells systemd when the node has joined and knows a leader, unless the process stops first.
 void notify_when_ready(const std::string& socket_name, node& self, service::service_log& log,
-                       service::process_end& end) {
-  while (!end.wait_for(std::chrono::milliseconds{50})) {
+                       service::process_end& shutdown) {
+  while (!shutdown.wait_for(std::chrono::milliseconds{50})) {
     if (const auto status = self.status(); !status || !status->leader)
       continue;
     if (const auto sent = notify_ready(socket_name); !sent)
@@ -108,9 +108,9 @@ result<serve_options> options_from(const po::variables_map& line, bool is_dev) {
   if (!process)
     return process.error();
   serve_options out{std::move(*node), std::move(*process)};
-  if (auto valid = check_etcd(out); !valid)
+  if (auto valid = check_etcd_security(out); !valid)
     return valid.error();
-  out.notes = notes_for(out.node);
+  out.notes = setting_warnings(out.node);
   return out;
 }
 
@@ -122,66 +122,70 @@ tls_options serve_options::etcd_tls_files() const {
   return process.etcd_tls_files.wanted() ? process.etcd_tls_files : node.tls;
 }
 
-int report_start_failure(const std::string& verb, const error& why) {
-  std::cerr << "quorate " << verb << ": " << why.message << '\n';
-  if (const auto next = advice_for(why.code); !next.empty() && why.code != errc::invalid_argument)
+int report_start_failure(const std::string& subcommand, const error& failure) {
+  std::cerr << "quorate " << subcommand << ": " << failure.message << '\n';
+  if (const auto next = advice_for(failure.code);
+      !next.empty() && failure.code != errc::invalid_argument)
     std::cerr << next << '\n';
-  return why.code == errc::invalid_argument ? exit_usage : exit_code_of(why.code);
+  return failure.code == errc::invalid_argument ? exit_usage : exit_code_of(failure.code);
 }
 
-int run_node(const std::string& verb, const serve_options& with, const etcd_starter& etcd) {
-  service::process_end end; // Before there are other threads, which inherit what it does to
-                            // signals.
-  service::node_process what;
-  what.node = with.node;
-  what.process = with.process;
-  what.version = QUORATE_VERSION;
-  what.exit_code = exit_code_of;
+int run_node(const std::string& subcommand, const serve_options& options,
+             const etcd_starter& etcd) {
+  service::process_end shutdown; // Before there are other threads, which inherit what it does to
+                                 // signals.
+  service::node_process process;
+  process.node = options.node;
+  process.process = options.process;
+  process.version = QUORATE_VERSION;
+  process.exit_code = exit_code_of;
   if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
-    what.work = [socket_name, &end](node& self, service::node_service& beside) {
-      notify_when_ready(socket_name, self, beside.log(), end);
-      end.wait();
+    process.work = [socket_name, &shutdown](node& self, service::node_service& services) {
+      notify_when_ready(socket_name, self, services.log(), shutdown);
+      shutdown.wait();
       return result<void>{};
     };
-  auto notes = with.notes;
-  what.start_beside = [&](node& of, service::node_service& beside) {
+  auto notes = options.notes;
+  process.start_beside = [&](node& self, service::node_service& services) {
     for (const auto& note : std::exchange(notes, {})) // This function may be retried.
-      beside.log().setting(note.name, note.message);
+      services.log().setting(note.name, note.message);
     result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
-    if (with.process.etcd != "off")
-      front = etcd(of, with, beside);
-    if (front && verb == "dev")
-      if (auto begun = dev::begin(of, with.node, std::cout); !begun)
-        front = begun.error();
+    if (options.process.etcd != "off")
+      front = etcd(self, options, services);
+    if (front && subcommand == "dev")
+      if (auto started = dev::start_cluster(self, options.node, std::cout); !started)
+        front = started.error();
     return front;
   };
-  const auto outcome = service::run(what, end);
+  const auto outcome = service::run(process, shutdown);
   using kind = service::node_process_outcome::kind;
   if (outcome.what == kind::not_started)
-    return report_start_failure(verb, outcome.why);
+    return report_start_failure(subcommand, outcome.why);
   return outcome.what == kind::done ? exit_ok : exit_code_of(outcome.why.code);
 }
 
 int serve(int argc, const char* const* argv, const etcd_starter& etcd) {
   if (std::string_view{argv[0]} == "etcd")
     return report_start_failure("etcd", exec_etcd_program(argc, argv));
-  const std::string verb = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
-  const auto say = [&verb](const error& why) { return report_start_failure(verb, why); };
+  const std::string subcommand = std::string_view{argv[0]} == "dev" ? "dev" : "serve";
+  const auto report = [&subcommand](const error& failure) {
+    return report_start_failure(subcommand, failure);
+  };
   const auto known = all_options();
-  const std::vector<std::string> words(argv + 1, argv + argc);
-  const auto line = parse_command_line(words, known);
+  const std::vector<std::string> args(argv + 1, argv + argc);
+  const auto line = parse_command_line(args, known);
   if (!line)
-    return say(line.error());
+    return report(line.error());
   if (line->count("help") > 0) {
-    std::cout << (verb == "dev" ? dev::usage : usage) << known;
+    std::cout << (subcommand == "dev" ? dev::usage : usage) << known;
     return exit_ok;
   }
-  const auto options = options_from(*line, verb == "dev");
+  const auto options = options_from(*line, subcommand == "dev");
   if (!options)
-    return say(options.error());
+    return report(options.error());
   if (!etcd && options->process.etcd != "off")
-    return say(exec_etcd_program(argc, argv));
-  return run_node(verb, *options, etcd);
+    return report(exec_etcd_program(argc, argv));
+  return run_node(subcommand, *options, etcd);
 }
 
 } // namespace quorate::app

@@ -43,17 +43,17 @@ struct serve_options {
 
 /// Starts what speaks etcd's protocol beside a node. It ends with the last who has it.
 using etcd_starter = std::function<result<std::shared_ptr<void>>(
-  node& of, const serve_options& with, service::node_service& beside)>;
+  node& self, const serve_options& options, service::node_service& services)>;
 
 /// `argv[0]` is the verb. Returns the exit code. Without `etcd`, and if the options want it, the
 /// process becomes the program that has it.
 int serve(int argc, const char* const* argv, const etcd_starter& etcd);
 
 /// Runs a node with validated options. Returns the exit code.
-int run_node(const std::string& verb, const serve_options& with, const etcd_starter& etcd);
+int run_node(const std::string& subcommand, const serve_options& options, const etcd_starter& etcd);
 
 /// Prints the error, and returns the exit code.
-int report_start_failure(const std::string& verb, const error& why);
+int report_start_failure(const std::string& subcommand, const error& failure);
 
 /// The name of that program. It lies beside `quorate`, or where the installation keeps programs
 /// that nobody calls by hand.

@@ -18,59 +18,60 @@ namespace app = quorate::app;
 
 /// Clients of etcd look for the host's name in a certificate, which nodes don't. Empty: it is
 /// there.
-std::string objection_to(const std::string& certificate_file, const std::string& url) {
-  const auto at = quorate::parse_endpoint(url.substr(url.find("//") + 2));
+std::string certificate_host_warning(const std::string& certificate_file, const std::string& url) {
+  const auto address = quorate::parse_endpoint(url.substr(url.find("//") + 2));
   const auto pem = app::read_small_file(certificate_file, app::pem_bytes_max);
-  if (!at || !pem)
+  if (!address || !pem)
     return {};
-  const auto named = quorate::certificate_is_for(*pem, at->host);
+  const auto named = quorate::certificate_is_for(*pem, address->host);
   if (!named || *named)
     return {};
-  return "The certificate doesn't name " + at->host
-         + ", so etcd clients will reject it; 'quorate cert node NAME --host " + at->host
+  return "The certificate doesn't name " + address->host
+         + ", so etcd clients will reject it; 'quorate cert node NAME --host " + address->host
          + "' creates a suitable certificate.";
 }
 
-quorate::result<std::shared_ptr<void>> start_front(quorate::node& of,
-                                                   const app::serve_options& with,
-                                                   quorate::service::node_service& beside) {
+quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
+                                                         const app::serve_options& config,
+                                                         quorate::service::node_service& services) {
   quorate::etcd::front_options options;
-  options.listen = with.process.etcd;
-  options.advertise = with.process.etcd_advertise;
-  options.tls = with.etcd_tls_files();
-  options.external_ca = with.process.etcd_tls_files.wanted();
+  options.listen = config.process.etcd;
+  options.advertise = config.process.etcd_advertise;
+  options.tls = config.etcd_tls_files();
+  options.external_ca = config.process.etcd_tls_files.wanted();
   const bool has_node_tls = options.tls.wanted() && !options.external_ca;
-  options.common_name_auth = with.process.etcd_common_name_auth;
-  options.metrics_without_auth = with.process.metrics_without_auth;
-  options.anonymous_access = with.etcd_port.anonymous_access;
-  options.extra_urls = with.etcd_port.extra_urls;
-  options.metrics_urls = with.etcd_port.metrics_urls;
-  options.advertise_scheme = with.etcd_port.advertise_scheme;
-  options.certificate_optional = with.process.etcd_tls == "server";
-  options.tokens = {with.process.etcd_token_ttl, with.process.etcd_jwt_key,
-                    with.process.etcd_jwt_public_key, with.process.etcd_jwt_method};
-  options.progress_interval = with.process.etcd_progress_interval;
-  options.metrics = [&beside] { return beside.metrics(); };
+  options.common_name_auth = config.process.etcd_common_name_auth;
+  options.metrics_without_auth = config.process.metrics_without_auth;
+  options.anonymous_access = config.etcd_port.anonymous_access;
+  options.extra_urls = config.etcd_port.extra_urls;
+  options.metrics_urls = config.etcd_port.metrics_urls;
+  options.advertise_scheme = config.etcd_port.advertise_scheme;
+  options.certificate_optional = config.process.etcd_tls == "server";
+  options.tokens = {config.process.etcd_token_ttl, config.process.etcd_jwt_key,
+                    config.process.etcd_jwt_public_key, config.process.etcd_jwt_method};
+  options.progress_interval = config.process.etcd_progress_interval;
+  options.metrics = [&services] { return services.metrics(); };
   if (options.external_ca) // The node reports failures of its own files.
-    options.on_tls_failure = [&beside](const quorate::error& failure) {
-      beside.log().failed("etcd_certificate", failure);
+    options.on_tls_failure = [&services](const quorate::error& failure) {
+      services.log().failed("etcd_certificate", failure);
     };
-  auto made = quorate::etcd::front::start(of, std::move(options));
-  if (!made)
-    return made.error();
-  const auto& url = made->url();
-  beside.log().serves_etcd(url, has_node_tls ? objection_to(with.node.tls.certificate_file, url)
-                                             : std::string{});
-  return std::shared_ptr<void>{std::make_shared<quorate::etcd::front>(std::move(*made))};
+  auto server = quorate::etcd::front::start(node, std::move(options));
+  if (!server)
+    return server.error();
+  const auto& url = server->url();
+  services.log().serves_etcd(
+    url,
+    has_node_tls ? certificate_host_warning(config.node.tls.certificate_file, url) : std::string{});
+  return std::shared_ptr<void>{std::make_shared<quorate::etcd::front>(std::move(*server))};
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
-  app::hold_standard_streams();
+  app::reserve_standard_streams();
   // Behind the program's name comes the verb, as after `quorate`.
   if (argc > 1 && std::string_view{argv[1]} == "etcd")
-    return app::with_output_written(
-      app::etcd_config::etcd_command({argv + 2, argv + argc}, quorate::etcd::version, start_front));
-  return app::with_output_written(app::serve(argc - 1, argv + 1, start_front));
+    return app::exit_code_after_flush(app::etcd_config::etcd_command(
+      {argv + 2, argv + argc}, quorate::etcd::version, start_etcd_server));
+  return app::exit_code_after_flush(app::serve(argc - 1, argv + 1, start_etcd_server));
 }

@@ -5,10 +5,10 @@ namespace quorate::app {
 
 /// The number of one that is closed would go to the next file or connection, and what is said to
 /// people would be written there. Here it takes the number, and can't be used either.
-void hold_standard_streams();
+void reserve_standard_streams();
 
 /// What wasn't written, onto a full disk or so, wasn't told to anybody; another code tells more.
 /// Returns the exit code.
-int with_output_written(int code);
+int exit_code_after_flush(int code);
 
 } // namespace quorate::app

@@ -14,13 +14,13 @@ using testing::HasSubstr;
 
 TEST(words_on_a_line, are_shown_as_they_are_if_they_are_words) {
   for (const char* plain : {"job/7", "{\"a\":1}", "gr\xc3\xbc\xc3\x9f", "it's", "--x", "a\\b"})
-    EXPECT_EQ(word_of(plain), plain);
-  EXPECT_EQ(rest_of_line("two words"), "two words");
-  EXPECT_EQ(word_of("two words"), "\"two words\"");
-  EXPECT_EQ(word_of(""), "\"\"");
-  EXPECT_EQ(rest_of_line(" x"), "\" x\"");
-  EXPECT_EQ(rest_of_line("a\nb\x1b"), "\"a\\nb\\x1b\"");
-  EXPECT_EQ(rest_of_line("\xff\xc3\xbc"), "\"\\xff\\xc3\\xbc\"");
+    EXPECT_EQ(quote_token(plain), plain);
+  EXPECT_EQ(quote_last_field("two words"), "two words");
+  EXPECT_EQ(quote_token("two words"), "\"two words\"");
+  EXPECT_EQ(quote_token(""), "\"\"");
+  EXPECT_EQ(quote_last_field(" x"), "\" x\"");
+  EXPECT_EQ(quote_last_field("a\nb\x1b"), "\"a\\nb\\x1b\"");
+  EXPECT_EQ(quote_last_field("\xff\xc3\xbc"), "\"\\xff\\xc3\\xbc\"");
 }
 
 TEST(words_on_a_line, are_read_back_to_the_byte) {
@@ -33,29 +33,29 @@ TEST(words_on_a_line, are_read_back_to_the_byte) {
         std::string{"\xc2\x9b"
                     "2J"},
         std::string{"gr\xc3\xbc\xc3\x9f\n"}, std::string{"\\"}, std::string{"\xc2\xa3 1"}}) {
-    const auto shown = word_of(bytes) + " behind";
+    const auto shown = quote_token(bytes) + " behind";
     EXPECT_EQ(shown.find('\n'), std::string::npos);
     line_reader in{shown};
-    const auto read = in.word();
+    const auto read = in.next_token();
     ASSERT_TRUE(read) << shown << ": " << read.error().message;
     EXPECT_EQ(*read, bytes) << shown;
-    EXPECT_EQ(*in.word(), "behind");
+    EXPECT_EQ(*in.next_token(), "behind");
     EXPECT_TRUE(in.at_end());
   }
 }
 
 TEST(words_on_a_line, may_be_spelt_as_json_has_strings) {
   line_reader in{R"("\u00fc\ud83d\ude00\/\t" 'a "b" \n' plain)"};
-  EXPECT_EQ(*in.word(), "\xc3\xbc\xf0\x9f\x98\x80/\t");
-  EXPECT_EQ(*in.word(), "a \"b\" \\n");
-  EXPECT_EQ(*in.word(), "plain");
-  EXPECT_FALSE(in.word());
+  EXPECT_EQ(*in.next_token(), "\xc3\xbc\xf0\x9f\x98\x80/\t");
+  EXPECT_EQ(*in.next_token(), "a \"b\" \\n");
+  EXPECT_EQ(*in.next_token(), "plain");
+  EXPECT_FALSE(in.next_token());
 }
 
 TEST(words_on_a_line, that_are_misspelt_are_refused) {
   for (const char* wrong : {"\"open", "'open", "\"\\q\"", "\"\\x4\"", "\"\\xgg\"", "\"\\u12\"",
                             "\"\\ud83d\"", "\"a\"b", "\"a\\"})
-    EXPECT_FALSE(line_reader{wrong}.word()) << wrong;
+    EXPECT_FALSE(line_reader{wrong}.next_token()) << wrong;
 }
 
 TEST(input, is_read_to_its_end_or_refused) {

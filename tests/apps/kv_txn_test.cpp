@@ -16,7 +16,7 @@ using testing::HasSubstr;
 
 result<txn> read_lines(const std::string& text) {
   static const auto table = all_verbs({});
-  return txn_from(text, table);
+  return parse_txn(text, table);
 }
 
 TEST(txn_lines, have_comparisons_and_two_branches) {

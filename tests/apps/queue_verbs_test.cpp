@@ -95,12 +95,12 @@ TEST(times, are_rfc_3339_with_an_offset_or_unix_seconds) {
 }
 
 TEST(last_words, are_the_end_of_a_long_text_in_one_line) {
-  EXPECT_EQ(last_words(" a\r\n\tb \n"), "a b");
-  EXPECT_EQ(last_words(std::string(5'000, 'x')).size(), 1'000U);
+  EXPECT_EQ(stderr_summary(" a\r\n\tb \n"), "a b");
+  EXPECT_EQ(stderr_summary(std::string(5'000, 'x')).size(), 1'000U);
   std::string umlauts;
   for (int i = 0; i < 1'000; ++i)
     umlauts += "\xC3\xA4";
-  EXPECT_EQ(last_words(umlauts + "b").size(), 999U);
+  EXPECT_EQ(stderr_summary(umlauts + "b").size(), 999U);
 }
 
 TEST(priorities, may_be_below_0) {

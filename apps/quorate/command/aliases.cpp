@@ -12,8 +12,8 @@ namespace {
 using argument_list = std::vector<std::string>;
 
 struct synonym {
-  std::string_view typed;
-  std::string_view meant;
+  std::string_view alias;
+  std::string_view canonical;
 };
 
 /// A synonym applies only where the typed word isn't a subcommand, and the meant word is.
@@ -46,8 +46,8 @@ std::string path_in_group(const verb_table& table, const std::string& group,
   if (is_subcommand_or_group(table, prefix + typed))
     return prefix + typed;
   for (const auto& each : subcommand_synonyms)
-    if (auto path = prefix + std::string{each.meant};
-        each.typed == typed && is_subcommand_or_group(table, path))
+    if (auto path = prefix + std::string{each.canonical};
+        each.alias == typed && is_subcommand_or_group(table, path))
       return path;
   return {};
 }
@@ -91,8 +91,8 @@ const option* find_option(const verb& subcommand, const std::string& name) {
   if (const auto* found = named(name))
     return found;
   for (const auto& each : option_synonyms)
-    if (each.typed == name)
-      return named(each.meant);
+    if (each.alias == name)
+      return named(each.canonical);
   return nullptr;
 }
 

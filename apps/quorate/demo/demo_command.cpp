@@ -70,10 +70,10 @@ int demo_command(int argc, const char* const* argv) {
     }
     po::notify(given);
   } catch (const po::error& wrong) {
-    return refuse_usage("demo", std::string{wrong.what()} + '.');
+    return report_usage_error("demo", std::string{wrong.what()} + '.');
   }
   if (const auto no = objection(settings))
-    return refuse_usage("demo", *no);
+    return report_usage_error("demo", *no);
   return run_demo(settings);
 }
 

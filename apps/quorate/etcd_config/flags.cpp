@@ -87,12 +87,12 @@ const std::map<std::string, flag, std::less<>>& all_flags() {
     std::map<std::string, flag, std::less<>> flags;
     for (const auto& group : flag_groups) {
       for (auto rest = group.names; !rest.empty();) {
-        const auto word = rest.substr(0, rest.find(' '));
-        rest.remove_prefix(std::min(word.size() + 1, rest.size()));
-        const auto name = word.substr(0, word.find_first_of("?="));
-        const bool is_boolean = word.back() == '?';
+        const auto entry = rest.substr(0, rest.find(' '));
+        rest.remove_prefix(std::min(entry.size() + 1, rest.size()));
+        const auto name = entry.substr(0, entry.find_first_of("?="));
+        const bool is_boolean = entry.back() == '?';
         const auto harmless = is_boolean ? "false"
-                                         : word.substr(std::min(name.size() + 1, word.size()));
+                                         : entry.substr(std::min(name.size() + 1, entry.size()));
         flags.emplace(name, flag{group.handling, is_boolean, harmless, group.explanation});
       }
     }

@@ -81,10 +81,10 @@ result<void> settings::set(const std::string& name, setting given) {
     return {};
   static const std::set<std::string> true_words{"true", "t", "1", "yes", "y", "on"};
   static const std::set<std::string> false_words{"false", "f", "0", "no", "n", "off"};
-  const auto word = lower_case(value);
-  if (true_words.count(word) == 0 && false_words.count(word) == 0)
+  const auto lowered = lower_case(value);
+  if (true_words.count(lowered) == 0 && false_words.count(lowered) == 0)
     return invalid(name, "'" + value + "' is neither true nor false.");
-  value = true_words.count(word) != 0 ? "true" : "false";
+  value = true_words.count(lowered) != 0 ? "true" : "false";
   return {};
 }
 

@@ -183,13 +183,14 @@ result<void> map_client_urls(const settings& given, serve_options& options) {
   options.process.etcd = primary.listen_address();
   options.process.etcd_advertise = advertised->advertised_address();
   options.etcd_port.advertise_scheme = advertised->scheme();
-  for (const auto& each : *listen) {
-    if (&each != &primary)
-      options.etcd_port.extra_urls.push_back(each.listen_url());
-    if (!each.https && !is_loopback(each.address))
+  for (const auto& listener : *listen) {
+    if (&listener != &primary)
+      options.etcd_port.extra_urls.push_back(listener.listen_url());
+    if (!listener.https && !is_loopback(listener.address))
       options.notes.push_back(
         {"--listen-client-urls",
-         each.listen_url() + " has no TLS: unless auth is enabled, every client has full access."});
+         listener.listen_url()
+           + " has no TLS: unless auth is enabled, every client has full access."});
   }
   for (const auto& each : *metrics)
     options.etcd_port.metrics_urls.push_back(each.listen_url());

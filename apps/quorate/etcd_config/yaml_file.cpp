@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::size_t yaml_bytes_max = std::size_t{256} << 10;
 
-error invalid_at(const std::string& place, const std::string& message) {
-  return make_error(errc::invalid_argument, place + ": " + message);
+error invalid_at(const std::string& location, const std::string& message) {
+  return make_error(errc::invalid_argument, location + ": " + message);
 }
 
 result<std::string> read_yaml_text(const std::string& path) {

@@ -13,36 +13,36 @@ namespace quorate::app {
 
 namespace {
 
-result<std::string> procedure_input(call& in) {
+result<std::string> procedure_input(call& context) {
   constexpr std::size_t input_bytes_max = std::size_t{2} << 20; // As `client::call` has it.
-  const auto& operands = in.given().operands;
+  const auto& operands = context.given().operands;
   if (operands.size() < 2)
     return std::string{};
   if (operands[1] != "-")
     return operands[1];
-  return read_all(in.around().in, input_bytes_max, "standard input");
+  return read_all(context.around().in, input_bytes_max, "standard input");
 }
 
-int call_procedure(call& in) {
-  auto input = procedure_input(in);
+int call_procedure(call& context) {
+  auto input = procedure_input(context);
   if (!input)
-    return in.fail(input.error());
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto done = (*reached)->client().call(in.given().operands[0], std::move(*input));
+    return context.fail(input.error());
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto done = (*cluster)->client().call(context.given().operands[0], std::move(*input));
   if (!done)
-    return in.fail(done.error());
+    return context.fail(done.error());
   json_object body;
-  put_bytes(body, "answer", done->answer);
+  set_bytes_field(body, "answer", done->answer);
   body["revision"] = done->at.value;
-  return in.answer("cli-kv-call", std::move(body), done->answer);
+  return context.answer("cli-kv-call", std::move(body), done->answer);
 }
 
 } // namespace
 
-void add_call_verb(verb_table& to) {
-  to.push_back(
+void add_call_verb(verb_table& table) {
+  table.push_back(
     {"kv call",
      "PROCEDURE [INPUT|-]",
      1,

@@ -16,8 +16,8 @@ namespace quorate::app {
 namespace {
 
 /// Returns an error's number. Signals are as a shell would have them: the library takes some.
-int start(pid_t& child, int input, std::vector<std::string> words,
-          std::vector<std::string> environment) {
+int spawn_child(pid_t& child, int input, std::vector<std::string> args,
+                std::vector<std::string> environment) {
   sigset_t preset{};
   sigemptyset(&preset);
   sigaddset(&preset, SIGPIPE);
@@ -31,8 +31,8 @@ int start(pid_t& child, int input, std::vector<std::string> words,
   posix_spawn_file_actions_t files{};
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-  const int failure = posix_spawn(&child, words[0].c_str(), &files, &attributes,
-                                  pointers_to(words).data(), pointers_to(environment).data());
+  const int failure = posix_spawn(&child, args[0].c_str(), &files, &attributes,
+                                  to_argv(args).data(), to_argv(environment).data());
   posix_spawn_file_actions_destroy(&files);
   posix_spawnattr_destroy(&attributes);
   return failure;
@@ -40,19 +40,19 @@ int start(pid_t& child, int input, std::vector<std::string> words,
 
 } // namespace
 
-error system_refuses(std::string_view what, int number) {
+error errno_error(std::string_view message, int number) {
   return make_error(errc::invalid_argument,
-                    std::string{what} + ": " + std::generic_category().message(number) + '.');
+                    std::string{message} + ": " + std::generic_category().message(number) + '.');
 }
 
-int file_with(const std::string& bytes) {
+int make_memory_file(const std::string& bytes) {
   const int file = ::memfd_create("quorate", MFD_CLOEXEC);
   for (std::size_t done = 0; file >= 0 && done < bytes.size();) {
     const auto written = ::write(file, bytes.data() + done, bytes.size() - done);
     if (written < 0 && errno != EINTR) {
-      const int why = errno;
+      const int error_number = errno;
       ::close(file);
-      errno = why;
+      errno = error_number;
       return -1;
     }
     done += written > 0 ? static_cast<std::size_t>(written) : 0;
@@ -62,49 +62,50 @@ int file_with(const std::string& bytes) {
   return file;
 }
 
-int code_of_ended(int status) {
+int exit_code_from_status(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 std::vector<std::string> environment_with(
-  const std::vector<std::pair<std::string, std::string>>& more) {
-  std::vector<std::string> all;
-  all.reserve(more.size());
-  for (const auto& [name, value] : more)
-    all.emplace_back(name).append("=").append(value);
+  const std::vector<std::pair<std::string, std::string>>& overrides) {
+  std::vector<std::string> variables;
+  variables.reserve(overrides.size());
+  for (const auto& [name, value] : overrides)
+    variables.emplace_back(name).append("=").append(value);
   for (char** each = environ; *each != nullptr; ++each) {
-    const std::string one{*each};
-    const auto name = one.substr(0, one.find('='));
-    if (std::none_of(more.begin(), more.end(), [&](const auto& x) { return x.first == name; }))
-      all.push_back(one);
+    const std::string entry{*each};
+    const auto name = entry.substr(0, entry.find('='));
+    if (std::none_of(overrides.begin(), overrides.end(),
+                     [&](const auto& x) { return x.first == name; }))
+      variables.push_back(entry);
   }
-  return all;
+  return variables;
 }
 
-std::vector<char*> pointers_to(std::vector<std::string>& words) {
-  std::vector<char*> all;
-  all.reserve(words.size() + 1);
-  for (auto& each : words)
-    all.push_back(each.data());
-  all.push_back(nullptr);
-  return all;
+std::vector<char*> to_argv(std::vector<std::string>& args) {
+  std::vector<char*> pointers;
+  pointers.reserve(args.size() + 1);
+  for (auto& each : args)
+    pointers.push_back(each.data());
+  pointers.push_back(nullptr);
+  return pointers;
 }
 
-result<int> run_child(const child_command& what) {
-  const int input = file_with(what.input);
+result<int> run_child(const child_command& command) {
+  const int input = make_memory_file(command.input);
   if (input < 0)
-    return system_refuses("the command's input can't be created", errno);
+    return errno_error("the command's input can't be created", errno);
   pid_t child = 0;
-  const int why = start(child, input, {"/bin/sh", "-c", what.words},
-                        environment_with(what.environment));
+  const int error_number = spawn_child(child, input, {"/bin/sh", "-c", command.script},
+                                       environment_with(command.environment));
   ::close(input);
-  if (why != 0)
-    return system_refuses("the command can't be started", why);
+  if (error_number != 0)
+    return errno_error("the command can't be started", error_number);
   int status = 0;
   while (::waitpid(child, &status, 0) < 0)
     if (errno != EINTR)
-      return system_refuses("the command can't be waited for", errno);
-  return code_of_ended(status);
+      return errno_error("the command can't be waited for", errno);
+  return exit_code_from_status(status);
 }
 
 } // namespace quorate::app

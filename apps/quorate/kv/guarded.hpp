@@ -19,49 +19,52 @@ namespace quorate::app {
 /// as under `nohup`.
 ///
 /// Thread safety: of the thread that made it.
-class held_endings {
+class termination_signals {
 public:
   /// `keeps_all_ignored`: SIGINT and SIGTERM stay ignored, too.
-  explicit held_endings(bool keeps_all_ignored = false);
-  held_endings(const held_endings&) = delete;
-  held_endings& operator=(const held_endings&) = delete;
-  ~held_endings();
+  explicit termination_signals(bool keeps_all_ignored = false);
+  termination_signals(const termination_signals&) = delete;
+  termination_signals& operator=(const termination_signals&) = delete;
+  ~termination_signals();
 
-  struct ending {
-    int signal = 0;           ///< None came.
-    bool sent_to_all = false; ///< By a terminal: the processes that were started here have it, too.
+  struct received_signal {
+    int signal = 0;             ///< None came.
+    bool from_terminal = false; ///< By a terminal: the processes that were started here have it,
+                                ///< too.
   };
   /// Returns at once if a process that was started here ends.
-  ending wait(std::chrono::milliseconds at_most) const;
+  received_signal wait(std::chrono::milliseconds timeout) const;
 
 private:
-  sigset_t taken_{};
-  sigset_t before_{};
+  sigset_t blocked_{};
+  sigset_t previous_mask_{};
 };
 
 struct guarded_command {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   std::vector<std::pair<std::string, std::string>> environment; ///< Added to this process's.
-  std::function<bool()> holds; ///< Once it doesn't, the command gets SIGTERM, and SIGKILL later.
+  std::function<bool()> may_continue; ///< Once it doesn't, the command gets SIGTERM, and SIGKILL
+                                      ///< later.
 };
 
 /// Where a command's standard streams go; negative: where this process's do.
 struct command_streams {
-  int in = -1;
-  int out = -1;
-  int err = -1;
-  bool own_group = false; ///< Then no terminal's signals reach it, and `kill(-id)` all of it.
+  int stdin_fd = -1;
+  int stdout_fd = -1;
+  int stderr_fd = -1;
+  bool new_process_group = false; ///< Then no terminal's signals reach it, and `kill(-id)` all of
+                                  ///< it.
 };
 
 /// Returns its process id. It gets SIGTERM when this thread ends, and so if this process is killed.
 /// Errors: `invalid_argument` in the system's words, and `errno` has the reason.
-result<pid_t> start_guarded(std::vector<std::string> words,
+result<pid_t> start_guarded(std::vector<std::string> args,
                             const std::vector<std::pair<std::string, std::string>>& environment,
                             const command_streams& streams = {});
 
 /// Runs it to its end, and returns its exit code; 128 and the signal's number if one ended it.
 /// Signals that come meanwhile are passed on. It ends with this process, too, whatever ends that.
 /// Errors: `invalid_argument` in the system's words, if it can't be started.
-result<int> run_guarded(const guarded_command& command, const held_endings& endings);
+result<int> run_guarded(const guarded_command& command, const termination_signals& signals);
 
 } // namespace quorate::app

@@ -14,94 +14,94 @@ namespace quorate::app {
 namespace {
 
 /// A size as options write it. No option of the library is this one, but one has the same values.
-result<std::uint64_t> size_from(const std::string& typed, const std::string& called) {
+result<std::uint64_t> parse_size_argument(const std::string& typed, const std::string& label) {
   option_list<node_options> list;
-  if (auto read = list.set_from(option_source::command_line, "memory-limit", {typed}, called);
-      !read)
+  if (auto read = list.set_from(option_source::command_line, "memory-limit", {typed}, label); !read)
     return read.error();
   return list.values().memory_limit_bytes;
 }
 
-int tell_compacted(call& in, bool changed, revision readable) {
-  return in.answer("cli-kv-compaction", {{"changed", changed}, {"readable", readable.value}},
-                   "history before revision " + std::to_string(readable.value) + " is compacted"
-                     + (changed ? ".\n" : " already.\n"));
+int print_compacted(call& context, bool changed, revision readable) {
+  return context.answer("cli-kv-compaction", {{"changed", changed}, {"readable", readable.value}},
+                        "history before revision " + std::to_string(readable.value)
+                          + " is compacted" + (changed ? ".\n" : " already.\n"));
 }
 
-int compact(call& in) {
-  const auto& given = in.given();
+int compact(call& context) {
+  const auto& given = context.given();
   const auto up_to = parse_number(given.operands[0], 1, UINT64_MAX);
   if (!up_to)
-    return in.misuse("REVISION: " + up_to.error().message);
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto done = (*reached)->client().compact(revision{*up_to});
+    return context.misuse("REVISION: " + up_to.error().message);
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto done = (*cluster)->client().compact(revision{*up_to});
   if (done)
-    return tell_compacted(in, true, revision{*up_to});
+    return print_compacted(context, true, revision{*up_to});
   if (done.error().code == errc::compacted)
-    return tell_compacted(in, false, done.error().at);
-  return in.fail(done.error());
+    return print_compacted(context, false, done.error().at);
+  return context.fail(done.error());
 }
 
-int limit_history(call& in) {
-  const auto bytes = size_from(in.given().operands[0], "SIZE");
+int limit_history(call& context) {
+  const auto bytes = parse_size_argument(context.given().operands[0], "SIZE");
   if (!bytes)
-    return in.fail(bytes.error());
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto done = (*reached)->client().limit_history(*bytes);
+    return context.fail(bytes.error());
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto done = (*cluster)->client().limit_history(*bytes);
   if (!done)
-    return in.fail(done.error());
-  return in.answer("cli-kv-history-limit", {{"history_limit", *bytes}},
-                   "history is now limited to " + std::to_string(*bytes) + " bytes.\n");
+    return context.fail(done.error());
+  return context.answer("cli-kv-history-limit", {{"history_limit", *bytes}},
+                        "history is now limited to " + std::to_string(*bytes) + " bytes.\n");
 }
 
-int show_store(call& in) {
-  const auto level = in.given().has("local") ? read_level::local : read_level::linearizable;
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto now = (*reached)->client().status(level);
-  if (!now)
-    return in.fail(now.error());
-  json_object body{{"revision", now->current.value},
-                   {"readable", std::max<std::uint64_t>(now->readable.value, 1)},
-                   {"keys", now->keys},
-                   {"bytes", now->bytes},
-                   {"history_events", now->history_events},
-                   {"history_bytes", now->history_bytes},
-                   {"history_limit", now->history_limit},
-                   {"leases", now->leases},
-                   {"watches", now->watches}};
+int show_store(call& context) {
+  const auto level = context.given().has("local") ? read_level::local : read_level::linearizable;
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto status = (*cluster)->client().status(level);
+  if (!status)
+    return context.fail(status.error());
+  json_object body{{"revision", status->current.value},
+                   {"readable", std::max<std::uint64_t>(status->readable.value, 1)},
+                   {"keys", status->keys},
+                   {"bytes", status->bytes},
+                   {"history_events", status->history_events},
+                   {"history_bytes", status->history_bytes},
+                   {"history_limit", status->history_limit},
+                   {"leases", status->leases},
+                   {"watches", status->watches}};
   const auto row = [&](const char* name, const char* meaning) {
     return std::vector<std::string>{name, body[name].dump(), meaning};
   };
-  return in.answer("cli-kv-status", body,
-                   table_text({row("revision", "of the last write"),
-                               row("readable", "the oldest readable revision"), row("keys", ""),
-                               row("bytes", "of keys and values"),
-                               row("history_events", "events that can be watched"),
-                               row("history_bytes", "memory used by these events"),
-                               row("history_limit", "older history is compacted"),
-                               row("leases", ""), row("watches", "at the queried node")}));
+  return context.answer("cli-kv-status", body,
+                        table_text({row("revision", "of the last write"),
+                                    row("readable", "the oldest readable revision"),
+                                    row("keys", ""), row("bytes", "of keys and values"),
+                                    row("history_events", "events that can be watched"),
+                                    row("history_bytes", "memory used by these events"),
+                                    row("history_limit", "older history is compacted"),
+                                    row("leases", ""), row("watches", "at the queried node")}));
 }
 
 } // namespace
 
-void add_history_verbs(verb_table& to) {
-  to.push_back({"kv compact",
-                "REVISION",
-                1,
-                1,
-                "discard the history before a revision",
-                "Compacted revisions can no longer be read or watched. The cluster also compacts "
-                "automatically, down to the limit that 'kv limit-history' sets.",
-                {{"kv compact 17", "make 17 the oldest readable revision"}},
-                with_connection(),
-                compact});
-  to.push_back(
+void add_history_verbs(verb_table& table) {
+  table.push_back(
+    {"kv compact",
+     "REVISION",
+     1,
+     1,
+     "discard the history before a revision",
+     "Compacted revisions can no longer be read or watched. The cluster also compacts "
+     "automatically, down to the limit that 'kv limit-history' sets.",
+     {{"kv compact 17", "make 17 the oldest readable revision"}},
+     with_connection(),
+     compact});
+  table.push_back(
     {"kv limit-history",
      "SIZE",
      1,
@@ -112,16 +112,16 @@ void add_history_verbs(verb_table& to) {
      {{"kv limit-history 256MiB", "four times the default"}},
      with_connection(),
      limit_history});
-  to.push_back({"kv status",
-                "",
-                0,
-                0,
-                "show revisions and counts of keys, events, leases and watches",
-                "Revisions before the oldest readable revision are compacted.",
-                {{"kv status", "as a table"}},
-                with_connection({with_value(
-                  "local", "", "read the queried node's local state, which may be stale")}),
-                show_store});
+  table.push_back({"kv status",
+                   "",
+                   0,
+                   0,
+                   "show revisions and counts of keys, events, leases and watches",
+                   "Revisions before the oldest readable revision are compacted.",
+                   {{"kv status", "as a table"}},
+                   with_connection({with_value(
+                     "local", "", "read the queried node's local state, which may be stale")}),
+                   show_store});
 }
 
 } // namespace quorate::app

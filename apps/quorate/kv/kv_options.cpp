@@ -11,46 +11,46 @@ namespace quorate::app {
 
 namespace {
 
-struct sorting {
+struct sort_field_name {
   std::string_view name;
-  sort_by by;
+  sort_by field;
 };
-constexpr std::array sortings{sorting{"key", sort_by::key}, sorting{"version", sort_by::version},
-                              sorting{"created", sort_by::created},
-                              sorting{"modified", sort_by::modified},
-                              sorting{"value", sort_by::value}};
+constexpr std::array sort_field_names{
+  sort_field_name{"key", sort_by::key}, sort_field_name{"version", sort_by::version},
+  sort_field_name{"created", sort_by::created}, sort_field_name{"modified", sort_by::modified},
+  sort_field_name{"value", sort_by::value}};
 
 option flag(std::string name, std::string help) {
   return with_value(std::move(name), "", std::move(help));
 }
 
-quorate::error wrong(const std::string& sentence) {
-  return make_error(errc::invalid_argument, sentence);
+quorate::error option_error(const std::string& message) {
+  return make_error(errc::invalid_argument, message);
 }
 
-result<sort_by> sorting_from(const invocation& given) {
+result<sort_by> sort_field_from(const invocation& given) {
   const auto typed = given.value("sort-by").value_or("key");
-  for (const auto& each : sortings)
+  for (const auto& each : sort_field_names)
     if (each.name == typed)
-      return each.by;
-  return wrong("--sort-by must be key, version, created, modified or value, not '"
-               + printable(typed) + "'.");
+      return each.field;
+  return option_error("--sort-by must be key, version, created, modified or value, not '"
+                      + printable(typed) + "'.");
 }
 
 } // namespace
 
-std::vector<option> joined(std::vector<option> first, std::vector<option> second) {
+std::vector<option> concat_options(std::vector<option> first, std::vector<option> second) {
   std::move(second.begin(), second.end(), std::back_inserter(first));
   return first;
 }
 
-std::vector<option> range_options_of_keys() {
+std::vector<option> key_range_flags() {
   return {
     flag("prefix", "all keys with the prefix KEY"),
     with_value("to", "END", "the keys from KEY up to, but excluding, END; '' for no upper bound")};
 }
 
-std::vector<option> reading_options() {
+std::vector<option> read_flags() {
   return {with_value("rev", "REVISION", "read at this past revision"),
           with_value("limit", "N", "return at most N keys"),
           with_value("sort-by", "WHAT", "key, version, created, modified or value; default key"),
@@ -59,18 +59,18 @@ std::vector<option> reading_options() {
           flag("local", "read the queried node's local state, which may be stale")};
 }
 
-std::vector<option> erasing_options() {
+std::vector<option> erase_flags() {
   return {flag("previous", "print the deleted keys and values"),
           flag("all", "confirm that an empty KEY should delete all keys")};
 }
 
-std::vector<option> putting_options() {
+std::vector<option> put_flags() {
   return {with_value("lease", "ID", "attach the key to this lease"),
           flag("keep-lease", "keep the key's current lease"),
           flag("previous", "print the previous value")};
 }
 
-bool names_range(const invocation& given) {
+bool selects_range(const invocation& given) {
   return given.has("prefix") || given.has("to");
 }
 
@@ -78,11 +78,11 @@ result<key_range> keys_from(const invocation& given) {
   const auto key = given.operands.empty() ? std::string{} : given.operands[0];
   const auto end = given.value("to");
   if (end && given.has("prefix"))
-    return wrong("--prefix and --to are mutually exclusive.");
+    return option_error("--prefix and --to are mutually exclusive.");
   if (given.has("prefix"))
     return prefix(key);
   if (end && !end->empty() && *end <= key)
-    return wrong("--to must be a key after '" + printable(key) + "'.");
+    return option_error("--to must be a key after '" + printable(key) + "'.");
   if (end)
     return key_range{key, *end};
   if (key.empty())
@@ -96,22 +96,22 @@ result<std::uint64_t> number_from(const invocation& given, const std::string& na
     return std::uint64_t{0};
   const auto number = parse_number(*typed, 1, UINT64_MAX);
   if (!number)
-    return wrong("--" + name + ": " + number.error().message);
+    return option_error("--" + name + ": " + number.error().message);
   return *number;
 }
 
-result<range_options> reading_from(const invocation& given) {
+result<range_options> range_options_from(const invocation& given) {
   range_options options;
-  const auto at = number_from(given, "rev");
+  const auto read_revision = number_from(given, "rev");
   const auto limit = number_from(given, "limit");
-  const auto order = sorting_from(given);
-  if (!at)
-    return at.error();
+  const auto order = sort_field_from(given);
+  if (!read_revision)
+    return read_revision.error();
   if (!limit)
     return limit.error();
   if (!order)
     return order.error();
-  options.at = revision{*at};
+  options.at = revision{*read_revision};
   options.limit = *limit;
   options.order = *order;
   options.descending = given.has("descending");
@@ -121,26 +121,26 @@ result<range_options> reading_from(const invocation& given) {
   return options;
 }
 
-result<range_request> range_from(const invocation& given) {
+result<range_request> range_request_from(const invocation& given) {
   auto keys = keys_from(given);
   if (!keys)
     return keys.error();
-  const auto how = reading_from(given);
-  if (!how)
-    return how.error();
-  return range_request{std::move(*keys), *how};
+  const auto options = range_options_from(given);
+  if (!options)
+    return options.error();
+  return range_request{std::move(*keys), *options};
 }
 
-result<erase_request> erasure_from(const invocation& given) {
+result<erase_request> erase_request_from(const invocation& given) {
   auto keys = keys_from(given);
   if (!keys)
     return keys.error();
   if (keys->from.empty() && keys->to.empty() && !given.has("all"))
-    return wrong("this would delete all keys; add --all to confirm.");
+    return option_error("this would delete all keys; add --all to confirm.");
   return erase_request{std::move(*keys), given.has("previous")};
 }
 
-result<put_request> put_from(const invocation& given) {
+result<put_request> put_request_from(const invocation& given) {
   put_request request;
   request.key = given.operands[0];
   request.value = given.operands[1];
@@ -149,9 +149,9 @@ result<put_request> put_from(const invocation& given) {
   if (const auto typed = given.value("lease")) {
     const auto lease = parse_lease_id(*typed);
     if (!lease)
-      return wrong("--lease: " + lease.error().message);
+      return option_error("--lease: " + lease.error().message);
     if (request.keep_lease)
-      return wrong("--lease and --keep-lease are mutually exclusive.");
+      return option_error("--lease and --keep-lease are mutually exclusive.");
     request.lease = *lease;
   }
   if (request.key.empty())

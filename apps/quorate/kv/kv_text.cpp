@@ -38,7 +38,7 @@ bool is_plain(std::string_view bytes) {
 }
 
 /// The bytes of the `\u` escapes at the front, which come in pairs for some characters.
-std::string characters_at(std::string_view text, std::size_t& used) {
+std::string decode_unicode_escapes(std::string_view text, std::size_t& used) {
   constexpr std::size_t escape = 6;
   std::size_t end = 0;
   while (text.substr(end, 2) == "\\u" && text.size() >= end + escape)
@@ -50,14 +50,14 @@ std::string characters_at(std::string_view text, std::size_t& used) {
 }
 
 /// What an escape at the front stands for; `used` is 0 if it is none.
-std::string unescaped(std::string_view text, std::size_t& used) {
+std::string decode_escape(std::string_view text, std::size_t& used) {
   static constexpr std::string_view letters = "\"\\/bfnrt";
   static constexpr std::string_view meanings = "\"\\/\b\f\n\r\t";
   used = 0;
   if (text.size() < 2)
     return {};
   if (text[1] == 'u')
-    return characters_at(text, used);
+    return decode_unicode_escapes(text, used);
   if (text[1] == 'x' && text.size() >= 4) {
     unsigned byte = 0;
     const auto [end, failure] = std::from_chars(text.data() + 2, text.data() + 4, byte, 16);
@@ -71,37 +71,37 @@ std::string unescaped(std::string_view text, std::size_t& used) {
   return {meanings[letter]};
 }
 
-quorate::error misspelt(const std::string& sentence) {
-  return make_error(errc::invalid_argument, sentence);
+quorate::error syntax_error(const std::string& message) {
+  return make_error(errc::invalid_argument, message);
 }
 
 } // namespace
 
-std::string word_of(std::string_view bytes) {
+std::string quote_token(std::string_view bytes) {
   return is_plain(bytes) && bytes.find(' ') == std::string_view::npos ? std::string{bytes}
                                                                       : in_double_quotes(bytes);
 }
 
-std::string rest_of_line(std::string_view bytes) {
+std::string quote_last_field(std::string_view bytes) {
   return is_plain(bytes) && bytes.front() != ' ' && bytes.back() != ' ' ? std::string{bytes}
                                                                         : in_double_quotes(bytes);
 }
 
 std::string line_of(const key_value& x, bool keys_only) {
-  return keys_only ? rest_of_line(x.key) + '\n'
-                   : word_of(x.key) + ' ' + rest_of_line(x.value) + '\n';
+  return keys_only ? quote_last_field(x.key) + '\n'
+                   : quote_token(x.key) + ' ' + quote_last_field(x.value) + '\n';
 }
 
-std::string text_of(const range_result& x, const range_options& how) {
-  if (how.count_only)
+std::string text_of(const range_result& x, const range_options& options) {
+  if (options.count_only)
     return std::to_string(x.count) + '\n';
   std::string text;
   for (const auto& each : x.entries)
-    text += line_of(each, how.keys_only);
+    text += line_of(each, options.keys_only);
   return text;
 }
 
-void put_bytes(json_object& into, const std::string& name, std::string_view bytes) {
+void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes) {
   const bool plain = is_utf8(bytes);
   into[name] = plain ? std::string{bytes} : web::to_base64(bytes);
   into[name + "_encoding"] = plain ? "utf-8" : "base64";
@@ -111,26 +111,26 @@ json_object lease_json(lease_id x) {
   return x ? json_object(lease_text(x)) : json_object{};
 }
 
-json_object object_of(const key_value& x, bool keys_only) {
+json_object object_of(const key_value& entry, bool keys_only) {
   json_object out;
-  put_bytes(out, "key", x.key);
+  set_bytes_field(out, "key", entry.key);
   if (!keys_only)
-    put_bytes(out, "value", x.value);
-  out["created"] = x.created.value;
-  out["modified"] = x.modified.value;
-  out["version"] = x.version;
-  out["lease"] = lease_json(x.lease);
+    set_bytes_field(out, "value", entry.value);
+  out["created"] = entry.created.value;
+  out["modified"] = entry.modified.value;
+  out["version"] = entry.version;
+  out["lease"] = lease_json(entry.lease);
   return out;
 }
 
-json_object object_of(const range_result& x, const range_options& how) {
+json_object object_of(const range_result& range, const range_options& options) {
   auto entries = json_object::array();
-  for (const auto& each : x.entries)
-    entries.push_back(object_of(each, how.keys_only));
+  for (const auto& each : range.entries)
+    entries.push_back(object_of(each, options.keys_only));
   // How many there are in all isn't known if the limit left some out.
-  return {{"revision", x.at.value},
-          {"count", x.more && !how.count_only ? json_object{} : json_object(x.count)},
-          {"more", x.more},
+  return {{"revision", range.at.value},
+          {"count", range.more && !options.count_only ? json_object{} : json_object(range.count)},
+          {"more", range.more},
           {"entries", std::move(entries)}};
 }
 
@@ -143,65 +143,67 @@ json_object object_of(const erase_result& x) {
 
 // -- line_reader --------------------------------------------------------------------------------------------------
 
-line_reader::line_reader(std::string_view line) : left_(line) {
+line_reader::line_reader(std::string_view line) : remaining_(line) {
   skip_blanks();
 }
 
 void line_reader::skip_blanks() {
-  left_.remove_prefix(std::min(left_.find_first_not_of(blanks), left_.size()));
+  remaining_.remove_prefix(std::min(remaining_.find_first_not_of(blanks), remaining_.size()));
 }
 
-bool line_reader::take(std::string_view text) {
-  if (left_.substr(0, text.size()) != text)
+bool line_reader::consume(std::string_view text) {
+  if (remaining_.substr(0, text.size()) != text)
     return false;
-  left_.remove_prefix(text.size());
+  remaining_.remove_prefix(text.size());
   skip_blanks();
   return true;
 }
 
-result<std::string> line_reader::word(std::string_view ends) {
-  if (left_.empty())
-    return misspelt("the line is incomplete.");
-  const auto until = std::string{blanks} + std::string{ends};
+result<std::string> line_reader::next_token(std::string_view delimiters) {
+  if (remaining_.empty())
+    return syntax_error("the line is incomplete.");
+  const auto until = std::string{blanks} + std::string{delimiters};
   std::string out;
-  if (left_.front() == '"') {
-    auto read = quoted();
+  if (remaining_.front() == '"') {
+    auto read = read_quoted();
     if (!read)
       return read;
     out = std::move(*read);
-  } else if (left_.front() == '\'') {
-    const auto end = left_.find('\'', 1);
+  } else if (remaining_.front() == '\'') {
+    const auto end = remaining_.find('\'', 1);
     if (end == std::string_view::npos)
-      return misspelt("a quote isn't closed.");
-    out = left_.substr(1, end - 1);
-    left_.remove_prefix(end + 1);
+      return syntax_error("a quote isn't closed.");
+    out = remaining_.substr(1, end - 1);
+    remaining_.remove_prefix(end + 1);
   } else {
-    const auto end = std::min(left_.find_first_of(until), left_.size());
-    out = left_.substr(0, end);
-    left_.remove_prefix(end);
+    const auto end = std::min(remaining_.find_first_of(until), remaining_.size());
+    out = remaining_.substr(0, end);
+    remaining_.remove_prefix(end);
   }
-  if (!left_.empty() && until.find(left_.front()) == std::string::npos)
-    return misspelt("a quoted word must be followed by a space, not '" + printable(left_) + "'.");
+  if (!remaining_.empty() && until.find(remaining_.front()) == std::string::npos)
+    return syntax_error("a quoted word must be followed by a space, not '" + printable(remaining_)
+                        + "'.");
   skip_blanks();
   return out;
 }
 
-result<std::string> line_reader::quoted() {
+result<std::string> line_reader::read_quoted() {
   std::string out;
-  left_.remove_prefix(1);
-  while (!left_.empty() && left_.front() != '"') {
+  remaining_.remove_prefix(1);
+  while (!remaining_.empty() && remaining_.front() != '"') {
     std::size_t used = 1;
-    if (left_.front() == '\\')
-      out += unescaped(left_, used);
+    if (remaining_.front() == '\\')
+      out += decode_escape(remaining_, used);
     else
-      out += left_.front();
+      out += remaining_.front();
     if (used == 0)
-      return misspelt("'" + printable(left_.substr(0, 2)) + "' isn't a JSON escape or \\xHH.");
-    left_.remove_prefix(used);
+      return syntax_error("'" + printable(remaining_.substr(0, 2))
+                          + "' isn't a JSON escape or \\xHH.");
+    remaining_.remove_prefix(used);
   }
-  if (left_.empty())
-    return misspelt("a quote isn't closed.");
-  left_.remove_prefix(1);
+  if (remaining_.empty())
+    return syntax_error("a quote isn't closed.");
+  remaining_.remove_prefix(1);
   return out;
 }
 

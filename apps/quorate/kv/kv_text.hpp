@@ -15,22 +15,22 @@ namespace quorate::app {
 
 /// As one word of a line, which `line_reader` reads back: in double quotes, with escapes, if it
 /// isn't one by itself.
-std::string word_of(std::string_view bytes);
+std::string quote_token(std::string_view bytes);
 /// The same for what has the rest of a line to itself, so that blanks part nothing.
-std::string rest_of_line(std::string_view bytes);
+std::string quote_last_field(std::string_view bytes);
 
 /// `KEY VALUE`, or `KEY` alone, and the end of the line.
 std::string line_of(const key_value& x, bool keys_only = false);
 
 /// A line for each key, or how many there are.
-std::string text_of(const range_result& x, const range_options& how);
+std::string text_of(const range_result& x, const range_options& options);
 
 /// JSON is UTF-8: bytes that aren't stand in base64, and say so.
-void put_bytes(json_object& into, const std::string& name, std::string_view bytes);
+void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes);
 /// `null` for none.
 json_object lease_json(lease_id x);
-json_object object_of(const key_value& x, bool keys_only = false);
-json_object object_of(const range_result& x, const range_options& how);
+json_object object_of(const key_value& entry, bool keys_only = false);
+json_object object_of(const range_result& range, const range_options& options);
 json_object object_of(const erase_result& x);
 
 /// Reads words as a shell has them: blanks part them, and quotes keep them together. Within double
@@ -40,18 +40,18 @@ public:
   explicit line_reader(std::string_view line);
 
   bool at_end() const noexcept {
-    return left_.empty();
+    return remaining_.empty();
   }
   /// Takes exactly that, if it comes next.
-  bool take(std::string_view text);
+  bool consume(std::string_view text);
   /// The next word, which ends before a blank or one of `ends`. Errors: `invalid_argument`.
-  result<std::string> word(std::string_view ends = {});
+  result<std::string> next_token(std::string_view delimiters = {});
 
 private:
   void skip_blanks();
-  result<std::string> quoted();
+  result<std::string> read_quoted();
 
-  std::string_view left_;
+  std::string_view remaining_;
 };
 
 /// All of a stream. Errors: `value_too_large` beyond `bytes_max`, `invalid_argument` if it can't be

@@ -25,54 +25,57 @@ using clock = std::chrono::steady_clock;
 using milliseconds = std::chrono::milliseconds;
 
 /// How often it is looked whether somebody wants this command to end.
-constexpr milliseconds signals_every{100};
+constexpr milliseconds signal_poll_interval{100};
 
 result<lock_options> lock_options_from(const invocation& given) {
-  lock_options how;
-  for (const auto& [name, to] : {std::pair{"ttl", &how.ttl}, std::pair{"wait", &how.wait}})
+  lock_options options;
+  for (const auto& [name, target] :
+       {std::pair{"ttl", &options.ttl}, std::pair{"wait", &options.wait}})
     if (const auto typed = given.value(name)) {
       const auto read = parse_duration(*typed);
       if (!read)
         return make_error(errc::invalid_argument,
                           std::string{"--"} + name + ": " + read.error().message);
-      *to = *read;
+      *target = *read;
     }
-  return how;
+  return options;
 }
 
 /// How long the cluster has to say that it is there, where somebody has waited in vain already: as
 /// long as another leader takes.
-constexpr milliseconds answers_within{2'000};
+constexpr milliseconds cluster_probe_timeout{2'000};
 
 /// How it ended that somebody waited for a lock.
-enum class wait_end { held, signalled, others_hold_it };
+enum class lock_wait_outcome { held, signalled, contended };
 
 /// A lock that is waited for until a signal comes, too.
-class wanted_lock {
+class pending_lock {
 public:
-  wanted_lock(client on, const std::string& name, const lock_options& how)
-    : client_(on),
-      held_(std::make_shared<std::promise<result<fencing_token>>>()),
-      coming_(held_->get_future()),
-      until_(clock::now() + std::min<milliseconds>(how.wait, std::chrono::hours{24 * 365})),
-      lock_(on.lock(name, how, [to = held_](const result<fencing_token>& x) { to->set_value(x); })),
-      cluster_(client_.async_status()) {
+  pending_lock(client store, const std::string& name, const lock_options& options)
+    : client_(store),
+      token_promise_(std::make_shared<std::promise<result<fencing_token>>>()),
+      token_future_(token_promise_->get_future()),
+      deadline_(clock::now() + std::min<milliseconds>(options.wait, std::chrono::hours{24 * 365})),
+      lock_(
+        store.lock(name, options,
+                   [to = token_promise_](const result<fencing_token>& x) { to->set_value(x); })),
+      cluster_probe_(client_.async_status()) {
     // nop
   }
 
   /// Errors: those of the lock, and of a cluster that nobody reaches.
-  result<wait_end> wait(const held_endings& endings) {
-    while (coming_.wait_for(signals_every) != std::future_status::ready) {
-      if (endings.wait(milliseconds{0}).signal != 0)
-        return wait_end::signalled;
-      if (is_ready(cluster_))
-        if (const auto there = cluster_.get(); !there)
-          return there.error();
-      if (clock::now() >= until_)
-        return end_in_vain();
+  result<lock_wait_outcome> wait(const termination_signals& signals) {
+    while (token_future_.wait_for(signal_poll_interval) != std::future_status::ready) {
+      if (signals.wait(milliseconds{0}).signal != 0)
+        return lock_wait_outcome::signalled;
+      if (is_ready(cluster_probe_))
+        if (const auto status = cluster_probe_.get(); !status)
+          return status.error();
+      if (clock::now() >= deadline_)
+        return outcome_after_timeout();
     }
-    const auto token = coming_.get();
-    return token ? result<wait_end>{wait_end::held} : token.error();
+    const auto token = token_future_.get();
+    return token ? result<lock_wait_outcome>{lock_wait_outcome::held} : token.error();
   }
 
   quorate::lock& lock() {
@@ -86,159 +89,161 @@ private:
   }
 
   /// A cluster that is silent has said nothing of others.
-  result<wait_end> end_in_vain() {
-    if (!cluster_.valid()) // It has answered before.
-      cluster_ = client_.async_status();
-    if (cluster_.wait_for(answers_within) != std::future_status::ready)
+  result<lock_wait_outcome> outcome_after_timeout() {
+    if (!cluster_probe_.valid()) // It has answered before.
+      cluster_probe_ = client_.async_status();
+    if (cluster_probe_.wait_for(cluster_probe_timeout) != std::future_status::ready)
       return make_error(errc::deadline_exceeded,
                         "The cluster doesn't respond, so the lock's holder is unknown.");
-    const auto answer = cluster_.get();
-    return answer ? result<wait_end>{wait_end::others_hold_it} : answer.error();
+    const auto reply = cluster_probe_.get();
+    return reply ? result<lock_wait_outcome>{lock_wait_outcome::contended} : reply.error();
   }
 
   client client_;
-  const std::shared_ptr<std::promise<result<fencing_token>>> held_;
-  std::future<result<fencing_token>> coming_;
-  const clock::time_point until_;
+  const std::shared_ptr<std::promise<result<fencing_token>>> token_promise_;
+  std::future<result<fencing_token>> token_future_;
+  const clock::time_point deadline_;
   quorate::lock lock_;
   /// Whether it is there at all: who waits for others may wait for ever, and not for a cluster.
-  std::future<result<store_status>> cluster_;
+  std::future<result<store_status>> cluster_probe_;
 };
 
 /// The exit code of a command that hasn't got the lock. None: it has it.
-std::optional<int> code_without_lock(call& in, const result<wait_end>& how) {
-  if (!how)
-    return in.fail(how.error());
-  if (*how == wait_end::others_hold_it)
-    in.around().err << "quorate " << in.given().which->path << ": '"
-                    << printable(in.given().operands[0])
-                    << "': another client holds the lock, or is ahead in its queue.\n";
-  return *how == wait_end::held ? std::nullopt : std::optional{exit_failed};
+std::optional<int> exit_code_if_not_acquired(call& context,
+                                             const result<lock_wait_outcome>& outcome) {
+  if (!outcome)
+    return context.fail(outcome.error());
+  if (*outcome == lock_wait_outcome::contended)
+    context.around().err << "quorate " << context.given().which->path << ": '"
+                         << printable(context.given().operands[0])
+                         << "': another client holds the lock, or is ahead in its queue.\n";
+  return *outcome == lock_wait_outcome::held ? std::nullopt : std::optional{exit_failed};
 }
 
-int tell_loss(call& in) {
-  in.around().err << "quorate " << in.given().which->path << ": '"
-                  << printable(in.given().operands[0])
-                  << "' is lost; another client may hold it now.\n";
+int report_lock_lost(call& context) {
+  context.around().err << "quorate " << context.given().which->path << ": '"
+                       << printable(context.given().operands[0])
+                       << "' is lost; another client may hold it now.\n";
   return exit_failed;
 }
 
 /// Until a signal comes.
-int hold_it(call& in, const quorate::lock& held, const held_endings& endings) {
+int hold_until_signal(call& context, const quorate::lock& held,
+                      const termination_signals& signals) {
   while (held.held())
-    if (endings.wait(signals_every).signal != 0)
+    if (signals.wait(signal_poll_interval).signal != 0)
       return exit_ok;
-  return tell_loss(in);
+  return report_lock_lost(context);
 }
 
-int run_under(call& in, const quorate::lock& held, const held_endings& endings) {
-  const auto& words = in.given().operands;
+int run_under_lock(call& context, const quorate::lock& held, const termination_signals& signals) {
+  const auto& operands = context.given().operands;
   guarded_command command;
-  command.words.assign(words.begin() + 1, words.end());
+  command.args.assign(operands.begin() + 1, operands.end());
   command.environment = {{"QUORATE_LOCK_TOKEN", std::to_string(held.token().value)},
                          {"QUORATE_LOCK_KEY", held.still_held().keys.from}};
   bool lost = false;
-  command.holds = [&] {
+  command.may_continue = [&] {
     if (!lost && !held.held()) {
       lost = true;
-      tell_loss(in);
+      report_lock_lost(context);
     }
     return !lost;
   };
-  const auto ended = run_guarded(command, endings);
-  if (!ended)
-    return in.fail(ended.error());
+  const auto exit_status = run_guarded(command, signals);
+  if (!exit_status)
+    return context.fail(exit_status.error());
   // Whatever comes next counts on COMMAND having been alone to its end.
-  return *ended == exit_ok && !command.holds() ? exit_failed : *ended;
+  return *exit_status == exit_ok && !command.may_continue() ? exit_failed : *exit_status;
 }
 
-int take_lock(call& in) {
-  const auto& name = in.given().operands[0];
-  const auto options = lock_options_from(in.given());
+int take_lock(call& context) {
+  const auto& name = context.given().operands[0];
+  const auto options = lock_options_from(context.given());
   if (!options)
-    return in.fail(options.error());
-  const held_endings endings;
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  in.take_any_time();
-  wanted_lock wanted{(*reached)->client(), name, *options};
-  if (const auto code = code_without_lock(in, wanted.wait(endings)))
+    return context.fail(options.error());
+  const termination_signals signals;
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  context.take_any_time();
+  pending_lock pending{(*cluster)->client(), name, *options};
+  if (const auto code = exit_code_if_not_acquired(context, pending.wait(signals)))
     return *code;
-  if (in.given().operands.size() > 1)
-    return run_under(in, wanted.lock(), endings);
+  if (context.given().operands.size() > 1)
+    return run_under_lock(context, pending.lock(), signals);
   json_object body;
-  put_bytes(body, "name", name);
-  const auto token = wanted.lock().token();
+  set_bytes_field(body, "name", name);
+  const auto token = pending.lock().token();
   body["token"] = token.value;
-  if (!in.tell("cli-kv-lock", std::move(body), std::to_string(token.value) + '\n'))
+  if (!context.tell("cli-kv-lock", std::move(body), std::to_string(token.value) + '\n'))
     return exit_ok;
-  return hold_it(in, wanted.lock(), endings);
+  return hold_until_signal(context, pending.lock(), signals);
 }
 
 // -- elections --------------------------------------------------------------------------------------
 
 /// As an object, and as a line: `-` for nobody.
-std::pair<json_object, std::string> told_of(const std::string& name,
-                                            const std::optional<elected>& who) {
+std::pair<json_object, std::string> format_leader(const std::string& name,
+                                                  const std::optional<elected>& leader) {
   json_object body;
-  put_bytes(body, "name", name);
-  body["elected"] = who.has_value();
-  if (!who)
+  set_bytes_field(body, "name", name);
+  body["elected"] = leader.has_value();
+  if (!leader)
     return {std::move(body), "-\n"};
-  put_bytes(body, "value", who->value);
-  body["token"] = who->token.value;
+  set_bytes_field(body, "value", leader->value);
+  body["token"] = leader->token.value;
   return {std::move(body),
-          std::to_string(who->token.value) + ' ' + rest_of_line(who->value) + '\n'};
+          std::to_string(leader->token.value) + ' ' + quote_last_field(leader->value) + '\n'};
 }
 
 /// False: standard output takes no more.
-bool tell_elected(call& in, const std::optional<elected>& who) {
-  auto [body, text] = told_of(in.given().operands[0], who);
-  return in.tell("cli-kv-elected", std::move(body), text);
+bool print_leader(call& context, const std::optional<elected>& leader) {
+  auto [body, text] = format_leader(context.given().operands[0], leader);
+  return context.tell("cli-kv-elected", std::move(body), text);
 }
 
-int follow_election(call& in, election& on, const held_endings& endings) {
-  if (in.given().has("once")) {
-    const auto now = on.leader();
+int observe_election(call& context, election& contest, const termination_signals& signals) {
+  if (context.given().has("once")) {
+    const auto now = contest.leader();
     if (!now)
-      return in.fail(now.error());
-    auto [body, text] = told_of(in.given().operands[0], *now);
-    return in.answer(*now ? exit_ok : exit_failed, "cli-kv-elected", std::move(body), text);
+      return context.fail(now.error());
+    auto [body, text] = format_leader(context.given().operands[0], *now);
+    return context.answer(*now ? exit_ok : exit_failed, "cli-kv-elected", std::move(body), text);
   }
-  std::atomic<bool> heard{true};
-  const auto follows = on.observe(
-    [&](const std::optional<elected>& who) { heard = tell_elected(in, who); });
-  if (!follows)
-    return in.fail(follows.error());
-  while (heard && endings.wait(signals_every).signal == 0) {
+  std::atomic<bool> is_output_open{true};
+  const auto observer = contest.observe(
+    [&](const std::optional<elected>& leader) { is_output_open = print_leader(context, leader); });
+  if (!observer)
+    return context.fail(observer.error());
+  while (is_output_open && signals.wait(signal_poll_interval).signal == 0) {
     // Until nobody wants to hear more.
   }
   return exit_ok;
 }
 
-int run_election(call& in) {
-  const auto& words = in.given().operands;
-  auto options = lock_options_from(in.given());
+int run_election(call& context) {
+  const auto& operands = context.given().operands;
+  auto options = lock_options_from(context.given());
   if (!options)
-    return in.fail(options.error());
-  const held_endings endings;
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  if (!in.given().has("once"))
-    in.take_any_time();
-  const auto store = (*reached)->client();
-  election on{store, words[0]};
-  if (words.size() == 1)
-    return follow_election(in, on, endings);
-  options->value = words[1];
-  wanted_lock wanted{store, words[0], *options};
-  if (const auto code = code_without_lock(in, wanted.wait(endings)))
+    return context.fail(options.error());
+  const termination_signals signals;
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  if (!context.given().has("once"))
+    context.take_any_time();
+  const auto store = (*cluster)->client();
+  election contest{store, operands[0]};
+  if (operands.size() == 1)
+    return observe_election(context, contest, signals);
+  options->value = operands[1];
+  pending_lock pending{store, operands[0], *options};
+  if (const auto code = exit_code_if_not_acquired(context, pending.wait(signals)))
     return *code;
-  if (!tell_elected(in, elected{words[1], wanted.lock().token()}))
+  if (!print_leader(context, elected{operands[1], pending.lock().token()}))
     return exit_ok;
-  return hold_it(in, wanted.lock(), endings);
+  return hold_until_signal(context, pending.lock(), signals);
 }
 
 std::vector<option> lock_option_list() {
@@ -249,8 +254,8 @@ std::vector<option> lock_option_list() {
 
 } // namespace
 
-void add_lock_verbs(verb_table& to) {
-  to.push_back(
+void add_lock_verbs(verb_table& table) {
+  table.push_back(
     {"kv lock",
      "NAME [COMMAND...]",
      1,
@@ -270,7 +275,7 @@ void add_lock_verbs(verb_table& to) {
      take_lock});
   auto options = lock_option_list();
   options.push_back(with_value("once", "", "without VALUE: print the current leader, and exit"));
-  to.push_back(
+  table.push_back(
     {"kv elect",
      "NAME [VALUE]",
      1,

@@ -29,33 +29,33 @@ constexpr std::array field_names{
   field_name{"modified", compared_field::modified}, field_name{"mod", compared_field::modified},
   field_name{"lease", compared_field::lease}};
 
-quorate::error unclear(const std::string& sentence) {
-  return make_error(errc::invalid_argument, sentence);
+quorate::error txn_syntax_error(const std::string& message) {
+  return make_error(errc::invalid_argument, message);
 }
 
 // -- comparisons ----------------------------------------------------------------------------------
 
 result<compared_field> field_from(line_reader& in) {
-  const auto name = in.word("(");
-  if (name && in.take("("))
+  const auto name = in.next_token("(");
+  if (name && in.consume("("))
     for (const auto& each : field_names)
       if (each.name == *name)
         return each.field;
-  return unclear(
+  return txn_syntax_error(
     "a comparison starts with value(, version(, created(, modified( or lease(. For a transaction "
     "without comparisons, start with an empty line.");
 }
 
-result<relation> relation_from(line_reader& in) {
-  if (in.take("="))
+result<relation> relation_from(line_reader& reader) {
+  if (reader.consume("="))
     return relation::equal;
-  if (in.take("!="))
+  if (reader.consume("!="))
     return relation::unequal;
-  if (in.take("<"))
+  if (reader.consume("<"))
     return relation::less;
-  if (in.take(">"))
+  if (reader.consume(">"))
     return relation::greater;
-  return unclear("expected =, !=, < or > after the key.");
+  return txn_syntax_error("expected =, !=, < or > after the key.");
 }
 
 result<std::uint64_t> compared_number(compared_field field, const std::string& typed) {
@@ -66,24 +66,25 @@ result<std::uint64_t> compared_number(compared_field field, const std::string& t
 }
 
 /// `modified("job/7") = 17`; with `--prefix` behind the key it is about all that begin so.
-result<comparison> comparison_from(line_reader in) {
-  const auto field = field_from(in);
+result<comparison> comparison_from(line_reader reader) {
+  const auto field = field_from(reader);
   if (!field)
     return field.error();
-  auto key = in.word(")");
+  auto key = reader.next_token(")");
   if (!key)
     return key.error();
-  const bool several = in.take("--prefix");
-  if (!in.take(")"))
-    return unclear("expected ')' after the key.");
-  const auto related = relation_from(in);
+  const bool several = reader.consume("--prefix");
+  if (!reader.consume(")"))
+    return txn_syntax_error("expected ')' after the key.");
+  const auto related = relation_from(reader);
   if (!related)
     return related.error();
-  auto value = in.word();
+  auto value = reader.next_token();
   if (!value)
     return value.error();
-  if (!in.at_end())
-    return unclear("a comparison ends with one value; quote a value that contains spaces.");
+  if (!reader.at_end())
+    return txn_syntax_error(
+      "a comparison ends with one value; quote a value that contains spaces.");
   comparison out{
     several ? prefix(std::move(*key)) : only(std::move(*key)), *field, *related, 0, {}};
   if (*field == compared_field::value) {
@@ -100,7 +101,7 @@ result<comparison> comparison_from(line_reader in) {
 // -- steps ----------------------------------------------------------------------------------------
 
 /// What says how the command works, and what a comparison does better, is no part of a step.
-bool is_for_steps(const invocation& given, const std::string& name) {
+bool is_allowed_in_step(const invocation& given, const std::string& name) {
   const auto& known = given.which->options;
   const auto found = std::find_if(known.begin(), known.end(),
                                   [&](const option& x) { return x.name == name; });
@@ -113,43 +114,46 @@ result<txn_step> as_step(result<T> x) {
 }
 
 /// `kv enqueue QUEUE NAME VALUE`
-result<txn_step> enqueue_step(const std::vector<std::string>& words) {
-  if (words.size() != 5)
-    return unclear("this step is written as: enqueue QUEUE NAME VALUE.");
+result<txn_step> enqueue_step(const std::vector<std::string>& args) {
+  if (args.size() != 5)
+    return txn_syntax_error("this step is written as: enqueue QUEUE NAME VALUE.");
   txn out;
-  if (auto added = enqueue(out, words[2], words[3], words[4]); !added)
+  if (auto added = enqueue(out, args[2], args[3], args[4]); !added)
     return added.error();
   return std::move(out.then.front());
 }
 
 result<txn_step> step_from(line_reader in, const verb_table& table) {
-  std::vector<std::string> words{"kv"};
+  std::vector<std::string> args{"kv"};
   while (!in.at_end()) {
-    auto word = in.word();
-    if (!word)
-      return word.error();
-    words.push_back(std::move(*word));
+    auto token = in.next_token();
+    if (!token)
+      return token.error();
+    args.push_back(std::move(*token));
   }
-  if (words[1] == "enqueue")
-    return enqueue_step(words);
-  if (words[1] == "del") // As etcdctl calls it.
-    words[1] = "erase";
-  if (words[1] != "put" && words[1] != "get" && words[1] != "erase")
-    return unclear("a step must be put, get, erase or enqueue, not '" + printable(words[1]) + "'.");
-  const auto given = parse(table, words);
+  if (args[1] == "enqueue")
+    return enqueue_step(args);
+  if (args[1] == "del") // As etcdctl calls it.
+    args[1] = "erase";
+  if (args[1] != "put" && args[1] != "get" && args[1] != "erase")
+    return txn_syntax_error("a step must be put, get, erase or enqueue, not '" + printable(args[1])
+                            + "'.");
+  const auto given = parse(table, args);
   if (!given)
     return given.error();
   if (given->help)
-    return unclear("'quorate kv " + words[1] + " --help' shows the arguments of this step.");
+    return txn_syntax_error("'quorate kv " + args[1]
+                            + " --help' shows the arguments of this step.");
   for (const auto& [name, value] : given->options)
-    if (!is_for_steps(*given, name))
-      return unclear("--" + name + " isn't allowed in a step.");
-  if (words[1] == "put")
-    return as_step(put_from(*given));
-  return words[1] == "get" ? as_step(range_from(*given)) : as_step(erasure_from(*given));
+    if (!is_allowed_in_step(*given, name))
+      return txn_syntax_error("--" + name + " isn't allowed in a step.");
+  if (args[1] == "put")
+    return as_step(put_request_from(*given));
+  return args[1] == "get" ? as_step(range_request_from(*given))
+                          : as_step(erase_request_from(*given));
 }
 
-std::string without_end(std::string line) {
+std::string trim_line_end(std::string line) {
   line.erase(line.find_last_not_of(" \t\r") + 1);
   return line;
 }
@@ -164,10 +168,11 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
     return {};
   }
   if (part > 2)
-    return unclear("a transaction has three parts, and this line follows the last part.");
+    return txn_syntax_error("a transaction has three parts, and this line follows the last part.");
   if (part == 2 && into.when.empty())
-    return unclear("this step can never run: the empty line above starts the branch for failed "
-                   "comparisons, and the transaction has no comparison. Remove that empty line.");
+    return txn_syntax_error(
+      "this step can never run: the empty line above starts the branch for failed "
+      "comparisons, and the transaction has no comparison. Remove that empty line.");
   auto read = step_from(line_reader{line}, table);
   if (!read)
     return read.error();
@@ -177,7 +182,7 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
 
 } // namespace
 
-result<txn> txn_from(const std::string& text, const verb_table& table) {
+result<txn> parse_txn(const std::string& text, const verb_table& table) {
   txn out;
   constexpr std::string_view mark = "\xef\xbb\xbf"; // Some editors put it before UTF-8.
   std::istringstream in{text.compare(0, mark.size(), mark) == 0 ? text.substr(mark.size()) : text};
@@ -185,7 +190,7 @@ result<txn> txn_from(const std::string& text, const verb_table& table) {
   std::size_t number = 0;
   for (std::string typed; std::getline(in, typed);) {
     ++number;
-    const auto line = without_end(std::move(typed));
+    const auto line = trim_line_end(std::move(typed));
     if (line.empty()) {
       ++part;
     } else if (line[line.find_first_not_of(" \t\r")] != '#') {

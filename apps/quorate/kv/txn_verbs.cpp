@@ -17,10 +17,10 @@ namespace {
 /// A transaction's own limit is 16 MiB; each byte may be written as four.
 constexpr std::size_t text_bytes_max = std::size_t{64} << 20;
 
-result<std::string> text_from(call& in) {
-  const auto& operands = in.given().operands;
+result<std::string> read_txn_text(call& context) {
+  const auto& operands = context.given().operands;
   if (operands.empty() || operands[0] == "-")
-    return read_all(in.around().in, text_bytes_max, "standard input");
+    return read_all(context.around().in, text_bytes_max, "standard input");
   std::ifstream file{operands[0], std::ios::binary};
   if (!file)
     return make_error(errc::invalid_argument, operands[0] + ": no such readable file.");
@@ -30,14 +30,14 @@ result<std::string> text_from(call& in) {
 // -- what came of each step -----------------------------------------------------------------------
 
 /// All steps of the branch that was taken, for programs and for people.
-struct told_steps {
+struct formatted_steps {
   json_object objects = json_object::array();
   std::string lines;
 
-  void add(const char* step, json_object what) {
-    what.erase("revision"); // All have that of the transaction.
-    what["step"] = step;
-    objects.push_back(std::move(what));
+  void add(const char* step, json_object object) {
+    object.erase("revision"); // All have that of the transaction.
+    object["step"] = step;
+    objects.push_back(std::move(object));
   }
 
   void add_enqueue(bool added) {
@@ -57,22 +57,23 @@ struct told_steps {
       lines += "was " + line_of(each);
   }
 
-  void add(const range_result& x, const range_options& how) {
-    add("get", object_of(x, how));
-    lines += text_of(x, how);
+  void add(const range_result& x, const range_options& options) {
+    add("get", object_of(x, options));
+    lines += text_of(x, options);
   }
 };
 
 /// The only nested transactions are those of `enqueue`.
-told_steps told(const std::vector<txn_step>& asked, const std::vector<txn_step_result>& done) {
-  told_steps out;
+formatted_steps format_steps(const std::vector<txn_step>& steps,
+                             const std::vector<txn_step_result>& done) {
+  formatted_steps out;
   for (std::size_t i = 0; i < done.size(); ++i) {
     if (const auto* put = std::get_if<put_result>(&done[i]))
       out.add(*put);
     else if (const auto* erased = std::get_if<erase_result>(&done[i]))
       out.add(*erased);
     else if (const auto* found = std::get_if<range_result>(&done[i]))
-      out.add(*found, std::get<range_request>(asked.at(i)).how);
+      out.add(*found, std::get<range_request>(steps.at(i)).how);
     else
       out.add_enqueue(std::get<std::shared_ptr<const txn_result>>(done[i])->succeeded);
   }
@@ -80,8 +81,8 @@ told_steps told(const std::vector<txn_step>& asked, const std::vector<txn_step_r
 }
 
 /// The first key that it may have changed, to ask for if nobody knows whether it has.
-std::string first_changed(const txn& what) {
-  for (const auto* branch : {&what.then, &what.otherwise})
+std::string first_written_key(const txn& transaction) {
+  for (const auto* branch : {&transaction.then, &transaction.otherwise})
     for (const auto& step : *branch) {
       if (const auto* put = std::get_if<put_request>(&step))
         return put->key;
@@ -91,32 +92,33 @@ std::string first_changed(const txn& what) {
   return {};
 }
 
-int run_txn(call& in) {
-  const auto text = text_from(in);
+int run_txn(call& context) {
+  const auto text = read_txn_text(context);
   if (!text)
-    return in.fail(text.error());
-  const auto transaction = txn_from(*text, in.around().table);
+    return context.fail(text.error());
+  const auto transaction = parse_txn(*text, context.around().table);
   if (!transaction)
-    return in.fail(transaction.error());
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto done = (*reached)->client().run(*transaction);
+    return context.fail(transaction.error());
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto done = (*cluster)->client().run(*transaction);
   if (!done)
-    return in.fail(done.error(), "kv get", shell_quoted(first_changed(*transaction)));
-  auto steps = told(done->succeeded ? transaction->then : transaction->otherwise, done->steps);
-  return in.answer(done->succeeded ? exit_ok : exit_failed, "cli-kv-txn",
-                   {{"succeeded", done->succeeded},
-                    {"revision", done->at.value},
-                    {"steps", std::move(steps.objects)}},
-                   (done->succeeded ? "succeeded, revision " : "failed, revision ")
-                     + std::to_string(done->at.value) + '\n' + steps.lines);
+    return context.fail(done.error(), "kv get", shell_quoted(first_written_key(*transaction)));
+  auto steps = format_steps(done->succeeded ? transaction->then : transaction->otherwise,
+                            done->steps);
+  return context.answer(done->succeeded ? exit_ok : exit_failed, "cli-kv-txn",
+                        {{"succeeded", done->succeeded},
+                         {"revision", done->at.value},
+                         {"steps", std::move(steps.objects)}},
+                        (done->succeeded ? "succeeded, revision " : "failed, revision ")
+                          + std::to_string(done->at.value) + '\n' + steps.lines);
 }
 
 } // namespace
 
-void add_txn_verb(verb_table& to) {
-  to.push_back(
+void add_txn_verb(verb_table& table) {
+  table.push_back(
     {"kv txn",
      "[FILE|-]",
      0,

@@ -22,17 +22,17 @@ const char* name_of(const key_event& x) {
   return x.erased ? "erase" : "put";
 }
 
-json_object object_of_event(const key_event& x, bool previous) {
-  json_object body{{"event", name_of(x)}, {"revision", x.now.modified.value}};
-  put_bytes(body, "key", x.now.key);
-  if (!x.erased) {
-    put_bytes(body, "value", x.now.value);
-    body["created"] = x.now.created.value;
-    body["version"] = x.now.version;
-    body["lease"] = lease_json(x.now.lease);
+json_object event_to_json(const key_event& event, bool previous) {
+  json_object body{{"event", name_of(event)}, {"revision", event.now.modified.value}};
+  set_bytes_field(body, "key", event.now.key);
+  if (!event.erased) {
+    set_bytes_field(body, "value", event.now.value);
+    body["created"] = event.now.created.value;
+    body["version"] = event.now.version;
+    body["lease"] = lease_json(event.now.lease);
   }
   if (previous)
-    body["previous"] = x.before ? object_of(*x.before) : json_object{};
+    body["previous"] = event.before ? object_of(*event.before) : json_object{};
   return body;
 }
 
@@ -40,7 +40,7 @@ json_object object_of_event(const key_event& x, bool previous) {
 std::string text_of_event(const key_event& x) {
   const auto at = std::to_string(x.now.modified.value);
   return (x.before ? at + " was " + line_of(*x.before) : "") + at + ' ' + name_of(x) + ' '
-         + (x.erased ? word_of(x.now.key) + '\n' : line_of(x.now));
+         + (x.erased ? quote_token(x.now.key) + '\n' : line_of(x.now));
 }
 
 /// One that a variable can't hold is left out.
@@ -50,9 +50,9 @@ void add_variable(child_command& to, const std::string& name, const std::string&
 }
 
 /// Whether the command ended well. If not, that is told, and the watch goes on.
-bool run_for(call& in, const std::string& words, const key_event& event) {
+bool run_for_event(call& context, const std::string& script, const key_event& event) {
   child_command command;
-  command.words = words;
+  command.script = script;
   command.input = event.now.value;
   add_variable(command, "EVENT", name_of(event));
   add_variable(command, "REVISION", std::to_string(event.now.modified.value));
@@ -61,71 +61,72 @@ bool run_for(call& in, const std::string& words, const key_event& event) {
     add_variable(command, "VALUE", event.now.value);
   if (event.before)
     add_variable(command, "PREVIOUS", event.before->value);
-  const auto ended = run_child(command);
-  if (ended && *ended == 0)
+  const auto exit_status = run_child(command);
+  if (exit_status && *exit_status == 0)
     return true;
-  in.around().err << "quorate kv watch: revision " << event.now.modified.value << ": "
-                  << (ended ? "the command exited with code " + std::to_string(*ended) + '.'
-                            : ended.error().message)
-                  << '\n';
+  context.around().err << "quorate kv watch: revision " << event.now.modified.value << ": "
+                       << (exit_status
+                             ? "the command exited with code " + std::to_string(*exit_status) + '.'
+                             : exit_status.error().message)
+                       << '\n';
   return false;
 }
 
 /// The sentence of the code says nothing of where to go on.
-quorate::error with_revision(quorate::error why) {
-  if (why.code == errc::compacted && why.at)
-    why.message = "History starts at revision " + std::to_string(why.at.value)
-                  + "; earlier revisions are compacted.";
-  return why;
+quorate::error with_revision(quorate::error failure) {
+  if (failure.code == errc::compacted && failure.at)
+    failure.message = "History starts at revision " + std::to_string(failure.at.value)
+                      + "; earlier revisions are compacted.";
+  return failure;
 }
 
-int follow(call& in, quorate::watch& changes, std::uint64_t events_max) {
-  const auto command = in.given().value("exec");
-  const bool previous = in.given().has("previous");
+int process_watch_events(call& context, quorate::watch& changes, std::uint64_t events_max) {
+  const auto command = context.given().value("exec");
+  const bool previous = context.given().has("previous");
   int code = exit_ok;
-  for (std::uint64_t told = 0;;) {
+  for (std::uint64_t event_count = 0;;) {
     const auto update = changes.next();
     if (!update)
-      return in.fail(with_revision(update.error()));
+      return context.fail(with_revision(update.error()));
     for (const auto& each : update->events) {
       if (command)
-        code = run_for(in, *command, each) ? code : exit_failed;
-      else if (!in.tell("cli-kv-event", object_of_event(each, previous), text_of_event(each)))
+        code = run_for_event(context, *command, each) ? code : exit_failed;
+      else if (!context.tell("cli-kv-event", event_to_json(each, previous), text_of_event(each)))
         return exit_ok; // The end of the process says that nobody takes it.
-      if (++told == events_max)
+      if (++event_count == events_max)
         return code;
     }
   }
 }
 
-int watch_keys(call& in) {
-  const auto& given = in.given();
+int watch_keys(call& context) {
+  const auto& given = context.given();
   auto keys = keys_from(given);
   if (!keys)
-    return in.fail(keys.error());
+    return context.fail(keys.error());
   const auto from = number_from(given, "rev");
   if (!from)
-    return in.fail(from.error());
+    return context.fail(from.error());
   const auto events_max = number_from(given, "events");
   if (!events_max)
-    return in.fail(events_max.error());
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  in.take_any_time(); // Once it has begun.
+    return context.fail(events_max.error());
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  context.take_any_time(); // Once it has begun.
   watch_options options;
   options.from = revision{*from};
   options.previous = given.has("previous");
-  auto changes = (*reached)->client().watch(std::move(*keys), options);
+  auto changes = (*cluster)->client().watch(std::move(*keys), options);
   if (!changes)
-    return in.fail(with_revision(changes.error()));
-  return follow(in, *changes, *events_max);
+    return context.fail(with_revision(changes.error()));
+  return process_watch_events(context, *changes, *events_max);
 }
 
 } // namespace
 
-void add_watch_verb(verb_table& to) {
-  to.push_back(
+void add_watch_verb(verb_table& table) {
+  table.push_back(
     {"kv watch",
      "KEY",
      1,
@@ -144,11 +145,11 @@ void add_watch_verb(verb_table& to) {
       {"kv watch maintenance --events 1", "wait for a change"},
       {"kv watch site.conf --exec 'cat >site.conf && systemctl reload site'",
        "keep a file up to date"}},
-     with_connection(joined(range_options_of_keys(),
-                            {with_value("rev", "REVISION", "the revision to start from"),
-                             with_value("previous", "", "also print the previous value"),
-                             with_value("events", "N", "exit after N changes"),
-                             with_value("exec", "COMMAND", "run this command for each change")})),
+     with_connection(concat_options(
+       key_range_flags(), {with_value("rev", "REVISION", "the revision to start from"),
+                           with_value("previous", "", "also print the previous value"),
+                           with_value("events", "N", "exit after N changes"),
+                           with_value("exec", "COMMAND", "run this command for each change")})),
      watch_keys});
 }
 

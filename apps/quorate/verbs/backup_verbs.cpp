@@ -24,41 +24,41 @@ namespace quorate::app {
 
 namespace {
 
-json_object object_of_backup(const backup::contents& x) {
-  return {{"made_ms", x.made_ms},
-          {"cluster_name", x.cluster_name},
-          {"cluster", to_string(x.cluster)},
-          {"feature_level", x.feature_level},
-          {"revision", x.store.value},
-          {"readable", x.readable.value},
-          {"keys", x.keys},
-          {"bytes", x.bytes},
-          {"history_events", x.history_events},
-          {"leases", x.leases},
-          {"data_bytes", x.data_bytes},
-          {"format", x.format == backup::file_format::etcd ? "etcd" : "quorate"}};
+json_object backup_to_json(const backup::contents& contents) {
+  return {{"made_ms", contents.made_ms},
+          {"cluster_name", contents.cluster_name},
+          {"cluster", to_string(contents.cluster)},
+          {"feature_level", contents.feature_level},
+          {"revision", contents.store.value},
+          {"readable", contents.readable.value},
+          {"keys", contents.keys},
+          {"bytes", contents.bytes},
+          {"history_events", contents.history_events},
+          {"leases", contents.leases},
+          {"data_bytes", contents.data_bytes},
+          {"format", contents.format == backup::file_format::etcd ? "etcd" : "quorate"}};
 }
 
-std::string text_of_backup(const backup::contents& x) {
+std::string text_of_backup(const backup::contents& contents) {
   const auto number = [](std::uint64_t value) { return std::to_string(value); };
-  const bool is_own = x.format == backup::file_format::quorate;
-  return table_text({{"saved", is_own ? time_text(x.made_ms) : "-", ""},
-                     {"cluster", is_own ? printable(x.cluster_name) : "-",
-                      is_own ? to_string(x.cluster) : "an etcd snapshot"},
-                     {"revision", number(x.store.value), "of the last write"},
-                     {"keys", number(x.keys), ""},
-                     {"bytes", number(x.bytes), "of keys and values"},
-                     {"leases", number(x.leases), ""},
-                     {"history", number(x.history_events), "events"},
-                     {"data", number(x.data_bytes), "bytes of the file"}});
+  const bool is_native = contents.format == backup::file_format::quorate;
+  return table_text({{"saved", is_native ? time_text(contents.made_ms) : "-", ""},
+                     {"cluster", is_native ? printable(contents.cluster_name) : "-",
+                      is_native ? to_string(contents.cluster) : "an etcd snapshot"},
+                     {"revision", number(contents.store.value), "of the last write"},
+                     {"keys", number(contents.keys), ""},
+                     {"bytes", number(contents.bytes), "of keys and values"},
+                     {"leases", number(contents.leases), ""},
+                     {"history", number(contents.history_events), "events"},
+                     {"data", number(contents.data_bytes), "bytes of the file"}});
 }
 
 // -- save, verify, show ---------------------------------------------------------------------------
 
 /// What is behind the pipe has to take it, or nothing is saved.
-result<backup::contents> save_to_output(call& in, const client& from,
-                                        const backup::save_options& how) {
-  auto& out = in.around().out;
+result<backup::contents> save_to_output(call& context, const client& from,
+                                        const backup::save_options& options) {
+  auto& out = context.around().out;
   return backup::save(
     from,
     [&out](std::string_view bytes) -> result<void> {
@@ -66,7 +66,7 @@ result<backup::contents> save_to_output(call& in, const client& from,
         return {};
       return make_error(errc::storage_unreadable, "standard output can't be written.");
     },
-    how);
+    options);
 }
 
 /// Whether that file is where standard output leads, as `/dev/stdout` is.
@@ -79,66 +79,68 @@ bool is_standard_output(const std::string& file) {
 }
 
 /// A question that isn't answered for so long won't be: with more time, another replica is asked.
-constexpr std::chrono::seconds silence_max{10};
+constexpr std::chrono::seconds backup_request_timeout{10};
 
-int save_backup(call& in) {
-  const auto& given = in.given();
+int save_backup(call& context) {
+  const auto& given = context.given();
   const auto& file = given.operands[0];
   const bool to_output = is_standard_output(file);
-  if (to_output && in.json())
-    return in.misuse("--json writes to standard output, and so does '" + file
-                     + "': give a file name.");
-  auto connection = in.connection();
+  if (to_output && context.json())
+    return context.misuse("--json writes to standard output, and so does '" + file
+                          + "': give a file name.");
+  auto connection = context.connection();
   if (!connection)
-    return in.fail(connection.error());
+    return context.fail(connection.error());
   backup::save_options options;
   options.node = given.value("from").value_or("");
   if (given.value("timeout"))
     options.at_most = connection->deadline;
-  options.warning = [&in](const std::string& sentence) {
-    in.around().err << "quorate backup save: warning: " << printable(sentence) << '\n';
+  options.warning = [&context](const std::string& message) {
+    context.around().err << "quorate backup save: warning: " << printable(message) << '\n';
   };
-  connection->deadline = std::min<std::chrono::milliseconds>(connection->deadline, silence_max);
-  const auto reached = in.around().connect(*connection);
-  if (!reached)
-    return in.fail(reached.error());
-  const auto from = (*reached)->client();
-  const auto done = to_output ? save_to_output(in, from, options)
+  connection->deadline = std::min<std::chrono::milliseconds>(connection->deadline,
+                                                             backup_request_timeout);
+  const auto cluster = context.around().connect(*connection);
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto from = (*cluster)->client();
+  const auto done = to_output ? save_to_output(context, from, options)
                               : backup::save(from, file, options);
   if (!done)
-    return in.fail(done.error());
+    return context.fail(done.error());
   if (to_output)
     return exit_ok;
-  return in.answer("cli-backup", object_of_backup(*done), text_of_backup(*done));
+  return context.answer("cli-backup", backup_to_json(*done), text_of_backup(*done));
 }
 
-int tell_backup(call& in, const result<backup::contents>& found, const std::string& after) {
+int print_backup(call& context, const result<backup::contents>& found, const std::string& after) {
   if (!found)
-    return in.fail(found.error());
-  return in.answer("cli-backup", object_of_backup(*found), text_of_backup(*found) + after);
+    return context.fail(found.error());
+  return context.answer("cli-backup", backup_to_json(*found), text_of_backup(*found) + after);
 }
 
-int verify_backup(call& in) {
-  return tell_backup(in, backup::verify(in.given().operands[0]), "The backup is intact.\n");
+int verify_backup(call& context) {
+  return print_backup(context, backup::verify(context.given().operands[0]),
+                      "The backup is intact.\n");
 }
 
-int show_backup(call& in) {
-  return tell_backup(in, backup::describe(in.given().operands[0]), "");
+int show_backup(call& context) {
+  return print_backup(context, backup::describe(context.given().operands[0]), "");
 }
 
 // -- restore --------------------------------------------------------------------------------------
 
-constexpr std::array<std::string_view, 7> node_options_taken{
+constexpr std::array<std::string_view, 7> restore_node_option_names{
   "name", "data-dir", "cluster-name", "listen", "advertise", "memory-limit", "initial-nodes"};
 
 /// As `quorate serve` finds them.
-result<option_list<node_options>> node_from(call& in) {
-  const auto& given = in.given();
-  const auto& environment = in.around().environment;
+result<option_list<node_options>> resolve_node_options(call& context) {
+  const auto& given = context.given();
+  const auto& environment = context.around().environment;
   node_options presets;
   presets.name = host_name();
   option_list<node_options> list{std::move(presets)};
-  for (const auto name : node_options_taken)
+  for (const auto name : restore_node_option_names)
     if (auto read = list.set_from(option_source::command_line, name,
                                   given.values(std::string{name}), "--" + std::string{name});
         !read)
@@ -152,7 +154,7 @@ result<option_list<node_options>> node_from(call& in) {
   return list;
 }
 
-backup::restore_options first_node_from(const option_list<node_options>& list) {
+backup::restore_options restore_options_from(const option_list<node_options>& list) {
   const auto& node = list.values();
   backup::restore_options out;
   out.name = node.name;
@@ -164,61 +166,62 @@ backup::restore_options first_node_from(const option_list<node_options>& list) {
   return out;
 }
 
-std::string text_of_restored(const backup::outcome& x, const std::string& directory,
-                             const std::string& node) {
-  const auto cluster = printable(x.cluster_name) + " (" + to_string(x.cluster) + ')';
-  const auto where = printable(directory);
+std::string restore_summary(const backup::outcome& outcome, const std::string& directory,
+                            const std::string& node) {
+  const auto cluster = printable(outcome.cluster_name) + " (" + to_string(outcome.cluster) + ')';
+  const auto path = printable(directory);
   const auto name = printable(node);
-  if (x.changed)
-    return where + " now belongs to " + name + ", the only member of a new cluster " + cluster
-           + " with " + std::to_string(x.what.keys) + " keys at revision "
-           + std::to_string(x.store.value)
+  if (outcome.changed)
+    return path + " now belongs to " + name + ", the only member of a new cluster " + cluster
+           + " with " + std::to_string(outcome.what.keys) + " keys at revision "
+           + std::to_string(outcome.store.value)
            + ".\n"
              "Start this node, then the others with empty directories: they join automatically.\n";
-  return "Nothing was changed: " + where + " already contains this backup, restored for " + name
+  return "Nothing was changed: " + path + " already contains this backup, restored for " + name
          + " of cluster " + cluster + ".\n"
-         + (x.has_begun
+         + (outcome.has_begun
               ? "That cluster has started, and its keys may have changed. To return to the backup, "
                 "restore it to an empty directory.\n"
               : "Start " + name + " there.\n");
 }
 
 /// A line every second: so a short run says nothing, and a log isn't flooded.
-auto progress_lines(std::ostream& to) {
+auto make_progress_printer(std::ostream& out) {
   using clock = std::chrono::steady_clock;
-  constexpr std::chrono::seconds pause{1};
-  return [&to, pause, next = clock::now() + pause](std::uint64_t done, std::uint64_t all) mutable {
+  constexpr std::chrono::seconds interval{1};
+  return [&out, interval, next = clock::now() + interval](std::uint64_t done,
+                                                          std::uint64_t all) mutable {
     if (const auto now = clock::now(); now >= next) {
-      next = now + pause;
-      to << "quorate backup restore: " << done * 100 / all << " % read" << std::endl;
+      next = now + interval;
+      out << "quorate backup restore: " << done * 100 / all << " % read" << std::endl;
     }
   };
 }
 
-int restore_backup(call& in) {
-  const auto& given = in.given();
-  const auto node = node_from(in);
+int restore_backup(call& context) {
+  const auto& given = context.given();
+  const auto node = resolve_node_options(context);
   if (!node)
-    return in.fail(node.error());
+    return context.fail(node.error());
   const auto& directory = node->values().data_dir;
   if (node->values().name.empty() || directory.empty())
-    return in.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
-  auto as = first_node_from(*node);
-  as.nothing_followed = given.has("nothing-followed");
-  as.without_checksum = given.has("without-checksum");
-  as.progress = progress_lines(in.around().err);
-  as.warning = [&in](const std::string& sentence) {
-    in.around().err << "quorate backup restore: warning: " << printable(sentence) << '\n';
+    return context.misuse("restore needs --data-dir, or --config with a file that sets data-dir.");
+  auto options = restore_options_from(*node);
+  options.nothing_followed = given.has("nothing-followed");
+  options.without_checksum = given.has("without-checksum");
+  options.progress = make_progress_printer(context.around().err);
+  options.warning = [&context](const std::string& message) {
+    context.around().err << "quorate backup restore: warning: " << printable(message) << '\n';
   };
-  const auto done = backup::restore(given.operands[0], directory, as);
+  const auto done = backup::restore(given.operands[0], directory, options);
   if (!done)
-    return in.fail(done.error());
+    return context.fail(done.error());
   if (done->cluster_name != node_options{}.cluster_name
       && !write_restored_name(directory, done->cluster_name))
-    as.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
+    options.warning("The cluster's name can't be recorded; start the node with --cluster-name.");
   json_object body{{"changed", done->changed},
                    {"data_dir", directory},
-                   {"node", as.name},
+                   {"node", options.name},
                    {"cluster_name", done->cluster_name},
                    {"cluster", to_string(done->cluster)},
                    {"keys", done->what.keys}};
@@ -226,7 +229,8 @@ int restore_backup(call& in) {
     body["revision"] = done->store.value;
   else
     body["has_begun"] = done->has_begun;
-  return in.answer("cli-restored", std::move(body), text_of_restored(*done, directory, as.name));
+  return context.answer("cli-restored", std::move(body),
+                        restore_summary(*done, directory, options.name));
 }
 
 std::vector<option> restore_options() {
@@ -255,8 +259,8 @@ option json_option() {
 
 } // namespace
 
-void add_backup_verbs(verb_table& to) {
-  to.push_back(
+void add_backup_verbs(verb_table& table) {
+  table.push_back(
     {"backup save",
      "FILE|-",
      1,
@@ -271,26 +275,27 @@ void add_backup_verbs(verb_table& to) {
      with_connection(
        {with_value("from", "ADDRESS", "the node to read from; default: any replica")}),
      save_backup});
-  to.push_back({"backup verify",
-                "FILE",
-                1,
-                1,
-                "verify a backup's checksums",
-                "Reports the offset of any damage. For a compressed backup, use 'zstd -dc FILE | "
-                "quorate backup verify /dev/stdin'.",
-                {{"backup verify monday.backup", "exit with code 0 if the backup is intact"}},
-                {json_option()},
-                verify_backup});
-  to.push_back({"backup show",
-                "FILE",
-                1,
-                1,
-                "show a backup's metadata",
-                "Reads only the header of a backup, but all of an etcd snapshot.",
-                {{"backup show monday.backup", "its cluster, time and size"}},
-                {json_option()},
-                show_backup});
-  to.push_back(
+  table.push_back(
+    {"backup verify",
+     "FILE",
+     1,
+     1,
+     "verify a backup's checksums",
+     "Reports the offset of any damage. For a compressed backup, use 'zstd -dc FILE | "
+     "quorate backup verify /dev/stdin'.",
+     {{"backup verify monday.backup", "exit with code 0 if the backup is intact"}},
+     {json_option()},
+     verify_backup});
+  table.push_back({"backup show",
+                   "FILE",
+                   1,
+                   1,
+                   "show a backup's metadata",
+                   "Reads only the header of a backup, but all of an etcd snapshot.",
+                   {{"backup show monday.backup", "its cluster, time and size"}},
+                   {json_option()},
+                   show_backup});
+  table.push_back(
     {"backup restore",
      "FILE",
      1,

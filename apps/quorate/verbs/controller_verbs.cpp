@@ -44,7 +44,7 @@ int resume(call& in) {
 
 } // namespace
 
-void add_controller_verbs(verb_table& to) {
+void add_controller_verbs(verb_table& table) {
   option lasts;
   lasts.name = "for";
   lasts.value = "DURATION";
@@ -53,35 +53,36 @@ void add_controller_verbs(verb_table& to) {
   by.name = "by";
   by.value = "WORDS";
   by.help = "the requester or the reason, shown by status and plan";
-  to.push_back({"controller plan",
-                "",
-                0,
-                0,
-                "show what automation does next, or what it waits for",
-                "Shows the next transition, or the transition that is closest to possible, with "
-                "all its guards; the change in flight; and the queued operator requests.",
-                {{"controller plan", "find out why membership does or doesn't change"}},
-                with_connection(),
-                plan});
-  to.push_back({"controller pause",
-                "",
-                0,
-                0,
-                "pause membership automation",
-                "No node is admitted, promoted, replaced, released or given up automatically. "
-                "Operator requests and registrations continue. The pause expires automatically.",
-                {{"controller pause --for 30m --by 'rack 7 is moved'", "for a maintenance window"}},
-                with_intent({lasts, by}),
-                pause});
-  to.push_back({"controller resume",
-                "",
-                0,
-                0,
-                "resume membership automation",
-                "",
-                {{"controller resume", "go on"}},
-                with_intent(),
-                resume});
+  table.push_back({"controller plan",
+                   "",
+                   0,
+                   0,
+                   "show what automation does next, or what it waits for",
+                   "Shows the next transition, or the transition that is closest to possible, with "
+                   "all its guards; the change in flight; and the queued operator requests.",
+                   {{"controller plan", "find out why membership does or doesn't change"}},
+                   with_connection(),
+                   plan});
+  table.push_back(
+    {"controller pause",
+     "",
+     0,
+     0,
+     "pause membership automation",
+     "No node is admitted, promoted, replaced, released or given up automatically. "
+     "Operator requests and registrations continue. The pause expires automatically.",
+     {{"controller pause --for 30m --by 'rack 7 is moved'", "for a maintenance window"}},
+     with_intent({lasts, by}),
+     pause});
+  table.push_back({"controller resume",
+                   "",
+                   0,
+                   0,
+                   "resume membership automation",
+                   "",
+                   {{"controller resume", "go on"}},
+                   with_intent(),
+                   resume});
 }
 
 } // namespace quorate::app

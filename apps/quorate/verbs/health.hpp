@@ -27,15 +27,15 @@ struct answers {
 /// Asks members and learners at their addresses, and their leader about them, all at the same time:
 /// 32 of them at most, each of whom costs a connection. Outsiders have no log that could lag, and
 /// there may be thousands. Errors: those of the leader.
-result<answers> ask_nodes(cluster_access& in, const nodes_view& view);
+result<answers> ask_nodes(cluster_access& cluster, const nodes_view& view);
 
 /// One word for a node: `ok`, `halted`, `silent` if it doesn't answer, or doesn't write what its
 /// leader sends it, `lost`, `disk_hangs`, `disk_low`, `disk_none`, `memory_low`, `mistaken` if
 /// another node answers at its address, or one on an empty disk; `-` if it wasn't asked.
-std::string health_of(const node_row& row, const answers& heard);
+std::string health_of(const node_row& row, const answers& replies);
 
 /// Entries that the leader has committed and the node hasn't applied. None: nobody knows.
-std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const answers& heard);
+std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const answers& replies);
 
 struct cluster_health {
   std::uint32_t members = 0;
@@ -56,6 +56,6 @@ struct cluster_health {
 
 /// `page`: with all that take part.
 cluster_health health_of_cluster(const nodes_page& page, const membership_plan& plan,
-                                 const answers& heard);
+                                 const answers& replies);
 
 } // namespace quorate::app

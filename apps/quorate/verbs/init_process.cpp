@@ -14,17 +14,17 @@ namespace quorate::app {
 void fork_if_init() {
   if (::getpid() != 1)
     return;
-  const held_endings endings{true}; // Before the fork, so that no signal is missed.
+  const termination_signals signals{true}; // Before the fork, so that no signal is missed.
   const pid_t child = ::fork();
   if (child <= 0) // If the fork has failed, the work is still done, without reaping.
     return;
   for (;;) {
     int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;)
-      if (ended == child)
-        std::_Exit(code_of_ended(status));
-    const auto received = endings.wait(std::chrono::seconds{1});
-    if (received.signal != 0 && !received.sent_to_all)
+    for (pid_t exited = 0; (exited = ::waitpid(-1, &status, WNOHANG)) > 0;)
+      if (exited == child)
+        std::_Exit(exit_code_from_status(status));
+    const auto received = signals.wait(std::chrono::seconds{1});
+    if (received.signal != 0 && !received.from_terminal)
       ::kill(child, received.signal);
   }
 }

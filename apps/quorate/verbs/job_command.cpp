@@ -25,15 +25,15 @@ namespace {
 using steady = std::chrono::steady_clock;
 
 /// How often it is looked whether the command may go on.
-constexpr int look_every_ms = 100;
+constexpr int job_poll_interval_ms = 100;
 /// For a command to end in order.
-constexpr std::chrono::seconds time_to_end_job{10};
+constexpr std::chrono::seconds job_kill_grace_period{10};
 /// After the command has exited, its children may still write its output, as `tee` does. A daemon
 /// that keeps the pipe open delays the job by this time.
-constexpr std::chrono::seconds time_to_close_output{3};
+constexpr std::chrono::seconds output_close_timeout{3};
 /// The end of standard error that is kept as the cause of a failure.
-constexpr std::size_t errors_kept = 12'000;
-constexpr std::size_t last_words_max = 1'000;
+constexpr std::size_t stderr_tail_bytes = 12'000;
+constexpr std::size_t stderr_summary_bytes_max = 1'000;
 
 /// Closes itself.
 class pipe_end {
@@ -69,31 +69,31 @@ private:
 
 /// What a command writes, read without waiting for it.
 struct captured_stream {
-  pipe_end from;
-  pipe_end to; ///< The command's; closed here once that has begun.
+  pipe_end read_end;
+  pipe_end write_end; ///< The command's; closed here once that has begun.
 
   bool open() {
     std::array<int, 2> ends{-1, -1};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0)
       return false;
-    from.set(ends[0]);
-    to.set(ends[1]);
-    return ::fcntl(from.get(), F_SETFL, O_NONBLOCK) == 0;
+    read_end.set(ends[0]);
+    write_end.set(ends[1]);
+    return ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK) == 0;
   }
 
   /// Hands on what is there, until `take` wants no more.
   template <class Take>
-  void read_all_there(Take take) {
+  void read_available(Take consume) {
     std::array<char, 16'384> bytes{};
-    while (from.is_open()) {
-      const auto got = ::read(from.get(), bytes.data(), bytes.size());
+    while (read_end.is_open()) {
+      const auto got = ::read(read_end.get(), bytes.data(), bytes.size());
       if (got < 0 && errno == EINTR)
         continue;
       if (got < 0 && errno == EAGAIN)
         return;
       if (got <= 0)
-        return from.close();
-      if (!take(std::string_view{bytes.data(), static_cast<std::size_t>(got)}))
+        return read_end.close();
+      if (!consume(std::string_view{bytes.data(), static_cast<std::size_t>(got)}))
         return;
     }
   }
@@ -102,28 +102,29 @@ struct captured_stream {
 /// From its beginning to its end.
 class running_job {
 public:
-  explicit running_job(const job_command& what) : what_(what) {
+  explicit running_job(const job_command& command) : command_(command) {
     // nop
   }
 
   result<std::string> run() {
-    const pipe_end input{file_with(what_.input)};
+    const pipe_end input{make_memory_file(command_.input)};
     if (!input.is_open() || !output_.open() || !errors_.open())
-      return system_refuses("the command's input and output can't be created", errno);
-    const auto begun = start_guarded(what_.words, what_.environment,
-                                     {input.get(), output_.to.get(), errors_.to.get(), true});
-    if (!begun) {
-      if (what_.on_unusable && (errno == ENOENT || errno == EACCES || errno == ENOTDIR))
-        what_.on_unusable(begun.error());
-      return begun.error();
+      return errno_error("the command's input and output can't be created", errno);
+    const auto started = start_guarded(
+      command_.args, command_.environment,
+      {input.get(), output_.write_end.get(), errors_.write_end.get(), true});
+    if (!started) {
+      if (command_.on_exec_failure && (errno == ENOENT || errno == EACCES || errno == ENOTDIR))
+        command_.on_exec_failure(started.error());
+      return started.error();
     }
-    id_ = *begun;
-    output_.to.close();
-    errors_.to.close();
-    while (!is_over()) {
-      await_news();
+    pid_ = *started;
+    output_.write_end.close();
+    errors_.write_end.close();
+    while (!has_finished()) {
+      wait_for_output();
       read_streams();
-      end_if_it_must();
+      terminate_if_needed();
     }
     read_streams(); // What it wrote last.
     return outcome();
@@ -131,102 +132,104 @@ public:
 
 private:
   /// Doesn't reap the command, so that its process id stays valid for signals.
-  bool is_over() {
-    siginfo_t ended{};
+  bool has_finished() {
+    siginfo_t exit_info{};
     if (!exited_at_
-        && (::waitid(P_PID, static_cast<id_t>(id_), &ended, WEXITED | WNOHANG | WNOWAIT) != 0
-            || ended.si_pid != 0))
+        && (::waitid(P_PID, static_cast<id_t>(pid_), &exit_info, WEXITED | WNOHANG | WNOWAIT) != 0
+            || exit_info.si_pid != 0))
       exited_at_ = steady::now();
     if (!exited_at_)
       return false;
-    const bool all_silent = !output_.from.is_open() && !errors_.from.is_open();
-    return all_silent
-           || steady::now() >= (must_end_ ? killed_at_ : *exited_at_ + time_to_close_output);
+    const bool streams_closed = !output_.read_end.is_open() && !errors_.read_end.is_open();
+    return streams_closed
+           || steady::now()
+                >= (is_terminating_ ? kill_deadline_ : *exited_at_ + output_close_timeout);
   }
 
   /// A command that has closed its streams ends soon, mostly.
-  void await_news() {
+  void wait_for_output() {
     std::array<pollfd, 2> streams{
-      {{output_.from.get(), POLLIN, 0}, {errors_.from.get(), POLLIN, 0}}};
-    const bool any_open = output_.from.is_open() || errors_.from.is_open();
-    pause_ms_ = any_open ? 1 : std::min(2 * pause_ms_, look_every_ms);
-    static_cast<void>(::poll(streams.data(), streams.size(), any_open ? look_every_ms : pause_ms_));
+      {{output_.read_end.get(), POLLIN, 0}, {errors_.read_end.get(), POLLIN, 0}}};
+    const bool any_open = output_.read_end.is_open() || errors_.read_end.is_open();
+    backoff_ms_ = any_open ? 1 : std::min(2 * backoff_ms_, job_poll_interval_ms);
+    static_cast<void>(
+      ::poll(streams.data(), streams.size(), any_open ? job_poll_interval_ms : backoff_ms_));
   }
 
   void read_streams() {
-    output_.read_all_there([this](std::string_view bytes) {
-      if (printed_.size() + bytes.size() > job_output_max)
-        too_long_ = true;
-      else if (!too_long_)
-        printed_ += bytes;
-      return !too_long_;
+    output_.read_available([this](std::string_view bytes) {
+      if (stdout_text_.size() + bytes.size() > job_output_max)
+        is_output_too_long_ = true;
+      else if (!is_output_too_long_)
+        stdout_text_ += bytes;
+      return !is_output_too_long_;
     });
     std::size_t taken = 0;
-    errors_.read_all_there([&](std::string_view bytes) {
-      if (what_.on_errors)
-        what_.on_errors(bytes);
-      said_ += bytes;
-      said_.erase(0, said_.size() - std::min(said_.size(), errors_kept));
+    errors_.read_available([&](std::string_view bytes) {
+      if (command_.on_stderr)
+        command_.on_stderr(bytes);
+      stderr_tail_ += bytes;
+      stderr_tail_.erase(0, stderr_tail_.size() - std::min(stderr_tail_.size(), stderr_tail_bytes));
       taken += bytes.size();
       return taken < job_output_max; // The command is looked at in between, whatever it writes.
     });
   }
 
-  void end_if_it_must() {
-    if (!must_end_ && (too_long_ || (!exited_at_ && !what_.may_go_on()))) {
-      must_end_ = true;
-      killed_at_ = steady::now() + time_to_end_job;
-      send(SIGTERM);
-    } else if (must_end_ && steady::now() >= killed_at_) {
-      send(SIGKILL);
+  void terminate_if_needed() {
+    if (!is_terminating_ && (is_output_too_long_ || (!exited_at_ && !command_.may_continue()))) {
+      is_terminating_ = true;
+      kill_deadline_ = steady::now() + job_kill_grace_period;
+      send_signal(SIGTERM);
+    } else if (is_terminating_ && steady::now() >= kill_deadline_) {
+      send_signal(SIGKILL);
     }
   }
 
   /// To its group, and to it alone if it has left that.
-  void send(int signal) const {
-    if (::kill(-id_, signal) != 0)
-      ::kill(id_, signal);
+  void send_signal(int signal) const {
+    if (::kill(-pid_, signal) != 0)
+      ::kill(pid_, signal);
   }
 
   result<std::string> outcome() {
-    if (must_end_)
-      send(SIGKILL);
+    if (is_terminating_)
+      send_signal(SIGKILL);
     int status = 0;
-    while (::waitpid(id_, &status, 0) < 0)
+    while (::waitpid(pid_, &status, 0) < 0)
       if (errno != EINTR)
-        return system_refuses("the command can't be waited for", errno);
-    if (too_long_)
+        return errno_error("the command can't be waited for", errno);
+    if (is_output_too_long_)
       return make_error(errc::invalid_argument, "it printed more than 1 MiB");
-    const auto code = code_of_ended(status);
-    if (code == 0 && !must_end_)
-      return std::move(printed_);
+    const auto code = exit_code_from_status(status);
+    if (code == 0 && !is_terminating_)
+      return std::move(stdout_text_);
     if (code == 0) // Many programs handle SIGTERM by cleaning up and exiting with 0.
       return make_error(errc::invalid_argument, "it was interrupted");
-    const auto summary = last_words(said_);
+    const auto summary = stderr_summary(stderr_tail_);
     auto message = "it exited with code " + std::to_string(code)
                    + (summary.empty() ? "" : ": " + summary);
-    if (!summary.empty() && said_ != summary && said_ != summary + '\n')
-      message += '\n' + said_;
-    const bool is_permanent = code == what_.permanent_exit_code && !must_end_;
+    if (!summary.empty() && stderr_tail_ != summary && stderr_tail_ != summary + '\n')
+      message += '\n' + stderr_tail_;
+    const bool is_permanent = code == command_.permanent_exit_code && !is_terminating_;
     return make_error(is_permanent ? errc::job_rejected : errc::invalid_argument, message);
   }
 
-  const job_command& what_;
-  pid_t id_ = 0;
+  const job_command& command_;
+  pid_t pid_ = 0;
   captured_stream output_;
   captured_stream errors_;
-  std::string printed_;
-  std::string said_;
-  bool too_long_ = false;
-  bool must_end_ = false;
-  steady::time_point killed_at_;
+  std::string stdout_text_;
+  std::string stderr_tail_;
+  bool is_output_too_long_ = false;
+  bool is_terminating_ = false;
+  steady::time_point kill_deadline_;
   std::optional<steady::time_point> exited_at_;
-  int pause_ms_ = 1;
+  int backoff_ms_ = 1;
 };
 
 } // namespace
 
-std::string last_words(std::string_view errors) {
+std::string stderr_summary(std::string_view errors) {
   std::string out;
   for (const char each : errors) {
     const bool is_blank = each == ' ' || (each >= '\t' && each <= '\r');
@@ -237,7 +240,7 @@ std::string last_words(std::string_view errors) {
   }
   if (!out.empty() && out.back() == ' ')
     out.pop_back();
-  auto from = out.size() - std::min(out.size(), last_words_max);
+  auto from = out.size() - std::min(out.size(), stderr_summary_bytes_max);
   while (from < out.size() && from > 0 && (static_cast<unsigned char>(out[from]) & 0xC0U) == 0x80U)
     ++from; // In the midst of a character.
   return printable(std::string_view{out}.substr(from));
@@ -262,11 +265,11 @@ result<void> check_executable(const std::string& program) {
     is_last = end == std::string_view::npos;
     directories.remove_prefix(is_last ? 0 : end + 1);
   }
-  return system_refuses("'" + printable(program) + "' can't be started", reason);
+  return errno_error("'" + printable(program) + "' can't be started", reason);
 }
 
-result<std::string> run_job_command(const job_command& what) {
-  return running_job{what}.run();
+result<std::string> run_job_command(const job_command& command) {
+  return running_job{command}.run();
 }
 
 } // namespace quorate::app

@@ -13,15 +13,15 @@
 namespace quorate::app {
 
 struct job_command {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   std::vector<std::pair<std::string, std::string>> environment; ///< Added to that of this process.
   std::string input;                                            ///< Its standard input.
   /// Once it mustn't, the command and what it has started get SIGTERM, and SIGKILL 10 s later.
-  std::function<bool()> may_go_on;
-  std::function<void(std::string_view)> on_errors; ///< Gets its standard error as it comes.
+  std::function<bool()> may_continue;
+  std::function<void(std::string_view)> on_stderr; ///< Gets its standard error as it comes.
   int permanent_exit_code = 0; ///< This exit code gives the error `job_rejected`; zero: none does.
   /// Called if the command can't be executed, for a reason that has nothing to do with the job.
-  std::function<void(const error&)> on_unusable{};
+  std::function<void(const error&)> on_exec_failure{};
 };
 
 /// Checks that the program exists and is executable, searching PATH as `execvp` does.
@@ -35,9 +35,9 @@ inline constexpr std::size_t job_output_max = std::size_t{1} << 20;
 /// that line doesn't show all of the command's standard error, the end of that stream follows.
 ///
 /// Thread safety: may be called from any thread.
-result<std::string> run_job_command(const job_command& what);
+result<std::string> run_job_command(const job_command& command);
 
 /// The end of what a command has written to standard error, in one line of up to 1,000 bytes.
-std::string last_words(std::string_view errors);
+std::string stderr_summary(std::string_view errors);
 
 } // namespace quorate::app

@@ -33,26 +33,26 @@ int manual(call& in) {
 
 } // namespace
 
-void add_manual_verbs(verb_table& to) {
-  to.push_back({"completion",
-                "bash",
-                1,
-                1,
-                "print a shell completion script",
-                "",
-                {{"completion bash >/etc/bash_completion.d/quorate", "for all users"}},
-                {},
-                completion});
-  to.push_back({"manual",
-                "man|markdown|errors",
-                1,
-                1,
-                "print this manual, or the list of errors",
-                "",
-                {{"manual man | man -l -", "read it"},
-                 {"manual errors", "each error code, its meaning and its remedy"}},
-                {},
-                manual});
+void add_manual_verbs(verb_table& table) {
+  table.push_back({"completion",
+                   "bash",
+                   1,
+                   1,
+                   "print a shell completion script",
+                   "",
+                   {{"completion bash >/etc/bash_completion.d/quorate", "for all users"}},
+                   {},
+                   completion});
+  table.push_back({"manual",
+                   "man|markdown|errors",
+                   1,
+                   1,
+                   "print this manual, or the list of errors",
+                   "",
+                   {{"manual man | man -l -", "read it"},
+                    {"manual errors", "each error code, its meaning and its remedy"}},
+                   {},
+                   manual});
 }
 
 } // namespace quorate::app

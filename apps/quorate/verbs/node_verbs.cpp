@@ -291,9 +291,9 @@ void add_replacing(verb_table& to) {
 
 } // namespace
 
-void add_node_verbs(verb_table& to) {
-  add_node_list(to);
-  to.push_back(
+void add_node_verbs(verb_table& table) {
+  add_node_list(table);
+  table.push_back(
     {"node explain",
      "NODE",
      1,
@@ -304,9 +304,9 @@ void add_node_verbs(verb_table& to) {
      {{"node explain n3", "why n3 isn't a member"}},
      with_connection(),
      explain});
-  add_parking(to);
-  add_replacing(to);
-  to.push_back(
+  add_parking(table);
+  add_replacing(table);
+  table.push_back(
     {"target",
      "N",
      1,

@@ -13,12 +13,12 @@ object code_or_null(errc code) {
   return code == errc::none ? object{} : object(to_string(code));
 }
 
-object guard_object(const guard_report& x) {
-  return {{"guard", x.guard},
-          {"holds", x.holds},
-          {"refusal", code_or_null(x.refusal)},
-          {"node", id_json(x.node)},
-          {"value", x.value}};
+object guard_object(const guard_report& report) {
+  return {{"guard", report.guard},
+          {"holds", report.holds},
+          {"refusal", code_or_null(report.refusal)},
+          {"node", id_json(report.node)},
+          {"value", report.value}};
 }
 
 object move_object(const node_move& x) {
@@ -26,46 +26,46 @@ object move_object(const node_move& x) {
 }
 
 template <class T>
-object list_of(const std::vector<T>& items, object (*of)(const T&)) {
+object list_of(const std::vector<T>& items, object (*convert)(const T&)) {
   auto list = object::array();
   for (const auto& each : items)
-    list.push_back(of(each));
+    list.push_back(convert(each));
   return list;
 }
 
 } // namespace
 
-object object_of(const transition_report& x) {
-  return {{"event", to_string(x.event)},
-          {"by", to_string(x.by)},
-          {"nodes", ids_json(x.nodes)},
-          {"from", x.from},
-          {"to", x.to},
-          {"possible", x.possible},
-          {"refusal", code_or_null(x.refusal)},
-          {"guards", list_of(x.guards, guard_object)}};
+object object_of(const transition_report& report) {
+  return {{"event", to_string(report.event)},
+          {"by", to_string(report.by)},
+          {"nodes", ids_json(report.nodes)},
+          {"from", report.from},
+          {"to", report.to},
+          {"possible", report.possible},
+          {"refusal", code_or_null(report.refusal)},
+          {"guards", list_of(report.guards, guard_object)}};
 }
 
-object object_of(const explanation& x) {
-  return {{"node", to_string(x.node)},
-          {"name", x.name},
-          {"position", x.position},
-          {"version", x.version.value},
-          {"settled", x.settled},
-          {"summary", x.summary},
-          {"next", list_of<transition_report>(x.next, object_of)}};
+object object_of(const explanation& report) {
+  return {{"node", to_string(report.node)},
+          {"name", report.name},
+          {"position", report.position},
+          {"version", report.version.value},
+          {"settled", report.settled},
+          {"summary", report.summary},
+          {"next", list_of<transition_report>(report.next, object_of)}};
 }
 
-object object_of(const change_preview& x) {
-  return {{"event", to_string(x.event)},
-          {"by", to_string(x.by)},
-          {"why", x.why},
-          {"version", x.version.value},
-          {"joint", x.joint},
-          {"moves", list_of(x.moves, move_object)},
-          {"voters", ids_json(x.voters)},
-          {"learners", ids_json(x.learners)},
-          {"hands_over_to", id_json(x.hands_over_to)}};
+object object_of(const change_preview& change) {
+  return {{"event", to_string(change.event)},
+          {"by", to_string(change.by)},
+          {"why", change.why},
+          {"version", change.version.value},
+          {"joint", change.joint},
+          {"moves", list_of(change.moves, move_object)},
+          {"voters", ids_json(change.voters)},
+          {"learners", ids_json(change.learners)},
+          {"hands_over_to", id_json(change.hands_over_to)}};
 }
 
 object object_of(const intent_preview& x) {
@@ -97,15 +97,15 @@ object object_of(const membership_plan& plan) {
           {"registrations_waiting", plan.registrations_waiting}};
 }
 
-object object_of(const op_report& x) {
-  const bool known = x.state != op_state::unknown;
-  return {{"op_id", to_string(x.op)},
-          {"state", to_string(x.state)},
-          {"event", known ? object(to_string(x.event)) : object{}},
-          {"version", x.version ? object(x.version.value) : object{}},
-          {"log_time_ms", x.log_time_ms},
-          {"code", code_or_null(x.code)},
-          {"sentence", x.sentence}};
+object object_of(const op_report& report) {
+  const bool known = report.state != op_state::unknown;
+  return {{"op_id", to_string(report.op)},
+          {"state", to_string(report.state)},
+          {"event", known ? object(to_string(report.event)) : object{}},
+          {"version", report.version ? object(report.version.value) : object{}},
+          {"log_time_ms", report.log_time_ms},
+          {"code", code_or_null(report.code)},
+          {"sentence", report.sentence}};
 }
 
 object object_of(const refusal_record& x) {

@@ -189,50 +189,53 @@ std::vector<option> history_options() {
 
 } // namespace
 
-void add_op_verbs(verb_table& to) {
-  to.push_back({"op ls",
-                "",
-                0,
-                0,
-                "list operator requests",
-                "Lists the requests in the leader's queue, and the completed requests among the "
-                "last 256 transitions.",
-                {{"op ls", "list them"}},
-                with_connection(),
-                list_ops});
-  to.push_back({"op show",
-                "ID",
-                1,
-                1,
-                "show the outcome of an operator request",
-                "Use it after a membership command has exited with code 4. The state unknown "
-                "doesn't prove that the request will never take effect. To be sure, retry with the "
-                "same --op-id, which is idempotent.",
-                {{"op show 0123456789abcdef0123456789abcdef", "done, pending, refused or unknown"}},
-                with_connection(),
-                show_op});
-  to.push_back({"history",
-                "",
-                0,
-                0,
-                "show the history of membership changes",
-                "Lists the last 256 transitions, oldest first, and with --registrations the last "
-                "64 batches of registrations. AGE is measured in log time, which doesn't advance "
-                "while there is no leader.",
-                {{"history --node n3", "the changes of n3"},
-                 {"history --by policy --count 10", "the latest changes by automation"}},
-                with_connection(history_options()),
-                history});
-  to.push_back({"refusals",
-                "",
-                0,
-                0,
-                "list the membership changes that the current leader has refused",
-                "Lists the last 256 refusals; repetitions share one line. A new leader starts with "
-                "an empty list.",
-                {{"refusals", "which nodes were refused, and why"}},
-                with_connection(),
-                refusals});
+void add_op_verbs(verb_table& table) {
+  table.push_back({"op ls",
+                   "",
+                   0,
+                   0,
+                   "list operator requests",
+                   "Lists the requests in the leader's queue, and the completed requests among the "
+                   "last 256 transitions.",
+                   {{"op ls", "list them"}},
+                   with_connection(),
+                   list_ops});
+  table.push_back(
+    {"op show",
+     "ID",
+     1,
+     1,
+     "show the outcome of an operator request",
+     "Use it after a membership command has exited with code 4. The state unknown "
+     "doesn't prove that the request will never take effect. To be sure, retry with the "
+     "same --op-id, which is idempotent.",
+     {{"op show 0123456789abcdef0123456789abcdef", "done, pending, refused or unknown"}},
+     with_connection(),
+     show_op});
+  table.push_back(
+    {"history",
+     "",
+     0,
+     0,
+     "show the history of membership changes",
+     "Lists the last 256 transitions, oldest first, and with --registrations the last "
+     "64 batches of registrations. AGE is measured in log time, which doesn't advance "
+     "while there is no leader.",
+     {{"history --node n3", "the changes of n3"},
+      {"history --by policy --count 10", "the latest changes by automation"}},
+     with_connection(history_options()),
+     history});
+  table.push_back(
+    {"refusals",
+     "",
+     0,
+     0,
+     "list the membership changes that the current leader has refused",
+     "Lists the last 256 refusals; repetitions share one line. A new leader starts with "
+     "an empty list.",
+     {{"refusals", "which nodes were refused, and why"}},
+     with_connection(),
+     refusals});
 }
 
 } // namespace quorate::app

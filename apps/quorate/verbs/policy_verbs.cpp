@@ -141,17 +141,17 @@ std::string knob_list() {
 
 } // namespace
 
-void add_policy_verbs(verb_table& to) {
-  to.push_back({"policy show",
-                "",
-                0,
-                0,
-                "show the membership policy",
-                "",
-                {{"policy show", "all knobs"}},
-                with_connection(),
-                show});
-  to.push_back(
+void add_policy_verbs(verb_table& table) {
+  table.push_back({"policy show",
+                   "",
+                   0,
+                   0,
+                   "show the membership policy",
+                   "",
+                   {{"policy show", "all knobs"}},
+                   with_connection(),
+                   show});
+  table.push_back(
     {"policy set",
      "KNOB=VALUE...",
      1,
@@ -164,7 +164,7 @@ void add_policy_verbs(verb_table& to) {
      set});
 }
 
-void add_provision(verb_table& to) {
+void add_provision(verb_table& table) {
   auto own = policy_options();
   own.push_back(with_value("set", "KNOB=VALUE", "a policy setting, as in 'policy set'"));
   own.back().repeatable = true;
@@ -172,7 +172,7 @@ void add_provision(verb_table& to) {
                            "check whether the node can bootstrap a cluster, and change nothing"));
   own.push_back(with_value(
     "force", "", "assert that unresponsive initial nodes are permanently lost and hold no data"));
-  to.push_back(
+  table.push_back(
     {"provision",
      "[ADDRESS]",
      0,

@@ -45,9 +45,9 @@ std::int64_t seconds_of_rfc3339(std::string text) {
 } // namespace
 
 result<std::chrono::milliseconds> duration_option(const invocation& given, const std::string& name,
-                                                  std::chrono::milliseconds preset) {
+                                                  std::chrono::milliseconds fallback) {
   const auto typed = given.value(name);
-  auto duration = typed ? parse_duration(*typed) : preset;
+  auto duration = typed ? parse_duration(*typed) : fallback;
   if (!duration)
     return make_error(errc::invalid_argument, "--" + name + ": " + duration.error().message);
   return duration;
@@ -67,8 +67,8 @@ result<std::chrono::system_clock::time_point> parse_time(const std::string& type
   return std::chrono::system_clock::time_point{std::chrono::seconds{seconds}};
 }
 
-result<std::string> value_from(call& in, const std::string& typed) {
-  return typed == "-" ? read_all(in.around().in, job_value_max, "standard input")
+result<std::string> value_from(call& context, const std::string& typed) {
+  return typed == "-" ? read_all(context.around().in, job_value_max, "standard input")
                       : result<std::string>{typed};
 }
 
@@ -77,33 +77,36 @@ result<std::int32_t> priority_from(const invocation& given) {
   return typed ? parse_priority(*typed) : result<std::int32_t>{0};
 }
 
-result<queue> queue_from(call& in) {
-  auto reached = in.cluster();
-  if (!reached)
-    return reached.error();
-  return queue{(*reached)->client(), in.given().operands[0]};
+result<queue> queue_from(call& context) {
+  auto cluster = context.cluster();
+  if (!cluster)
+    return cluster.error();
+  return queue{(*cluster)->client(), context.given().operands[0]};
 }
 
-void take_time_for_pages(call& in) {
-  if (!in.given().value("timeout"))
-    in.take_any_time();
+void disable_default_timeout(call& context) {
+  if (!context.given().value("timeout"))
+    context.take_any_time();
 }
 
-int tell_change(call& in, const result<bool>& done, const std::string& yes, const std::string& no) {
-  const auto& words = in.given().operands;
+int report_change(call& context, const result<bool>& done, const std::string& changed_text,
+                  const std::string& unchanged_reason) {
+  const auto& operands = context.given().operands;
   if (!done)
-    return in.fail(done.error(),
-                   in.given().which->path.substr(0, 5) == "queue" ? "queue ls" : "schedule ls",
-                   shell_quoted(words[0]));
+    return context.fail(done.error(),
+                        context.given().which->path.substr(0, 5) == "queue" ? "queue ls"
+                                                                            : "schedule ls",
+                        shell_quoted(operands[0]));
   json_object body;
-  put_bytes(body, "queue", words[0]);
-  put_bytes(body, "name", words.size() > 1 ? words[1] : "");
+  set_bytes_field(body, "queue", operands[0]);
+  set_bytes_field(body, "name", operands.size() > 1 ? operands[1] : "");
   body["changed"] = *done;
   if (!*done)
-    in.around().err << "quorate " << in.given().which->path << ": '"
-                    << printable(words[words.size() > 1 ? 1 : 0]) << "' " << no << '\n';
-  return in.answer(*done ? exit_ok : exit_failed, "cli-queue-change", std::move(body),
-                   *done ? yes + '\n' : "");
+    context.around().err << "quorate " << context.given().which->path << ": '"
+                         << printable(operands[operands.size() > 1 ? 1 : 0]) << "' "
+                         << unchanged_reason << '\n';
+  return context.answer(*done ? exit_ok : exit_failed, "cli-queue-change", std::move(body),
+                        *done ? changed_text + '\n' : "");
 }
 
 option priority_option() {

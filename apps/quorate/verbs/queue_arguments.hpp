@@ -13,19 +13,20 @@ namespace quorate::app {
 option priority_option();
 
 /// The typed value, or standard input for `-`.
-result<std::string> value_from(call& in, const std::string& typed);
+result<std::string> value_from(call& context, const std::string& typed);
 result<std::int32_t> priority_from(const invocation& given);
 result<std::chrono::milliseconds> duration_option(const invocation& given, const std::string& name,
-                                                  std::chrono::milliseconds preset = {});
+                                                  std::chrono::milliseconds fallback = {});
 /// An RFC 3339 time with an offset, such as `2027-01-31T07:00:00+01:00`, or `@` and Unix seconds.
 result<std::chrono::system_clock::time_point> parse_time(const std::string& typed);
 
 /// Connects, and returns the queue that the first operand names.
-result<queue> queue_from(call& in);
+result<queue> queue_from(call& context);
 /// Without `--timeout`, a command that reads many pages has no time limit.
-void take_time_for_pages(call& in);
+void disable_default_timeout(call& context);
 
 /// Reports whether the job, schedule or queue of the operands has changed; `no` says why not.
-int tell_change(call& in, const result<bool>& done, const std::string& yes, const std::string& no);
+int report_change(call& context, const result<bool>& done, const std::string& changed_text,
+                  const std::string& unchanged_reason);
 
 } // namespace quorate::app

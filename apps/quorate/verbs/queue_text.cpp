@@ -30,8 +30,8 @@ std::string lines_of(const std::vector<std::vector<std::string>>& rows) {
   return out;
 }
 
-std::vector<std::string> heading_of(job_state which) {
-  switch (which) {
+std::vector<std::string> heading_of(job_state state) {
+  switch (state) {
   case job_state::running:
     return {"NAME", "PROCESS"};
   case job_state::done:
@@ -44,23 +44,23 @@ std::vector<std::string> heading_of(job_state which) {
   return {"NAME", "PRIORITY", "ATTEMPTS", "NOT BEFORE", "VALUE"};
 }
 
-std::vector<std::string> cells_of(const job_info& x) {
-  auto name = rest_of_line(x.name);
-  if (x.state == job_state::running)
-    return {std::move(name), rest_of_line(x.process)};
-  if (x.state == job_state::done)
-    return {std::move(name), shortened(x.value)};
-  auto priority = std::to_string(x.priority);
-  auto attempts = std::to_string(x.attempts);
-  if (x.state == job_state::failed)
+std::vector<std::string> cells_of(const job_info& job) {
+  auto name = quote_last_field(job.name);
+  if (job.state == job_state::running)
+    return {std::move(name), quote_last_field(job.process)};
+  if (job.state == job_state::done)
+    return {std::move(name), truncate_for_display(job.value)};
+  auto priority = std::to_string(job.priority);
+  auto attempts = std::to_string(job.attempts);
+  if (job.state == job_state::failed)
     return {std::move(name),
             std::move(priority),
             std::move(attempts),
-            shortened(x.value),
-            x.failed_ms == 0 ? "-" : time_text(x.failed_ms),
-            rest_of_line(x.why)};
+            truncate_for_display(job.value),
+            job.failed_ms == 0 ? "-" : time_text(job.failed_ms),
+            quote_last_field(job.why)};
   return {std::move(name), std::move(priority), std::move(attempts),
-          x.due_ms == 0 ? "-" : time_text(x.due_ms), shortened(x.value)};
+          job.due_ms == 0 ? "-" : time_text(job.due_ms), truncate_for_display(job.value)};
 }
 
 } // namespace
@@ -72,87 +72,88 @@ std::string_view name_of(job_state x) noexcept {
   return "";
 }
 
-std::optional<job_state> job_state_in(std::string_view name) noexcept {
+std::optional<job_state> parse_job_state(std::string_view name) noexcept {
   for (const auto& [state, each] : state_names)
     if (each == name)
       return state;
   return std::nullopt;
 }
 
-std::string shortened(std::string_view value) {
+std::string truncate_for_display(std::string_view value) {
   if (!value.empty() && value.back() == '\n')
     value.remove_suffix(1);
   if (value.size() <= shown_bytes)
-    return rest_of_line(value);
+    return quote_last_field(value);
   auto end = shown_bytes;
   while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U)
     --end; // Not in the midst of a character.
-  return rest_of_line(value.substr(0, end)) + " ...";
+  return quote_last_field(value.substr(0, end)) + " ...";
 }
 
-json_object object_of(const job_info& x) {
+json_object object_of(const job_info& job) {
   json_object out;
-  put_bytes(out, "name", x.name);
-  if (x.state == job_state::running) {
-    put_bytes(out, "process", x.process);
+  set_bytes_field(out, "name", job.name);
+  if (job.state == job_state::running) {
+    set_bytes_field(out, "process", job.process);
     return out;
   }
-  put_bytes(out, x.state == job_state::done ? "result" : "value", x.value);
-  if (x.state == job_state::done)
+  set_bytes_field(out, job.state == job_state::done ? "result" : "value", job.value);
+  if (job.state == job_state::done)
     return out;
-  out["priority"] = x.priority;
-  out["attempts"] = x.attempts;
-  if (x.state == job_state::failed)
-    put_bytes(out, "why", x.why);
+  out["priority"] = job.priority;
+  out["attempts"] = job.attempts;
+  if (job.state == job_state::failed)
+    set_bytes_field(out, "why", job.why);
   else
-    out["due_ms"] = x.due_ms;
-  if (x.failed_ms != 0) {
-    out["failed_ms"] = x.failed_ms;
-    out["crashes"] = x.crashes;
-    put_bytes(out, "cause", x.cause);
+    out["due_ms"] = job.due_ms;
+  if (job.failed_ms != 0) {
+    out["failed_ms"] = job.failed_ms;
+    out["crashes"] = job.crashes;
+    set_bytes_field(out, "cause", job.cause);
   }
   return out;
 }
 
-std::string text_of_jobs(job_state which, const std::vector<job_info>& jobs) {
-  std::vector<std::vector<std::string>> rows{heading_of(which)};
+std::string text_of_jobs(job_state state, const std::vector<job_info>& jobs) {
+  std::vector<std::vector<std::string>> rows{heading_of(state)};
   for (const auto& each : jobs)
     rows.push_back(cells_of(each));
   return lines_of(rows);
 }
 
-json_object object_of(const schedule_info& x) {
+json_object object_of(const schedule_info& schedule) {
   json_object out;
-  put_bytes(out, "name", x.name);
-  out["rule"] = x.rule;
-  out["next_ms"] = x.next_ms;
-  put_bytes(out, "value", x.value);
-  out["priority"] = x.priority;
-  out["all_missed"] = x.all_missed;
-  out["skip_overlap"] = x.skip_overlap;
+  set_bytes_field(out, "name", schedule.name);
+  out["rule"] = schedule.rule;
+  out["next_ms"] = schedule.next_ms;
+  set_bytes_field(out, "value", schedule.value);
+  out["priority"] = schedule.priority;
+  out["all_missed"] = schedule.all_missed;
+  out["skip_overlap"] = schedule.skip_overlap;
   return out;
 }
 
 std::string text_of_schedules(const std::vector<schedule_info>& all) {
   std::vector<std::vector<std::string>> rows{{"NAME", "NEXT", "PRIORITY", "RULE", "VALUE"}};
   for (const auto& each : all)
-    rows.push_back({rest_of_line(each.name), time_text(each.next_ms), std::to_string(each.priority),
-                    rest_of_line(each.rule), shortened(each.value)});
+    rows.push_back({quote_last_field(each.name), time_text(each.next_ms),
+                    std::to_string(each.priority), quote_last_field(each.rule),
+                    truncate_for_display(each.value)});
   return lines_of(rows);
 }
 
-json_object object_of(const queue_info& x) {
+json_object object_of(const queue_info& info) {
   json_object out;
-  put_bytes(out, "name", x.name);
-  out["ready"] = x.ready;
-  out["delayed"] = x.delayed;
-  out["running"] = x.running;
-  out["failed"] = x.failed;
-  out["schedules"] = x.schedules;
-  out["workers"] = x.workers;
-  out["oldest_ready_ms"] = x.oldest_ready.count();
-  out["paused"] = x.paused;
-  put_bytes(out, "problem", x.problem);
+  set_bytes_field(out, "name", info.name);
+  out["ready"] = info.ready;
+  out["delayed"] = info.delayed;
+  out["running"] = info.running;
+  out["failed"] = info.failed;
+  out["schedules"] = info.schedules;
+  out["workers"] = info.workers;
+  out["oldest_ready_ms"] = info.oldest_ready.count();
+  out["paused"] = info.paused;
+  set_bytes_field(out, "problem", info.problem);
   return out;
 }
 
@@ -160,15 +161,15 @@ std::string text_of_queues(const std::vector<queue_info>& all) {
   std::vector<std::vector<std::string>> rows{
     {"NAME", "STATE", "READY", "OLDEST", "DELAYED", "RUNNING", "FAILED", "WORKERS", "SCHEDULES"}};
   std::string problems;
-  for (const auto& each : all) {
-    const auto oldest_s = std::chrono::duration_cast<std::chrono::seconds>(each.oldest_ready);
+  for (const auto& info : all) {
+    const auto oldest_s = std::chrono::duration_cast<std::chrono::seconds>(info.oldest_ready);
     rows.push_back(
-      {rest_of_line(each.name), each.paused ? "paused" : "active", std::to_string(each.ready),
-       each.ready == 0 ? "-" : std::to_string(oldest_s.count()) + 's', std::to_string(each.delayed),
-       std::to_string(each.running), std::to_string(each.failed), std::to_string(each.workers),
-       std::to_string(each.schedules)});
-    if (!each.problem.empty())
-      problems += rest_of_line(each.name) + ": " + printable(each.problem) + '\n';
+      {quote_last_field(info.name), info.paused ? "paused" : "active", std::to_string(info.ready),
+       info.ready == 0 ? "-" : std::to_string(oldest_s.count()) + 's', std::to_string(info.delayed),
+       std::to_string(info.running), std::to_string(info.failed), std::to_string(info.workers),
+       std::to_string(info.schedules)});
+    if (!info.problem.empty())
+      problems += quote_last_field(info.name) + ": " + printable(info.problem) + '\n';
   }
   return lines_of(rows) + problems;
 }

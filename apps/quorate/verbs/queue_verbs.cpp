@@ -16,158 +16,158 @@ namespace quorate::app {
 
 namespace {
 
-int add_job(call& in) {
-  const auto& words = in.given().operands;
-  job_options how;
-  const auto priority = priority_from(in.given());
+int add_job(call& context) {
+  const auto& operands = context.given().operands;
+  job_options options;
+  const auto priority = priority_from(context.given());
   if (!priority)
-    return in.misuse("--priority: " + priority.error().message);
-  how.priority = *priority;
-  const auto delay = duration_option(in.given(), "delay");
-  const auto timeout = duration_option(in.given(), "job-timeout");
+    return context.misuse("--priority: " + priority.error().message);
+  options.priority = *priority;
+  const auto delay = duration_option(context.given(), "delay");
+  const auto timeout = duration_option(context.given(), "job-timeout");
   if (!delay || !timeout)
-    return in.fail(delay ? timeout.error() : delay.error());
-  how.delay = *delay;
-  how.timeout = *timeout;
-  if (const auto typed = in.given().value("at")) {
+    return context.fail(delay ? timeout.error() : delay.error());
+  options.delay = *delay;
+  options.timeout = *timeout;
+  if (const auto typed = context.given().value("at")) {
     const auto at = parse_time(*typed);
     if (!at)
-      return in.misuse("--at: " + at.error().message);
-    how.run_at = *at;
+      return context.misuse("--at: " + at.error().message);
+    options.run_at = *at;
   }
-  auto value = value_from(in, words[2]);
+  auto value = value_from(context, operands[2]);
   if (!value)
-    return in.fail(value.error());
-  auto jobs = queue_from(in);
+    return context.fail(value.error());
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  return tell_change(in, jobs->add(words[1], std::move(*value), how), "added.",
-                     "already exists, or was completed in the last ten minutes.");
+    return context.fail(jobs.error());
+  return report_change(context, jobs->add(operands[1], std::move(*value), options), "added.",
+                       "already exists, or was completed in the last ten minutes.");
 }
 
-int cancel_job(call& in) {
-  auto jobs = queue_from(in);
+int cancel_job(call& context) {
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  return tell_change(in, jobs->cancel(in.given().operands[1]), "cancelled.",
-                     "is neither waiting nor failed.");
+    return context.fail(jobs.error());
+  return report_change(context, jobs->cancel(context.given().operands[1]), "cancelled.",
+                       "is neither waiting nor failed.");
 }
 
-int tell_count(call& in, const result<std::uint64_t>& count, const std::string& schema,
-               const std::string& participle) {
-  const auto& name = in.given().operands[0];
+int report_job_count(call& context, const result<std::uint64_t>& count, const std::string& schema,
+                     const std::string& participle) {
+  const auto& name = context.given().operands[0];
   if (!count)
-    return in.fail(count.error(), "queue ls", shell_quoted(name));
+    return context.fail(count.error(), "queue ls", shell_quoted(name));
   json_object body;
-  put_bytes(body, "queue", name);
+  set_bytes_field(body, "queue", name);
   body["count"] = *count;
-  return in.answer(schema, std::move(body),
-                   std::to_string(*count) + (*count == 1 ? " job " : " jobs ") + participle
-                     + ".\n");
+  return context.answer(schema, std::move(body),
+                        std::to_string(*count) + (*count == 1 ? " job " : " jobs ") + participle
+                          + ".\n");
 }
 
-int retry_job(call& in) {
-  const bool retries_all = in.given().has("all");
-  if (retries_all == (in.given().operands.size() > 1))
-    return in.misuse("give either the name of a job, or --all.");
-  auto jobs = queue_from(in);
+int retry_job(call& context) {
+  const bool retries_all = context.given().has("all");
+  if (retries_all == (context.given().operands.size() > 1))
+    return context.misuse("give either the name of a job, or --all.");
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
+    return context.fail(jobs.error());
   if (!retries_all)
-    return tell_change(in, jobs->retry(in.given().operands[1]), "the job is waiting again.",
-                       "isn't in the failed list.");
-  take_time_for_pages(in);
-  return tell_count(in, jobs->retry_all(), "cli-queue-retried", "retried");
+    return report_change(context, jobs->retry(context.given().operands[1]),
+                         "the job is waiting again.", "isn't in the failed list.");
+  disable_default_timeout(context);
+  return report_job_count(context, jobs->retry_all(), "cli-queue-retried", "retried");
 }
 
-int pause_queue(call& in) {
-  auto jobs = queue_from(in);
-  return jobs ? tell_change(in, jobs->pause(), "paused.", "is already paused.")
-              : in.fail(jobs.error());
+int pause_queue(call& context) {
+  auto jobs = queue_from(context);
+  return jobs ? report_change(context, jobs->pause(), "paused.", "is already paused.")
+              : context.fail(jobs.error());
 }
 
-int resume_queue(call& in) {
-  auto jobs = queue_from(in);
-  return jobs ? tell_change(in, jobs->resume(), "resumed.", "isn't paused.")
-              : in.fail(jobs.error());
+int resume_queue(call& context) {
+  auto jobs = queue_from(context);
+  return jobs ? report_change(context, jobs->resume(), "resumed.", "isn't paused.")
+              : context.fail(jobs.error());
 }
 
 // -- many jobs --------------------------------------------------------------------------------------
 
-int list_all_queues(call& in, std::uint64_t limit) {
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  auto all = list_queues((*reached)->client());
-  if (!all)
-    return in.fail(all.error());
-  if (limit != 0 && all->size() > limit)
-    all->resize(limit);
+int list_all_queues(call& context, std::uint64_t limit) {
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  auto queues = list_queues((*cluster)->client());
+  if (!queues)
+    return context.fail(queues.error());
+  if (limit != 0 && queues->size() > limit)
+    queues->resize(limit);
   json_object body;
   body["queues"] = json_object::array();
-  for (const auto& each : *all)
+  for (const auto& each : *queues)
     body["queues"].push_back(object_of(each));
-  return in.answer("cli-queues", std::move(body), text_of_queues(*all));
+  return context.answer("cli-queues", std::move(body), text_of_queues(*queues));
 }
 
-int list_jobs(call& in) {
-  const auto& words = in.given().operands;
-  const auto which = words.size() > 1 ? job_state_in(words[1]) : job_state::waiting;
-  if (!which)
-    return in.misuse("the state must be waiting, running, done or failed, not '"
-                     + printable(words[1]) + "'.");
-  const auto limit = number_from(in.given(), "limit");
+int list_jobs(call& context) {
+  const auto& operands = context.given().operands;
+  const auto state = operands.size() > 1 ? parse_job_state(operands[1]) : job_state::waiting;
+  if (!state)
+    return context.misuse("the state must be waiting, running, done or failed, not '"
+                          + printable(operands[1]) + "'.");
+  const auto limit = number_from(context.given(), "limit");
   if (!limit)
-    return in.fail(limit.error());
-  if (words.empty())
-    return list_all_queues(in, *limit);
-  auto jobs = queue_from(in);
+    return context.fail(limit.error());
+  if (operands.empty())
+    return list_all_queues(context, *limit);
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  take_time_for_pages(in);
+    return context.fail(jobs.error());
+  disable_default_timeout(context);
   constexpr std::size_t page_max = 1'000;
-  std::vector<job_info> all;
+  std::vector<job_info> listed;
   job_page page;
   do {
-    auto next = jobs->list(*which, page.next,
-                           *limit == 0 || *limit > page_max ? page_max : *limit + 1 - all.size());
+    auto next = jobs->list(
+      *state, page.next, *limit == 0 || *limit > page_max ? page_max : *limit + 1 - listed.size());
     if (!next)
-      return in.fail(next.error());
+      return context.fail(next.error());
     page = std::move(*next);
-    std::move(page.jobs.begin(), page.jobs.end(), std::back_inserter(all));
-  } while (!page.next.empty() && (*limit == 0 || all.size() <= *limit));
-  const bool has_more = *limit != 0 && all.size() > *limit;
+    std::move(page.jobs.begin(), page.jobs.end(), std::back_inserter(listed));
+  } while (!page.next.empty() && (*limit == 0 || listed.size() <= *limit));
+  const bool has_more = *limit != 0 && listed.size() > *limit;
   if (has_more)
-    all.resize(*limit);
-  if (!in.json())
-    return in.answer({}, {}, text_of_jobs(*which, all));
+    listed.resize(*limit);
+  if (!context.json())
+    return context.answer({}, {}, text_of_jobs(*state, listed));
   json_object body;
-  put_bytes(body, "queue", words[0]);
-  body["state"] = app::name_of(*which);
+  set_bytes_field(body, "queue", operands[0]);
+  body["state"] = app::name_of(*state);
   body["jobs"] = json_object::array();
-  for (const auto& each : all)
+  for (const auto& each : listed)
     body["jobs"].push_back(object_of(each));
   body["more"] = has_more;
-  return in.answer("cli-queue-jobs", std::move(body), {});
+  return context.answer("cli-queue-jobs", std::move(body), {});
 }
 
-int clear_jobs(call& in) {
-  const auto& words = in.given().operands;
-  const auto which = job_state_in(words[1]);
-  if (which != job_state::waiting && which != job_state::failed)
-    return in.misuse("only failed or waiting jobs can be cleared, not '" + printable(words[1])
-                     + "'.");
-  auto jobs = queue_from(in);
+int clear_jobs(call& context) {
+  const auto& operands = context.given().operands;
+  const auto state = parse_job_state(operands[1]);
+  if (state != job_state::waiting && state != job_state::failed)
+    return context.misuse("only failed or waiting jobs can be cleared, not '"
+                          + printable(operands[1]) + "'.");
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  take_time_for_pages(in);
-  return tell_count(in, jobs->clear(*which), "cli-queue-cleared", "removed");
+    return context.fail(jobs.error());
+  disable_default_timeout(context);
+  return report_job_count(context, jobs->clear(*state), "cli-queue-cleared", "removed");
 }
 
 // -- the table --------------------------------------------------------------------------------------
 
-void add_job_verbs(verb_table& to) {
-  to.push_back(
+void add_job_verbs(verb_table& table) {
+  table.push_back(
     {"queue add",
      "QUEUE NAME VALUE|-",
      3,
@@ -186,8 +186,8 @@ void add_job_verbs(verb_table& to) {
                    "run the job no earlier than at this time, such as 2027-01-31T07:00:00+01:00"),
         with_value("job-timeout", "DURATION", "fail an attempt that takes longer")}),
      add_job});
-  add_queue_work_verb(to);
-  to.push_back(
+  add_queue_work_verb(table);
+  table.push_back(
     {"queue ls",
      "[QUEUE [waiting|running|done|failed]]",
      0,
@@ -206,39 +206,39 @@ void add_job_verbs(verb_table& to) {
      list_jobs});
 }
 
-void add_control_verbs(verb_table& to) {
-  to.push_back({"queue cancel",
-                "QUEUE NAME",
-                2,
-                2,
-                "cancel a job, even a running job",
-                "A running job's worker terminates its command. Exits with code 1 if the job "
-                "doesn't exist.",
-                {{"queue cancel mails remind/17", "cancel the reminder"}},
-                with_connection(),
-                cancel_job});
-  to.push_back({"queue retry",
-                "QUEUE [NAME]",
-                1,
-                2,
-                "retry a failed job, or all failed jobs",
-                "The job gets all its attempts again. Exits with code 1 if the job isn't in the "
-                "failed list.",
-                {{"queue retry mails welcome/17", "after fixing the cause"},
-                 {"queue retry mails --all", "after an outage"}},
-                with_connection({with_value("all", "", "retry all jobs in the failed list")}),
-                retry_job});
-  to.push_back({"queue clear",
-                "QUEUE failed|waiting",
-                2,
-                2,
-                "remove all failed or all waiting jobs",
-                "Running jobs stay. Without --timeout there is no time limit. If the command is "
-                "interrupted, the remaining jobs stay.",
-                {{"queue clear mails failed", "empty the dead-letter list"}},
-                with_connection(),
-                clear_jobs});
-  to.push_back(
+void add_control_verbs(verb_table& table) {
+  table.push_back({"queue cancel",
+                   "QUEUE NAME",
+                   2,
+                   2,
+                   "cancel a job, even a running job",
+                   "A running job's worker terminates its command. Exits with code 1 if the job "
+                   "doesn't exist.",
+                   {{"queue cancel mails remind/17", "cancel the reminder"}},
+                   with_connection(),
+                   cancel_job});
+  table.push_back({"queue retry",
+                   "QUEUE [NAME]",
+                   1,
+                   2,
+                   "retry a failed job, or all failed jobs",
+                   "The job gets all its attempts again. Exits with code 1 if the job isn't in the "
+                   "failed list.",
+                   {{"queue retry mails welcome/17", "after fixing the cause"},
+                    {"queue retry mails --all", "after an outage"}},
+                   with_connection({with_value("all", "", "retry all jobs in the failed list")}),
+                   retry_job});
+  table.push_back({"queue clear",
+                   "QUEUE failed|waiting",
+                   2,
+                   2,
+                   "remove all failed or all waiting jobs",
+                   "Running jobs stay. Without --timeout there is no time limit. If the command is "
+                   "interrupted, the remaining jobs stay.",
+                   {{"queue clear mails failed", "empty the dead-letter list"}},
+                   with_connection(),
+                   clear_jobs});
+  table.push_back(
     {"queue pause",
      "QUEUE",
      1,
@@ -249,15 +249,15 @@ void add_control_verbs(verb_table& to) {
      {{"queue pause mails", "while the mail server is down"}},
      with_connection(),
      pause_queue});
-  to.push_back({"queue resume",
-                "QUEUE",
-                1,
-                1,
-                "end the pause of a queue",
-                "Exits with code 1 if the queue isn't paused.",
-                {{"queue resume mails", "the workers continue"}},
-                with_connection(),
-                resume_queue});
+  table.push_back({"queue resume",
+                   "QUEUE",
+                   1,
+                   1,
+                   "end the pause of a queue",
+                   "Exits with code 1 if the queue isn't paused.",
+                   {{"queue resume mails", "the workers continue"}},
+                   with_connection(),
+                   resume_queue});
 }
 
 } // namespace

@@ -28,63 +28,65 @@ using milliseconds = std::chrono::milliseconds;
 using monotonic = std::chrono::steady_clock;
 
 /// Each has up to seven files while it begins, and a process mostly may have 1,024.
-constexpr std::uint64_t commands_max = 100;
+constexpr std::uint64_t concurrent_commands_max = 100;
 /// How often signals and the end of the last command are looked at.
-constexpr milliseconds look_for_signals_every{100};
+constexpr milliseconds worker_poll_interval{100};
 /// How often a worker without jobs asks whether any is left.
-constexpr milliseconds look_for_jobs_every{500};
+constexpr milliseconds empty_check_interval{500};
 /// For the cluster to take the results of the last commands: as long as another leader takes, and
 /// more.
-constexpr std::chrono::seconds time_to_record{15};
+constexpr std::chrono::seconds record_results_timeout{15};
 
 /// Runs the command for each job, and says how it ended.
 ///
 /// Thread safety: all methods may be called from any thread.
 class job_runner {
 public:
-  job_runner(call& in, std::uint32_t attempts_max, int permanent_exit_code)
-    : in_(in),
+  job_runner(call& context, std::uint32_t attempts_max, int permanent_exit_code)
+    : context_(context),
       attempts_max_(attempts_max),
       permanent_exit_code_(permanent_exit_code) {
-    const auto& words = in.given().operands;
-    words_.assign(words.begin() + 1, words.end());
+    const auto& operands = context.given().operands;
+    args_.assign(operands.begin() + 1, operands.end());
   }
 
-  result<std::string> run(const job& x) {
+  result<std::string> run(const job& current_job) {
     ++running_;
     job_command command;
-    command.words = words_;
-    command.environment = {{"QUORATE_ATTEMPT", std::to_string(x.attempt)},
-                           {"QUORATE_TOKEN", std::to_string(x.token.value)},
-                           {"QUORATE_CLAIM", x.still_claimed.keys.from}};
-    if (x.name.find('\0') == std::string::npos) // Else no variable can hold it.
-      command.environment.emplace_back("QUORATE_JOB", x.name);
-    command.input = x.value;
-    command.may_go_on = [&] { return !must_end_ && x.is_wanted(); };
-    command.on_errors = [this](std::string_view bytes) {
+    command.args = args_;
+    command.environment = {{"QUORATE_ATTEMPT", std::to_string(current_job.attempt)},
+                           {"QUORATE_TOKEN", std::to_string(current_job.token.value)},
+                           {"QUORATE_CLAIM", current_job.still_claimed.keys.from}};
+    if (current_job.name.find('\0') == std::string::npos) // Else no variable can hold it.
+      command.environment.emplace_back("QUORATE_JOB", current_job.name);
+    command.input = current_job.value;
+    command.may_continue = [&] { return !is_terminating_ && current_job.is_wanted(); };
+    command.on_stderr = [this](std::string_view bytes) {
       const std::lock_guard guard{mutex_};
-      in_.around().err << bytes << std::flush;
+      context_.around().err << bytes << std::flush;
     };
     command.permanent_exit_code = permanent_exit_code_;
-    command.on_unusable = [this](const error& reason) { stop_worker(reason); };
+    command.on_exec_failure = [this](const error& reason) { stop_worker(reason); };
     const auto started = monotonic::now();
     auto done = run_job_command(command);
     // The worker's clock for the timeout has started slightly earlier.
-    const bool has_timed_out = !x.is_wanted() && x.timeout.count() != 0
-                               && monotonic::now() - started + look_for_signals_every >= x.timeout;
+    const bool has_timed_out = !current_job.is_wanted() && current_job.timeout.count() != 0
+                               && monotonic::now() - started + worker_poll_interval
+                                    >= current_job.timeout;
     if (has_timed_out)
-      done = make_error(errc::deadline_exceeded, "it timed out after " + duration_text(x.timeout));
-    tell(x, done, !x.is_wanted() && !has_timed_out);
+      done = make_error(errc::deadline_exceeded,
+                        "it timed out after " + duration_text(current_job.timeout));
+    report_attempt(current_job, done, !current_job.is_wanted() && !has_timed_out);
     --running_;
     return done;
   }
 
   void warn(const error& problem) {
     const std::lock_guard guard{mutex_};
-    in_.around().err << "quorate queue work: "
-                     << printable(problem.message.empty() ? std::string{sentence(problem.code)}
-                                                          : problem.message)
-                     << std::endl;
+    context_.around().err << "quorate queue work: "
+                          << printable(problem.message.empty() ? std::string{sentence(problem.code)}
+                                                               : problem.message)
+                          << std::endl;
   }
   /// Why the command can't be executed any more, if that has happened.
   std::optional<error> fatal_error() {
@@ -96,15 +98,15 @@ public:
   }
 
   /// Commands under way get SIGTERM, and SIGKILL later.
-  void end_commands() noexcept {
-    must_end_ = true;
+  void terminate_commands() noexcept {
+    is_terminating_ = true;
   }
   std::size_t running() const noexcept {
     return running_;
   }
   /// A job had its last attempt here, in vain.
-  bool has_put_aside() const noexcept {
-    return has_put_aside_;
+  bool has_permanent_failure() const noexcept {
+    return has_permanent_failure_;
   }
 
 private:
@@ -115,38 +117,39 @@ private:
       fatal_error_ = reason;
     }
     do
-      std::this_thread::sleep_for(look_for_signals_every);
+      std::this_thread::sleep_for(worker_poll_interval);
     while (!is_draining_);
   }
 
-  void tell(const job& x, const result<std::string>& done, bool is_lost) {
-    const std::string how = is_lost ? "lost" : done ? "done" : "failed";
+  void report_attempt(const job& current_job, const result<std::string>& done, bool is_lost) {
+    const std::string outcome = is_lost ? "lost" : done ? "done" : "failed";
     const bool has_failed = !is_lost && !done;
-    const auto& cause = has_failed ? done.error().message : how;
+    const auto& cause = has_failed ? done.error().message : outcome;
     const auto summary = cause.substr(0, cause.find('\n'));
-    if (has_failed && (x.attempt >= attempts_max_ || done.error().code == errc::job_rejected))
-      has_put_aside_ = true;
+    if (has_failed
+        && (current_job.attempt >= attempts_max_ || done.error().code == errc::job_rejected))
+      has_permanent_failure_ = true;
     json_object body;
-    put_bytes(body, "name", x.name);
-    body["attempt"] = x.attempt;
-    body["token"] = x.token.value;
-    body["outcome"] = how;
+    set_bytes_field(body, "name", current_job.name);
+    body["attempt"] = current_job.attempt;
+    body["token"] = current_job.token.value;
+    body["outcome"] = outcome;
     if (has_failed)
       body["why"] = summary;
     const std::lock_guard guard{mutex_};
     // Nobody may read that; the jobs are done all the same.
-    static_cast<void>(
-      in_.tell("cli-queue-attempt", std::move(body),
-               how + ' ' + rest_of_line(x.name) + (has_failed ? ": " + summary : "") + '\n'));
+    static_cast<void>(context_.tell("cli-queue-attempt", std::move(body),
+                                    outcome + ' ' + quote_last_field(current_job.name)
+                                      + (has_failed ? ": " + summary : "") + '\n'));
   }
 
-  call& in_;
+  call& context_;
   const std::uint32_t attempts_max_;
   const int permanent_exit_code_;
-  std::vector<std::string> words_;
+  std::vector<std::string> args_;
   std::atomic<bool> is_draining_{false};
-  std::atomic<bool> must_end_{false};
-  std::atomic<bool> has_put_aside_{false};
+  std::atomic<bool> is_terminating_{false};
+  std::atomic<bool> has_permanent_failure_{false};
   std::atomic<std::size_t> running_{0};
   std::mutex mutex_; ///< Guards the output streams and the following member.
   std::optional<error> fatal_error_;
@@ -165,47 +168,48 @@ bool is_empty(queue& jobs) {
 }
 
 /// Until a signal comes, or with `--once` no job is left.
-void work_on(call& in, queue& jobs, job_runner& runner, const held_endings& endings) {
-  const bool once = in.given().has("once");
-  auto asks_at = monotonic::now();
-  while (endings.wait(look_for_signals_every).signal == 0 && !runner.fatal_error()) {
-    if (!once || runner.running() != 0 || monotonic::now() < asks_at)
+void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
+                             const termination_signals& signals) {
+  const bool once = context.given().has("once");
+  auto next_check = monotonic::now();
+  while (signals.wait(worker_poll_interval).signal == 0 && !runner.fatal_error()) {
+    if (!once || runner.running() != 0 || monotonic::now() < next_check)
       continue;
     if (is_empty(jobs))
       return;
-    asks_at = monotonic::now() + look_for_jobs_every;
+    next_check = monotonic::now() + empty_check_interval;
   }
 }
 
 /// Where the cluster takes no results: what waits for it would wait on, so nothing is ended in
 /// order. Others do these jobs when the process's lease is over.
-[[noreturn]] void end_without_cluster(call& in) {
-  const int code = in.fail(make_error(
+[[noreturn]] void exit_without_draining(call& context) {
+  const int code = context.fail(make_error(
     errc::unreachable, "The cluster accepts no results, so completed jobs may run again."));
-  in.around().out.flush();
+  context.around().out.flush();
   std::_Exit(code);
 }
 
 /// Takes no more jobs, and waits for those under way; a signal ends their commands.
-void end_in_order(call& in, queue_workers& workers, job_runner& runner,
-                  const held_endings& endings) {
+void drain_workers(call& context, queue_workers& workers, job_runner& runner,
+                   const termination_signals& signals) {
   const auto drained = std::async(std::launch::async, [&] { workers.drain(); });
   auto last_run = monotonic::now();
   while (drained.wait_for(milliseconds{10}) != std::future_status::ready) {
     runner.set_draining();
-    if (endings.wait(look_for_signals_every).signal != 0)
-      runner.end_commands();
+    if (signals.wait(worker_poll_interval).signal != 0)
+      runner.terminate_commands();
     if (runner.running() != 0)
       last_run = monotonic::now();
-    else if (monotonic::now() - last_run > time_to_record)
-      end_without_cluster(in);
+    else if (monotonic::now() - last_run > record_results_timeout)
+      exit_without_draining(context);
   }
 }
 
 result<std::uint64_t> count_from(const invocation& given, const std::string& name,
-                                 std::uint64_t preset, std::uint64_t most) {
+                                 std::uint64_t fallback, std::uint64_t maximum) {
   const auto typed = given.value(name);
-  auto number = typed ? parse_number(*typed, 1, most) : result<std::uint64_t>{preset};
+  auto number = typed ? parse_number(*typed, 1, maximum) : result<std::uint64_t>{fallback};
   if (!number)
     return make_error(errc::invalid_argument, "--" + name + ": " + number.error().message);
   return number;
@@ -228,36 +232,36 @@ result<work_options> work_options_from(const invocation& given) {
   return out;
 }
 
-int do_jobs(call& in) {
-  const auto concurrency = count_from(in.given(), "at-a-time", 1, commands_max);
+int run_queue_worker(call& context) {
+  const auto concurrency = count_from(context.given(), "at-a-time", 1, concurrent_commands_max);
   if (!concurrency)
-    return in.fail(concurrency.error());
-  const auto permanent_exit_code = count_from(in.given(), "permanent-exit-code", 0, 255);
+    return context.fail(concurrency.error());
+  const auto permanent_exit_code = count_from(context.given(), "permanent-exit-code", 0, 255);
   if (!permanent_exit_code)
-    return in.fail(permanent_exit_code.error());
-  auto options = work_options_from(in.given());
+    return context.fail(permanent_exit_code.error());
+  auto options = work_options_from(context.given());
   if (!options)
-    return in.fail(options.error());
+    return context.fail(options.error());
   fork_if_init();
-  const held_endings endings{true};
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  if (const auto usable = check_executable(in.given().operands[1]); !usable)
-    return in.fail(usable.error());
-  in.take_any_time();
-  queue jobs{(*reached)->client(), in.given().operands[0]};
-  job_runner runner{in, options->attempts_max, static_cast<int>(*permanent_exit_code)};
+  const termination_signals signals{true};
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  if (const auto usable = check_executable(context.given().operands[1]); !usable)
+    return context.fail(usable.error());
+  context.take_any_time();
+  queue jobs{(*cluster)->client(), context.given().operands[0]};
+  job_runner runner{context, options->attempts_max, static_cast<int>(*permanent_exit_code)};
   options->on_problem = [&runner](const error& problem) { runner.warn(problem); };
   auto workers = jobs.work(
     *concurrency, [&runner](const job& x) { return runner.run(x); }, *options);
   if (!workers)
-    return in.fail(workers.error());
-  work_on(in, jobs, runner, endings);
-  end_in_order(in, *workers, runner, endings);
+    return context.fail(workers.error());
+  wait_for_stop_condition(context, jobs, runner, signals);
+  drain_workers(context, *workers, runner, signals);
   if (const auto fatal = runner.fatal_error())
-    return in.fail(*fatal);
-  return in.given().has("once") && runner.has_put_aside() ? exit_failed : exit_ok;
+    return context.fail(*fatal);
+  return context.given().has("once") && runner.has_permanent_failure() ? exit_failed : exit_ok;
 }
 
 } // namespace
@@ -303,7 +307,7 @@ void add_queue_work_verb(verb_table& to) {
           "once", "",
           "exit when no job is left, including delayed jobs and those of other workers; exit "
           "with code 1 if a job failed permanently here")}),
-     do_jobs});
+     run_queue_worker});
 }
 
 } // namespace quorate::app

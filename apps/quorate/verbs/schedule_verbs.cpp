@@ -11,52 +11,53 @@ namespace quorate::app {
 
 namespace {
 
-int add_schedule(call& in) {
-  const auto& words = in.given().operands;
-  schedule_options how;
-  const auto priority = priority_from(in.given());
+int add_schedule(call& context) {
+  const auto& operands = context.given().operands;
+  schedule_options options;
+  const auto priority = priority_from(context.given());
   if (!priority)
-    return in.misuse("--priority: " + priority.error().message);
-  how.priority = *priority;
-  how.all_missed = in.given().has("all-missed");
-  how.skip_overlap = in.given().has("skip-overlap");
-  auto value = value_from(in, words[3]);
+    return context.misuse("--priority: " + priority.error().message);
+  options.priority = *priority;
+  options.all_missed = context.given().has("all-missed");
+  options.skip_overlap = context.given().has("skip-overlap");
+  auto value = value_from(context, operands[3]);
   if (!value)
-    return in.fail(value.error());
-  auto jobs = queue_from(in);
+    return context.fail(value.error());
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  const auto done = jobs->schedule(words[1], words[2], std::move(*value), how);
-  return tell_change(in, done ? result<bool>{true} : done.error(), "scheduled.", "");
+    return context.fail(jobs.error());
+  const auto done = jobs->schedule(operands[1], operands[2], std::move(*value), options);
+  return report_change(context, done ? result<bool>{true} : done.error(), "scheduled.", "");
 }
 
-int list_schedules(call& in) {
-  auto jobs = queue_from(in);
+int list_schedules(call& context) {
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  take_time_for_pages(in);
-  const auto all = jobs->schedules();
-  if (!all)
-    return in.fail(all.error());
+    return context.fail(jobs.error());
+  disable_default_timeout(context);
+  const auto schedules = jobs->schedules();
+  if (!schedules)
+    return context.fail(schedules.error());
   json_object body;
-  put_bytes(body, "queue", in.given().operands[0]);
+  set_bytes_field(body, "queue", context.given().operands[0]);
   body["schedules"] = json_object::array();
-  for (const auto& each : *all)
+  for (const auto& each : *schedules)
     body["schedules"].push_back(object_of(each));
-  return in.answer("cli-schedules", std::move(body), text_of_schedules(*all));
+  return context.answer("cli-schedules", std::move(body), text_of_schedules(*schedules));
 }
 
-int remove_schedule(call& in) {
-  auto jobs = queue_from(in);
+int remove_schedule(call& context) {
+  auto jobs = queue_from(context);
   if (!jobs)
-    return in.fail(jobs.error());
-  return tell_change(in, jobs->unschedule(in.given().operands[1]), "removed.", "has no schedule.");
+    return context.fail(jobs.error());
+  return report_change(context, jobs->unschedule(context.given().operands[1]), "removed.",
+                       "has no schedule.");
 }
 
 } // namespace
 
-void add_schedule_verbs(verb_table& to) {
-  to.push_back(
+void add_schedule_verbs(verb_table& table) {
+  table.push_back(
     {"schedule add",
      "QUEUE NAME RULE VALUE|-",
      4,
@@ -77,25 +78,26 @@ void add_schedule_verbs(verb_table& to) {
         with_value("skip-overlap", "",
                    "skip an occurrence while an earlier occurrence's job is waiting or running")}),
      add_schedule});
-  to.push_back({"schedule ls",
-                "QUEUE",
-                1,
-                1,
-                "list a queue's schedules and their next occurrences",
-                "",
-                {{"schedule ls mails", "show the next run times"}},
-                with_connection(),
-                list_schedules});
-  to.push_back({"schedule rm",
-                "QUEUE NAME",
-                2,
-                2,
-                "remove a schedule",
-                "Jobs that the schedule has added stay. Exits with code 1 if the schedule doesn't "
-                "exist.",
-                {{"schedule rm mails digest", "stop the digest"}},
-                with_connection(),
-                remove_schedule});
+  table.push_back({"schedule ls",
+                   "QUEUE",
+                   1,
+                   1,
+                   "list a queue's schedules and their next occurrences",
+                   "",
+                   {{"schedule ls mails", "show the next run times"}},
+                   with_connection(),
+                   list_schedules});
+  table.push_back(
+    {"schedule rm",
+     "QUEUE NAME",
+     2,
+     2,
+     "remove a schedule",
+     "Jobs that the schedule has added stay. Exits with code 1 if the schedule doesn't "
+     "exist.",
+     {{"schedule rm mails digest", "stop the digest"}},
+     with_connection(),
+     remove_schedule});
 }
 
 } // namespace quorate::app

@@ -19,7 +19,7 @@ namespace quorate::app {
 namespace {
 
 /// `0-3 7`.
-std::string ranges_of(const std::vector<std::size_t>& numbers) {
+std::string format_number_ranges(const std::vector<std::size_t>& numbers) {
   std::string out;
   for (std::size_t i = 0; i < numbers.size();) {
     auto last = i;
@@ -33,38 +33,38 @@ std::string ranges_of(const std::vector<std::size_t>& numbers) {
   return out.empty() ? "-" : out;
 }
 
-json_object object_of_set(const shard_set& x) {
-  json_object out{{"name", x.name},
+json_object shard_set_to_json(const shard_set& set) {
+  json_object out{{"name", set.name},
                   {"members", json_object::array()},
                   {"shards", json_object::array()},
-                  {"hash", x.hash == shard_hash::mixed ? "mixed" : "fnv1a"},
-                  {"evicted", x.evicted}};
-  for (const auto& each : x.members)
-    out["members"].push_back({{"process", each.process},
-                              {"value", each.value},
-                              {"weight", each.weight},
-                              {"deaths", each.deaths},
-                              {"failing", each.is_failing},
-                              {"unreachable_from", each.unreachable_from}});
-  for (const auto& each : x.shards)
+                  {"hash", set.hash == shard_hash::mixed ? "mixed" : "fnv1a"},
+                  {"evicted", set.evicted}};
+  for (const auto& member : set.members)
+    out["members"].push_back({{"process", member.process},
+                              {"value", member.value},
+                              {"weight", member.weight},
+                              {"deaths", member.deaths},
+                              {"failing", member.is_failing},
+                              {"unreachable_from", member.unreachable_from}});
+  for (const auto& each : set.shards)
     out["shards"].push_back(
       {{"holder", each.holder}, {"assigned", each.assigned}, {"token", each.token.value}});
   return out;
 }
 
-std::string text_of_sets(const std::vector<shard_set>& all) {
+std::string text_of_sets(const std::vector<shard_set>& sets) {
   std::vector<std::vector<std::string>> rows{
     {"NAME", "SHARDS", "SETTLED", "MOVING", "WAITING", "PROCESSES"}};
-  for (const auto& each : all) {
-    const auto count = [&each](bool (shard_place::*is)() const noexcept) {
-      return std::count_if(each.shards.begin(), each.shards.end(), std::mem_fn(is));
+  for (const auto& set : sets) {
+    const auto count = [&set](bool (shard_place::*is)() const noexcept) {
+      return std::count_if(set.shards.begin(), set.shards.end(), std::mem_fn(is));
     };
     const auto moving = count(&shard_place::moves);
     const auto waiting = count(&shard_place::waits);
-    const auto all_shards = static_cast<std::ptrdiff_t>(each.shards.size());
-    rows.push_back({rest_of_line(each.name), std::to_string(all_shards),
+    const auto all_shards = static_cast<std::ptrdiff_t>(set.shards.size());
+    rows.push_back({quote_last_field(set.name), std::to_string(all_shards),
                     std::to_string(all_shards - moving - waiting), std::to_string(moving),
-                    std::to_string(waiting), std::to_string(each.members.size())});
+                    std::to_string(waiting), std::to_string(set.members.size())});
   }
   std::string out;
   for (const auto& line : aligned(rows))
@@ -75,113 +75,119 @@ std::string text_of_sets(const std::vector<shard_set>& all) {
 std::string text_of_faults(const shard_set& set) {
   std::string out;
   for (const auto& process : set.evicted)
-    out += rest_of_line(process) + " is evicted.\n";
+    out += quote_last_field(process) + " is evicted.\n";
   for (const auto& member : set.members) {
     if (member.is_failing)
-      out += rest_of_line(member.process)
+      out += quote_last_field(member.process)
              + " gets no more shards, because on_begin keeps failing.\n";
     for (const auto& caller : member.unreachable_from)
-      out += rest_of_line(member.process) + " is unreachable from " + rest_of_line(caller) + ".\n";
+      out += quote_last_field(member.process) + " is unreachable from " + quote_last_field(caller)
+             + ".\n";
   }
   return out;
 }
 
 /// A line for each process, and one for each shard that isn't where it should be.
-std::string text_of_set(const shard_set& x) {
+std::string text_of_set(const shard_set& set) {
   std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "DEATHS", "HOLDS", "VALUE"}};
-  for (const auto& member : x.members) {
+  for (const auto& member : set.members) {
     std::vector<std::size_t> held;
-    for (std::size_t number = 0; number < x.shards.size(); ++number)
-      if (x.shards[number].holder == member.process)
+    for (std::size_t number = 0; number < set.shards.size(); ++number)
+      if (set.shards[number].holder == member.process)
         held.push_back(number);
-    rows.push_back({rest_of_line(member.process), std::to_string(member.weight),
-                    std::to_string(member.deaths), ranges_of(held), rest_of_line(member.value)});
+    rows.push_back({quote_last_field(member.process), std::to_string(member.weight),
+                    std::to_string(member.deaths), format_number_ranges(held),
+                    quote_last_field(member.value)});
   }
   std::string out;
   for (const auto& line : aligned(rows))
     out += line + '\n';
-  for (std::size_t number = 0; number < x.shards.size(); ++number) {
-    const auto& at = x.shards[number];
-    if (!at.moves() && !at.waits())
+  for (std::size_t number = 0; number < set.shards.size(); ++number) {
+    const auto& shard = set.shards[number];
+    if (!shard.moves() && !shard.waits())
       continue;
     out += "shard " + std::to_string(number);
-    out += at.waits() ? " has no owner" : " is being released by " + rest_of_line(at.holder);
-    out += at.assigned.empty() ? ".\n" : ", and moves to " + rest_of_line(at.assigned) + ".\n";
+    out += shard.waits() ? " has no owner"
+                         : " is being released by " + quote_last_field(shard.holder);
+    out += shard.assigned.empty() ? ".\n"
+                                  : ", and moves to " + quote_last_field(shard.assigned) + ".\n";
   }
-  return out + text_of_faults(x);
+  return out + text_of_faults(set);
 }
 
-int fail_for_unknown_set(call& in) {
-  return in.fail_with_advice(make_error(errc::key_absent, "There is no shard set of that name."),
-                             "'quorate shards' lists the shard sets.");
+int fail_for_unknown_set(call& context) {
+  return context.fail_with_advice(
+    make_error(errc::key_absent, "There is no shard set of that name."),
+    "'quorate shards' lists the shard sets.");
 }
 
-int show_shards(call& in) {
-  const auto& operands = in.given().operands;
+int show_shards(call& context) {
+  const auto& operands = context.given().operands;
   const auto name = operands.empty() ? std::string{} : operands.front();
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto all = list_shards((*reached)->client(), name);
-  if (!all)
-    return in.fail(all.error());
-  if (!name.empty() && all->empty())
-    return fail_for_unknown_set(in);
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto sets = list_shards((*cluster)->client(), name);
+  if (!sets)
+    return context.fail(sets.error());
+  if (!name.empty() && sets->empty())
+    return fail_for_unknown_set(context);
   json_object body{{"sets", json_object::array()}};
-  for (const auto& each : *all)
-    body["sets"].push_back(object_of_set(each));
-  return in.answer("cli-shards", std::move(body),
-                   name.empty() ? text_of_sets(*all) : text_of_set(all->front()));
+  for (const auto& each : *sets)
+    body["sets"].push_back(shard_set_to_json(each));
+  return context.answer("cli-shards", std::move(body),
+                        name.empty() ? text_of_sets(*sets) : text_of_set(sets->front()));
 }
 
-int locate_key(call& in) {
-  const auto& name = in.given().operands[0];
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto sets = list_shards((*reached)->client(), name);
+int locate_key(call& context) {
+  const auto& name = context.given().operands[0];
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto sets = list_shards((*cluster)->client(), name);
   if (!sets)
-    return in.fail(sets.error());
+    return context.fail(sets.error());
   if (name.empty() || sets->empty() || sets->front().shards.empty())
-    return fail_for_unknown_set(in);
-  const auto number = shard_of_key(sets->front(), in.given().operands[1]);
+    return fail_for_unknown_set(context);
+  const auto number = shard_of_key(sets->front(), context.given().operands[1]);
   const auto& shard = sets->front().shards[number];
   const auto owner = shard.waits() ? ", which has no owner"
-                                   : ", owned by " + rest_of_line(shard.holder)
+                                   : ", owned by " + quote_last_field(shard.holder)
                                        + " with fencing token " + std::to_string(shard.token.value);
-  return in.answer("cli-shard-location",
-                   {{"shard", number},
-                    {"holder", shard.holder},
-                    {"assigned", shard.assigned},
-                    {"token", shard.token.value}},
-                   "shard " + std::to_string(number) + owner
-                     + (shard.moves() ? ", and moving.\n" : ".\n"));
+  return context.answer("cli-shard-location",
+                        {{"shard", number},
+                         {"holder", shard.holder},
+                         {"assigned", shard.assigned},
+                         {"token", shard.token.value}},
+                        "shard " + std::to_string(number) + owner
+                          + (shard.moves() ? ", and moving.\n" : ".\n"));
 }
 
 template <bool Evicts>
-int set_evicted(call& in) {
-  const auto& name = in.given().operands[0];
-  const auto& process = in.given().operands[1];
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto store = (*reached)->client();
-  const auto done = Evicts ? evict_process(store, name, process, in.given().has("force"))
+int set_evicted(call& context) {
+  const auto& name = context.given().operands[0];
+  const auto& process = context.given().operands[1];
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto store = (*cluster)->client();
+  const auto done = Evicts ? evict_process(store, name, process, context.given().has("force"))
                            : readmit_process(store, name, process);
   if (done)
-    return in.answer("cli-shard-eviction", {{"process", process}, {"evicted", Evicts}},
-                     Evicts ? "evicted.\n" : "readmitted.\n");
+    return context.answer("cli-shard-eviction", {{"process", process}, {"evicted", Evicts}},
+                          Evicts ? "evicted.\n" : "readmitted.\n");
   if (done.error().code == errc::key_absent)
-    return in.fail_with_advice(done.error(), "'quorate shards NAME' lists the set's processes.");
+    return context.fail_with_advice(done.error(),
+                                    "'quorate shards NAME' lists the set's processes.");
   if (done.error().code == errc::precondition_failed)
-    return in.fail_with_advice(done.error(), "Start another process first, or add --force.");
-  return in.fail(done.error());
+    return context.fail_with_advice(done.error(), "Start another process first, or add --force.");
+  return context.fail(done.error());
 }
 
 } // namespace
 
-void add_shard_verbs(verb_table& to) {
-  to.push_back(
+void add_shard_verbs(verb_table& table) {
+  table.push_back(
     {"shards",
      "[NAME]",
      0,
@@ -193,7 +199,7 @@ void add_shard_verbs(verb_table& to) {
      {{"shards", "check whether shards are moving"}, {"shards feeds", "show the owners"}},
      with_connection(),
      show_shards});
-  to.push_back(
+  table.push_back(
     {"shard locate",
      "NAME KEY",
      2,
@@ -205,7 +211,7 @@ void add_shard_verbs(verb_table& to) {
      locate_key});
   auto force = force_option();
   force.help = "also revoke the process's lease, as if the process had crashed";
-  to.push_back(
+  table.push_back(
     {"shard evict",
      "NAME PROCESS",
      2,
@@ -215,15 +221,15 @@ void add_shard_verbs(verb_table& to) {
      {{"shard evict carts n3", "stop serving carts from n3"}},
      with_connection({force}),
      set_evicted<true>});
-  to.push_back({"shard readmit",
-                "NAME PROCESS",
-                2,
-                2,
-                "let an evicted process own shards again",
-                "Undoes 'quorate shard evict'.",
-                {{"shard readmit carts n3", "give n3 its share again"}},
-                with_connection(),
-                set_evicted<false>});
+  table.push_back({"shard readmit",
+                   "NAME PROCESS",
+                   2,
+                   2,
+                   "let an evicted process own shards again",
+                   "Undoes 'quorate shard evict'.",
+                   {{"shard readmit carts n3", "give n3 its share again"}},
+                   with_connection(),
+                   set_evicted<false>});
 }
 
 } // namespace quorate::app

@@ -18,7 +18,7 @@ namespace quorate::app {
 
 namespace {
 
-struct picture {
+struct cluster_report {
   nodes_page page;
   membership_plan plan;
   cluster_health health;
@@ -31,19 +31,19 @@ bool has_lost_quorum(const node_status& node) {
 
 /// Waits long enough for an election, and longer only if the quorum isn't known to be lost. A
 /// timeout that the user has chosen is always used up, because scripts wait for a cluster that way.
-result<nodes_page> query_table(call& in, cluster_access& cluster, membership_client& membership,
-                               const nodes_filter& filter) {
+result<nodes_page> query_nodes(call& context, cluster_access& cluster,
+                               membership_client& membership, const nodes_filter& filter) {
   using std::chrono::steady_clock;
   constexpr std::chrono::seconds election_wait{3};
-  const auto timeout = in.connection()->deadline;
-  if (in.given().has("timeout") || timeout != remote_options{}.deadline)
+  const auto timeout = context.connection()->deadline;
+  if (context.given().has("timeout") || timeout != remote_options{}.deadline)
     return all_pages(membership, filter);
   const auto deadline = steady_clock::now() + timeout;
-  in.end_calls_in(election_wait);
+  context.end_calls_in(election_wait);
   auto page = all_pages(membership, filter);
   bool retries = !page && kind_of(page.error().code) == error_kind::unreachable;
   if (retries) {
-    in.end_calls_in(last_answer_max);
+    context.end_calls_in(last_answer_max);
     const auto survivor = cluster.status("");
     retries = !survivor || !has_lost_quorum(*survivor);
   }
@@ -51,20 +51,21 @@ result<nodes_page> query_table(call& in, cluster_access& cluster, membership_cli
   return retries ? all_pages(membership, filter) : page;
 }
 
-result<picture> take(call& command, cluster_access& in) {
-  auto membership = in.membership();
-  auto page = query_table(command, in, membership, {});
+result<cluster_report> fetch_cluster_report(call& command, cluster_access& cluster) {
+  auto membership = cluster.membership();
+  auto page = query_nodes(command, cluster, membership, {});
   if (!page)
     return page.error();
   auto plan = membership.plan();
   if (!plan)
     return plan.error();
-  const auto heard = ask_nodes(in, page->nodes); // At last: one that is silent takes all the time.
-  if (!heard)
-    return heard.error();
-  picture seen{std::move(*page), std::move(*plan), {}};
-  seen.health = health_of_cluster(seen.page, seen.plan, *heard);
-  return seen;
+  const auto replies = ask_nodes(cluster, page->nodes); // At last: one that is silent takes all the
+                                                        // time.
+  if (!replies)
+    return replies.error();
+  cluster_report report{std::move(*page), std::move(*plan), {}};
+  report.health = health_of_cluster(report.page, report.plan, *replies);
+  return report;
 }
 
 std::string text_of_transition(const membership_plan& plan) {
@@ -93,152 +94,155 @@ std::string text_of_zones(const std::vector<std::string>& critical) {
   return "the quorum is lost if " + zones + " fails";
 }
 
-std::string text_of_picture(const picture& seen) {
-  const auto& of = seen.health;
+std::string format_cluster_report(const cluster_report& report) {
+  const auto& health = report.health;
   const auto number = [](auto n) { return std::to_string(n); };
   std::vector<std::vector<std::string>> rows{
-    {"CLUSTER", seen.page.nodes.cluster_name + " (" + to_string(seen.page.nodes.cluster) + ')'},
-    {"LEADER", seen.page.nodes.leader ? label_of(seen.page.nodes, seen.page.nodes.leader) : "none"},
-    {"TERM", of.term == 0 ? "-" : number(of.term)},
-    {"VOTERS", number(of.members_live) + '/' + number(of.members) + " live, "
-                 + number(seen.plan.target_members) + " wanted"},
-    {"TOLERATES", of.tolerates < 0
-                    ? "there is no quorum"
-                    : number(of.tolerates) + (of.tolerates == 1 ? " failure" : " failures")},
-    {"SPARES", number(of.warm_spares) + " warm, " + number(of.waiting) + " waiting, "
-                 + number(of.parked) + " parked"},
-    {"TRANSITION", text_of_transition(seen.plan)},
-    {"CONTROLLER", text_of_controller(seen.plan)},
+    {"CLUSTER", report.page.nodes.cluster_name + " (" + to_string(report.page.nodes.cluster) + ')'},
+    {"LEADER",
+     report.page.nodes.leader ? label_of(report.page.nodes, report.page.nodes.leader) : "none"},
+    {"TERM", health.term == 0 ? "-" : number(health.term)},
+    {"VOTERS", number(health.members_live) + '/' + number(health.members) + " live, "
+                 + number(report.plan.target_members) + " wanted"},
+    {"TOLERATES", health.tolerates < 0 ? "there is no quorum"
+                                       : number(health.tolerates)
+                                           + (health.tolerates == 1 ? " failure" : " failures")},
+    {"SPARES", number(health.warm_spares) + " warm, " + number(health.waiting) + " waiting, "
+                 + number(health.parked) + " parked"},
+    {"TRANSITION", text_of_transition(report.plan)},
+    {"CONTROLLER", text_of_controller(report.plan)},
     {"VERSION",
-     number(seen.page.nodes.version.value) + ", feature level " + number(of.feature_level)}};
-  if (of.critical_zones)
-    rows.push_back({"ZONES", text_of_zones(*of.critical_zones)});
-  rows.push_back({"HEALTH", of.reasons.empty() ? "good" : "degraded"});
+     number(report.page.nodes.version.value) + ", feature level " + number(health.feature_level)}};
+  if (health.critical_zones)
+    rows.push_back({"ZONES", text_of_zones(*health.critical_zones)});
+  rows.push_back({"HEALTH", health.reasons.empty() ? "good" : "degraded"});
   auto text = table_text(rows);
-  for (const auto& reason : of.reasons)
+  for (const auto& reason : health.reasons)
     text += "  " + printable(reason) + '\n';
   return text;
 }
 
-json_object object_of_picture(const picture& seen) {
-  const auto& of = seen.health;
+json_object cluster_report_to_json(const cluster_report& report) {
+  const auto& health = report.health;
   json_object body;
-  body["cluster"] = seen.page.nodes.cluster_name;
-  body["fingerprint"] = to_string(seen.page.nodes.cluster);
-  body["leader"] = service::id_json(seen.page.nodes.leader);
-  body["term"] = of.term == 0 ? json_object{} : json_object(of.term);
-  body["version"] = seen.page.nodes.version.value;
-  body["feature_level"] = of.feature_level;
-  body["members"] = of.members;
-  body["members_live"] = of.members_live;
-  body["target_members"] = seen.plan.target_members;
-  body["tolerates"] = of.tolerates;
-  body["warm_spares"] = of.warm_spares;
-  body["waiting"] = of.waiting;
-  body["parked"] = of.parked;
-  body["joint"] = seen.page.nodes.joint;
-  body["in_flight"] = seen.plan.in_flight ? object_of(*seen.plan.in_flight) : json_object{};
-  body["paused_ms"] = seen.plan.paused_ms;
-  body["paused_by"] = seen.plan.paused_by;
-  body["healthy"] = of.reasons.empty();
-  body["reasons"] = of.reasons;
-  if (of.critical_zones)
-    body["critical_zones"] = *of.critical_zones;
+  body["cluster"] = report.page.nodes.cluster_name;
+  body["fingerprint"] = to_string(report.page.nodes.cluster);
+  body["leader"] = service::id_json(report.page.nodes.leader);
+  body["term"] = health.term == 0 ? json_object{} : json_object(health.term);
+  body["version"] = report.page.nodes.version.value;
+  body["feature_level"] = health.feature_level;
+  body["members"] = health.members;
+  body["members_live"] = health.members_live;
+  body["target_members"] = report.plan.target_members;
+  body["tolerates"] = health.tolerates;
+  body["warm_spares"] = health.warm_spares;
+  body["waiting"] = health.waiting;
+  body["parked"] = health.parked;
+  body["joint"] = report.page.nodes.joint;
+  body["in_flight"] = report.plan.in_flight ? object_of(*report.plan.in_flight) : json_object{};
+  body["paused_ms"] = report.plan.paused_ms;
+  body["paused_by"] = report.plan.paused_by;
+  body["healthy"] = health.reasons.empty();
+  body["reasons"] = health.reasons;
+  if (health.critical_zones)
+    body["critical_zones"] = *health.critical_zones;
   return body;
 }
 
 /// Reports a failed query of the leader, with the cause that a reachable node knows.
-int fail_with_diagnosis(call& in, cluster_access& cluster, quorate::error failure) {
-  in.end_calls_in(last_answer_max);
-  const auto seen = cluster.status("");
-  if (!seen)
-    return in.fail(failure);
-  const auto cause = waits_for(*seen);
+int fail_with_diagnosis(call& context, cluster_access& cluster, quorate::error failure) {
+  context.end_calls_in(last_answer_max);
+  const auto report = cluster.status("");
+  if (!report)
+    return context.fail(failure);
+  const auto cause = waits_for(*report);
   const bool is_explained = kind_of(failure.code) == error_kind::unreachable
                             && cause.code != errc::none;
   if (is_explained)
-    failure.message = seen->name + " reports: " + cause.message;
-  const int code = is_explained ? in.fail_with_advice(failure, std::string{advice_for(cause.code)})
-                                : in.fail(failure);
-  auto& err = in.around().err;
-  err << "quorate " << in.given().which->path << ": " << printable(seen->name) << " at "
-      << printable(seen->address);
-  if (seen->cluster_name.empty())
+    failure.message = report->name + " reports: " + cause.message;
+  const int code = is_explained
+                     ? context.fail_with_advice(failure, std::string{advice_for(cause.code)})
+                     : context.fail(failure);
+  auto& err = context.around().err;
+  err << "quorate " << context.given().which->path << ": " << printable(report->name) << " at "
+      << printable(report->address);
+  if (report->cluster_name.empty())
     err << " isn't part of a cluster yet";
   else
-    err << " of cluster " << printable(seen->cluster_name) << " is " << printable(seen->position)
-        << ", term " << seen->current_term.value << ", leader " << to_string(seen->leader)
-        << ", version " << seen->version.value;
-  if (seen->halted.code != errc::none)
-    err << "; it has halted: " << printable(seen->halted.message);
+    err << " of cluster " << printable(report->cluster_name) << " is "
+        << printable(report->position) << ", term " << report->current_term.value << ", leader "
+        << to_string(report->leader) << ", version " << report->version.value;
+  if (report->halted.code != errc::none)
+    err << "; it has halted: " << printable(report->halted.message);
   err << '\n';
   return code;
 }
 
-int status(call& in) {
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  const auto seen = take(in, **reached);
-  if (!seen)
-    return fail_with_diagnosis(in, **reached, seen.error());
-  for (const auto& warning : seen->health.warnings)
-    in.around().err << "quorate status: warning: " << printable(warning) << '\n';
-  const bool degraded = in.given().has("check") && !seen->health.reasons.empty();
-  return in.answer(degraded ? exit_degraded : exit_ok, "cli-status", object_of_picture(*seen),
-                   text_of_picture(*seen));
+int status(call& context) {
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  const auto report = fetch_cluster_report(context, **cluster);
+  if (!report)
+    return fail_with_diagnosis(context, **cluster, report.error());
+  for (const auto& warning : report->health.warnings)
+    context.around().err << "quorate status: warning: " << printable(warning) << '\n';
+  const bool degraded = context.given().has("check") && !report->health.reasons.empty();
+  return context.answer(degraded ? exit_degraded : exit_ok, "cli-status",
+                        cluster_report_to_json(*report), format_cluster_report(*report));
 }
 
-int node_status_verb(call& in) {
-  const auto& operands = in.given().operands;
+int node_status_verb(call& context) {
+  const auto& operands = context.given().operands;
   const auto address = operands.empty() ? std::string{} : without_url_scheme(operands.front());
-  auto reached = in.cluster(); // Others may have to forward the question.
-  if (!reached)
-    return in.fail(reached.error());
+  auto cluster = context.cluster(); // Others may have to forward the question.
+  if (!cluster)
+    return context.fail(cluster.error());
   if (!operands.empty())
-    if (const auto secure = check_url_scheme(operands.front(), *in.connection()); !secure)
-      return in.fail(secure.error());
-  const auto seen = (*reached)->status(address);
-  if (!seen)
-    return in.fail(seen.error());
+    if (const auto secure = check_url_scheme(operands.front(), *context.connection()); !secure)
+      return context.fail(secure.error());
+  const auto report = (*cluster)->status(address);
+  if (!report)
+    return context.fail(report.error());
   const auto number = [](auto n) { return std::to_string(n); };
-  const auto& waits = seen->waits_for;
+  const auto& waits = report->waits_for;
   const auto text = table_text(
-    {{"NODE", to_string(seen->id) + ' ' + seen->name},
-     {"ADDRESS", seen->address},
-     {"CLUSTER", seen->cluster_name.empty()
+    {{"NODE", to_string(report->id) + ' ' + report->name},
+     {"ADDRESS", report->address},
+     {"CLUSTER", report->cluster_name.empty()
                    ? "none yet"
-                   : seen->cluster_name + " (" + to_string(seen->cluster) + ')'},
-     {"POSITION", seen->position + (seen->leads ? ", leads" : "")},
-     {"LEADER", to_string(seen->leader)},
-     {"TERM", number(seen->current_term.value)},
-     {"LOG", number(seen->first.value) + " to commit " + number(seen->commit.value) + ", applied "
-               + number(seen->applied.value) + ", snapshot " + number(seen->snapshot.value)},
-     {"STORE", number(seen->keys) + " keys, revision " + number(seen->store.value)},
-     {"DISK", std::string{to_string(seen->room)}},
-     {"MEMORY", number(static_cast<int>(100 * memory_taken(*seen))) + " % of the memory limit"},
-     {"VERSION", number(seen->version.value)},
-     {"HALTED", seen->halted.code == errc::none ? "no" : to_string(seen->halted)},
+                   : report->cluster_name + " (" + to_string(report->cluster) + ')'},
+     {"POSITION", report->position + (report->leads ? ", leads" : "")},
+     {"LEADER", to_string(report->leader)},
+     {"TERM", number(report->current_term.value)},
+     {"LOG", number(report->first.value) + " to commit " + number(report->commit.value)
+               + ", applied " + number(report->applied.value) + ", snapshot "
+               + number(report->snapshot.value)},
+     {"STORE", number(report->keys) + " keys, revision " + number(report->store.value)},
+     {"DISK", std::string{to_string(report->room)}},
+     {"MEMORY", number(static_cast<int>(100 * memory_taken(*report))) + " % of the memory limit"},
+     {"VERSION", number(report->version.value)},
+     {"HALTED", report->halted.code == errc::none ? "no" : to_string(report->halted)},
      {"WAITS FOR", waits.code == errc::none ? "nothing" : to_string(waits)}});
-  return in.answer("cli-node-status", service::status_object(*seen), text);
+  return context.answer("cli-node-status", service::status_object(*report), text);
 }
 
-int list(call& in) {
-  auto reached = in.cluster();
-  if (!reached)
-    return in.fail(reached.error());
-  auto membership = (*reached)->membership();
-  const bool all = in.given().has("all");
+int list_nodes(call& context) {
+  auto cluster = context.cluster();
+  if (!cluster)
+    return context.fail(cluster.error());
+  auto membership = (*cluster)->membership();
+  const bool shows_all = context.given().has("all");
   nodes_filter shown;
   shown.parked = true;
-  shown.waiting = all;
-  const auto page = query_table(in, **reached, membership, shown);
+  shown.waiting = shows_all;
+  const auto page = query_nodes(context, **cluster, membership, shown);
   if (!page)
-    return fail_with_diagnosis(in, **reached, page.error());
+    return fail_with_diagnosis(context, **cluster, page.error());
   const auto& view = page->nodes;
-  const auto heard = ask_nodes(**reached, view);
-  if (!heard)
-    return fail_with_diagnosis(in, **reached, heard.error());
+  const auto replies = ask_nodes(**cluster, view);
+  if (!replies)
+    return fail_with_diagnosis(context, **cluster, replies.error());
   std::vector<std::vector<std::string>> rows{
     {"ID", "NAME", "STATE", "ROLE", "HEALTH", "LAG", "LEVEL", "SINCE", "REASON", "ADDRESS"}};
   const bool has_zones = std::any_of(view.rows.begin(), view.rows.end(), [&](const node_row& row) {
@@ -247,11 +251,11 @@ int list(call& in) {
   if (has_zones)
     rows.front().emplace_back("ZONE");
   auto objects = json_object::array();
-  const auto hidden = all ? 0 : page->waiting;
+  const auto hidden = shows_all ? 0 : page->waiting;
   for (const auto& row : view.rows) {
     const auto& record = row.record;
     const bool leads = record.id == view.leader;
-    const auto lag = lag_of(record.id, view, *heard);
+    const auto lag = lag_of(record.id, view, *replies);
     // The cluster may not be so far yet as the node's build.
     const auto level = std::max(record.versions.format, record.versions.feature_level);
     rows.push_back(
@@ -260,14 +264,14 @@ int list(call& in) {
                      ? to_string(record.versions.kind)
                      : to_string(row.role)}
          + (leads ? ", leader" : ""),
-       health_of(row, *heard), lag ? std::to_string(*lag) : "-", std::to_string(level),
+       health_of(row, *replies), lag ? std::to_string(*lag) : "-", std::to_string(level),
        'v' + std::to_string(record.since.value),
        std::string{to_string(record.why)} + " by " + std::string{to_string(record.by)},
        record.address});
     auto object = service::row_object(row);
     object["feature_level"] = level;
     object["leader"] = leads;
-    object["health"] = health_of(row, *heard);
+    object["health"] = health_of(row, *replies);
     object["lag"] = lag ? json_object(*lag) : json_object{};
     const auto zone = labels_of(view, record.id).zone;
     if (has_zones)
@@ -284,7 +288,7 @@ int list(call& in) {
   auto text = table_text(rows);
   if (hidden != 0)
     text += std::to_string(hidden) + " more nodes are waiting to join; --all lists them.\n";
-  return in.answer("cli-nodes", std::move(body), text);
+  return context.answer("cli-nodes", std::move(body), text);
 }
 
 } // namespace
@@ -309,11 +313,11 @@ void add_status(verb_table& to) {
                 status});
 }
 
-void add_node_list(verb_table& to) {
-  option all;
-  all.name = "all";
-  all.help = "include auto_join nodes that are outside of consensus";
-  to.push_back(
+void add_node_list(verb_table& table) {
+  option all_option;
+  all_option.name = "all";
+  all_option.help = "include auto_join nodes that are outside of consensus";
+  table.push_back(
     {"node ls",
      "",
      0,
@@ -323,9 +327,9 @@ void add_node_list(verb_table& to) {
      "is the feature level of its build. SINCE is the version of the nodes config that last "
      "changed its state.",
      {{"node ls", "members, learners and parked nodes"}, {"node ls --all", "all nodes"}},
-     with_connection({all}),
-     list});
-  to.push_back(
+     with_connection({all_option}),
+     list_nodes});
+  table.push_back(
     {"node status",
      "[ADDRESS]",
      0,

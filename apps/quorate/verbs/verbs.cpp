@@ -5,68 +5,72 @@ namespace quorate::app {
 namespace {
 
 /// A verb with a main function of its own; its options stand in its own help text.
-void add_own(verb_table& to, std::string path, own_main reads, std::string summary,
-             std::string text, std::vector<example> examples) {
-  verb x;
-  x.path = std::move(path);
-  x.reads_itself = reads;
-  x.summary = std::move(summary);
-  x.text = std::move(text);
-  x.examples = std::move(examples);
-  to.push_back(std::move(x));
+void add_local_subcommand(verb_table& table, std::string path, own_main entry_point,
+                          std::string summary, std::string text, std::vector<example> examples) {
+  verb subcommand;
+  subcommand.path = std::move(path);
+  subcommand.reads_itself = entry_point;
+  subcommand.summary = std::move(summary);
+  subcommand.text = std::move(text);
+  subcommand.examples = std::move(examples);
+  table.push_back(std::move(subcommand));
 }
 
-void add_demo(verb_table& to, own_main reads) {
-  add_own(to, "demo", reads, "run a failover demo in this process",
-          "'quorate demo --help' lists its options.",
-          {{"demo", "five nodes in memory"},
-           {"demo --data-dir data --json", "on disk, one JSON object per line"}});
+void add_demo(verb_table& to, own_main entry_point) {
+  add_local_subcommand(to, "demo", entry_point, "run a failover demo in this process",
+                       "'quorate demo --help' lists its options.",
+                       {{"demo", "five nodes in memory"},
+                        {"demo --data-dir data --json", "on disk, one JSON object per line"}});
 }
 
-void add_cert(verb_table& to, own_main reads) {
-  add_own(to, "cert", reads, "create and inspect TLS certificates",
-          "'quorate cert --help' describes its subcommands: ca, node, client, operator and show.",
-          {{"cert ca --cluster queue", "create the cluster's CA: ca.pem and ca.key"},
-           {"cert node n1", "n1.pem and n1.key"},
-           {"cert show n1.pem", "show its owner and expiry"}});
+void add_cert(verb_table& to, own_main entry_point) {
+  add_local_subcommand(
+    to, "cert", entry_point, "create and inspect TLS certificates",
+    "'quorate cert --help' describes its subcommands: ca, node, client, operator and show.",
+    {{"cert ca --cluster queue", "create the cluster's CA: ca.pem and ca.key"},
+     {"cert node n1", "n1.pem and n1.key"},
+     {"cert show n1.pem", "show its owner and expiry"}});
 }
 
-void add_recover(verb_table& to, own_main reads) {
-  add_own(to, "recover", reads, "recover a cluster that has permanently lost its quorum",
-          "'quorate recover --help' describes its subcommands: inspect, plan and apply. "
-          "docs/recovery.md has the procedure.",
-          {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"}});
+void add_recover(verb_table& to, own_main entry_point) {
+  add_local_subcommand(
+    to, "recover", entry_point, "recover a cluster that has permanently lost its quorum",
+    "'quorate recover --help' describes its subcommands: inspect, plan and apply. "
+    "docs/recovery.md has the procedure.",
+    {{"recover inspect /var/lib/n1 /var/lib/n2", "find the newest surviving directory"}});
 }
 
-void add_dev(verb_table& to, own_main reads) {
-  add_own(
-    to, "dev", reads, "run a single-node cluster for development",
+void add_dev(verb_table& to, own_main entry_point) {
+  add_local_subcommand(
+    to, "dev", entry_point, "run a single-node cluster for development",
     "Serves etcd clients at 127.0.0.1:2379, and prints the dashboard's address. The data is in "
     "memory unless --data-dir is given. Accepts the options of 'quorate serve'.",
     {{"dev", "until Ctrl-C"},
      {"dev --listen 127.0.0.1:0 --http off --etcd 127.0.0.1:0", "on free ports, which it prints"}});
 }
 
-void add_serve(verb_table& to, own_main reads) {
-  add_own(to, "serve", reads, "run a node",
-          "'quorate serve --help' and docs/options.md list its options. docs/operating.md covers "
-          "health checks, metrics and the log.",
-          {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits to be provisioned"},
-           {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
-           {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
+void add_serve(verb_table& to, own_main entry_point) {
+  add_local_subcommand(
+    to, "serve", entry_point, "run a node",
+    "'quorate serve --help' and docs/options.md list its options. docs/operating.md covers "
+    "health checks, metrics and the log.",
+    {{"serve --name n1 --data-dir /var/lib/n1", "a node that waits to be provisioned"},
+     {"serve --config /etc/quorate/node.conf --name n1", "with options from a file"},
+     {"serve --name n1 --etcd 127.0.0.1:2379", "also serve etcd clients"}});
 }
 
-void add_etcd(verb_table& to, own_main reads) {
-  add_own(to, "etcd", reads, "run a node with etcd's flags, variables or YAML file",
-          "A link named etcd does the same. docs/etcd_configuration.md lists the settings that are "
-          "mapped, ignored and refused.",
-          {{"etcd --data-dir /var/lib/quorate", "a single member at localhost:2379"},
-           {"etcd --config-file etcd.yml --check-config", "show the resulting options"}});
+void add_etcd(verb_table& to, own_main entry_point) {
+  add_local_subcommand(
+    to, "etcd", entry_point, "run a node with etcd's flags, variables or YAML file",
+    "A link named etcd does the same. docs/etcd_configuration.md lists the settings that are "
+    "mapped, ignored and refused.",
+    {{"etcd --data-dir /var/lib/quorate", "a single member at localhost:2379"},
+     {"etcd --config-file etcd.yml --check-config", "show the resulting options"}});
 }
 
 } // namespace
 
-verb_table all_verbs(const own_verbs& own) {
+verb_table all_verbs(const own_verbs& entry_points) {
   verb_table table;
   const auto end_section = [&table](const char* title) {
     for (auto& each : table)
@@ -84,11 +88,11 @@ verb_table all_verbs(const own_verbs& own) {
   add_queue_verbs(table);
   add_shard_verbs(table);
   end_section("Job queues and sharding");
-  add_dev(table, own.serve);
-  add_serve(table, own.serve);
-  add_etcd(table, own.serve);
+  add_dev(table, entry_points.serve);
+  add_serve(table, entry_points.serve);
+  add_etcd(table, entry_points.serve);
   add_provision(table);
-  add_demo(table, own.demo);
+  add_demo(table, entry_points.demo);
   end_section("Running nodes");
   add_status(table);
   add_node_verbs(table);
@@ -97,11 +101,11 @@ verb_table all_verbs(const own_verbs& own) {
   add_controller_verbs(table);
   add_leader_verbs(table);
   end_section("Cluster status and membership");
-  add_rights_verbs(table);
-  add_cert(table, own.cert);
+  add_access_control_verbs(table);
+  add_cert(table, entry_points.cert);
   end_section("Authentication, RBAC and TLS");
   add_backup_verbs(table);
-  add_recover(table, own.recover);
+  add_recover(table, entry_points.recover);
   end_section("Backup and disaster recovery");
   add_manual_verbs(table);
   end_section("Documentation");
