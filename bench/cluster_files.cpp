@@ -46,15 +46,15 @@ scratch_directory::~scratch_directory() {
 
 std::uint16_t free_port() {
   const auto socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof at;
-  if (::bind(socket, reinterpret_cast<sockaddr*>(&at), size) != 0
-      || ::getsockname(socket, reinterpret_cast<sockaddr*>(&at), &size) != 0)
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  if (::bind(socket, reinterpret_cast<sockaddr*>(&address), size) != 0
+      || ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0)
     throw std::runtime_error{"no free port"};
   ::close(socket);
-  return ntohs(at.sin_port);
+  return ntohs(address.sin_port);
 }
 
 void write_certificates(const std::string& directory, const std::string& cluster_name,

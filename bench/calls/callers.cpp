@@ -8,13 +8,13 @@ namespace quorate::bench {
 using clock = std::chrono::steady_clock;
 
 callers::callers(const shards& to, std::size_t count, std::size_t input_bytes)
-  : to_(to),
+  : shards_(to),
     input_(input_bytes, 'x') {
   for (std::size_t i = 0; i < count; ++i) {
-    all_.push_back(std::make_unique<caller>());
-    all_.back()->key = "key/" + std::to_string(i);
+    callers_.push_back(std::make_unique<caller>());
+    callers_.back()->key = "key/" + std::to_string(i);
   }
-  for (auto& each : all_)
+  for (auto& each : callers_)
     start_next(*each);
 }
 
@@ -24,29 +24,29 @@ callers::~callers() {
 
 /// The answer may come on another thread before this returns, so nothing is touched behind the
 /// call.
-void callers::start_next(caller& by) {
-  by.began = clock::now();
-  to_.call(by.key, input_, {}, [this, &by](const result<std::string>& answer) {
-    by.times_ns.record(
-      static_cast<std::uint64_t>(std::chrono::nanoseconds{clock::now() - by.began}.count()));
+void callers::start_next(caller& sender) {
+  sender.started_at = clock::now();
+  shards_.call(sender.key, input_, {}, [this, &sender](const result<std::string>& answer) {
+    sender.times_ns.record(static_cast<std::uint64_t>(
+      std::chrono::nanoseconds{clock::now() - sender.started_at}.count()));
     if (!answer)
-      by.failure = answer.error();
-    if (!answer || stops_)
-      by.ended.set_value();
+      sender.failure = answer.error();
+    if (!answer || stopping_)
+      sender.ended.set_value();
     else
-      start_next(by);
+      start_next(sender);
   });
 }
 
 void callers::wait() {
-  stops_ = true;
-  for (auto& each : all_)
+  stopping_ = true;
+  for (auto& each : callers_)
     each->ended.get_future().wait();
 }
 
 histogram callers::stop() {
   wait();
-  const auto ended = std::exchange(all_, {});
+  const auto ended = std::exchange(callers_, {});
   histogram out;
   for (const auto& each : ended) {
     if (each->failure.code != errc::none)

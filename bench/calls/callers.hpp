@@ -35,18 +35,18 @@ private:
   struct caller {
     std::string key;
     histogram times_ns;
-    std::chrono::steady_clock::time_point began;
+    std::chrono::steady_clock::time_point started_at;
     error failure;
     std::promise<void> ended;
   };
 
-  void start_next(caller& by);
+  void start_next(caller& sender);
   void wait();
 
-  const shards& to_;
+  const shards& shards_;
   const std::string input_;
-  std::atomic<bool> stops_{false};
-  std::vector<std::unique_ptr<caller>> all_;
+  std::atomic<bool> stopping_{false};
+  std::vector<std::unique_ptr<caller>> callers_;
 };
 
 } // namespace quorate::bench

@@ -18,23 +18,23 @@ void require(bool done, const char* step) {
     throw std::runtime_error{std::string{"the connection to compare with: "} + step};
 }
 
-void send_at_once(int socket) {
+void disable_nagle(int socket) {
   const int on = 1;
   require(::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0, "no option");
 }
 
 void write_all(int to, const char* bytes, std::size_t count) {
   for (std::size_t done = 0; done < count;) {
-    const auto some = ::write(to, bytes + done, count - done);
-    require(some > 0, "it can't be written to");
-    done += static_cast<std::size_t>(some);
+    const auto transferred = ::write(to, bytes + done, count - done);
+    require(transferred > 0, "it can't be written to");
+    done += static_cast<std::size_t>(transferred);
   }
 }
 
-void answer_one(int listener) {
+void serve_one_connection(int listener) {
   const auto socket = ::accept(listener, nullptr, nullptr);
   require(socket >= 0, "nobody connects");
-  send_at_once(socket);
+  disable_nagle(socket);
   char buffer[4096];
   for (ssize_t got = 0; (got = ::read(socket, buffer, sizeof buffer)) > 0;)
     write_all(socket, buffer, static_cast<std::size_t>(got));
@@ -52,11 +52,11 @@ echo::echo() {
   require(::bind(listener, address, size) == 0 && ::listen(listener, 1) == 0
             && ::getsockname(listener, address, &size) == 0,
           "no free port");
-  other_end_.emplace([listener] { answer_one(listener); });
+  server_.emplace([listener] { serve_one_connection(listener); });
   ::close(listener);
   socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   require(::connect(socket_, address, size) == 0, "nobody answers");
-  send_at_once(socket_);
+  disable_nagle(socket_);
 }
 
 echo::~echo() {
@@ -66,10 +66,10 @@ echo::~echo() {
 void echo::send_and_wait(const std::string& bytes) {
   write_all(socket_, bytes.data(), bytes.size());
   char buffer[4096];
-  for (std::size_t back = 0; back < bytes.size();) {
-    const auto some = ::read(socket_, buffer, sizeof buffer);
-    require(some > 0, "it has ended");
-    back += static_cast<std::size_t>(some);
+  for (std::size_t received = 0; received < bytes.size();) {
+    const auto transferred = ::read(socket_, buffer, sizeof buffer);
+    require(transferred > 0, "it has ended");
+    received += static_cast<std::size_t>(transferred);
   }
 }
 

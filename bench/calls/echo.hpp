@@ -23,7 +23,7 @@ public:
   void send_and_wait(const std::string& bytes);
 
 private:
-  std::optional<child_process> other_end_;
+  std::optional<child_process> server_;
   int socket_ = -1;
 };
 

@@ -57,7 +57,7 @@ steady_clock::time_point in_seconds(double count) {
 struct entity_load::state {
   std::shared_ptr<caf::actor_system> system = make_actor_system();
   std::optional<entities> echoes;
-  std::optional<entities> impatient; ///< With `overload_deadline`.
+  std::optional<entities> short_deadline_echoes; ///< With `overload_deadline`.
 };
 
 entity_load::entity_load(const client& store, bool hosts_entities)
@@ -73,7 +73,7 @@ entity_load::entity_load(const client& store, bool hosts_entities)
     return std::move(*joined);
   };
   state_->echoes = join("echoes", {});
-  state_->impatient = join("impatient", overload_deadline);
+  state_->short_deadline_echoes = join("impatient", overload_deadline);
 }
 
 entity_load::~entity_load() = default;
@@ -96,8 +96,8 @@ double entity_load::throughput(std::size_t keys, std::size_t bytes, double secon
 
 nlohmann::ordered_json entity_load::overload(double seconds) {
   const caf::scoped_actor self{*state_->system};
-  const auto hot = state_->impatient->at("hot");
-  const auto cold = state_->impatient->at("cold");
+  const auto hot = state_->short_deadline_echoes->at("hot");
+  const auto cold = state_->short_deadline_echoes->at("cold");
   const auto latency_of = [&self](const caf::actor& target) {
     const auto start = steady_clock::now();
     actors::request(self, target, caf::infinite, std::string{})

@@ -36,15 +36,15 @@ struct settings {
   std::size_t callers = 0;
 };
 
-constexpr int turns = 10;
+constexpr int rounds = 10;
 constexpr std::size_t small_bytes = 64;
 constexpr std::size_t large_bytes = std::size_t{1} << 20;
 
 /// Again and again for so long, one after the other.
-void repeat(double for_seconds, histogram& times_ns, const std::function<void()>& work) {
+void repeat(double for_seconds, histogram& times_ns, const std::function<void()>& action) {
   const auto until = clock::now() + seconds{for_seconds};
   for (auto from = clock::now(); from < until;) {
-    work();
+    action();
     const auto now = clock::now();
     times_ns.record(static_cast<std::uint64_t>(std::chrono::nanoseconds{now - from}.count()));
     from = now;
@@ -69,46 +69,47 @@ double ratio(const ordered_json& of, const ordered_json& to, const char* figure)
 }
 
 template <class T>
-void require_done(const result<T>& x) {
+void require_ok(const result<T>& x) {
   if (!x)
     throw std::runtime_error{to_string(x.error())};
 }
 
-ordered_json one_caller(const shards& work, echo& reference, const settings& how) {
+ordered_json measure_one_caller(const shards& shard_set, echo& reference, const settings& options) {
   const std::string bytes(small_bytes, 'x');
   histogram bare;
   histogram calls;
-  for (int i = 0; i < turns; ++i) {
-    repeat(how.seconds / turns, bare, [&] { reference.send_and_wait(bytes); });
-    repeat(how.seconds / turns, calls, [&] { require_done(work.call("key", bytes)); });
+  for (int i = 0; i < rounds; ++i) {
+    repeat(options.seconds / rounds, bare, [&] { reference.send_and_wait(bytes); });
+    repeat(options.seconds / rounds, calls, [&] { require_ok(shard_set.call("key", bytes)); });
   }
   ordered_json out{{"bare_connection", summary(bare)}, {"calls", summary(calls)}};
   out["times_as_long"] = ratio(out["calls"], out["bare_connection"], "p50_us");
   return out;
 }
 
-ordered_json many_callers(const shards& work, const settings& how) {
-  callers all{work, how.callers, small_bytes};
+ordered_json measure_many_callers(const shards& shard_set, const settings& options) {
+  callers all{shard_set, options.callers, small_bytes};
   const auto from = clock::now();
-  std::this_thread::sleep_for(seconds{how.seconds});
+  std::this_thread::sleep_for(seconds{options.seconds});
   const auto times = all.stop();
   auto out = summary(times);
-  out["callers"] = how.callers;
+  out["callers"] = options.callers;
   out["calls_a_second"] = std::round(static_cast<double>(times.count())
                                      / seconds{clock::now() - from}.count());
   return out;
 }
 
 /// Alternates between plain calls and entities, so that both see the same machine.
-ordered_json entities_beside_calls(two_nodes& nodes, const settings& options) {
+ordered_json compare_entities_with_calls(two_nodes& nodes, const settings& options) {
   entity_load load{nodes.client(), false};
-  const settings slice{options.seconds / turns, options.callers};
+  const settings slice{options.seconds / rounds, options.callers};
   load.throughput(slice.callers, small_bytes, 0); // Activates the entities.
   double calls = 0;
   double requests = 0;
-  for (int i = 0; i < turns; ++i) {
-    calls += many_callers(nodes.work(), slice)["calls_a_second"].get<double>() / turns;
-    requests += load.throughput(slice.callers, small_bytes, slice.seconds) / turns;
+  for (int i = 0; i < rounds; ++i) {
+    calls += measure_many_callers(nodes.shard_set(), slice)["calls_a_second"].get<double>()
+             / rounds;
+    requests += load.throughput(slice.callers, small_bytes, slice.seconds) / rounds;
   }
   return {{"requests_a_second", std::round(requests)},
           {"plain_calls_a_second", std::round(calls)},
@@ -119,11 +120,11 @@ ordered_json entities_beside_calls(two_nodes& nodes, const settings& options) {
 /// Calls of 1 MiB, a hundred a second: they fill a network of 1 Gbit/s.
 class large_calls {
 public:
-  explicit large_calls(const shards& to) : thread_([this, &to] { make(to); }) {
+  explicit large_calls(const shards& target) : thread_([this, &target] { send_loop(target); }) {
     // nop
   }
   ~large_calls() {
-    ends_ = true;
+    stopping_ = true;
     if (thread_.joinable())
       thread_.join();
   }
@@ -132,42 +133,42 @@ public:
 
   /// How long each has taken. Throws `std::runtime_error` if one has failed.
   histogram stop() {
-    ends_ = true;
+    stopping_ = true;
     thread_.join();
-    require_done(outcome_);
+    require_ok(outcome_);
     return std::move(times_ns_);
   }
 
 private:
-  void make(const shards& to) {
+  void send_loop(const shards& target) {
     const std::string input(large_bytes, 'x');
-    for (auto next = clock::now(); !ends_ && outcome_; next += std::chrono::milliseconds{10}) {
+    for (auto next = clock::now(); !stopping_ && outcome_; next += std::chrono::milliseconds{10}) {
       std::this_thread::sleep_until(next);
       const auto from = clock::now();
-      if (const auto answer = to.call("key", input); !answer)
+      if (const auto answer = target.call("key", input); !answer)
         outcome_ = answer.error();
       const std::chrono::nanoseconds took = clock::now() - from;
       times_ns_.record(static_cast<std::uint64_t>(took.count()));
     }
   }
 
-  std::atomic<bool> ends_{false};
+  std::atomic<bool> stopping_{false};
   histogram times_ns_;
   result<void> outcome_;
   std::thread thread_; ///< The last one: it uses the others.
 };
 
-ordered_json puts_beside_calls(two_nodes& on, const settings& how) {
-  auto client = on.client();
+ordered_json measure_puts_during_calls(two_nodes& nodes, const settings& options) {
+  auto client = nodes.client();
   const std::string value(256, 'x');
-  const auto put = [&] { require_done(client.put("key", value)); };
+  const auto put = [&] { require_ok(client.put("key", value)); };
   histogram alone;
   histogram beside;
   histogram calls;
-  for (int i = 0; i < turns; ++i) {
-    repeat(how.seconds / turns, alone, put);
-    large_calls some{on.work()};
-    repeat(how.seconds / turns, beside, put);
+  for (int i = 0; i < rounds; ++i) {
+    repeat(options.seconds / rounds, alone, put);
+    large_calls some{nodes.shard_set()};
+    repeat(options.seconds / rounds, beside, put);
     calls.merge(some.stop());
   }
   ordered_json out{
@@ -176,27 +177,27 @@ ordered_json puts_beside_calls(two_nodes& on, const settings& how) {
   return out;
 }
 
-ordered_json measure(bool with_tls, const settings& how) {
+ordered_json measure(bool with_tls, const settings& options) {
   echo reference; // Both make processes, so they come before there are threads.
-  two_nodes on{with_tls};
-  return {{"one_caller", one_caller(on.work(), reference, how)},
-          {"many_callers", many_callers(on.work(), how)},
-          {"calls_of_1_mib", puts_beside_calls(on, how)},
-          {"entities", entities_beside_calls(on, how)}};
+  two_nodes nodes{with_tls};
+  return {{"one_caller", measure_one_caller(nodes.shard_set(), reference, options)},
+          {"many_callers", measure_many_callers(nodes.shard_set(), options)},
+          {"calls_of_1_mib", measure_puts_during_calls(nodes, options)},
+          {"entities", compare_entities_with_calls(nodes, options)}};
 }
 
-void print(const std::string& connections, const ordered_json& x) {
+void print(const std::string& connections, const ordered_json& report) {
   const auto times = [](const ordered_json& of) {
     return "p50 " + of["p50_us"].dump() + " us, p99 " + of["p99_us"].dump() + " us";
   };
-  const auto& one = x["one_caller"];
-  const auto& many = x["many_callers"];
-  const auto& large = x["calls_of_1_mib"];
-  const auto& entities = x["entities"];
+  const auto& single = report["one_caller"];
+  const auto& many = report["many_callers"];
+  const auto& large = report["calls_of_1_mib"];
+  const auto& entities = report["entities"];
   const auto& overload = entities["overload"];
-  std::cout << connections << ":\n  a call of 64 bytes: " << times(one["calls"])
-            << "\n  64 bytes by a bare connection: " << times(one["bare_connection"])
-            << "\n  the former's p50 is " << one["times_as_long"] << " times the latter's\n  "
+  std::cout << connections << ":\n  a call of 64 bytes: " << times(single["calls"])
+            << "\n  64 bytes by a bare connection: " << times(single["bare_connection"])
+            << "\n  the former's p50 is " << single["times_as_long"] << " times the latter's\n  "
             << many["callers"] << " callers: " << many["calls_a_second"] << " calls a second, "
             << times(many) << "\n  a put: " << times(large["puts_alone"])
             << "\n  beside 100 calls of 1 MiB a second: " << times(large["puts_beside"])
@@ -208,18 +209,18 @@ void print(const std::string& connections, const ordered_json& x) {
             << "; before: " << times(overload["other_key_before"]) << std::endl;
 }
 
-int run(const settings& how, bool json) {
-  ordered_json all;
+int run(const settings& options, bool json) {
+  ordered_json report;
   for (const bool with_tls : {false, true}) {
     const std::string connections = with_tls ? "TLS" : "plain";
-    all[connections] = in_own_process([&] { return measure(with_tls, how); });
-    if (all[connections].count("error") != 0)
+    report[connections] = in_own_process([&] { return measure(with_tls, options); });
+    if (report[connections].count("error") != 0)
       return 1;
     if (!json)
-      print(connections, all[connections]);
+      print(connections, report[connections]);
   }
   if (json)
-    std::cout << all.dump(2) << '\n';
+    std::cout << report.dump(2) << '\n';
   return 0;
 }
 
@@ -243,14 +244,14 @@ int main(int argc, char** argv) {
     std::cerr << "calls: " << wrong.what() << '\n';
     return 2;
   }
-  const quorate::bench::settings how{given["seconds"].as<double>(),
-                                     given["callers"].as<std::size_t>()};
-  const bool valid = how.seconds >= 0.1 && how.seconds <= 600 && how.callers >= 1
-                     && how.callers <= 10'000;
+  const quorate::bench::settings options{given["seconds"].as<double>(),
+                                         given["callers"].as<std::size_t>()};
+  const bool valid = options.seconds >= 0.1 && options.seconds <= 600 && options.callers >= 1
+                     && options.callers <= 10'000;
   if (given.count("help") != 0 || !valid) {
     std::cout << known;
     return given.count("help") != 0 ? 0 : 2;
   }
   std::signal(SIGPIPE, SIG_IGN);
-  return quorate::bench::run(how, given.count("json") != 0);
+  return quorate::bench::run(options, given.count("json") != 0);
 }

@@ -30,11 +30,11 @@ node start_node(const node_options& options) {
   return out;
 }
 
-[[noreturn]] void hold_all_shards(const node_options& options) {
+[[noreturn]] void own_all_shards(const node_options& options) {
   auto node = start_node(options);
-  shard_callbacks work;
-  work.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
-  const auto all = require_result(shards::join(node.client(), "calls", work));
+  shard_callbacks callbacks;
+  callbacks.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
+  const auto all = require_result(shards::join(node.client(), "calls", callbacks));
   const entity_load entities{node.client(), true};
   for (;;)
     ::pause();
@@ -57,12 +57,12 @@ two_nodes::two_nodes(bool with_tls) {
     if (with_tls)
       each->tls = certificates_of(files_.path(), each->name);
   }
-  holder_.emplace([&holder] { hold_all_shards(holder); });
+  owner_process_.emplace([&holder] { own_all_shards(holder); });
   node_ = start_node(caller);
-  shards_options looks;
-  looks.weight = 0;
-  work_ = require_result(shards::join(node_->client(), "calls", {}, looks));
-  require_result(work_->call("key", "are you there?", 1min));
+  shards_options caller_options;
+  caller_options.weight = 0;
+  shard_set_ = require_result(shards::join(node_->client(), "calls", {}, caller_options));
+  require_result(shard_set_->call("key", "are you there?", 1min));
 }
 
 } // namespace quorate::bench

@@ -18,8 +18,8 @@ public:
   /// to work.
   explicit two_nodes(bool with_tls);
 
-  const shards& work() const noexcept {
-    return *work_;
+  const shards& shard_set() const noexcept {
+    return *shard_set_;
   }
   quorate::client client() {
     return node_->client();
@@ -27,9 +27,9 @@ public:
 
 private:
   scratch_directory files_;
-  std::optional<child_process> holder_;
+  std::optional<child_process> owner_process_;
   std::optional<node> node_;
-  std::optional<shards> work_;
+  std::optional<shards> shard_set_;
 };
 
 } // namespace quorate::bench

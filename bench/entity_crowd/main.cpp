@@ -29,9 +29,9 @@ using nlohmann::ordered_json;
 using clock = std::chrono::steady_clock;
 
 /// Questions that are under way at once.
-constexpr std::uint32_t batch = 1'000;
+constexpr std::uint32_t batch_size = 1'000;
 
-double memory_taken() {
+double resident_bytes() {
   std::ifstream from{"/proc/self/statm"};
   std::uint64_t total = 0;
   std::uint64_t resident = 0;
@@ -56,10 +56,10 @@ caf::behavior counter(caf::event_based_actor*, int from) {
 
 /// Asks the actors of so many keys once each, some at a time.
 template <class Find>
-void ask_all(const caf::scoped_actor& self, std::uint32_t count, const Find& find) {
-  for (std::uint32_t from = 0; from < count; from += batch) {
+void request_all(const caf::scoped_actor& self, std::uint32_t count, const Find& find) {
+  for (std::uint32_t from = 0; from < count; from += batch_size) {
     std::vector<decltype(actors::request(self, caf::actor{}, 1min, 1))> answers;
-    for (auto i = from; i < std::min(count, from + batch); ++i)
+    for (auto i = from; i < std::min(count, from + batch_size); ++i)
       answers.push_back(actors::request(self, find(i), 1min, 1));
     for (auto& each : answers)
       std::move(each).receive(
@@ -71,16 +71,16 @@ ordered_json measure_actors(std::uint32_t count) {
   caf::actor_system_config config;
   caf::actor_system host{config};
   const caf::scoped_actor self{host};
-  std::vector<caf::actor> all(count);
-  const auto memory = memory_taken();
+  std::vector<caf::actor> spawned(count);
+  const auto memory = resident_bytes();
   const auto cpu = cpu_seconds();
-  ask_all(self, count, [&](std::uint32_t i) {
-    all[i] = host.spawn(counter, 0);
-    return all[i];
+  request_all(self, count, [&](std::uint32_t i) {
+    spawned[i] = host.spawn(counter, 0);
+    return spawned[i];
   });
-  const ordered_json out{{"bytes_each", (memory_taken() - memory) / count},
+  const ordered_json out{{"bytes_each", (resident_bytes() - memory) / count},
                          {"spawn_cpu_us", (cpu_seconds() - cpu) * 1e6 / count}};
-  for (const auto& each : all)
+  for (const auto& each : spawned)
     caf::anon_send_exit(each, caf::exit_reason::user_shutdown);
   return out;
 }
@@ -91,32 +91,35 @@ ordered_json measure_entities(std::uint32_t count, std::uint32_t busy) {
   auto cluster = local_cluster::start();
   if (!cluster)
     throw std::runtime_error{to_string(cluster.error())};
-  entities_options how;
-  how.quiet_time = 1h;
+  entities_options options;
+  options.quiet_time = 1h;
   const auto spawn = [&host](const entity&) -> caf::actor { return host.spawn(counter, 0); };
-  const auto all = entities::join(cluster->client(), host, "crowd", {}, spawn, how);
-  if (!all)
-    throw std::runtime_error{to_string(all.error())};
+  const auto entity_set = entities::join(cluster->client(), host, "crowd", {}, spawn, options);
+  if (!entity_set)
+    throw std::runtime_error{to_string(entity_set.error())};
   const caf::scoped_actor self{host};
-  const auto find = [&](std::uint32_t i) { return all->at("customer/" + std::to_string(i)); };
-  ask_all(self, batch, [&](std::uint32_t i) { return all->at("first/" + std::to_string(i)); });
+  const auto find = [&](std::uint32_t i) {
+    return entity_set->at("customer/" + std::to_string(i));
+  };
+  request_all(self, batch_size,
+              [&](std::uint32_t i) { return entity_set->at("first/" + std::to_string(i)); });
 
   const auto idle_without = idle_cpu_percent();
-  const auto memory = memory_taken();
+  const auto memory = resident_bytes();
   const auto cpu = cpu_seconds();
   const auto from = clock::now();
-  ask_all(self, count, find);
-  ordered_json out{{"bytes_each", (memory_taken() - memory) / count},
+  request_all(self, count, find);
+  ordered_json out{{"bytes_each", (resident_bytes() - memory) / count},
                    {"spawn_cpu_us", (cpu_seconds() - cpu) * 1e6 / count},
                    {"spawn_us", seconds_since(from) * 1e6 / count}};
 
   const auto busy_cpu = cpu_seconds();
   const auto busy_from = clock::now();
-  std::uint32_t asked = 0;
-  for (; seconds_since(busy_from) < 2; asked += busy)
-    ask_all(self, busy, find);
-  out["asked_a_second"] = asked / seconds_since(busy_from);
-  out["ask_cpu_us"] = (cpu_seconds() - busy_cpu) * 1e6 / asked;
+  std::uint32_t requests = 0;
+  for (; seconds_since(busy_from) < 2; requests += busy)
+    request_all(self, busy, find);
+  out["asked_a_second"] = requests / seconds_since(busy_from);
+  out["ask_cpu_us"] = (cpu_seconds() - busy_cpu) * 1e6 / requests;
 
   out["idle_cpu_percent"] = {idle_without, idle_cpu_percent()};
   return out;

@@ -26,7 +26,7 @@ namespace internal = ::grpc::internal;
 using bytes = ::grpc::ByteBuffer;
 
 /// More than that wait for the next message.
-constexpr std::size_t events_in_one = 100;
+constexpr std::size_t events_per_message_max = 100;
 
 template <class Message>
 ::grpc::Slice slice_of(const Message& x) {
@@ -35,24 +35,24 @@ template <class Message>
 
 template <class Response>
 Response with_header() {
-  Response x;
-  x.mutable_header()->set_cluster_id(~std::uint64_t{0});
-  x.mutable_header()->set_member_id(~std::uint64_t{0});
-  x.mutable_header()->set_revision(1'000'000);
-  x.mutable_header()->set_raft_term(2);
-  return x;
+  Response response;
+  response.mutable_header()->set_cluster_id(~std::uint64_t{0});
+  response.mutable_header()->set_member_id(~std::uint64_t{0});
+  response.mutable_header()->set_revision(1'000'000);
+  response.mutable_header()->set_raft_term(2);
+  return response;
 }
 
-void fill(::mvccpb::KeyValue& x) {
-  x.set_key("k00000000");
-  x.set_value(std::string(256, 'v'));
-  x.set_create_revision(1'000'000);
-  x.set_mod_revision(1'000'000);
-  x.set_version(1);
+void fill(::mvccpb::KeyValue& entry) {
+  entry.set_key("k00000000");
+  entry.set_value(std::string(256, 'v'));
+  entry.set_create_revision(1'000'000);
+  entry.set_mod_revision(1'000'000);
+  entry.set_version(1);
 }
 
-struct answers {
-  answers() {
+struct canned_responses {
+  canned_responses() {
     put = slice_of(with_header<pb::PutResponse>());
     auto range = with_header<pb::RangeResponse>();
     fill(*range.add_kvs());
@@ -65,9 +65,9 @@ struct answers {
     auto made = with_header<pb::WatchResponse>();
     made.set_created(true);
     created = slice_of(made);
-    pb::WatchResponse one;
-    fill(*one.add_events()->mutable_kv());
-    event = slice_of(one);
+    pb::WatchResponse single;
+    fill(*single.add_events()->mutable_kv());
+    event = slice_of(single);
   }
 
   ::grpc::Slice put, get, txn, created, event;
@@ -76,112 +76,114 @@ struct answers {
 class watcher;
 
 /// Who hears of puts.
-class audience {
+class watcher_set {
 public:
   void add(watcher* x) {
     const std::lock_guard guard{mutex_};
-    all_.insert(x);
+    watchers_.insert(x);
   }
   void remove(watcher* x) {
     const std::lock_guard guard{mutex_};
-    all_.erase(x);
+    watchers_.erase(x);
   }
-  void tell();
+  void notify_all();
 
 private:
   std::mutex mutex_;
-  std::set<watcher*> all_;
+  std::set<watcher*> watchers_;
 };
 
 /// Owns itself until gRPC is done with it.
 class watcher final : public ::grpc::ServerBidiReactor<bytes, bytes> {
 public:
-  watcher(const answers& say, audience& among) : say_(say), among_(among) {
-    StartRead(&asked_);
+  watcher(const canned_responses& responses, watcher_set& watchers)
+    : responses_(responses),
+      watchers_(watchers) {
+    StartRead(&request_);
   }
 
-  void OnReadDone(bool well) override {
-    if (!well)
-      return end();
+  void OnReadDone(bool ok) override {
+    if (!ok)
+      return finish();
     const std::lock_guard guard{mutex_};
-    write({&say_.created, 1});
-    among_.add(this);
+    write({&responses_.created, 1});
+    watchers_.add(this);
   }
 
-  void OnWriteDone(bool well) override {
+  void OnWriteDone(bool ok) override {
     const std::lock_guard guard{mutex_};
-    writes_ = false;
-    if (well && waiting_ > 0)
+    writing_ = false;
+    if (ok && pending_events_ > 0)
       write_events();
   }
 
   void OnCancel() override {
-    end();
+    finish();
   }
 
   void OnDone() override {
     delete this;
   }
 
-  void hear() {
+  void on_put() {
     const std::lock_guard guard{mutex_};
-    ++waiting_;
-    if (!writes_)
+    ++pending_events_;
+    if (!writing_)
       write_events();
   }
 
 private:
   void write_events() {
-    const auto count = std::min(waiting_, events_in_one);
-    waiting_ -= count;
-    const std::vector<::grpc::Slice> events(count, say_.event);
+    const auto count = std::min(pending_events_, events_per_message_max);
+    pending_events_ -= count;
+    const std::vector<::grpc::Slice> events(count, responses_.event);
     write({events.data(), events.size()});
   }
 
   void write(bytes x) {
-    writes_ = true;
-    answer_ = std::move(x);
-    StartWrite(&answer_);
+    writing_ = true;
+    response_ = std::move(x);
+    StartWrite(&response_);
   }
 
-  void end() {
-    among_.remove(this);
+  void finish() {
+    watchers_.remove(this);
     const std::lock_guard guard{mutex_};
-    if (!std::exchange(ended_, true))
+    if (!std::exchange(finished_, true))
       Finish(::grpc::Status::OK);
   }
 
-  const answers& say_;
-  audience& among_;
+  const canned_responses& responses_;
+  watcher_set& watchers_;
   std::mutex mutex_;
-  bytes asked_;
-  bytes answer_;
-  std::size_t waiting_ = 0;
-  bool writes_ = false;
-  bool ended_ = false;
+  bytes request_;
+  bytes response_;
+  std::size_t pending_events_ = 0;
+  bool writing_ = false;
+  bool finished_ = false;
 };
 
-void audience::tell() {
+void watcher_set::notify_all() {
   const std::lock_guard guard{mutex_};
-  for (auto* one : all_)
-    one->hear();
+  for (auto* single : watchers_)
+    single->on_put();
 }
 
 /// Entered as gRPC's generator does it.
 class service final : public ::grpc::Service {
 public:
   service() {
-    add_call("/etcdserverpb.KV/Range", say_.get, false);
-    add_call("/etcdserverpb.KV/Put", say_.put, true);
-    add_call("/etcdserverpb.KV/Txn", say_.txn, true);
+    add_unary_method("/etcdserverpb.KV/Range", responses_.get, false);
+    add_unary_method("/etcdserverpb.KV/Put", responses_.put, true);
+    add_unary_method("/etcdserverpb.KV/Txn", responses_.txn, true);
     add("/etcdserverpb.Watch/Watch", internal::RpcMethod::BIDI_STREAMING,
         new internal::CallbackBidiHandler<bytes, bytes>([this](::grpc::CallbackServerContext*) {
-          return new watcher{say_, audience_};
+          return new watcher{responses_, watchers_};
         }));
   }
 
 private:
-  void add_call(const char* name, const ::grpc::Slice& answer, bool writes) {
+  void add_unary_method(const char* name, const ::grpc::Slice& answer, bool writes) {
     add(name, internal::RpcMethod::NORMAL_RPC,
         new internal::CallbackUnaryHandler<bytes, bytes>(
           [=](::grpc::CallbackServerContext* context, const bytes*, bytes* to) {
@@ -189,18 +191,18 @@ private:
             auto* reactor = context->DefaultReactor();
             reactor->Finish(::grpc::Status::OK);
             if (writes)
-              audience_.tell();
+              watchers_.notify_all();
             return reactor;
           }));
   }
 
-  void add(const char* name, internal::RpcMethod::RpcType type, internal::MethodHandler* by) {
+  void add(const char* name, internal::RpcMethod::RpcType type, internal::MethodHandler* handler) {
     AddMethod(new internal::RpcServiceMethod(name, type, nullptr));
-    MarkMethodCallback(count_++, by);
+    MarkMethodCallback(count_++, handler);
   }
 
-  const answers say_;
-  audience audience_;
+  const canned_responses responses_;
+  watcher_set watchers_;
   int count_ = 0;
 };
 

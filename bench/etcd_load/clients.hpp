@@ -12,8 +12,8 @@
 namespace quorate::bench {
 
 struct clients_report {
-  histogram latencies;       ///< In nanoseconds, of what ended in the measured time or later.
-  std::uint64_t in_time = 0; ///< What ended in that time.
+  histogram latencies; ///< In nanoseconds, of what ended in the measured time or later.
+  std::uint64_t completed_in_window = 0; ///< What ended in that time.
   std::uint64_t errors = 0;
   std::string first_error;
 };
@@ -22,12 +22,13 @@ struct clients_report {
 std::uint64_t now_ns() noexcept;
 
 /// When that time begins and ends; `fill` ends by itself.
-struct measured_time {
+struct measurement_window {
   std::uint64_t from = 0;
   std::uint64_t until = 0;
 };
 
 /// Runs them on this thread to their end.
-clients_report run_clients(const etcd_load_options& options, connections& on, measured_time when);
+clients_report run_clients(const etcd_load_options& options, connections& pool,
+                           measurement_window window);
 
 } // namespace quorate::bench

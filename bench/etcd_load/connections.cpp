@@ -11,7 +11,7 @@ namespace quorate::bench {
 
 namespace {
 
-constexpr std::chrono::seconds connect_patience{20};
+constexpr std::chrono::seconds connect_timeout{20};
 
 } // namespace
 
@@ -31,9 +31,9 @@ connections::connections(const std::vector<std::string>& endpoints, std::size_t 
     const auto& endpoint = endpoints[i % endpoints.size()];
     auto made = ::grpc::CreateCustomChannel(endpoint, ::grpc::InsecureChannelCredentials(),
                                             arguments);
-    if (!made->WaitForConnected(std::chrono::system_clock::now() + connect_patience))
+    if (!made->WaitForConnected(std::chrono::system_clock::now() + connect_timeout))
       throw std::runtime_error{"no connection to " + endpoint + '.'};
-    all_.emplace_back(made);
+    stubs_.emplace_back(made);
   }
 }
 

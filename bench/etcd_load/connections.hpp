@@ -17,50 +17,50 @@ public:
   connections(const std::vector<std::string>& endpoints, std::size_t count);
 
   /// Dealt out in turn.
-  ::grpc::GenericStub& of(std::size_t client) {
-    return all_[client % all_.size()];
+  ::grpc::GenericStub& stub_for(std::size_t client) {
+    return stubs_[client % stubs_.size()];
   }
 
 private:
-  std::vector<::grpc::GenericStub> all_;
+  std::vector<::grpc::GenericStub> stubs_;
 };
 
 /// What waits for something on a `loop`, as a client for its answer.
-class waiting {
+class completion_handler {
 public:
-  waiting() = default;
-  waiting(const waiting&) = delete;
-  waiting& operator=(const waiting&) = delete;
-  virtual ~waiting() = default;
+  completion_handler() = default;
+  completion_handler(const completion_handler&) = delete;
+  completion_handler& operator=(const completion_handler&) = delete;
+  virtual ~completion_handler() = default;
 
   /// On the loop's thread.
-  virtual void happened(bool well) = 0;
+  virtual void on_completion(bool ok) = 0;
 };
 
 /// One thread on which all of them go on.
-class loop {
+class event_loop {
 public:
   ::grpc::CompletionQueue& queue() noexcept {
     return queue_;
   }
 
   void enter() noexcept {
-    ++inside_;
+    ++active_handlers_;
   }
   void leave() noexcept {
-    --inside_;
+    --active_handlers_;
   }
 
   /// Returns when all that entered have left.
   void run() {
-    void* who = nullptr;
-    for (bool well = false; inside_ > 0 && queue_.Next(&who, &well);)
-      static_cast<waiting*>(who)->happened(well);
+    void* tag = nullptr;
+    for (bool ok = false; active_handlers_ > 0 && queue_.Next(&tag, &ok);)
+      static_cast<completion_handler*>(tag)->on_completion(ok);
   }
 
 private:
   ::grpc::CompletionQueue queue_;
-  std::size_t inside_ = 0;
+  std::size_t active_handlers_ = 0;
 };
 
 } // namespace quorate::bench

@@ -16,42 +16,44 @@ namespace {
 
 using namespace std::chrono_literals;
 
-bool written(::grpc::GenericStub& on, const questions& ask, std::chrono::milliseconds patience) {
+bool try_write(::grpc::GenericStub& stub, const request_builder& requests,
+               std::chrono::milliseconds timeout) {
   ::grpc::CompletionQueue queue;
   ::grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + patience);
+  context.set_deadline(std::chrono::system_clock::now() + timeout);
   ::grpc::ByteBuffer answer;
   ::grpc::Status status;
-  const auto call = on.PrepareUnaryCall(&context, ask.method(), ask.about(0, 0), &queue);
+  const auto call = stub.PrepareUnaryCall(&context, requests.method(), requests.build(0, 0),
+                                          &queue);
   call->StartCall();
   call->Finish(&answer, &status, nullptr);
   void* tag = nullptr;
-  bool well = false;
-  return queue.Next(&tag, &well) && status.ok();
+  bool ok = false;
+  return queue.Next(&tag, &ok) && status.ok();
 }
 
 } // namespace
 
 gap_report measure_gap(const etcd_load_options& options) {
-  connections on{options.endpoints, options.endpoints.size()};
-  const questions ask{options};
-  const std::chrono::milliseconds patience{options.try_ms};
+  connections pool{options.endpoints, options.endpoints.size()};
+  const request_builder requests{options};
+  const std::chrono::milliseconds timeout{options.attempt_timeout_ms};
   const auto until = now_ns() + std::uint64_t(options.seconds * 1e9);
   gap_report report;
   std::uint64_t longest = 0;
-  std::size_t at = 0;
+  std::size_t endpoint = 0;
   for (auto last = now_ns(); last < until;) {
-    const bool well = written(on.of(at), ask, patience);
+    const bool ok = try_write(pool.stub_for(endpoint), requests, timeout);
     const auto now = now_ns();
     if (report.written > 0)
       longest = std::max(longest, now - last);
-    if (well) {
+    if (ok) {
       last = now;
       ++report.written;
     } else if (now >= until) {
       break;
     } else {
-      ++at;
+      ++endpoint;
       std::this_thread::sleep_for(1ms);
     }
   }

@@ -18,31 +18,31 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-double us(std::uint64_t ns) {
+double to_us(std::uint64_t ns) {
   return double(ns) / 1e3;
 }
 
-measured_time time_of(const etcd_load_options& x) {
+measurement_window window_of(const etcd_load_options& x) {
   if (x.operation == etcd_operation::fill)
     return {0, ~std::uint64_t{0}};
   const auto from = now_ns() + std::uint64_t(x.warmup_seconds * 1e9);
   return {from, from + std::uint64_t(x.seconds * 1e9)};
 }
 
-json as_json(const clients_report& x, const etcd_load_options& options) {
-  json out{{"ops_per_second", double(x.in_time) / options.seconds},
-           {"p50_us", us(x.latencies.percentile(50))},
-           {"p99_us", us(x.latencies.percentile(99))},
-           {"operations", x.latencies.count()},
-           {"errors", x.errors}};
-  if (!x.first_error.empty())
-    out["first_error"] = x.first_error;
+json as_json(const clients_report& report, const etcd_load_options& options) {
+  json out{{"ops_per_second", double(report.completed_in_window) / options.seconds},
+           {"p50_us", to_us(report.latencies.percentile(50))},
+           {"p99_us", to_us(report.latencies.percentile(99))},
+           {"operations", report.latencies.count()},
+           {"errors", report.errors}};
+  if (!report.first_error.empty())
+    out["first_error"] = report.first_error;
   return out;
 }
 
 json load(const etcd_load_options& options) {
   connections on{options.endpoints, std::size_t(std::min(options.connections, options.clients))};
-  return as_json(run_clients(options, on, time_of(options)), options);
+  return as_json(run_clients(options, on, window_of(options)), options);
 }
 
 json watch(const etcd_load_options& options) {
@@ -51,14 +51,14 @@ json watch(const etcd_load_options& options) {
   connections of_clients{options.endpoints,
                          std::size_t(std::min(options.connections, options.clients))};
   watchers all{of_watchers, std::size_t(options.watchers)};
-  const auto when = time_of(options);
-  all.measure(when);
-  auto out = as_json(run_clients(options, of_clients, when), options);
-  const auto heard = all.end();
-  out["events_per_second"] = double(heard.events) / options.seconds;
-  out["event_p50_us"] = us(heard.delays.percentile(50));
-  out["event_p99_us"] = us(heard.delays.percentile(99));
-  out["errors"] = out["errors"].get<std::uint64_t>() + heard.lost;
+  const auto window = window_of(options);
+  all.measure(window);
+  auto out = as_json(run_clients(options, of_clients, window), options);
+  const auto received = all.stop();
+  out["events_per_second"] = double(received.events) / options.seconds;
+  out["event_p50_us"] = to_us(received.delays.percentile(50));
+  out["event_p99_us"] = to_us(received.delays.percentile(99));
+  out["errors"] = out["errors"].get<std::uint64_t>() + received.lost;
   return out;
 }
 
@@ -76,13 +76,13 @@ json run(const etcd_load_options& options) {
 
 int main(int argc, char** argv) {
   using namespace quorate::bench;
-  const auto asked = parse_etcd_load(argc, argv);
-  if (const auto* answer = std::get_if<etcd_load_answer>(&asked)) {
+  const auto parsed = parse_etcd_load(argc, argv);
+  if (const auto* answer = std::get_if<etcd_load_exit>(&parsed)) {
     (answer->exit_code == 0 ? std::cout : std::cerr) << answer->text;
     return answer->exit_code;
   }
   try {
-    std::cout << run(std::get<etcd_load_options>(asked)).dump() << '\n';
+    std::cout << run(std::get<etcd_load_options>(parsed)).dump() << '\n';
   } catch (const std::runtime_error& error) {
     std::cerr << "etcd_load: " << error.what() << '\n';
     return 1;

@@ -14,7 +14,7 @@ enum class etcd_operation { put, get, txn, fill, watch, gap };
 struct etcd_load_options {
   std::vector<std::string> endpoints{"127.0.0.1:2379"};
   etcd_operation operation = etcd_operation::put;
-  bool of_restate = false; ///< The protocol of Restate's metadata server, for put and get.
+  bool use_restate = false; ///< The protocol of Restate's metadata server, for put and get.
   std::int64_t clients = 64;
   std::int64_t connections = 16;
   std::int64_t watchers = 100;
@@ -23,15 +23,15 @@ struct etcd_load_options {
   double rate = 0;
   double seconds = 4;
   double warmup_seconds = 1;
-  std::int64_t try_ms = 50;
+  std::int64_t attempt_timeout_ms = 50;
 };
 
 /// Text for people, and how the process ends.
-struct etcd_load_answer {
+struct etcd_load_exit {
   std::string text;
   int exit_code = 0;
 };
 
-std::variant<etcd_load_options, etcd_load_answer> parse_etcd_load(int argc, char** argv);
+std::variant<etcd_load_options, etcd_load_exit> parse_etcd_load(int argc, char** argv);
 
 } // namespace quorate::bench

@@ -15,10 +15,10 @@ namespace {
 
 namespace pb = ::etcdserverpb;
 
-constexpr std::size_t mark_size = 16;
+constexpr std::size_t timestamp_size = 16;
 
-std::string method_of(etcd_operation x, bool of_restate) {
-  if (of_restate)
+std::string method_of(etcd_operation x, bool use_restate) {
+  if (use_restate)
     return std::string{x == etcd_operation::get ? restate::get_method : restate::put_method};
   switch (x) {
   case etcd_operation::get:
@@ -31,7 +31,7 @@ std::string method_of(etcd_operation x, bool of_restate) {
 }
 
 std::string hexadecimal(std::uint64_t x) {
-  char text[mark_size + 1];
+  char text[timestamp_size + 1];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(x));
   return text;
 }
@@ -61,44 +61,44 @@ pb::PutRequest put_of(std::string key, std::string value) {
 
 /// Writes the key if it is there, and makes it otherwise.
 pb::TxnRequest txn_of(const std::string& key, const std::string& value) {
-  pb::TxnRequest x;
-  auto& there = *x.add_compare();
+  pb::TxnRequest request;
+  auto& there = *request.add_compare();
   there.set_key(key);
   there.set_target(pb::Compare::CREATE);
   there.set_result(pb::Compare::GREATER);
   there.set_create_revision(0);
-  *x.add_success()->mutable_request_put() = put_of(key, value);
-  *x.add_failure()->mutable_request_put() = put_of(key, value);
-  return x;
+  *request.add_success()->mutable_request_put() = put_of(key, value);
+  *request.add_failure()->mutable_request_put() = put_of(key, value);
+  return request;
 }
 
 } // namespace
 
-questions::questions(const etcd_load_options& options)
+request_builder::request_builder(const etcd_load_options& options)
   : operation_(options.operation),
-    of_restate_(options.of_restate),
-    method_(method_of(options.operation, options.of_restate)),
-    rest_(std::size_t(options.value_bytes) - mark_size, 'v') {
+    use_restate_(options.use_restate),
+    method_(method_of(options.operation, options.use_restate)),
+    padding_(std::size_t(options.value_bytes) - timestamp_size, 'v') {
   // nop
 }
 
-::grpc::ByteBuffer questions::about(std::uint64_t key, std::uint64_t marked) const {
-  if (of_restate_ && operation_ == etcd_operation::get)
-    return buffer_of(restate::get_of(name_of(key)));
-  if (of_restate_)
-    return buffer_of(restate::put_of(name_of(key), hexadecimal(marked) + rest_));
+::grpc::ByteBuffer request_builder::build(std::uint64_t key, std::uint64_t sent_at_ns) const {
+  if (use_restate_ && operation_ == etcd_operation::get)
+    return buffer_of(restate::encode_get(name_of(key)));
+  if (use_restate_)
+    return buffer_of(restate::encode_put(name_of(key), hexadecimal(sent_at_ns) + padding_));
   if (operation_ == etcd_operation::get) {
     pb::RangeRequest x;
     x.set_key(name_of(key));
     return bytes_of(x);
   }
-  auto value = hexadecimal(marked) + rest_;
+  auto value = hexadecimal(sent_at_ns) + padding_;
   if (operation_ == etcd_operation::txn)
     return bytes_of(txn_of(name_of(key), value));
   return bytes_of(put_of(name_of(key), std::move(value)));
 }
 
-::grpc::ByteBuffer questions::watch() {
+::grpc::ByteBuffer request_builder::watch() {
   pb::WatchRequest x;
   const std::string everything(1, '\0');
   x.mutable_create_request()->set_key(everything);
@@ -106,25 +106,25 @@ questions::questions(const etcd_load_options& options)
   return bytes_of(x);
 }
 
-heard_events events_in(const ::grpc::ByteBuffer& answer, bool with_mark) {
+event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp) {
   using google::protobuf::internal::WireFormatLite;
-  ::grpc::Slice all;
-  if (!answer.TrySingleSlice(&all).ok() && !answer.DumpToSingleSlice(&all).ok())
+  ::grpc::Slice slice;
+  if (!answer.TrySingleSlice(&slice).ok() && !answer.DumpToSingleSlice(&slice).ok())
     return {};
-  heard_events found;
-  google::protobuf::io::CodedInputStream in{all.begin(), int(all.size())};
+  event_summary found;
+  google::protobuf::io::CodedInputStream in{slice.begin(), int(slice.size())};
   constexpr int events = pb::WatchResponse::kEventsFieldNumber;
   while (const auto tag = in.ReadTag()) {
     found.count += WireFormatLite::GetTagFieldNumber(tag) == events ? 1 : 0;
     if (!WireFormatLite::SkipField(&in, tag))
       return found;
   }
-  if (!with_mark || found.count == 0)
+  if (!with_timestamp || found.count == 0)
     return found;
   pb::WatchResponse whole;
-  if (whole.ParseFromArray(all.begin(), int(all.size())))
-    found.marked = std::strtoull(whole.events(0).kv().value().substr(0, mark_size).c_str(), nullptr,
-                                 16);
+  if (whole.ParseFromArray(slice.begin(), int(slice.size())))
+    found.sent_at_ns = std::strtoull(whole.events(0).kv().value().substr(0, timestamp_size).c_str(),
+                                     nullptr, 16);
   return found;
 }
 

@@ -10,9 +10,9 @@
 
 namespace quorate::bench {
 
-class questions {
+class request_builder {
 public:
-  explicit questions(const etcd_load_options& options);
+  explicit request_builder(const etcd_load_options& options);
 
   /// By which gRPC calls it.
   const std::string& method() const noexcept {
@@ -20,25 +20,25 @@ public:
   }
 
   /// Its value begins with `marked`, so that whoever hears of a put knows when it began.
-  ::grpc::ByteBuffer about(std::uint64_t key, std::uint64_t marked) const;
+  ::grpc::ByteBuffer build(std::uint64_t key, std::uint64_t sent_at_ns) const;
 
   /// To hear of all keys.
   static ::grpc::ByteBuffer watch();
 
 private:
   const etcd_operation operation_;
-  const bool of_restate_;
+  const bool use_restate_;
   const std::string method_;
-  const std::string rest_; ///< Of each value.
+  const std::string padding_; ///< Of each value.
 };
 
 /// What an answer to a watch has in it.
-struct heard_events {
+struct event_summary {
   std::uint64_t count = 0;
-  std::uint64_t marked = 0; ///< Of the first put, if that was asked for.
+  std::uint64_t sent_at_ns = 0; ///< Of the first put, if that was asked for.
 };
 
 /// Counts without reading them, which is cheap.
-heard_events events_in(const ::grpc::ByteBuffer& answer, bool with_mark);
+event_summary events_in(const ::grpc::ByteBuffer& answer, bool with_timestamp);
 
 } // namespace quorate::bench

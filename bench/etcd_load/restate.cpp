@@ -37,15 +37,15 @@ private:
 
 } // namespace
 
-std::string get_of(std::string_view key) {
+std::string encode_get(std::string_view key) {
   return message{}.text(1, key).bytes();
 }
 
-std::string put_of(std::string_view key, std::string_view value) {
-  constexpr std::uint32_t whatever_is_there = 1;
+std::string encode_put(std::string_view key, std::string_view value) {
+  constexpr std::uint32_t no_precondition = 1;
   const auto version = message{}.number(1, 1).bytes();
   const auto versioned = message{}.text(1, version).text(2, value).bytes();
-  const auto condition = message{}.number(1, whatever_is_there).bytes();
+  const auto condition = message{}.number(1, no_precondition).bytes();
   return message{}.text(1, key).text(2, versioned).text(3, condition).bytes();
 }
 

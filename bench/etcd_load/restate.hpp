@@ -10,9 +10,9 @@ inline constexpr std::string_view get_method = "/restate.metadata_server_svc.Met
 inline constexpr std::string_view put_method = "/restate.metadata_server_svc.MetadataServerSvc/Put";
 
 /// Answered by the leader, after a quorum has confirmed it.
-std::string get_of(std::string_view key);
+std::string encode_get(std::string_view key);
 
 /// Without a precondition.
-std::string put_of(std::string_view key, std::string_view value);
+std::string encode_put(std::string_view key, std::string_view value);
 
 } // namespace quorate::bench::restate

@@ -13,40 +13,42 @@ namespace quorate::bench {
 
 namespace {
 
-constexpr std::uint64_t one_in = 64; ///< Of so many answers, one tells its delay.
+constexpr std::uint64_t sample_interval = 64; ///< Of so many answers, one tells its delay.
 
-struct watchers_share {
+struct shared_watcher_state {
   std::atomic<std::uint64_t> from{std::numeric_limits<std::uint64_t>::max()};
   std::atomic<std::uint64_t> until{std::numeric_limits<std::uint64_t>::max()};
   std::atomic<std::size_t> listening{0};
-  std::atomic<bool> ends{false};
-  std::uint64_t answers = 0;
+  std::atomic<bool> stopping{false};
+  std::uint64_t responses = 0;
   watchers_report report;
 };
 
-class watcher final : public waiting {
+class watcher final : public completion_handler {
 public:
-  watcher(watchers_share& with, loop& in, ::grpc::GenericStub& on) : with_(with), in_(in) {
-    in_.enter();
-    stream_ = on.PrepareCall(&context_, "/etcdserverpb.Watch/Watch", &in_.queue());
+  watcher(shared_watcher_state& with, event_loop& in, ::grpc::GenericStub& on)
+    : shared_(with),
+      loop_(in) {
+    loop_.enter();
+    stream_ = on.PrepareCall(&context_, "/etcdserverpb.Watch/Watch", &loop_.queue());
     stream_->StartCall(this);
   }
 
-  void happened(bool well) override {
-    if (!well)
-      return ended();
+  void on_completion(bool ok) override {
+    if (!ok)
+      return on_closed();
     switch (step_++) {
     case 0:
-      return stream_->Write(questions::watch(), this);
+      return stream_->Write(request_builder::watch(), this);
     case 1:
       break;
     case 2: // It is told that the watch is there.
-      ++with_.listening;
+      ++shared_.listening;
       break;
     default:
-      heard();
+      on_response();
     }
-    stream_->Read(&answer_, this);
+    stream_->Read(&response_, this);
   }
 
   /// On any thread.
@@ -55,27 +57,27 @@ public:
   }
 
 private:
-  void heard() {
+  void on_response() {
     const auto now = now_ns();
-    if (now < with_.from || now >= with_.until)
+    if (now < shared_.from || now >= shared_.until)
       return;
-    const auto found = events_in(answer_, with_.answers++ % one_in == 0);
-    with_.report.events += found.count;
-    if (found.marked != 0 && found.marked < now)
-      with_.report.delays.record(now - found.marked);
+    const auto found = events_in(response_, shared_.responses++ % sample_interval == 0);
+    shared_.report.events += found.count;
+    if (found.sent_at_ns != 0 && found.sent_at_ns < now)
+      shared_.report.delays.record(now - found.sent_at_ns);
   }
 
-  void ended() {
-    with_.report.lost += with_.ends ? 0 : 1;
-    ++with_.listening; // Nobody waits for it.
-    in_.leave();
+  void on_closed() {
+    shared_.report.lost += shared_.stopping ? 0 : 1;
+    ++shared_.listening; // Nobody waits for it.
+    loop_.leave();
   }
 
-  watchers_share& with_;
-  loop& in_;
+  shared_watcher_state& shared_;
+  event_loop& loop_;
   ::grpc::ClientContext context_;
   std::unique_ptr<::grpc::GenericClientAsyncReaderWriter> stream_;
-  ::grpc::ByteBuffer answer_;
+  ::grpc::ByteBuffer response_;
   std::uint64_t step_ = 0;
 };
 
@@ -85,30 +87,30 @@ class watchers::state {
 public:
   state(connections& on, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i)
-      all_.push_back(std::make_unique<watcher>(with, in_, on.of(i)));
-    thread_ = std::thread{[this] { in_.run(); }};
-    while (with.listening < count)
+      watchers_.push_back(std::make_unique<watcher>(shared, loop_, on.stub_for(i)));
+    thread_ = std::thread{[this] { loop_.run(); }};
+    while (shared.listening < count)
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
   }
 
   ~state() {
-    end();
+    stop();
   }
 
-  void end() {
+  void stop() {
     if (!thread_.joinable())
       return;
-    with.ends = true;
-    for (auto& one : all_)
+    shared.stopping = true;
+    for (auto& one : watchers_)
       one->cancel();
     thread_.join();
   }
 
-  watchers_share with;
+  shared_watcher_state shared;
 
 private:
-  loop in_;
-  std::vector<std::unique_ptr<watcher>> all_;
+  event_loop loop_;
+  std::vector<std::unique_ptr<watcher>> watchers_;
   std::thread thread_;
 };
 
@@ -119,14 +121,14 @@ watchers::watchers(connections& on, std::size_t count)
 
 watchers::~watchers() = default;
 
-void watchers::measure(measured_time when) {
-  state_->with.until = when.until;
-  state_->with.from = when.from;
+void watchers::measure(measurement_window window) {
+  state_->shared.until = window.until;
+  state_->shared.from = window.from;
 }
 
-watchers_report watchers::end() {
-  state_->end();
-  return std::move(state_->with.report);
+watchers_report watchers::stop() {
+  state_->stop();
+  return std::move(state_->shared.report);
 }
 
 } // namespace quorate::bench

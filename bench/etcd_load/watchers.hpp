@@ -24,9 +24,9 @@ public:
   ~watchers();
 
   /// Only what comes then counts.
-  void measure(measured_time when);
+  void measure(measurement_window window);
   /// Ends them.
-  watchers_report end();
+  watchers_report stop();
 
 private:
   class state;

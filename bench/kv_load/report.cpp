@@ -124,7 +124,7 @@ double run_report::ops_per_second() const noexcept {
 }
 
 double run_report::events_per_second() const noexcept {
-  return static_cast<double>(watched.events_in_time) / options.seconds;
+  return static_cast<double>(watched.events_in_window) / options.seconds;
 }
 
 double run_report::cpu_us_per_op() const noexcept {

@@ -137,7 +137,7 @@ result<void> load_run::start() {
     watchers_.emplace(static_cast<std::uint32_t>(options_.watches),
                       static_cast<std::uint32_t>(options_.watch_keys), cluster_->client(),
                       watcher::setup{setup_.shape, setup_.epoch, setup_.keeps_history});
-    if (auto begun = watchers_->begin(watches_wait_max); !begun)
+    if (auto begun = watchers_->start(watches_wait_max); !begun)
       return begun;
   }
   const auto choices = choices_of(options_);
@@ -190,7 +190,7 @@ void load_run::finish(run_report& into) {
     changes.insert(changes.end(), client.changes().begin(), client.changes().end());
   }
   if (watchers_)
-    into.watched = watchers_->judge(std::move(changes), setup_.window.from_ns,
+    into.watched = watchers_->check(std::move(changes), setup_.window.from_ns,
                                     setup_.window.until_ns);
 }
 

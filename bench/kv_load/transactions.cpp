@@ -12,7 +12,7 @@ namespace {
 using nlohmann::ordered_json;
 
 /// Names are unique, and shorter than values.
-ordered_json name_in(const std::string& value, const workload_shape& shape) {
+ordered_json value_name_of(const std::string& value, const workload_shape& shape) {
   if (value.empty())
     return nullptr; // It wasn't asked for.
   const auto name = parse_value(value, shape.value_bytes);
@@ -27,7 +27,7 @@ ordered_json json_of(const key_range& x) {
 
 ordered_json json_of(const key_value& x, const workload_shape& shape) {
   return ordered_json::array(
-    {x.key, name_in(x.value, shape), x.created.value, x.modified.value, x.version});
+    {x.key, value_name_of(x.value, shape), x.created.value, x.modified.value, x.version});
 }
 
 ordered_json json_of(const std::vector<key_value>& all, const workload_shape& shape) {
@@ -37,22 +37,23 @@ ordered_json json_of(const std::vector<key_value>& all, const workload_shape& sh
   return out;
 }
 
-ordered_json json_of(const comparison& x, const workload_shape& shape) {
+ordered_json json_of(const comparison& condition, const workload_shape& shape) {
   static const char* const fields[] = {"value", "version", "created", "modified", "lease"};
   static const char* const relations[] = {"equal", "unequal", "less", "greater"};
-  ordered_json out{{"keys", json_of(x.keys)},
-                   {"field", fields[static_cast<int>(x.field)]},
-                   {"how", relations[static_cast<int>(x.how)]}};
-  if (x.field == compared_field::value)
-    out["value"] = name_in(x.value, shape);
+  ordered_json out{{"keys", json_of(condition.keys)},
+                   {"field", fields[static_cast<int>(condition.field)]},
+                   {"how", relations[static_cast<int>(condition.how)]}};
+  if (condition.field == compared_field::value)
+    out["value"] = value_name_of(condition.value, shape);
   else
-    out["number"] = x.number;
+    out["number"] = condition.number;
   return out;
 }
 
 ordered_json json_of(const txn_step& step, const workload_shape& shape) {
   if (const auto* put = std::get_if<put_request>(&step))
-    return {{"put", put->key}, {"value", name_in(put->value, shape)}, {"previous", put->previous}};
+    return {
+      {"put", put->key}, {"value", value_name_of(put->value, shape)}, {"previous", put->previous}};
   if (const auto* erase = std::get_if<erase_request>(&step))
     return {{"erase", json_of(erase->keys)}, {"previous", erase->previous}};
   const auto& range = std::get<range_request>(step);
@@ -62,18 +63,18 @@ ordered_json json_of(const txn_step& step, const workload_shape& shape) {
           {"keys_only", range.how.keys_only}};
 }
 
-ordered_json json_of(const txn_step_result& x, const workload_shape& shape) {
+ordered_json json_of(const txn_step_result& step, const workload_shape& shape) {
   auto entries = ordered_json::array();
   std::uint64_t count = 0;
   bool more = false;
-  if (const auto* put = std::get_if<put_result>(&x)) {
+  if (const auto* put = std::get_if<put_result>(&step)) {
     if (put->previous)
       entries.push_back(json_of(*put->previous, shape));
-  } else if (const auto* erased = std::get_if<erase_result>(&x)) {
+  } else if (const auto* erased = std::get_if<erase_result>(&step)) {
     entries = json_of(erased->previous, shape);
     count = erased->count;
   } else {
-    const auto& range = std::get<range_result>(x);
+    const auto& range = std::get<range_result>(step);
     entries = json_of(range.entries, shape);
     count = range.count;
     more = range.more;
@@ -110,14 +111,14 @@ key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape
   return {std::move(from), key_text(static_cast<std::uint32_t>(end), shape.key_bytes)};
 }
 
-txn txn_of(const operation& x, std::uint32_t client, const workload_shape& shape) {
-  const auto key = key_text(x.key, shape.key_bytes);
-  const auto other = key_text(x.other, shape.key_bytes);
-  const auto near = keys_from(x.key, shape.range_keys, shape);
-  const auto put = [&](const std::string& to, std::uint32_t which, bool previous) {
+txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shape) {
+  const auto key = key_text(op.key, shape.key_bytes);
+  const auto other = key_text(op.other, shape.key_bytes);
+  const auto near = keys_from(op.key, shape.range_keys, shape);
+  const auto put = [&](const std::string& to, std::uint32_t offset, bool previous) {
     put_request out;
     out.key = to;
-    out.value = value_text({client, x.value + which}, shape.value_bytes);
+    out.value = value_text({client, op.value + offset}, shape.value_bytes);
     out.previous = previous;
     return out;
   };
@@ -126,12 +127,12 @@ txn txn_of(const operation& x, std::uint32_t client, const workload_shape& shape
   last.descending = true;
   last.keys_only = true;
   txn out;
-  if (x.kind == op_kind::range) {
+  if (op.kind == op_kind::range) {
     out.then = {range_request{near, {}}};
     return out;
   }
-  const bool has_other = x.other != x.key;
-  switch (x.form) {
+  const bool has_other = op.other != op.key;
+  switch (op.form) {
   case txn_kind::plain: // No key hangs on a lease.
     out.when = {{only(key), compared_field::lease, relation::equal, 0, {}}};
     out.then = {put(key, 0, false)};
@@ -139,7 +140,7 @@ txn txn_of(const operation& x, std::uint32_t client, const workload_shape& shape
       out.then.emplace_back(put(other, 1, false));
     break;
   case txn_kind::if_unchanged:
-    out.when = {{only(key), compared_field::modified, relation::equal, x.expected.value, {}}};
+    out.when = {{only(key), compared_field::modified, relation::equal, op.expected.value, {}}};
     out.then = {put(key, 0, true), range_request{near, {}}};
     if (has_other)
       out.then.emplace_back(erase_request{only(other), true});
@@ -167,16 +168,18 @@ txn txn_of(const operation& x, std::uint32_t client, const workload_shape& shape
 
 // -- lines of a history ---------------------------------------------------------------------------
 
-std::string txn_line(std::uint32_t client, const record& x, const txn& asked,
+std::string txn_line(std::uint32_t client, const record& entry, const txn& request,
                      const txn_result& found, const workload_shape& shape) {
-  ordered_json out{{"client", client}, {"op", std::string{to_string(x.kind)}}, {"call", x.call_ns}};
-  out["return"] = x.outcome == outcome::unknown ? ordered_json() : ordered_json(x.return_ns);
-  out["outcome"] = std::string{to_string(x.outcome)};
-  out["revision"] = x.at.value;
-  out["when"] = list_of(asked.when, shape);
-  out["then"] = list_of(asked.then, shape);
-  out["otherwise"] = list_of(asked.otherwise, shape);
-  if (x.outcome == outcome::ok) {
+  ordered_json out{
+    {"client", client}, {"op", std::string{to_string(entry.kind)}}, {"call", entry.call_ns}};
+  out["return"] = entry.outcome == outcome::unknown ? ordered_json()
+                                                    : ordered_json(entry.return_ns);
+  out["outcome"] = std::string{to_string(entry.outcome)};
+  out["revision"] = entry.at.value;
+  out["when"] = list_of(request.when, shape);
+  out["then"] = list_of(request.then, shape);
+  out["otherwise"] = list_of(request.otherwise, shape);
+  if (entry.outcome == outcome::ok) {
     out["succeeded"] = found.succeeded;
     out["answers"] = list_of(found.steps, shape);
   }
@@ -193,15 +196,15 @@ std::string watch_line(std::uint32_t watch, const key_range& keys, std::int64_t 
                   {"revision", first.value}});
 }
 
-std::string told_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& x,
-                      const workload_shape& shape) {
+std::string watch_update_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& update,
+                              const workload_shape& shape) {
   auto events = ordered_json::array();
-  for (const auto& each : x.events)
+  for (const auto& each : update.events)
     events.push_back(each.erased ? ordered_json::array({each.now.key}) : json_of(each.now, shape));
   return text_of({{"op", "told"},
                   {"watch", watch},
                   {"at", at_ns},
-                  {"revision", x.at.value},
+                  {"revision", update.at.value},
                   {"events", std::move(events)}});
 }
 

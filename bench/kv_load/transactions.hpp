@@ -15,18 +15,18 @@ namespace quorate::bench {
 key_range keys_from(std::uint32_t key, std::uint32_t count, const workload_shape& shape);
 
 /// What an operation of the kind `txn` asks for, or a `range` as the only step of one.
-txn txn_of(const operation& x, std::uint32_t client, const workload_shape& shape);
+txn txn_of(const operation& op, std::uint32_t client, const workload_shape& shape);
 
 /// One line, without its end; its members are described in tests/history/replay/account_reader.hpp.
 /// `found` means something only if the outcome is `ok`.
-std::string txn_line(std::uint32_t client, const record& x, const txn& asked,
+std::string txn_line(std::uint32_t client, const record& entry, const txn& request,
                      const txn_result& found, const workload_shape& shape);
 
 /// Likewise of a watch.
 std::string watch_line(std::uint32_t watch, const key_range& keys, std::int64_t call_ns,
                        std::int64_t return_ns, revision first);
-std::string told_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& x,
-                      const workload_shape& shape);
+std::string watch_update_line(std::uint32_t watch, std::int64_t at_ns, const watch_update& update,
+                              const workload_shape& shape);
 std::string compacted_line(std::uint32_t watch, std::int64_t at_ns, revision up_to);
 std::string watch_end_line(std::uint32_t watch, revision until);
 

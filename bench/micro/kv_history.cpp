@@ -15,7 +15,7 @@ namespace {
 
 /// As `kv_apply`, with as much history as is kept by default.
 void kv_apply_with_history(benchmark::State& state) {
-  busy_store store{true};
+  populated_store store{true};
   store.fill_history();
   for (auto _ : state)
     benchmark::DoNotOptimize(store.put_and_compact());
@@ -35,14 +35,14 @@ kv::txn puts_of(std::uint64_t first, std::int64_t count) {
 
 /// So many puts if a key is there.
 void kv_txn(benchmark::State& state) {
-  busy_store store{true};
-  std::uint64_t turn = 0;
+  populated_store store{true};
+  std::uint64_t iteration = 0;
   for (auto _ : state) {
-    turn += 100;
-    auto what = puts_of(turn, state.range(0));
-    what.blocks[0].when.push_back(
-      {kv::single_key(key_of(turn)), kv::compared::version, kv::relation::greater, 0, {}});
-    benchmark::DoNotOptimize(store.change(std::move(what)));
+    iteration += 100;
+    auto request = puts_of(iteration, state.range(0));
+    request.blocks[0].when.push_back(
+      {kv::single_key(key_of(iteration)), kv::compared::version, kv::relation::greater, 0, {}});
+    benchmark::DoNotOptimize(store.change(std::move(request)));
   }
   state.SetItemsProcessed(state.iterations());
 }
@@ -51,7 +51,7 @@ void kv_txn(benchmark::State& state) {
 
 /// What any range has to do: to look at each key and value.
 void kv_walk(benchmark::State& state) {
-  const busy_store store{true};
+  const populated_store store{true};
   for (auto _ : state) {
     std::uint64_t sum = 0;
     store.content().for_each([&sum](const std::string& key, std::string_view value, revision) {
@@ -65,46 +65,46 @@ void kv_walk(benchmark::State& state) {
 
 /// All keys, in pages.
 void kv_range_all(benchmark::State& state) {
-  const busy_store store{true};
+  const populated_store store{true};
   for (auto _ : state) {
-    kv::range_query what;
+    kv::range_query request;
     bool more = true;
     while (more) {
-      const auto page = store.content().range(what);
+      const auto page = store.content().range(request);
       QUORATE_CHECK(page && !page->records.empty());
-      what.keys.from = kv::single_key(page->records.back().key).to;
+      request.keys.from = kv::single_key(page->records.back().key).to;
       more = page->more;
     }
   }
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(keys));
 }
 
-kv::range_query some_keys(std::uint64_t turn) {
+kv::range_query query_100_keys(std::uint64_t iteration) {
   kv::range_query out;
-  out.keys.from = key_of(next_key(turn));
+  out.keys.from = key_of(next_key(iteration));
   out.limit = 100;
   return out;
 }
 
 void kv_range_100(benchmark::State& state) {
-  const busy_store store{true};
-  std::uint64_t turn = 0;
+  const populated_store store{true};
+  std::uint64_t iteration = 0;
   for (auto _ : state)
-    benchmark::DoNotOptimize(store.content().range(some_keys(++turn)));
+    benchmark::DoNotOptimize(store.content().range(query_100_keys(++iteration)));
   state.SetItemsProcessed(state.iterations() * 100);
 }
 
 /// As they were before all of them were written once more.
 void kv_range_100_before(benchmark::State& state) {
-  busy_store store{true};
-  const auto at = store.content().current();
+  populated_store store{true};
+  const auto past = store.content().current();
   for (std::uint64_t i = 0; i < keys; ++i)
     store.put();
-  std::uint64_t turn = 0;
+  std::uint64_t iteration = 0;
   for (auto _ : state) {
-    auto what = some_keys(++turn);
-    what.at = at;
-    benchmark::DoNotOptimize(store.content().range(what));
+    auto request = query_100_keys(++iteration);
+    request.at = past;
+    benchmark::DoNotOptimize(store.content().range(request));
   }
   state.SetItemsProcessed(state.iterations() * 100);
 }
@@ -114,28 +114,28 @@ void kv_range_100_before(benchmark::State& state) {
 /// 1,000 events are compacted and freed.
 void kv_compact_1000(benchmark::State& state) {
   constexpr std::uint64_t events = 1'000;
-  constexpr std::uint64_t turns = 100; // As many as are made at once, because that takes longer.
-  busy_store store{true};
+  constexpr std::uint64_t batches = 100; // As many as are made at once, because that takes longer.
+  populated_store store{true};
   auto& content = store.content();
-  revision to;
+  revision compact_to;
   const auto make_events = [&] {
-    to = content.current();
-    content.execute(kv::housekeeping{to, {}});
+    compact_to = content.current();
+    content.execute(kv::housekeeping{compact_to, {}});
     while (content.free_compacted(events)) {
       // What was there before.
     }
-    for (std::uint64_t i = 0; i < turns * events; ++i)
+    for (std::uint64_t i = 0; i < batches * events; ++i)
       store.put();
   };
   make_events(); // Not in the loop: whoever counts instructions counts pauses, too.
   for (auto _ : state) {
-    if (to == content.current()) {
+    if (compact_to == content.current()) {
       state.PauseTiming();
       make_events();
       state.ResumeTiming();
     }
-    to.value += events;
-    content.execute(kv::housekeeping{to, {}});
+    compact_to.value += events;
+    content.execute(kv::housekeeping{compact_to, {}});
     benchmark::DoNotOptimize(content.free_compacted(events));
   }
   state.SetItemsProcessed(state.iterations() * static_cast<std::int64_t>(events));
@@ -172,16 +172,16 @@ void kv_load_history(benchmark::State& state) {
 
 } // namespace
 
-void add_kv_history(registry& to) {
-  to.add("kv_apply_with_history", kv_apply_with_history, 1'000);
-  to.add("kv_txn", kv_txn, 1'000, {2, 10});
-  to.add("kv_walk", kv_walk, 1);
-  to.add("kv_range_all", kv_range_all, 1);
-  to.add("kv_range_100", kv_range_100, 100);
-  to.add("kv_range_100_before", kv_range_100_before, 100);
-  to.add("kv_compact_1000", kv_compact_1000, 50);
-  to.add("kv_save_history", kv_save_history, 5, {10'000});
-  to.add("kv_load_history", kv_load_history, 5, {10'000});
+void add_kv_history(registry& benchmarks) {
+  benchmarks.add("kv_apply_with_history", kv_apply_with_history, 1'000);
+  benchmarks.add("kv_txn", kv_txn, 1'000, {2, 10});
+  benchmarks.add("kv_walk", kv_walk, 1);
+  benchmarks.add("kv_range_all", kv_range_all, 1);
+  benchmarks.add("kv_range_100", kv_range_100, 100);
+  benchmarks.add("kv_range_100_before", kv_range_100_before, 100);
+  benchmarks.add("kv_compact_1000", kv_compact_1000, 50);
+  benchmarks.add("kv_save_history", kv_save_history, 5, {10'000});
+  benchmarks.add("kv_load_history", kv_load_history, 5, {10'000});
 }
 
 } // namespace quorate::micro

@@ -15,25 +15,27 @@ namespace {
 
 constexpr std::uint64_t watchers = 100;
 
-void begin(kv::watches& in, std::uint64_t number, const std::string& key, const kv::store& at) {
-  kv::watch_begin what;
-  what.id = kv::watch_id{number};
-  what.keys = kv::single_key(key);
-  what.from = revision{at.current().value + 1};
-  in.start(kv::watcher_id{number % watchers + 1}, std::move(what), at);
+void start_watch(kv::watches& watches, std::uint64_t number, const std::string& key,
+                 const kv::store& store) {
+  kv::watch_begin request;
+  request.id = kv::watch_id{number};
+  request.keys = kv::single_key(key);
+  request.from = revision{store.current().value + 1};
+  watches.start(kv::watcher_id{number % watchers + 1}, std::move(request), store);
 }
 
 /// As `kv_apply_with_history`, with so many watches of other keys.
 void kv_apply_watched(benchmark::State& state) {
-  busy_store store{true};
-  kv::watches all;
+  populated_store store{true};
+  kv::watches watches;
   for (std::int64_t i = 1; i <= state.range(0); ++i)
-    begin(all, static_cast<std::uint64_t>(i), "other-" + std::to_string(i), store.content());
-  all.take_updates();
+    start_watch(watches, static_cast<std::uint64_t>(i), "other-" + std::to_string(i),
+                store.content());
+  watches.take_updates();
   for (auto _ : state) {
     benchmark::DoNotOptimize(store.put_and_compact());
-    all.scan(store.content());
-    store.content().pin_events(all.size() > 0);
+    watches.scan(store.content());
+    store.content().pin_events(watches.size() > 0);
   }
   state.SetItemsProcessed(state.iterations());
 }
@@ -42,18 +44,18 @@ void kv_apply_watched(benchmark::State& state) {
 void kv_fan_out(benchmark::State& state) {
   kv::store store;
   store.begin_history();
-  kv::watches all;
+  kv::watches watches;
   for (std::int64_t i = 1; i <= state.range(0); ++i)
-    begin(all, static_cast<std::uint64_t>(i), "key", store);
-  all.take_updates();
+    start_watch(watches, static_cast<std::uint64_t>(i), "key", store);
+  watches.take_updates();
   for (auto _ : state) {
     store.apply(kv::put{"key", payload_of(), {}});
     store.execute(kv::housekeeping{store.current(), {}});
-    all.scan(store);
+    watches.scan(store);
     store.pin_events(true);
-    for (const auto& each : all.take_updates())
+    for (const auto& each : watches.take_updates())
       if (const auto* batch = std::get_if<kv::watch_batch>(&each.update))
-        all.acknowledge(each.recipient, batch->id);
+        watches.acknowledge(each.recipient, batch->id);
   }
   state.SetItemsProcessed(state.iterations() * state.range(0));
 }

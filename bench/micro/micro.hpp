@@ -39,7 +39,7 @@ private:
 };
 
 void add_kv(registry& to);
-void add_kv_history(registry& to);
+void add_kv_history(registry& benchmarks);
 void add_kv_watches(registry& to);
 void add_membership(registry& to);
 void add_raft(registry& to);

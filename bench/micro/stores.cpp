@@ -31,7 +31,7 @@ shared_bytes command_of(std::uint64_t sequence) {
   return kv::make_write_request(std::move(write)).command;
 }
 
-busy_store::busy_store(bool with_history) {
+populated_store::populated_store(bool with_history) {
   if (with_history) {
     constexpr std::uint64_t history_bytes = std::uint64_t{64} << 20; // The store's default.
     store_.begin_history();
@@ -42,24 +42,25 @@ busy_store::busy_store(bool with_history) {
     put();
 }
 
-kv::write_result busy_store::put() {
+kv::write_result populated_store::put() {
   const kv::write_request request{command_of(++sequence_)};
   return sessions_.execute(std::move(kv::read_write_request(request)).value(), log_time_ms, store_);
 }
 
-kv::change_result busy_store::change(kv::txn what) {
+kv::change_result populated_store::change(kv::txn transaction) {
   ++sequence_;
-  const auto request = kv::make_change_request({writer, sequence_, sequence_, std::move(what)});
+  const auto request = kv::make_change_request(
+    {writer, sequence_, sequence_, std::move(transaction)});
   return sessions_.execute(std::move(kv::read_change_request(request)).value(), log_time_ms,
                            store_);
 }
 
-void busy_store::fill_history() {
+void populated_store::fill_history() {
   while (!store_.compaction_target(store_.history_limit_bytes()))
     put();
 }
 
-kv::write_result busy_store::put_and_compact() {
+kv::write_result populated_store::put_and_compact() {
   constexpr std::uint64_t writes_between = 1'000;
   if (sequence_ % writes_between == 0)
     store_.execute(kv::housekeeping{store_.compaction_target(store_.history_limit_bytes()), {}});

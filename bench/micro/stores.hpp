@@ -21,13 +21,13 @@ std::uint64_t next_key(std::uint64_t sequence);
 shared_bytes command_of(std::uint64_t sequence);
 
 /// A store as a replica has it: what is written comes encoded, through a session.
-class busy_store {
+class populated_store {
 public:
   /// All keys are there. `with_history`: everything since the first one, too.
-  explicit busy_store(bool with_history);
+  explicit populated_store(bool with_history);
 
   kv::write_result put();
-  kv::change_result change(kv::txn what);
+  kv::change_result change(kv::txn transaction);
 
   /// Writes until there is as much history as is kept by default, and then a write frees as much as
   /// it makes. From then on, `put_and_compact` keeps it so, as a leader does.

@@ -26,12 +26,12 @@ namespace {
 
 constexpr std::uint64_t accounts = 10;
 
-std::int64_t number_in(const std::optional<std::string>& text) {
+std::int64_t parse_number(const std::optional<std::string>& text) {
   return text ? std::stoll(*text) : 0;
 }
 
-std::string raise_counter(procedure_call& call) {
-  auto next = std::to_string(number_in(call.get("counter")) + 1);
+std::string increment_counter(procedure_call& call) {
+  auto next = std::to_string(parse_number(call.get("counter")) + 1);
   call.put("counter", next);
   return next;
 }
@@ -40,8 +40,8 @@ std::string raise_counter(procedure_call& call) {
 std::string transfer(procedure_call& call) {
   const auto from = std::string{"account/"} + call.input().at(0);
   const auto to = std::string{"account/"} + call.input().at(1);
-  call.put(from, std::to_string(number_in(call.get(from)) - 1));
-  call.put(to, std::to_string(number_in(call.get(to)) + 1));
+  call.put(from, std::to_string(parse_number(call.get(from)) - 1));
+  call.put(to, std::to_string(parse_number(call.get(to)) + 1));
   return {};
 }
 
@@ -59,86 +59,87 @@ using step_done = std::function<void(errc)>;
 using step = void (*)(load_client&, const step_done&);
 
 template <class T>
-client::callback<T> telling(const step_done& then) {
+client::callback<T> forward_error_code(const step_done& then) {
   return [&then](const result<T>& x) { then(x ? errc::none : x.error().code); };
 }
 
-void raise_by_procedure(load_client& by, const step_done& then) {
-  by.store.call("raise", "", telling<procedure_result>(then));
+void increment_by_procedure(load_client& caller, const step_done& then) {
+  caller.store.call("raise", "", forward_error_code<procedure_result>(then));
 }
 
-void raise_by_comparing(load_client& by, const step_done& then) {
-  by.store.get("compared", read_level::linearizable, [&by, &then](const auto& found) {
+void increment_by_cas(load_client& caller, const step_done& then) {
+  caller.store.get("compared", read_level::linearizable, [&caller, &then](const auto& found) {
     if (!found)
       return then(found.error().code);
     const auto had = found->value_or(versioned_value{"0", {}});
-    by.store.put("compared", std::to_string(std::stoll(had.value) + 1), matches(had.revision),
-                 telling<revision>(then));
+    caller.store.put("compared", std::to_string(std::stoll(had.value) + 1), matches(had.revision),
+                     forward_error_code<revision>(then));
   });
 }
 
 /// No write is cheaper, so no call of a procedure can be.
-void overwrite(load_client& by, const step_done& then) {
-  by.store.put("overwritten", std::to_string(by.done), {}, telling<revision>(then));
+void overwrite(load_client& caller, const step_done& then) {
+  caller.store.put("overwritten", std::to_string(caller.done), {},
+                   forward_error_code<revision>(then));
 }
 
-void transfer_by_procedure(load_client& by, const step_done& then) {
-  const auto from = (by.number + by.done) % accounts;
-  const auto to = (from + 1 + by.done % (accounts - 1)) % accounts;
-  by.store.call("transfer", std::to_string(from) + std::to_string(to),
-                telling<procedure_result>(then));
+void transfer_by_procedure(load_client& caller, const step_done& then) {
+  const auto from = (caller.number + caller.done) % accounts;
+  const auto to = (from + 1 + caller.done % (accounts - 1)) % accounts;
+  caller.store.call("transfer", std::to_string(from) + std::to_string(to),
+                    forward_error_code<procedure_result>(then));
 }
 
-void write_own_keys(load_client& by, const step_done& then) {
-  const auto own = "own/" + std::to_string(by.number);
+void write_disjoint_keys(load_client& caller, const step_done& then) {
+  const auto key_prefix = "own/" + std::to_string(caller.number);
   txn both;
-  both.when = {is_absent(own + "/closed")};
-  both.then = {put_request{own + "/from", std::to_string(by.done)},
-               put_request{own + "/to", std::to_string(by.done)}};
-  by.store.run(std::move(both), telling<txn_result>(then));
+  both.when = {is_absent(key_prefix + "/closed")};
+  both.then = {put_request{key_prefix + "/from", std::to_string(caller.done)},
+               put_request{key_prefix + "/to", std::to_string(caller.done)}};
+  caller.store.run(std::move(both), forward_error_code<txn_result>(then));
 }
 
 // -- the run --------------------------------------------------------------------------------------
 
-struct measured {
+struct measurement {
   std::uint64_t done = 0;
   double per_second = 0;
 };
 
 /// Each client takes the next step as soon as the last one is answered.
-measured measure(local_cluster& on, std::size_t count, double seconds, step what) {
+measurement measure(local_cluster& cluster, std::size_t count, double seconds, step run_step) {
   std::vector<load_client> clients;
   std::vector<step_done> next(count);
-  std::atomic<bool> enough = false;
+  std::atomic<bool> stopping = false;
   clients.reserve(count);
   const auto began = std::chrono::steady_clock::now();
   for (std::size_t i = 0; i < count; ++i) {
-    auto& by = clients.emplace_back(load_client{on.client(), i, 0, {}});
-    next[i] = [&by, &then = next[i], &enough, what](errc outcome) {
-      by.done += outcome == errc::none ? 1 : 0;
+    auto& caller = clients.emplace_back(load_client{cluster.client(), i, 0, {}});
+    next[i] = [&caller, &then = next[i], &stopping, run_step](errc outcome) {
+      caller.done += outcome == errc::none ? 1 : 0;
       const bool has_failed = outcome != errc::none && outcome != errc::precondition_failed;
-      if (enough || has_failed)
-        by.ended.set_value(has_failed ? outcome : errc::none);
+      if (stopping || has_failed)
+        caller.ended.set_value(has_failed ? outcome : errc::none);
       else
-        what(by, then);
+        run_step(caller, then);
     };
   }
   std::vector<std::future<errc>> ends;
   ends.reserve(count);
   for (auto& each : clients) {
     ends.push_back(each.ended.get_future());
-    what(each, next[each.number]);
+    run_step(each, next[each.number]);
   }
   std::this_thread::sleep_for(std::chrono::duration<double>{seconds});
-  enough = true;
+  stopping = true;
   auto failure = errc::none;
-  measured out;
+  measurement out;
   for (std::size_t i = 0; i < count; ++i) {
     failure = std::max(failure, ends[i].get());
     out.done += clients[i].done;
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  static_cast<void>(on.client().status()); // Behind the last callback, which uses `next`.
+  static_cast<void>(cluster.client().status()); // Behind the last callback, which uses `next`.
   if (failure != errc::none)
     throw std::runtime_error{to_string(make_error(failure))};
   out.per_second = static_cast<double>(out.done) / took.count();
@@ -146,16 +147,16 @@ measured measure(local_cluster& on, std::size_t count, double seconds, step what
 }
 
 nlohmann::ordered_json compare(std::size_t clients, double seconds) {
-  local_cluster_options how;
-  how.procedures = {{"raise", raise_counter}, {"transfer", transfer}};
-  auto cluster = local_cluster::start(how);
-  if (!cluster || !cluster->wait_for_members(how.nodes, std::chrono::minutes{1}))
+  local_cluster_options options;
+  options.procedures = {{"raise", increment_counter}, {"transfer", transfer}};
+  auto cluster = local_cluster::start(options);
+  if (!cluster || !cluster->wait_for_members(options.nodes, std::chrono::minutes{1}))
     throw std::runtime_error{"there is no cluster"};
-  const auto raised = measure(*cluster, clients, seconds, raise_by_procedure);
-  const auto compared = measure(*cluster, clients, seconds, raise_by_comparing);
+  const auto raised = measure(*cluster, clients, seconds, increment_by_procedure);
+  const auto compared = measure(*cluster, clients, seconds, increment_by_cas);
   const auto put = measure(*cluster, clients, seconds, overwrite);
   const auto moved = measure(*cluster, clients, seconds, transfer_by_procedure);
-  const auto apart = measure(*cluster, clients, seconds, write_own_keys);
+  const auto apart = measure(*cluster, clients, seconds, write_disjoint_keys);
   auto store = cluster->client();
   std::int64_t sum = 0;
   const auto all = store.range(prefix("account/"));

@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 using clock = std::chrono::steady_clock;
 
-constexpr std::size_t taken = 300; ///< Jobs that are done one after the other.
+constexpr std::size_t measured_jobs = 300; ///< Jobs that are done one after the other.
 
 std::uint64_t memory_in_use() {
   std::ifstream from{"/proc/self/statm"};
@@ -43,20 +43,20 @@ public:
     std::unique_lock lock{mutex_};
     ++arrived_;
     changed_.notify_all();
-    changed_.wait(lock, [this] { return arrived_ <= open_; });
+    changed_.wait(lock, [this] { return arrived_ <= admitted_; });
   }
   /// Returns when the next one behind them waits.
   void let_through(std::size_t count) {
     std::unique_lock lock{mutex_};
-    open_ += count;
+    admitted_ += count;
     changed_.notify_all();
-    if (!changed_.wait_for(lock, 5min, [this] { return arrived_ > open_; }))
+    if (!changed_.wait_for(lock, 5min, [this] { return arrived_ > admitted_; }))
       throw std::runtime_error{"jobs wait, and none is done"};
   }
 
-  void end() {
+  void open_permanently() {
     const std::lock_guard guard{mutex_};
-    open_ = SIZE_MAX;
+    admitted_ = SIZE_MAX;
     changed_.notify_all();
   }
 
@@ -64,11 +64,11 @@ private:
   std::mutex mutex_; ///< Guards what follows.
   std::condition_variable changed_;
   std::size_t arrived_ = 0;
-  std::size_t open_ = 0;
+  std::size_t admitted_ = 0;
 };
 
 /// While nothing happens.
-double percent_of_a_processor() {
+double measure_idle_cpu_percent() {
   std::this_thread::sleep_for(2s);
   const auto before = cpu_seconds();
   std::this_thread::sleep_for(5s);
@@ -78,56 +78,56 @@ double percent_of_a_processor() {
 /// Elects another leader, and adds the size and the build time of its index.
 void add_index_figures(local_cluster& cluster, nlohmann::ordered_json& figures) {
   const auto from = clock::now();
-  const auto leader = require_done(cluster.membership().transfer_leadership()).leader;
-  require_done(list_queues(cluster.client())); // Waits for the index.
+  const auto leader = require_ok(cluster.membership().transfer_leadership()).leader;
+  require_ok(list_queues(cluster.client())); // Waits for the index.
   figures["election_and_index_ms"] = std::chrono::duration<double, std::milli>{clock::now() - from}
                                        .count();
   std::string name;
-  for (const auto& row : require_done(cluster.membership().nodes()).rows)
+  for (const auto& row : require_ok(cluster.membership().nodes()).rows)
     if (row.record.id == leader)
       name = row.record.name;
-  for (const auto& each : require_done(cluster.status(name)).counters)
+  for (const auto& each : require_ok(cluster.status(name)).counters)
     if (each.name == "queue_index_bytes")
       figures["index_mb"] = static_cast<double>(each.value) / 1e6;
 }
 
 } // namespace
 
-nlohmann::ordered_json measure_backlog(const backlog& what) {
-  local_cluster_options how;
-  how.deadline = 1min;
-  auto cluster = require_done(local_cluster::start(how));
-  queue all{cluster.client(), "backlog"};
+nlohmann::ordered_json measure_backlog(const backlog& size) {
+  local_cluster_options options;
+  options.deadline = 1min;
+  auto cluster = require_ok(local_cluster::start(options));
+  queue job_queue{cluster.client(), "backlog"};
   const auto without = memory_in_use();
-  add_jobs(all, "job", what.jobs);
-  add_timers(all, what.timers);
+  add_jobs(job_queue, "job", size.jobs);
+  add_timers(job_queue, size.timers);
   const auto stored = memory_in_use();
 
   gate jobs;
   const auto from = clock::now();
-  auto workers = require_done(all.work(1, [&jobs](const job&) -> result<std::string> {
+  auto workers = require_ok(job_queue.work(1, [&jobs](const job&) -> result<std::string> {
     jobs.pass();
     return "";
   }));
   jobs.let_through(0);
   const std::chrono::duration<double, std::milli> first = clock::now() - from;
-  const auto idle = percent_of_a_processor();
+  const auto idle = measure_idle_cpu_percent();
   const auto known = memory_in_use();
   const auto cpu = cpu_seconds();
   const auto begin = clock::now();
-  jobs.let_through(taken);
+  jobs.let_through(measured_jobs);
   const std::chrono::duration<double, std::micro> took = clock::now() - begin;
   nlohmann::ordered_json out{
-    {"jobs", what.jobs},
-    {"timers", what.timers},
+    {"jobs", size.jobs},
+    {"timers", size.timers},
     {"mb_in_the_store", static_cast<double>(stored - without) / 1e6},
     {"mb_at_a_worker", static_cast<double>(known - std::min(known, stored)) / 1e6},
     {"first_job_ms", first.count()},
     {"idle_cpu_percent", idle},
-    {"next_job_us", took.count() / taken},
-    {"next_job_cpu_us", (cpu_seconds() - cpu) * 1e6 / taken}};
+    {"next_job_us", took.count() / measured_jobs},
+    {"next_job_cpu_us", (cpu_seconds() - cpu) * 1e6 / measured_jobs}};
   add_index_figures(cluster, out);
-  jobs.end();
+  jobs.open_permanently();
   return out;
 }
 

@@ -15,6 +15,6 @@ struct backlog {
 
 /// What they take of memory, what they cost while nothing happens, and what the next job costs.
 /// Throws `std::runtime_error` if the queue doesn't work.
-nlohmann::ordered_json measure_backlog(const backlog& what);
+nlohmann::ordered_json measure_backlog(const backlog& size);
 
 } // namespace quorate::bench

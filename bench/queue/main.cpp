@@ -20,10 +20,10 @@ namespace {
 
 using nlohmann::ordered_json;
 
-ordered_json measure(const std::function<ordered_json()>& work) {
+ordered_json measure(const std::function<ordered_json()>& benchmark) {
   return in_own_process([&]() -> ordered_json {
     try {
-      return work();
+      return benchmark();
     } catch (const std::exception& x) {
       return {{"error", x.what()}};
     }
@@ -39,17 +39,18 @@ void print(const std::string& title, const ordered_json& x) {
 /// A few waiting jobs are what many are to be compared with.
 int run(std::size_t jobs, const backlog& many, bool json) {
   const backlog few{1'000, 0};
-  ordered_json all;
+  ordered_json report;
   if (jobs > 0)
-    all["three processes with 64 workers each"] = measure([&] { return measure_throughput(jobs); });
+    report["three processes with 64 workers each"] = measure(
+      [&] { return measure_throughput(jobs); });
   if (many.jobs > 0) {
-    all["few jobs wait"] = measure([&] { return measure_backlog(few); });
-    all["many jobs wait"] = measure([&] { return measure_backlog(many); });
+    report["few jobs wait"] = measure([&] { return measure_backlog(few); });
+    report["many jobs wait"] = measure([&] { return measure_backlog(many); });
   }
   if (json)
-    std::cout << all.dump(2) << '\n';
+    std::cout << report.dump(2) << '\n';
   bool failed = false;
-  for (const auto& [title, x] : all.items()) {
+  for (const auto& [title, x] : report.items()) {
     failed = failed || x.count("error") != 0;
     if (!json)
       print(title, x);

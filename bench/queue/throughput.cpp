@@ -27,19 +27,19 @@ using clock = std::chrono::steady_clock;
 
 constexpr std::size_t processes = 3;
 constexpr std::size_t workers = 64; ///< Of each.
-constexpr const char* begins = "begins";
+constexpr const char* start_key = "begins";
 constexpr const char* queue_name = "jobs";
 
 /// A process with its node and its workers.
 class worker_process {
 public:
-  explicit worker_process(const node_options& how) : node_(require_done(node::start(how))) {
+  explicit worker_process(const node_options& options) : node_(require_ok(node::start(options))) {
     if (const auto joined = node_.wait_until_joined(1min); !joined)
       throw std::runtime_error{to_string(joined.error())};
   }
 
-  void work() {
-    workers_ = std::make_unique<queue_workers>(require_done(queue{node_.client(), queue_name}.work(
+  void start_workers() {
+    workers_ = std::make_unique<queue_workers>(require_ok(queue{node_.client(), queue_name}.work(
       workers, [](const job&) -> result<std::string> { return "done"; })));
   }
   void add(std::size_t count) {
@@ -50,7 +50,7 @@ public:
     return node_.client();
   }
   node_status status() {
-    return require_done(node_.status());
+    return require_ok(node_.status());
   }
 
 private:
@@ -59,31 +59,31 @@ private:
 };
 
 /// Adds its part when the key says so.
-[[noreturn]] void work_beside(const node_options& how, std::size_t jobs) {
-  worker_process self{how};
+[[noreturn]] void run_child_worker(const node_options& options, std::size_t jobs) {
+  worker_process self{options};
   auto client = self.client();
-  auto starts = require_done(client.watch(only(begins)));
-  self.work();
-  require_done(client.put("ready/" + how.name, ""));
-  require_done(starts.next());
+  auto starts = require_ok(client.watch(only(start_key)));
+  self.start_workers();
+  require_ok(client.put("ready/" + options.name, ""));
+  require_ok(starts.next());
   self.add(jobs);
-  require_done(client.put("added/" + how.name, ""));
+  require_ok(client.put("added/" + options.name, ""));
   for (;;)
     ::pause();
 }
 
 /// Looks at no more keys than that, so that it costs the cluster next to nothing.
-void wait_for_keys(quorate::client in, const std::string& beginning, std::size_t count) {
-  range_options how;
-  how.limit = count + 1;
-  how.keys_only = true;
+void wait_for_keys(quorate::client store, const std::string& key_prefix, std::size_t count) {
+  range_options options;
+  options.limit = count + 1;
+  options.keys_only = true;
   for (const auto until = clock::now() + 5min; clock::now() < until;) {
-    if (require_done(in.range(prefix(beginning), how)).entries.size() == count)
+    if (require_ok(store.range(prefix(key_prefix), options)).entries.size() == count)
       return;
     std::this_thread::sleep_for(1ms);
   }
   throw std::runtime_error{"after five minutes, there aren't " + std::to_string(count)
-                           + " keys that begin with " + beginning};
+                           + " keys that begin with " + key_prefix};
 }
 
 std::uint64_t log_bytes(const node_status& x) {
@@ -105,7 +105,7 @@ std::pair<double, double> measure_latency(quorate::client store) {
   constexpr std::size_t samples = 300;
   std::vector<std::promise<clock::time_point>> started(samples);
   queue jobs{store, "latency"};
-  const auto worker = require_done(jobs.work(1, [&](const job& x) -> result<std::string> {
+  const auto worker = require_ok(jobs.work(1, [&](const job& x) -> result<std::string> {
     started.at(std::stoul(x.name)).set_value(clock::now());
     return "";
   }));
@@ -114,12 +114,12 @@ std::pair<double, double> measure_latency(quorate::client store) {
   for (std::size_t i = 0; i < samples; ++i) {
     std::this_thread::sleep_for(3ms);
     auto from = clock::now();
-    require_done(store.put("latency", "x"));
+    require_ok(store.put("latency", "x"));
     puts.push_back(clock::now() - from);
     std::this_thread::sleep_for(3ms);
     auto start = started[i].get_future();
     from = clock::now();
-    require_done(jobs.add(std::to_string(i), "x"));
+    require_ok(jobs.add(std::to_string(i), "x"));
     starts.push_back(start.get() - from);
   }
   return {median_us(std::move(puts)), median_us(std::move(starts))};
@@ -133,29 +133,30 @@ double rounded(double x) {
 
 nlohmann::ordered_json measure_throughput(std::size_t jobs) {
   const scratch_directory files;
-  std::vector<node_options> each(processes);
+  std::vector<node_options> configs(processes);
   std::vector<std::string> addresses;
   for (std::size_t i = 0; i < processes; ++i) {
-    each[i].name = "n" + std::to_string(i + 1);
-    addresses.push_back(each[i].name + "=127.0.0.1:" + std::to_string(free_port()));
+    configs[i].name = "n" + std::to_string(i + 1);
+    addresses.push_back(configs[i].name + "=127.0.0.1:" + std::to_string(free_port()));
   }
-  std::vector<std::unique_ptr<child_process>> others;
-  for (auto& how : each) {
-    how.initial_nodes = addresses;
-    how.data_dir = files.path() + '/' + how.name;
+  std::vector<std::unique_ptr<child_process>> children;
+  for (auto& options : configs) {
+    options.initial_nodes = addresses;
+    options.data_dir = files.path() + '/' + options.name;
   }
   const auto part = jobs / processes;
   for (std::size_t i = 1; i < processes; ++i)
-    others.push_back(std::make_unique<child_process>([&] { work_beside(each[i], part); }));
-  worker_process self{each.front()};
-  self.work();
+    children.push_back(
+      std::make_unique<child_process>([&] { run_child_worker(configs[i], part); }));
+  worker_process self{configs.front()};
+  self.start_workers();
   auto client = self.client();
   wait_for_keys(client, "ready/", processes - 1);
   const auto [put_us, start_us] = measure_latency(client);
 
   const auto before = self.status();
   const auto from = clock::now();
-  require_done(client.put(begins, ""));
+  require_ok(client.put(start_key, ""));
   self.add(part);
   wait_for_keys(client, "added/", processes - 1);
   const std::chrono::duration<double> added = clock::now() - from;

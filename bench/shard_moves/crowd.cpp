@@ -25,7 +25,7 @@ using clock = std::chrono::steady_clock;
 
 constexpr std::uint32_t shard_count = 4'096;
 
-std::uint64_t memory_taken() {
+std::uint64_t resident_bytes() {
   std::ifstream from{"/proc/self/statm"};
   std::uint64_t total = 0;
   std::uint64_t resident = 0;
@@ -37,33 +37,33 @@ double ms_since(clock::time_point from) {
   return std::chrono::duration<double, std::milli>(clock::now() - from).count();
 }
 
-class crowd {
+class process_group {
 public:
-  crowd() : cluster_(start()) {
+  process_group() : cluster_(start()) {
     // nop
   }
-  ~crowd() {
+  ~process_group() {
     cluster_ = {}; // At once: nobody waits for what each of them gives back.
   }
-  crowd(const crowd&) = delete;
-  crowd& operator=(const crowd&) = delete;
+  process_group(const process_group&) = delete;
+  process_group& operator=(const process_group&) = delete;
 
-  void add_one() {
-    shards_options how;
-    how.count = shard_count;
-    const shard_callbacks counted{[this](const shard&) { ++begun_, ++moves_; },
-                                  [this](const shard&) { --begun_; }};
-    auto joined = shards::join(cluster_->client(), "crowd", counted, how);
+  void add_process() {
+    shards_options options;
+    options.count = shard_count;
+    const shard_callbacks counted{[this](const shard&) { ++owned_shards_, ++moves_; },
+                                  [this](const shard&) { --owned_shards_; }};
+    auto joined = shards::join(cluster_->client(), "crowd", counted, options);
     if (!joined)
       throw std::runtime_error{to_string(joined.error())};
-    all_.push_back(std::move(*joined));
+    participants_.push_back(std::move(*joined));
   }
 
   /// Until each shard is somebody's, and the last process has its part.
-  void wait_until_shared() {
+  void wait_until_balanced() {
     const auto until = clock::now() + 2min;
-    const auto part = shard_count / all_.size();
-    while (begun_ != shard_count || all_.back().mine().size() < part) {
+    const auto part = shard_count / participants_.size();
+    while (owned_shards_ != shard_count || participants_.back().mine().size() < part) {
       if (clock::now() > until)
         throw std::runtime_error{"not all shards come to a process"};
       std::this_thread::sleep_for(1ms);
@@ -81,19 +81,19 @@ public:
 
 private:
   static std::optional<local_cluster> start() {
-    local_cluster_options how;
-    how.work_lease = 30s;
-    how.deadline = 1min;
-    auto made = local_cluster::start(how);
+    local_cluster_options options;
+    options.work_lease = 30s;
+    options.deadline = 1min;
+    auto made = local_cluster::start(options);
     if (!made)
       throw std::runtime_error{to_string(made.error())};
     return std::move(*made);
   }
 
-  std::atomic<std::uint32_t> begun_{0};
+  std::atomic<std::uint32_t> owned_shards_{0};
   std::atomic<std::uint64_t> moves_{0};
   std::optional<local_cluster> cluster_;
-  std::vector<shards> all_;
+  std::vector<shards> participants_;
 };
 
 /// While nothing happens.
@@ -106,36 +106,36 @@ double idle_cpu_percent() {
 
 } // namespace
 
-nlohmann::ordered_json measure_crowd(std::uint32_t processes) {
-  crowd all;
+nlohmann::ordered_json measure_many_processes(std::uint32_t processes) {
+  process_group group;
   const auto idle_without = idle_cpu_percent();
-  all.add_one();
-  all.wait_until_shared();
+  group.add_process();
+  group.wait_until_balanced();
   const auto idle_with_one = idle_cpu_percent();
-  const auto memory = memory_taken();
+  const auto memory = resident_bytes();
   const auto cpu = cpu_seconds();
   const auto from = clock::now();
   for (std::uint32_t i = 1; i < processes; ++i)
-    all.add_one();
-  all.wait_until_shared();
+    group.add_process();
+  group.wait_until_balanced();
   nlohmann::ordered_json out{
     {"processes", processes},
     {"seconds", ms_since(from) / 1'000},
     {"cpu_ms_each", (cpu_seconds() - cpu) * 1'000 / processes},
-    {"bytes_each", static_cast<double>(memory_taken() - memory) / processes}};
+    {"bytes_each", static_cast<double>(resident_bytes() - memory) / processes}};
 
   out["idle_cpu_percent"] = {idle_without, idle_with_one, idle_cpu_percent()};
 
-  const auto moves = all.moves();
-  const auto changes = all.changes();
+  const auto moves = group.moves();
+  const auto changes = group.changes();
   const auto one_cpu = cpu_seconds();
-  const auto one = clock::now();
-  all.add_one();
-  all.wait_until_shared();
-  out["one_more_ms"] = ms_since(one);
+  const auto join_start = clock::now();
+  group.add_process();
+  group.wait_until_balanced();
+  out["one_more_ms"] = ms_since(join_start);
   out["one_more_cpu_ms"] = (cpu_seconds() - one_cpu) * 1'000;
-  out["one_more_moves"] = all.moves() - moves;
-  out["one_more_changes"] = all.changes() - changes;
+  out["one_more_moves"] = group.moves() - moves;
+  out["one_more_changes"] = group.changes() - changes;
   return out;
 }
 

@@ -9,6 +9,6 @@ namespace quorate::bench {
 
 /// What they cost, what one more costs, and what all of them cost while nothing happens. Throws
 /// `std::runtime_error` if they don't come to share the shards.
-nlohmann::ordered_json measure_crowd(std::uint32_t processes);
+nlohmann::ordered_json measure_many_processes(std::uint32_t processes);
 
 } // namespace quorate::bench

@@ -28,17 +28,17 @@ namespace {
 
 using namespace std::chrono_literals;
 using nlohmann::ordered_json;
-using clock = shard_record::clock;
+using clock = ownership_tracker::clock;
 
 constexpr auto lease = 3s;
-constexpr std::uint32_t many = 2'048;
+constexpr std::uint32_t large_shard_count = 2'048;
 
 double ms_between(clock::time_point from, clock::time_point to) {
   return std::chrono::duration<double, std::milli>(to - from).count();
 }
 
 template <class T>
-T must_have(result<T> x) {
+T value_or_throw(result<T> x) {
   if (!x)
     throw std::runtime_error{to_string(x.error())};
   return std::move(x).value();
@@ -56,105 +56,107 @@ ordered_json summary(std::string name, std::vector<double> gaps_ms) {
 /// One process that joins again and again.
 class worker {
 public:
-  explicit worker(const remote_options& to) : cluster_(must_have(remote_cluster::connect(to))) {
+  explicit worker(const remote_options& to)
+    : cluster_(value_or_throw(remote_cluster::connect(to))) {
     // nop
   }
 
   void join(const std::string& name, std::uint32_t count) {
-    shards_options how;
-    how.count = count;
-    all_.emplace(must_have(shards::join(cluster_.client(), name, record_.callbacks(), how)));
+    shards_options options;
+    options.count = count;
+    shard_set_.emplace(
+      value_or_throw(shards::join(cluster_.client(), name, record_.callbacks(), options)));
   }
   void leave() {
-    all_.reset();
+    shard_set_.reset();
   }
-  clock::time_point wait_until_has(std::size_t count) {
-    const auto at = record_.wait_until_has(count);
+  clock::time_point wait_until_owns(std::size_t count) {
+    const auto at = record_.wait_until_owns(count);
     if (at == clock::time_point{})
       throw std::runtime_error{"shards don't come to where they should be: "
                                + std::to_string(count)};
     return at;
   }
-  clock::time_point last_end() const {
-    return record_.last_end();
+  clock::time_point last_release() const {
+    return record_.last_release();
   }
 
 private:
   remote_cluster cluster_;
-  shard_record record_;
-  std::optional<shards> all_;
+  ownership_tracker record_;
+  std::optional<shards> shard_set_;
 };
 
 /// From the end of a shard at one process to its begin at the next one.
-ordered_json one_given_back(const remote_options& to, int repetitions) {
+ordered_json measure_single_handoff(const remote_options& to, int repetitions) {
   std::array<worker, 2> pair{worker{to}, worker{to}};
   std::vector<double> gaps;
   pair[0].join("one", 1);
-  pair[0].wait_until_has(1);
+  pair[0].wait_until_owns(1);
   for (int i = 0; i < repetitions; ++i) {
     auto& has = pair[static_cast<std::size_t>(i % 2)];
     auto& next = pair[static_cast<std::size_t>((i + 1) % 2)];
     next.join("one", 1);
     std::this_thread::sleep_for(500ms); // It is settled, and nobody is busy any more.
     has.leave();
-    const auto begun = next.wait_until_has(1);
-    gaps.push_back(ms_between(has.last_end(), begun));
+    const auto begun = next.wait_until_owns(1);
+    gaps.push_back(ms_between(has.last_release(), begun));
   }
   return summary("a shard that is given back has its next process", std::move(gaps));
 }
 
 /// From the moment when a process ends in order to the last begin of what it had.
-ordered_json many_given_back(const remote_options& to, int repetitions) {
+ordered_json measure_bulk_handoff(const remote_options& to, int repetitions) {
   worker stays{to};
   worker goes{to};
   std::vector<double> gaps;
-  stays.join("many", many);
+  stays.join("many", large_shard_count);
   for (int i = 0; i < repetitions; ++i) {
-    stays.wait_until_has(many);
-    goes.join("many", many);
-    goes.wait_until_has(many / 2);
-    stays.wait_until_has(many / 2);
+    stays.wait_until_owns(large_shard_count);
+    goes.join("many", large_shard_count);
+    goes.wait_until_owns(large_shard_count / 2);
+    stays.wait_until_owns(large_shard_count / 2);
     const auto from = clock::now();
     goes.leave();
-    gaps.push_back(ms_between(from, stays.wait_until_has(many)));
+    gaps.push_back(ms_between(from, stays.wait_until_owns(large_shard_count)));
   }
   return summary("1,024 shards of a process that ends have their next one", std::move(gaps));
 }
 
 /// What the others are to be compared with: a move takes several writes, one after the other.
-ordered_json one_put(const remote_options& to) {
-  auto cluster = must_have(remote_cluster::connect(to));
+ordered_json measure_put(const remote_options& to) {
+  auto cluster = value_or_throw(remote_cluster::connect(to));
   auto client = cluster.client();
   std::vector<double> times;
   for (int i = 0; i < 200; ++i) {
     const auto from = clock::now();
-    must_have(client.put("key", "value"));
+    value_or_throw(client.put("key", "value"));
     times.push_back(ms_between(from, clock::now()));
   }
   return summary("a put is done", std::move(times));
 }
 
-ordered_json killed(const remote_options& to, victim& one) {
+ordered_json measure_failover(const remote_options& to, victim& child) {
   worker stays{to};
-  stays.join("killed", many);
-  stays.wait_until_has(many);
-  one.join(to, "killed", many);
-  stays.wait_until_has(many / 2);
+  stays.join("killed", large_shard_count);
+  stays.wait_until_owns(large_shard_count);
+  child.join(to, "killed", large_shard_count);
+  stays.wait_until_owns(large_shard_count / 2);
   std::this_thread::sleep_for(1s);
   const auto from = clock::now();
-  one.kill();
+  child.kill();
   return summary(
     "1,024 shards of a process that is killed, with a lease of 3 s, have their next one",
-    {ms_between(from, stays.wait_until_has(many))});
+    {ms_between(from, stays.wait_until_owns(large_shard_count))});
 }
 
-ordered_json measure(const std::string& quorate, int repetitions, victim& one) {
+ordered_json measure(const std::string& quorate, int repetitions, victim& child) {
   three_processes on{quorate};
   on.wait_until_whole();
   auto to = on.access();
   to.work_lease = lease;
-  return {one_put(to), one_given_back(to, repetitions),
-          many_given_back(to, std::min(repetitions, 5)), killed(to, one)};
+  return {measure_put(to), measure_single_handoff(to, repetitions),
+          measure_bulk_handoff(to, std::min(repetitions, 5)), measure_failover(to, child)};
 }
 
 void print(const ordered_json& x) {
@@ -164,9 +166,9 @@ void print(const ordered_json& x) {
 }
 
 int run(const std::string& quorate, int repetitions, std::uint32_t processes, bool json) {
-  const auto many_processes = in_own_process([&] { return measure_crowd(processes); });
-  victim one;
-  const auto moves = measure(quorate, repetitions, one);
+  const auto many_processes = in_own_process([&] { return measure_many_processes(processes); });
+  victim child;
+  const auto moves = measure(quorate, repetitions, child);
   if (json) {
     std::cout << ordered_json{{"moves", moves}, {"crowd", many_processes}}.dump(2) << '\n';
     return 0;

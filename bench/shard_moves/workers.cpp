@@ -16,30 +16,30 @@ using namespace std::chrono_literals;
 
 // -- a process that measures ----------------------------------------------------------------------
 
-shard_callbacks shard_record::callbacks() {
+shard_callbacks ownership_tracker::callbacks() {
   return {[this](const shard&) {
             const std::lock_guard guard{mutex_};
-            last_begin_ = clock::now();
-            ++has_;
+            last_acquisition_ = clock::now();
+            ++owned_;
             changed_.notify_all();
           },
           [this](const shard&) {
             const std::lock_guard guard{mutex_};
-            last_end_ = clock::now();
-            --has_;
+            last_release_ = clock::now();
+            --owned_;
             changed_.notify_all();
           }};
 }
 
-shard_record::clock::time_point shard_record::wait_until_has(std::size_t count) {
+ownership_tracker::clock::time_point ownership_tracker::wait_until_owns(std::size_t count) {
   std::unique_lock lock{mutex_};
-  const bool in_time = changed_.wait_for(lock, 1min, [&] { return has_ == count; });
-  return in_time ? last_begin_ : clock::time_point{};
+  const bool in_time = changed_.wait_for(lock, 1min, [&] { return owned_ == count; });
+  return in_time ? last_acquisition_ : clock::time_point{};
 }
 
-shard_record::clock::time_point shard_record::last_end() const {
+ownership_tracker::clock::time_point ownership_tracker::last_release() const {
   const std::lock_guard guard{mutex_};
-  return last_end_;
+  return last_release_;
 }
 
 // -- one that is killed ---------------------------------------------------------------------------
@@ -60,9 +60,9 @@ namespace {
   to.tls = {order["ca"], order["certificate"], order["key"]};
   to.work_lease = std::chrono::milliseconds{order["lease_ms"].get<std::uint64_t>()};
   auto cluster = remote_cluster::connect(to);
-  shards_options how;
-  how.count = order["count"];
-  const auto all = cluster ? shards::join(cluster->client(), order["name"], {}, how)
+  shards_options options;
+  options.count = order["count"];
+  const auto all = cluster ? shards::join(cluster->client(), order["name"], {}, options)
                            : result<shards>{cluster.error()};
   while (all)
     ::pause();
@@ -84,7 +84,7 @@ victim::victim() {
     work_until_killed(ends[0]);
   }
   ::close(ends[0]);
-  orders_ = ends[1];
+  command_pipe_ = ends[1];
 }
 
 victim::~victim() {
@@ -100,14 +100,14 @@ void victim::join(const remote_options& cluster, const std::string& name, std::u
                              {"name", name},
                              {"count", count}};
   const auto text = order.dump();
-  if (::write(orders_, text.data(), text.size()) != static_cast<ssize_t>(text.size()))
+  if (::write(command_pipe_, text.data(), text.size()) != static_cast<ssize_t>(text.size()))
     throw std::runtime_error{"the process that is to be killed has ended"};
-  ::close(std::exchange(orders_, -1));
+  ::close(std::exchange(command_pipe_, -1));
 }
 
 void victim::kill() {
-  if (orders_ >= 0)
-    ::close(std::exchange(orders_, -1));
+  if (command_pipe_ >= 0)
+    ::close(std::exchange(command_pipe_, -1));
   if (process_ == 0)
     return;
   ::kill(process_, SIGKILL);

@@ -21,22 +21,22 @@ namespace quorate::bench {
 /// What one process works on, and when that changed last.
 ///
 /// Thread safety: all methods may be called from any thread.
-class shard_record {
+class ownership_tracker {
 public:
   using clock = std::chrono::steady_clock;
 
   shard_callbacks callbacks();
 
   /// When the last of so many shards had begun; zero if they haven't within a minute.
-  clock::time_point wait_until_has(std::size_t count);
-  clock::time_point last_end() const;
+  clock::time_point wait_until_owns(std::size_t count);
+  clock::time_point last_release() const;
 
 private:
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::size_t has_ = 0;
-  clock::time_point last_begin_;
-  clock::time_point last_end_;
+  std::size_t owned_ = 0;
+  clock::time_point last_acquisition_;
+  clock::time_point last_release_;
 };
 
 /// A process without threads, which later takes its part of the shards until it is killed.
@@ -55,7 +55,7 @@ public:
 
 private:
   pid_t process_ = 0;
-  int orders_ = -1;
+  int command_pipe_ = -1;
 };
 
 } // namespace quorate::bench

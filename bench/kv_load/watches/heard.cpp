@@ -8,19 +8,20 @@ namespace quorate::bench {
 
 namespace {
 
-auto place_of(const change& x) {
+auto sort_key(const change& x) {
   return std::tuple{x.revision, x.key};
 }
 
 bool is_before(const change& a, const change& b) {
-  return place_of(a) < place_of(b);
+  return sort_key(a) < sort_key(b);
 }
 
-bool had_to_hear(const heard& by, const change& x) {
-  return x.key >= by.from && x.key < by.to && x.revision >= by.first && x.revision <= by.until
-         && std::none_of(by.compacted.begin(), by.compacted.end(), [&](const heard::gap& gap) {
-              return x.revision >= gap.from && x.revision <= gap.to;
-            });
+bool must_receive(const watch_log& log, const change& x) {
+  return x.key >= log.from && x.key < log.to && x.revision >= log.first && x.revision <= log.until
+         && std::none_of(log.compacted.begin(), log.compacted.end(),
+                         [&](const watch_log::gap& gap) {
+                           return x.revision >= gap.from && x.revision <= gap.to;
+                         });
 }
 
 } // namespace
@@ -29,35 +30,35 @@ void sort_by_revision(std::vector<change>& all) {
   std::sort(all.begin(), all.end(), is_before);
 }
 
-void judge(watch_counts& into, const heard& by, const std::vector<change>& acknowledged,
-           std::int64_t from_ns, std::int64_t until_ns) {
+void check_watch(watch_counts& into, const watch_log& log, const std::vector<change>& acknowledged,
+                 std::int64_t from_ns, std::int64_t until_ns) {
   ++into.watches;
-  into.events += by.all.size();
-  into.compacted += by.compacted.size();
-  for (std::size_t i = 1; i < by.all.size(); ++i)
-    into.repeated += by.all[i].revision < by.all[i - 1].revision ? 1 : 0;
-  auto told = by.all;
-  sort_by_revision(told); // Keys of one revision come in any order.
-  auto next = told.begin();
+  into.events += log.events.size();
+  into.compacted += log.compacted.size();
+  for (std::size_t i = 1; i < log.events.size(); ++i)
+    into.repeated += log.events[i].revision < log.events[i - 1].revision ? 1 : 0;
+  auto received = log.events;
+  sort_by_revision(received); // Keys of one revision come in any order.
+  auto next = received.begin();
   const auto take = [&] {
     const auto same = next++;
-    into.repeated += next != told.end() && place_of(*same) == place_of(*next) ? 1 : 0;
+    into.repeated += next != received.end() && sort_key(*same) == sort_key(*next) ? 1 : 0;
     const bool in_time = same->at_ns >= from_ns && same->at_ns < until_ns;
-    into.events_in_time += in_time ? 1 : 0;
+    into.events_in_window += in_time ? 1 : 0;
     return in_time;
   };
-  for (const auto& x : acknowledged) {
-    while (next != told.end() && is_before(*next, x))
+  for (const auto& write : acknowledged) {
+    while (next != received.end() && is_before(*next, write))
       take();
-    if (next == told.end() || is_before(x, *next)) {
-      into.missed += had_to_hear(by, x) ? 1 : 0;
+    if (next == received.end() || is_before(write, *next)) {
+      into.missed += must_receive(log, write) ? 1 : 0;
       continue;
     }
-    const auto late_ns = std::max<std::int64_t>(next->at_ns - x.at_ns, 0);
+    const auto late_ns = std::max<std::int64_t>(next->at_ns - write.at_ns, 0);
     if (take())
       into.latencies.record(static_cast<std::uint64_t>(late_ns));
   }
-  while (next != told.end())
+  while (next != received.end())
     take();
 }
 

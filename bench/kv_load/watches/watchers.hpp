@@ -32,45 +32,45 @@ public:
   };
 
   watcher(std::uint32_t number, std::uint32_t first_key, std::uint32_t keys, client cluster,
-          const setup& with);
+          const setup& config);
   watcher(const watcher&) = delete;
   watcher& operator=(const watcher&) = delete;
 
-  void begin();
+  void start();
   /// Whether it looks at all that is written from now on; or why it never will.
-  result<bool> has_begun();
+  result<bool> has_started();
   /// It has to come as far as this revision.
   void expect(revision until) noexcept {
-    heard_.until = until.value;
+    log_.until = until.value;
   }
-  bool is_there() const noexcept {
-    return reached_ >= heard_.until;
+  bool has_caught_up() const noexcept {
+    return reached_ >= log_.until;
   }
   std::uint32_t first_key() const noexcept {
-    return heard_.from;
+    return log_.from;
   }
 
-  const bench::heard& heard() const noexcept {
-    return heard_;
+  const bench::watch_log& log() const noexcept {
+    return log_;
   }
   /// For a history; empty unless they are kept.
   std::vector<std::string> lines() const;
 
 private:
   void open(revision from);
-  void hear(const result<watch_update>& x);
-  void fail(const error& why);
+  void on_update(const result<watch_update>& update);
+  void fail(const error& failure);
   std::int64_t ns_at(std::chrono::steady_clock::time_point x) const;
 
   const std::uint32_t number_;
-  const setup& with_;
+  const setup& setup_;
   const key_range keys_;
   client cluster_;
-  bench::heard heard_;
+  bench::watch_log log_;
   std::vector<std::string> lines_;
-  watch_update part_; ///< Of a large write, whose other events are still to come.
-  std::chrono::steady_clock::time_point called_;
-  std::chrono::steady_clock::time_point begun_;
+  watch_update partial_update_; ///< Of a large write, whose other events are still to come.
+  std::chrono::steady_clock::time_point requested_at_;
+  std::chrono::steady_clock::time_point started_at_;
   std::atomic<std::uint64_t> reached_{0}; ///< All up to that revision was heard.
   std::mutex mutex_;                      ///< Of what follows.
   std::optional<watch> watch_;
@@ -82,16 +82,16 @@ class watchers {
 public:
   /// So many, of so many keys each; 0: of all.
   watchers(std::uint32_t count, std::uint32_t keys_each, const client& cluster,
-           const watcher::setup& with);
+           const watcher::setup& config);
 
   /// Returns when all have begun. Errors: what keeps one from that.
-  result<void> begin(std::chrono::milliseconds at_most);
+  result<void> start(std::chrono::milliseconds timeout);
   /// Writes the first key of each once more, in the name of that client, and waits until all have
   /// heard of it. They needn't.
-  void finish(client cluster, std::uint32_t as, std::chrono::milliseconds at_most);
+  void finish(client cluster, std::uint32_t writer, std::chrono::milliseconds timeout);
 
   /// When the cluster has ended. `acknowledged` are those of the other clients.
-  watch_counts judge(std::vector<change> acknowledged, std::int64_t from_ns,
+  watch_counts check(std::vector<change> acknowledged, std::int64_t from_ns,
                      std::int64_t until_ns) const;
   /// What watches heard, and the writes of `finish`.
   void write_history_to(std::ostream& out) const;
@@ -99,8 +99,8 @@ public:
 private:
   bool write(client& cluster, std::uint32_t key);
 
-  const watcher::setup with_;
-  std::deque<watcher> all_;
+  const watcher::setup setup_;
+  std::deque<watcher> watchers_;
   client_history last_writes_;
   std::vector<change> last_changes_;
   std::uint32_t writer_ = 0;
