@@ -19,12 +19,12 @@ namespace quorate::etcd {
 template <class Request, class Response>
 class admitted_stream final : public stream<Request, Response> {
 public:
-  using method = stream_ptr<Request, Response> (calls::*)(ready_callback, bool);
+  using method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback, bool);
 
-  static stream_ptr<Request, Response> open(calls& of, method make, const credentials& shown,
-                                            ready_callback on_ready) {
+  static stream_ptr<Request, Response> open(rpc_service& service, method make,
+                                            const credentials& presented, ready_callback on_ready) {
     if constexpr (std::is_same_v<Request, health::HealthCheckRequest>) // It is for everybody.
-      return (of.*make)(std::move(on_ready), shown.needs_leader);
+      return (service.*make)(std::move(on_ready), presented.needs_leader);
     auto out = std::make_shared<admitted_stream>();
     out->on_ready_ = std::move(on_ready);
     constexpr auto needed = std::is_same_v<Request, pb::SnapshotRequest>
@@ -33,16 +33,17 @@ public:
                             : std::is_same_v<Request, pb::LeaseKeepAliveRequest>
                               ? admission::keep_alive
                               : admission::stream;
-    of.admit(shown, needed,
-             [out, make, needs_leader = shown.needs_leader](const outcome& verdict, calls& as) {
-               const std::lock_guard guard{out->mutex_};
-               if (!out->on_ready_)
-                 return;
-               if (verdict)
-                 out->begin((as.*make)(out->on_ready_, needs_leader));
-               else
-                 out->refuse(verdict);
-             });
+    service.admit(presented, needed,
+                  [out, make, needs_leader = presented.needs_leader](const outcome& decision,
+                                                                     rpc_service& authorized) {
+                    const std::lock_guard guard{out->mutex_};
+                    if (!out->on_ready_)
+                      return;
+                    if (decision)
+                      out->attach((authorized.*make)(out->on_ready_, needs_leader));
+                    else
+                      out->refuse(decision);
+                  });
     const auto known = std::atomic_load(&out->inner_);
     return known != nullptr ? known : out;
   }
@@ -52,9 +53,9 @@ public:
     const std::lock_guard guard{mutex_};
     if (inner_ != nullptr)
       return inner_->on_request(request);
-    waiting_bytes_ += sizeof request + request.ByteSizeLong();
-    if (waiting_bytes_ <= waiting_bytes_max)
-      waiting_.push_back(request);
+    buffered_bytes_ += sizeof request + request.ByteSizeLong();
+    if (buffered_bytes_ <= waiting_bytes_max)
+      buffered_.push_back(request);
     else
       refuse(refusal(status_code::resource_exhausted, texts::too_many_requests));
   }
@@ -78,27 +79,27 @@ public:
     return inner != nullptr ? inner->final_outcome() : std::nullopt;
   }
 
-  void on_client_gone() override {
+  void on_disconnect() override {
     const std::lock_guard guard{mutex_};
     on_ready_ = nullptr;
     if (inner_ != nullptr)
-      inner_->on_client_gone();
+      inner_->on_disconnect();
   }
 
 private:
-  void begin(const stream_ptr<Request, Response>& inner) {
+  void attach(const stream_ptr<Request, Response>& inner) {
     std::atomic_store(&inner_, inner);
-    for (const auto& each : std::exchange(waiting_, {}))
+    for (const auto& each : std::exchange(buffered_, {}))
       inner->on_request(each);
     if (is_half_closed_)
       inner->on_half_close();
     on_ready_();
   }
 
-  void refuse(const outcome& why) {
-    if (const auto tell = std::exchange(on_ready_, nullptr)) {
-      std::atomic_store(&refused_, std::make_shared<const outcome>(why));
-      tell();
+  void refuse(const outcome& reason) {
+    if (const auto notify = std::exchange(on_ready_, nullptr)) {
+      std::atomic_store(&refused_, std::make_shared<const outcome>(reason));
+      notify();
     }
   }
 
@@ -106,8 +107,8 @@ private:
   std::shared_ptr<const outcome> refused_;
   std::mutex mutex_;        ///< Of what follows, and of changing the two above.
   ready_callback on_ready_; ///< Empty: the client has gone, or was refused.
-  std::vector<Request> waiting_;
-  std::size_t waiting_bytes_ = 0;
+  std::vector<Request> buffered_;
+  std::size_t buffered_bytes_ = 0;
   bool is_half_closed_ = false;
 };
 

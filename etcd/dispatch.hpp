@@ -30,7 +30,7 @@ inline outcome request_too_long(std::size_t bytes) {
 }
 
 /// Of the metadata `token`, or the field `Authorization`. A password for a proxy is none.
-inline std::string token_in(std::string_view value) {
+inline std::string extract_token(std::string_view value) {
   constexpr std::string_view bearer = "Bearer ";
   if (value.substr(0, bearer.size()) == bearer)
     value.remove_prefix(bearer.size());
@@ -38,54 +38,54 @@ inline std::string token_in(std::string_view value) {
 }
 
 template <class Request, class... Kinds>
-inline constexpr bool is_among = (std::is_same_v<Request, Kinds> || ...);
+inline constexpr bool is_one_of = (std::is_same_v<Request, Kinds> || ...);
 
 /// A request that isn't named here is root's or an operator's.
 template <class Request>
 admission admission_for([[maybe_unused]] const Request& request) {
-  if constexpr (is_among<Request, pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
-                         pb::TxnRequest, pb::CompactionRequest, pb::LeaseGrantRequest,
-                         pb::LeaseRevokeRequest, pb::LeaseTimeToLiveRequest, pb::LeaseLeasesRequest,
-                         locks::UnlockRequest, elections::ProclaimRequest, elections::LeaderRequest,
-                         elections::ResignRequest, pb::AuthStatusRequest, pb::AuthDisableRequest,
-                         pb::AuthUserGetRequest, pb::AuthUserListRequest, pb::AuthRoleGetRequest,
-                         pb::AuthRoleListRequest>)
-    return admission::by_store;
-  else if constexpr (is_among<Request, pb::AuthenticateRequest>)
+  if constexpr (is_one_of<Request, pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
+                          pb::TxnRequest, pb::CompactionRequest, pb::LeaseGrantRequest,
+                          pb::LeaseRevokeRequest, pb::LeaseTimeToLiveRequest,
+                          pb::LeaseLeasesRequest, locks::UnlockRequest, elections::ProclaimRequest,
+                          elections::LeaderRequest, elections::ResignRequest, pb::AuthStatusRequest,
+                          pb::AuthDisableRequest, pb::AuthUserGetRequest, pb::AuthUserListRequest,
+                          pb::AuthRoleGetRequest, pb::AuthRoleListRequest>)
+    return admission::checked_by_store;
+  else if constexpr (is_one_of<Request, pb::AuthenticateRequest>)
     return admission::login;
-  else if constexpr (is_among<Request, pb::MemberListRequest>)
+  else if constexpr (is_one_of<Request, pb::MemberListRequest>)
     return admission::member_list;
-  else if constexpr (is_among<Request, pb::StatusRequest>)
+  else if constexpr (is_one_of<Request, pb::StatusRequest>)
     return admission::any_user;
-  else if constexpr (is_among<Request, pb::AlarmRequest>)
+  else if constexpr (is_one_of<Request, pb::AlarmRequest>)
     return request.action() == pb::AlarmRequest::GET ? admission::any_user : admission::root;
-  else if constexpr (is_among<Request, pb::HashRequest, pb::HashKVRequest>)
+  else if constexpr (is_one_of<Request, pb::HashRequest, pb::HashKVRequest>)
     return admission::root;
   else
     return admission::root_or_operator;
 }
 
 /// A member that is cut off says so in time for a client with the usual 8 s to ask another one.
-inline constexpr std::chrono::milliseconds answer_time_max{6'500};
+inline constexpr std::chrono::milliseconds response_time_max{6'500};
 
 /// `client`: when it gives up.
 template <class Request, class Response>
-void dispatch(calls& to, const credentials& shown, call_limits client, const Request& request,
-              Response& response, done_callback on_done) {
+void dispatch(rpc_service& service, const credentials& presented, call_limits client,
+              const Request& request, Response& response, done_callback on_done) {
   if (const auto bytes = request.ByteSizeLong(); bytes > request_bytes_max)
     return on_done(request_too_long(bytes));
-  if constexpr (is_among<Request, health::HealthCheckRequest>) {
-    to.answer(request, response, std::move(on_done));
+  if constexpr (is_one_of<Request, health::HealthCheckRequest>) {
+    service.handle(request, response, std::move(on_done));
   } else {
-    client.each = answer_time_max;
-    to.admit(shown, admission_for(request),
-             [&request, &response, client = std::move(client),
-              on_done = std::move(on_done)](const outcome& verdict, calls& as) mutable {
-               if (!verdict)
-                 return on_done(verdict);
-               as.limit(std::move(client));
-               as.answer(request, response, std::move(on_done));
-             });
+    client.each = response_time_max;
+    service.admit(presented, admission_for(request),
+                  [&request, &response, client = std::move(client), on_done = std::move(on_done)](
+                    const outcome& decision, rpc_service& authorized) mutable {
+                    if (!decision)
+                      return on_done(decision);
+                    authorized.set_limits(std::move(client));
+                    authorized.handle(request, response, std::move(on_done));
+                  });
   }
 }
 

@@ -30,7 +30,7 @@ using clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 /// How long calls that aren't answered yet may take when the front stops.
-constexpr milliseconds grace{1'000};
+constexpr milliseconds shutdown_grace{1'000};
 
 web::server_limits limits() {
   web::server_limits out;
@@ -43,12 +43,12 @@ web::server_limits limits() {
 
 /// What clients are told to connect to.
 std::string url_of(const front_options& options, std::uint16_t port) {
-  auto at = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
-  if (at.port == 0)
-    at.port = port;
+  auto address = *parse_endpoint(options.advertise.empty() ? options.listen : options.advertise);
+  if (address.port == 0)
+    address.port = port;
   if (!options.advertise_scheme.empty())
-    return options.advertise_scheme + "://" + to_string(at);
-  return (options.tls.wanted() ? "https://" : "http://") + to_string(at);
+    return options.advertise_scheme + "://" + to_string(address);
+  return (options.tls.wanted() ? "https://" : "http://") + to_string(address);
 }
 
 bool is_plaintext_url(const std::string& url) {
@@ -59,8 +59,8 @@ web::response not_found_page() {
   return {404, "text/plain; charset=utf-8", "404 page not found\n", {}};
 }
 
-error invalid_option(const std::string& option, const std::string& sentence) {
-  return make_error(errc::invalid_argument, "front_options." + option + ": " + sentence);
+error invalid_option(const std::string& option, const std::string& message) {
+  return make_error(errc::invalid_argument, "front_options." + option + ": " + message);
 }
 
 } // namespace
@@ -102,7 +102,7 @@ result<void> front_options::validate() const {
 /// tell clients. Whoever connects meanwhile waits.
 class front::state {
 public:
-  state(node& of, front_options options) : node_(of), options_(std::move(options)) {
+  state(node& local_node, front_options options) : node_(local_node), options_(std::move(options)) {
     // nop
   }
   state(const state&) = delete;
@@ -111,7 +111,7 @@ public:
     stop();
     streams_.clear();
     tasks_.reset();
-    calls_.reset(); // Answers the calls that are open, for which the gateway has to be there.
+    service_.reset(); // Answers the calls that are open, for which the gateway has to be there.
   }
 
   result<void> open() {
@@ -127,14 +127,15 @@ public:
     backend.token_ttl = options_.tokens.ttl;
     backend.progress_interval = options_.progress_interval;
     backend.signer = std::move(*signer);
-    status_pages::sources pages{[&of = node_] { return of.status(); }, options_.metrics, nullptr};
+    status_pages::sources pages{[&local_node = node_] { return local_node.status(); },
+                                options_.metrics, nullptr};
     if (!options_.metrics_without_auth)
       pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
-    calls_.emplace(std::move(backend));
+    service_.emplace(std::move(backend));
     tasks_.emplace();
-    gateway_.emplace(*calls_, streams_, *tasks_, pending_calls_);
-    grpc_.emplace(*calls_, streams_, *tasks_, pending_calls_);
-    status_pages_.emplace(*calls_, *tasks_, std::move(pages), grpc_->counts(), pending_calls_);
+    gateway_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
+    grpc_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
+    status_pages_.emplace(*service_, *tasks_, std::move(pages), grpc_->counts(), pending_rpcs_);
     opened_.set_value();
     return open_metrics_servers();
   }
@@ -148,12 +149,12 @@ public:
 
   void stop() {
     const std::lock_guard guard{stop_mutex_};
-    if (!calls_ || std::exchange(stopped_, true))
+    if (!service_ || std::exchange(stopped_, true))
       return;
     node_.serves("etcd", {}); // First: other nodes tell this URL to their clients.
-    const auto deadline = clock::now() + grace;
+    const auto deadline = clock::now() + shutdown_grace;
     streams_.cancel_all();
-    pending_calls_.wait_until(deadline);
+    pending_rpcs_.wait_until(deadline);
     server_->stop();
     for (auto& server : metrics_servers_)
       server.stop();
@@ -166,11 +167,11 @@ private:
     out.limits = limits();
     out.on_request = [this](const web::exchange_ptr& exchange) {
       ready_.wait();
-      answer(exchange);
+      handle(exchange);
     };
-    out.make_error_response = [](int status, const std::string& why) -> web::response {
+    out.make_error_response = [](int status, const std::string& message) -> web::response {
       const auto refused = status == 503 ? status_code::unavailable : status_code::invalid_argument;
-      return {status, "application/json", json_of(outcome{refused, why}), {}};
+      return {status, "application/json", json_of(outcome{refused, message}), {}};
     };
     out.accept_http2 = [this](web::server_context& server, web::http2_handoff&& handoff) {
       return std::make_shared<grpc_connection>(server, std::move(handoff), handle_grpc_);
@@ -197,7 +198,7 @@ private:
       options.takes_anonymous = client_port.takes_anonymous;
       options.external_ca = client_port.external_ca;
       options.on_request = [this](const web::exchange_ptr& exchange) {
-        if (!status_pages_->answer(exchange))
+        if (!status_pages_->handle(exchange))
           exchange->answer(not_found_page());
       };
       auto started = web::server::start(std::move(options));
@@ -208,8 +209,8 @@ private:
     return {};
   }
 
-  void answer(const web::exchange_ptr& exchange) {
-    if (!gateway_->answer(exchange) && !status_pages_->answer(exchange))
+  void handle(const web::exchange_ptr& exchange) {
+    if (!gateway_->handle(exchange) && !status_pages_->handle(exchange))
       exchange->answer(not_found_page());
   }
 
@@ -220,8 +221,8 @@ private:
   const std::shared_future<void> ready_{opened_.get_future()};
   std::mutex stop_mutex_; ///< Of `stopped_`, until the server has stopped.
   bool stopped_ = false;
-  std::optional<calls> calls_;
-  pending_calls pending_calls_;
+  std::optional<rpc_service> service_;
+  pending_rpcs pending_rpcs_;
   open_streams streams_;
   std::optional<platform::task_thread> tasks_; ///< May block, which the server's thread mustn't.
   std::optional<status_pages> status_pages_;
@@ -229,17 +230,17 @@ private:
   std::optional<grpc_server> grpc_;
   const grpc_handler handle_grpc_ = [this](const grpc_exchange_ptr& exchange) {
     ready_.wait();
-    return grpc_->answer(exchange);
+    return grpc_->handle(exchange);
   };
   std::optional<web::server> server_;
   std::vector<web::server> metrics_servers_;
 };
 
-result<front> front::start(node& of, front_options options) {
+result<front> front::start(node& local_node, front_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
   const platform::held_signals held;
-  auto made = std::make_unique<state>(of, std::move(options));
+  auto made = std::make_unique<state>(local_node, std::move(options));
   if (auto opened = made->open(); !opened)
     return opened.error();
   return front{std::move(made)};

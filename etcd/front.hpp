@@ -81,7 +81,7 @@ class front {
 public:
   /// The node has to outlive it, and to stay where it is. Errors: `invalid_argument`;
   /// `address_unusable`; `tls_unusable`.
-  static result<front> start(node& of, front_options options);
+  static result<front> start(node& local_node, front_options options);
 
   front(front&&) noexcept;
   front& operator=(front&&) noexcept;

@@ -26,23 +26,23 @@ public:
     text_.precision(15);
   }
 
-  void begin(std::string_view name, std::string_view type, std::string_view help) {
+  void start_metric(std::string_view name, std::string_view type, std::string_view help) {
     name_ = name;
     text_ << "# HELP " << name << ' ' << help << "\n# TYPE " << name << ' ' << type << '\n';
   }
   /// `rest`: what stands behind the name.
   template <class Number>
-  void sample(const std::string& rest, Number value) {
-    text_ << name_ << rest << ' ' << value << '\n';
+  void add_sample(const std::string& suffix, Number value) {
+    text_ << name_ << suffix << ' ' << value << '\n';
   }
 
-  void gauge(std::string_view name, std::uint64_t value, std::string_view help) {
-    begin(name, "gauge", help);
-    sample({}, value);
+  void add_gauge(std::string_view name, std::uint64_t value, std::string_view help) {
+    start_metric(name, "gauge", help);
+    add_sample({}, value);
   }
-  void total(std::string_view name, std::uint64_t value, std::string_view help) {
-    begin(name, "counter", help);
-    sample({}, value);
+  void add_counter(std::string_view name, std::uint64_t value, std::string_view help) {
+    start_metric(name, "counter", help);
+    add_sample({}, value);
   }
 
   std::string text() const {
@@ -54,13 +54,13 @@ private:
   std::string_view name_;
 };
 
-void add_process(metrics_page& to) {
+void add_process_metrics(metrics_page& page) {
   std::uint64_t whole = 0;
   std::uint64_t resident = 0;
   std::ifstream{"/proc/self/statm"} >> whole >> resident;
-  to.gauge("process_resident_memory_bytes",
-           resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
-           "Resident memory size in bytes.");
+  page.add_gauge("process_resident_memory_bytes",
+                 resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
+                 "Resident memory size in bytes.");
   std::uint64_t files = 0;
   std::error_code problem;
   for (std::filesystem::directory_iterator next{"/proc/self/fd", problem};
@@ -68,62 +68,69 @@ void add_process(metrics_page& to) {
     ++files;
   rlimit most{};
   ::getrlimit(RLIMIT_NOFILE, &most);
-  to.gauge("process_open_fds", problem ? most.rlim_cur : files, "Open file descriptors.");
-  to.gauge("process_max_fds", most.rlim_cur, "Maximum number of open file descriptors.");
-  to.begin("process_cpu_seconds_total", "counter", "CPU time of the process in seconds.");
-  to.sample({}, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+  page.add_gauge("process_open_fds", problem ? most.rlim_cur : files, "Open file descriptors.");
+  page.add_gauge("process_max_fds", most.rlim_cur, "Maximum number of open file descriptors.");
+  page.start_metric("process_cpu_seconds_total", "counter", "CPU time of the process in seconds.");
+  page.add_sample({}, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
 }
 
-void add_server(metrics_page& to, const node_status& node, const endpoint_figures& endpoint) {
-  to.begin("etcd_server_version", "gauge", "The etcd version whose API is served.");
-  to.sample("{server_version=\"" + std::string{version} + "\"}", 1);
-  to.begin("etcd_cluster_version", "gauge", "The major and minor etcd version.");
-  to.sample("{cluster_version=\"" + std::string{minor_version} + "\"}", 1);
-  to.gauge("etcd_server_has_leader", node.leader ? 1 : 0, "1 if there is a leader.");
-  to.gauge("etcd_server_is_leader", node.leads ? 1 : 0, "1 if this node is the leader.");
-  to.gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "1 if this node has no vote.");
-  to.total("etcd_server_leader_changes_seen_total", endpoint.leader_changes,
-           "Leader changes that this endpoint has seen.");
-  to.gauge("etcd_server_proposals_committed_total", node.commit.value, "The committed index.");
-  to.gauge("etcd_server_proposals_applied_total", node.applied.value, "The applied index.");
-  to.gauge("etcd_server_proposals_pending", endpoint.pending_calls,
-           "Unary requests in flight at this endpoint.");
-  to.total("etcd_server_proposals_failed_total", value_of(node, "proposals_refused_total"),
-           "Proposals that the leader rejected as overloaded.");
-  to.total("etcd_server_health_success", endpoint.health_successes, "Successful health checks.");
-  to.total("etcd_server_health_failures", endpoint.health_failures, "Failed health checks.");
+void add_server_metrics(metrics_page& page, const node_status& node,
+                        const endpoint_stats& endpoint) {
+  page.start_metric("etcd_server_version", "gauge", "The etcd version whose API is served.");
+  page.add_sample("{server_version=\"" + std::string{version} + "\"}", 1);
+  page.start_metric("etcd_cluster_version", "gauge", "The major and minor etcd version.");
+  page.add_sample("{cluster_version=\"" + std::string{minor_version} + "\"}", 1);
+  page.add_gauge("etcd_server_has_leader", node.leader ? 1 : 0, "1 if there is a leader.");
+  page.add_gauge("etcd_server_is_leader", node.leads ? 1 : 0, "1 if this node is the leader.");
+  page.add_gauge("etcd_server_is_learner", is_learner(node) ? 1 : 0, "1 if this node has no vote.");
+  page.add_counter("etcd_server_leader_changes_seen_total", endpoint.leader_changes,
+                   "Leader changes that this endpoint has seen.");
+  page.add_gauge("etcd_server_proposals_committed_total", node.commit.value,
+                 "The committed index.");
+  page.add_gauge("etcd_server_proposals_applied_total", node.applied.value, "The applied index.");
+  page.add_gauge("etcd_server_proposals_pending", endpoint.pending_calls,
+                 "Unary requests in flight at this endpoint.");
+  page.add_counter("etcd_server_proposals_failed_total",
+                   counter_value(node, "proposals_refused_total"),
+                   "Proposals that the leader rejected as overloaded.");
+  page.add_counter("etcd_server_health_success", endpoint.health_successes,
+                   "Successful health checks.");
+  page.add_counter("etcd_server_health_failures", endpoint.health_failures,
+                   "Failed health checks.");
 }
 
-void add_store(metrics_page& to, const node_status& node) {
+void add_store_metrics(metrics_page& page, const node_status& node) {
   for (const auto* name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
         "etcd_debugging_mvcc_db_total_size_in_bytes"})
-    to.gauge(name, database_bytes(node), "Memory used by data and history, in bytes.");
-  to.gauge("etcd_server_quota_backend_bytes", value_of(node, "memory_limit_bytes"),
-           "The memory limit, in bytes.");
+    page.add_gauge(name, database_bytes(node), "Memory used by data and history, in bytes.");
+  page.add_gauge("etcd_server_quota_backend_bytes", counter_value(node, "memory_limit_bytes"),
+                 "The memory limit, in bytes.");
   for (const auto* name : {"etcd_mvcc_put_total", "etcd_debugging_mvcc_put_total"})
-    to.total(name, value_of(node, "kv_puts_total"), "Puts that this member has applied.");
+    page.add_counter(name, counter_value(node, "kv_puts_total"),
+                     "Puts that this member has applied.");
   for (const auto* name : {"etcd_mvcc_delete_total", "etcd_debugging_mvcc_delete_total"})
-    to.total(name, value_of(node, "kv_erasures_total"), "Keys that this member has deleted.");
-  to.gauge("etcd_debugging_mvcc_keys_total", node.keys, "Keys.");
-  to.gauge("etcd_debugging_mvcc_watcher_total", value_of(node, "kv_watches"),
-           "Watches that the node serves.");
-  to.gauge("etcd_debugging_mvcc_current_revision", node.store.value, "The store's revision.");
-  to.gauge("etcd_debugging_mvcc_compact_revision", value_of(node, "kv_readable_revision"),
-           "The oldest readable revision.");
+    page.add_counter(name, counter_value(node, "kv_erasures_total"),
+                     "Keys that this member has deleted.");
+  page.add_gauge("etcd_debugging_mvcc_keys_total", node.keys, "Keys.");
+  page.add_gauge("etcd_debugging_mvcc_watcher_total", counter_value(node, "kv_watches"),
+                 "Watches that the node serves.");
+  page.add_gauge("etcd_debugging_mvcc_current_revision", node.store.value, "The store's revision.");
+  page.add_gauge("etcd_debugging_mvcc_compact_revision",
+                 counter_value(node, "kv_readable_revision"), "The oldest readable revision.");
 }
 
 /// A node has one kind of sync, where etcd has those of its log and of its database.
-void add_syncs(metrics_page& to, const node_status& node, std::string_view name) {
-  to.begin(name, "histogram", "Latency of disk syncs.");
+void add_sync_histogram(metrics_page& page, const node_status& node, std::string_view name) {
+  page.start_metric(name, "histogram", "Latency of disk syncs.");
   for (const auto& each : node.counters) {
     if (each.name != "storage_sync_us_bucket")
       continue;
     const auto at_most = each.label == "inf" ? "+Inf" : each.label + "e-6";
-    to.sample("_bucket{le=\"" + at_most + "\"}", each.value);
+    page.add_sample("_bucket{le=\"" + at_most + "\"}", each.value);
   }
-  to.sample("_sum", static_cast<double>(value_of(node, "storage_sync_us_total")) / 1e6);
-  to.sample("_count", value_of(node, "storage_syncs_total"));
+  page.add_sample("_sum", static_cast<double>(counter_value(node, "storage_sync_us_total")) / 1e6);
+  page.add_sample("_count", counter_value(node, "storage_syncs_total"));
 }
 
 std::string labels_of(const method_counts& x) {
@@ -133,33 +140,35 @@ std::string labels_of(const method_counts& x) {
          + "\"}";
 }
 
-void add_calls(metrics_page& to, const call_counts& all) {
+void add_rpc_metrics(metrics_page& page, const rpc_counts& counts) {
   constexpr const char* codes[] = {
     "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
     "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
     "DataLoss", "Unauthenticated"};
-  static_assert(std::size(codes) == method_counts::codes);
-  to.begin("grpc_server_started_total", "counter", "Started gRPC calls.");
-  for (const auto& each : all)
-    to.sample('{' + labels_of(each), each.begun.load());
-  to.begin("grpc_server_handled_total", "counter", "Completed gRPC calls, by status code.");
-  for (const auto& each : all)
+  static_assert(std::size(codes) == method_counts::status_code_count);
+  page.start_metric("grpc_server_started_total", "counter", "Started gRPC calls.");
+  for (const auto& each : counts)
+    page.add_sample('{' + labels_of(each), each.started.load());
+  page.start_metric("grpc_server_handled_total", "counter",
+                    "Completed gRPC calls, by status code.");
+  for (const auto& each : counts)
     for (std::size_t code = 0; code < std::size(codes); ++code)
-      if (const auto count = each.ended[code].load(); count != 0 || code == 0)
-        to.sample("{grpc_code=\"" + std::string{codes[code]} + "\"," + labels_of(each), count);
+      if (const auto count = each.completed[code].load(); count != 0 || code == 0)
+        page.add_sample("{grpc_code=\"" + std::string{codes[code]} + "\"," + labels_of(each),
+                        count);
 }
 
 } // namespace
 
-std::string metrics_text(const node_status& node, const endpoint_figures& endpoint) {
+std::string metrics_text(const node_status& node, const endpoint_stats& endpoint) {
   metrics_page out;
-  add_process(out);
-  add_server(out, node, endpoint);
-  add_store(out, node);
-  add_syncs(out, node, "etcd_disk_wal_fsync_duration_seconds");
-  add_syncs(out, node, "etcd_disk_backend_commit_duration_seconds");
-  add_calls(out, endpoint.calls);
+  add_process_metrics(out);
+  add_server_metrics(out, node, endpoint);
+  add_store_metrics(out, node);
+  add_sync_histogram(out, node, "etcd_disk_wal_fsync_duration_seconds");
+  add_sync_histogram(out, node, "etcd_disk_backend_commit_duration_seconds");
+  add_rpc_metrics(out, endpoint.calls);
   return out.text();
 }
 

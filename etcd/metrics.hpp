@@ -13,8 +13,8 @@
 namespace quorate::etcd {
 
 /// What the endpoint has counted itself.
-struct endpoint_figures {
-  const call_counts& calls;
+struct endpoint_stats {
+  const rpc_counts& calls;
   std::uint64_t pending_calls = 0;
   std::uint64_t leader_changes = 0;
   std::uint64_t health_successes = 0;
@@ -22,6 +22,6 @@ struct endpoint_figures {
 };
 
 /// In the text form of Prometheus.
-std::string metrics_text(const node_status& node, const endpoint_figures& endpoint);
+std::string metrics_text(const node_status& node, const endpoint_stats& endpoint);
 
 } // namespace quorate::etcd

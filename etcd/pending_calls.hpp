@@ -9,7 +9,7 @@
 namespace quorate::etcd {
 
 /// Thread safety: all methods may be called from any thread.
-class pending_calls {
+class pending_rpcs {
 public:
   void add() {
     const std::lock_guard guard{mutex_};
@@ -19,7 +19,7 @@ public:
   void remove() {
     const std::lock_guard guard{mutex_};
     if (--count_ == 0)
-      none_.notify_all();
+      drained_.notify_all();
   }
 
   std::size_t count() const {
@@ -30,12 +30,12 @@ public:
   /// Returns when there are none, or at the deadline.
   void wait_until(std::chrono::steady_clock::time_point deadline) {
     std::unique_lock guard{mutex_};
-    none_.wait_until(guard, deadline, [this] { return count_ == 0; });
+    drained_.wait_until(guard, deadline, [this] { return count_ == 0; });
   }
 
 private:
   mutable std::mutex mutex_;
-  std::condition_variable none_;
+  std::condition_variable drained_;
   std::size_t count_ = 0;
 };
 

@@ -10,75 +10,76 @@ namespace quorate::etcd {
 /// Calls `to.add_call<Request, Response>(name, path)` for each call with one request and one
 /// response.
 template <class Visitor>
-void visit_calls(Visitor& to) {
+void visit_unary_rpcs(Visitor& visitor) {
   // clang-format off
-  to.template add_call<pb::RangeRequest, pb::RangeResponse>("/etcdserverpb.KV/Range", "/kv/range");
-  to.template add_call<pb::PutRequest, pb::PutResponse>("/etcdserverpb.KV/Put", "/kv/put");
-  to.template add_call<pb::DeleteRangeRequest, pb::DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange");
-  to.template add_call<pb::TxnRequest, pb::TxnResponse>("/etcdserverpb.KV/Txn", "/kv/txn");
-  to.template add_call<pb::CompactionRequest, pb::CompactionResponse>("/etcdserverpb.KV/Compact", "/kv/compaction");
+  visitor.template add_unary<pb::RangeRequest, pb::RangeResponse>("/etcdserverpb.KV/Range", "/kv/range");
+  visitor.template add_unary<pb::PutRequest, pb::PutResponse>("/etcdserverpb.KV/Put", "/kv/put");
+  visitor.template add_unary<pb::DeleteRangeRequest, pb::DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange");
+  visitor.template add_unary<pb::TxnRequest, pb::TxnResponse>("/etcdserverpb.KV/Txn", "/kv/txn");
+  visitor.template add_unary<pb::CompactionRequest, pb::CompactionResponse>("/etcdserverpb.KV/Compact", "/kv/compaction");
 
-  to.template add_call<pb::LeaseGrantRequest, pb::LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", "/lease/grant");
-  to.template add_call<pb::LeaseRevokeRequest, pb::LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke");
-  to.template add_call<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive");
-  to.template add_call<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", "/lease/leases");
+  visitor.template add_unary<pb::LeaseGrantRequest, pb::LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", "/lease/grant");
+  visitor.template add_unary<pb::LeaseRevokeRequest, pb::LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke");
+  visitor.template add_unary<pb::LeaseTimeToLiveRequest, pb::LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive");
+  visitor.template add_unary<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse>("/etcdserverpb.Lease/LeaseLeases", "/lease/leases");
 
-  to.template add_call<locks::UnlockRequest, locks::UnlockResponse>("/v3lockpb.Lock/Unlock", "/lock/unlock");
-  to.template add_call<elections::ProclaimRequest, elections::ProclaimResponse>("/v3electionpb.Election/Proclaim", "/election/proclaim");
-  to.template add_call<elections::LeaderRequest, elections::LeaderResponse>("/v3electionpb.Election/Leader", "/election/leader");
-  to.template add_call<elections::ResignRequest, elections::ResignResponse>("/v3electionpb.Election/Resign", "/election/resign");
+  visitor.template add_unary<locks::UnlockRequest, locks::UnlockResponse>("/v3lockpb.Lock/Unlock", "/lock/unlock");
+  visitor.template add_unary<elections::ProclaimRequest, elections::ProclaimResponse>("/v3electionpb.Election/Proclaim", "/election/proclaim");
+  visitor.template add_unary<elections::LeaderRequest, elections::LeaderResponse>("/v3electionpb.Election/Leader", "/election/leader");
+  visitor.template add_unary<elections::ResignRequest, elections::ResignResponse>("/v3electionpb.Election/Resign", "/election/resign");
 
-  to.template add_call<pb::MemberListRequest, pb::MemberListResponse>("/etcdserverpb.Cluster/MemberList", "/cluster/member/list");
-  to.template add_call<pb::MemberAddRequest, pb::MemberAddResponse>("/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add");
-  to.template add_call<pb::MemberRemoveRequest, pb::MemberRemoveResponse>("/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove");
-  to.template add_call<pb::MemberUpdateRequest, pb::MemberUpdateResponse>("/etcdserverpb.Cluster/MemberUpdate", "/cluster/member/update");
-  to.template add_call<pb::MemberPromoteRequest, pb::MemberPromoteResponse>("/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote");
+  visitor.template add_unary<pb::MemberListRequest, pb::MemberListResponse>("/etcdserverpb.Cluster/MemberList", "/cluster/member/list");
+  visitor.template add_unary<pb::MemberAddRequest, pb::MemberAddResponse>("/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add");
+  visitor.template add_unary<pb::MemberRemoveRequest, pb::MemberRemoveResponse>("/etcdserverpb.Cluster/MemberRemove", "/cluster/member/remove");
+  visitor.template add_unary<pb::MemberUpdateRequest, pb::MemberUpdateResponse>("/etcdserverpb.Cluster/MemberUpdate", "/cluster/member/update");
+  visitor.template add_unary<pb::MemberPromoteRequest, pb::MemberPromoteResponse>("/etcdserverpb.Cluster/MemberPromote", "/cluster/member/promote");
 
-  to.template add_call<pb::StatusRequest, pb::StatusResponse>("/etcdserverpb.Maintenance/Status", "/maintenance/status");
-  to.template add_call<pb::AlarmRequest, pb::AlarmResponse>("/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm");
-  to.template add_call<pb::DefragmentRequest, pb::DefragmentResponse>("/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment");
-  to.template add_call<pb::HashRequest, pb::HashResponse>("/etcdserverpb.Maintenance/Hash", "/maintenance/hash");
-  to.template add_call<pb::HashKVRequest, pb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV", "/maintenance/hashkv");
-  to.template add_call<pb::MoveLeaderRequest, pb::MoveLeaderResponse>("/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership");
+  visitor.template add_unary<pb::StatusRequest, pb::StatusResponse>("/etcdserverpb.Maintenance/Status", "/maintenance/status");
+  visitor.template add_unary<pb::AlarmRequest, pb::AlarmResponse>("/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm");
+  visitor.template add_unary<pb::DefragmentRequest, pb::DefragmentResponse>("/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment");
+  visitor.template add_unary<pb::HashRequest, pb::HashResponse>("/etcdserverpb.Maintenance/Hash", "/maintenance/hash");
+  visitor.template add_unary<pb::HashKVRequest, pb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV", "/maintenance/hashkv");
+  visitor.template add_unary<pb::MoveLeaderRequest, pb::MoveLeaderResponse>("/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership");
 
-  to.template add_call<pb::AuthStatusRequest, pb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", "/auth/status");
-  to.template add_call<pb::AuthEnableRequest, pb::AuthEnableResponse>("/etcdserverpb.Auth/AuthEnable", "/auth/enable");
-  to.template add_call<pb::AuthDisableRequest, pb::AuthDisableResponse>("/etcdserverpb.Auth/AuthDisable", "/auth/disable");
-  to.template add_call<pb::AuthenticateRequest, pb::AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate");
-  to.template add_call<pb::AuthUserAddRequest, pb::AuthUserAddResponse>("/etcdserverpb.Auth/UserAdd", "/auth/user/add");
-  to.template add_call<pb::AuthUserGetRequest, pb::AuthUserGetResponse>("/etcdserverpb.Auth/UserGet", "/auth/user/get");
-  to.template add_call<pb::AuthUserListRequest, pb::AuthUserListResponse>("/etcdserverpb.Auth/UserList", "/auth/user/list");
-  to.template add_call<pb::AuthUserDeleteRequest, pb::AuthUserDeleteResponse>("/etcdserverpb.Auth/UserDelete", "/auth/user/delete");
-  to.template add_call<pb::AuthUserChangePasswordRequest, pb::AuthUserChangePasswordResponse>("/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw");
-  to.template add_call<pb::AuthUserGrantRoleRequest, pb::AuthUserGrantRoleResponse>("/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant");
-  to.template add_call<pb::AuthUserRevokeRoleRequest, pb::AuthUserRevokeRoleResponse>("/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke");
-  to.template add_call<pb::AuthRoleAddRequest, pb::AuthRoleAddResponse>("/etcdserverpb.Auth/RoleAdd", "/auth/role/add");
-  to.template add_call<pb::AuthRoleGetRequest, pb::AuthRoleGetResponse>("/etcdserverpb.Auth/RoleGet", "/auth/role/get");
-  to.template add_call<pb::AuthRoleListRequest, pb::AuthRoleListResponse>("/etcdserverpb.Auth/RoleList", "/auth/role/list");
-  to.template add_call<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>("/etcdserverpb.Auth/RoleDelete", "/auth/role/delete");
-  to.template add_call<pb::AuthRoleGrantPermissionRequest, pb::AuthRoleGrantPermissionResponse>("/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant");
-  to.template add_call<pb::AuthRoleRevokePermissionRequest, pb::AuthRoleRevokePermissionResponse>("/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke");
+  visitor.template add_unary<pb::AuthStatusRequest, pb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", "/auth/status");
+  visitor.template add_unary<pb::AuthEnableRequest, pb::AuthEnableResponse>("/etcdserverpb.Auth/AuthEnable", "/auth/enable");
+  visitor.template add_unary<pb::AuthDisableRequest, pb::AuthDisableResponse>("/etcdserverpb.Auth/AuthDisable", "/auth/disable");
+  visitor.template add_unary<pb::AuthenticateRequest, pb::AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate");
+  visitor.template add_unary<pb::AuthUserAddRequest, pb::AuthUserAddResponse>("/etcdserverpb.Auth/UserAdd", "/auth/user/add");
+  visitor.template add_unary<pb::AuthUserGetRequest, pb::AuthUserGetResponse>("/etcdserverpb.Auth/UserGet", "/auth/user/get");
+  visitor.template add_unary<pb::AuthUserListRequest, pb::AuthUserListResponse>("/etcdserverpb.Auth/UserList", "/auth/user/list");
+  visitor.template add_unary<pb::AuthUserDeleteRequest, pb::AuthUserDeleteResponse>("/etcdserverpb.Auth/UserDelete", "/auth/user/delete");
+  visitor.template add_unary<pb::AuthUserChangePasswordRequest, pb::AuthUserChangePasswordResponse>("/etcdserverpb.Auth/UserChangePassword", "/auth/user/changepw");
+  visitor.template add_unary<pb::AuthUserGrantRoleRequest, pb::AuthUserGrantRoleResponse>("/etcdserverpb.Auth/UserGrantRole", "/auth/user/grant");
+  visitor.template add_unary<pb::AuthUserRevokeRoleRequest, pb::AuthUserRevokeRoleResponse>("/etcdserverpb.Auth/UserRevokeRole", "/auth/user/revoke");
+  visitor.template add_unary<pb::AuthRoleAddRequest, pb::AuthRoleAddResponse>("/etcdserverpb.Auth/RoleAdd", "/auth/role/add");
+  visitor.template add_unary<pb::AuthRoleGetRequest, pb::AuthRoleGetResponse>("/etcdserverpb.Auth/RoleGet", "/auth/role/get");
+  visitor.template add_unary<pb::AuthRoleListRequest, pb::AuthRoleListResponse>("/etcdserverpb.Auth/RoleList", "/auth/role/list");
+  visitor.template add_unary<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>("/etcdserverpb.Auth/RoleDelete", "/auth/role/delete");
+  visitor.template add_unary<pb::AuthRoleGrantPermissionRequest, pb::AuthRoleGrantPermissionResponse>("/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant");
+  visitor.template add_unary<pb::AuthRoleRevokePermissionRequest, pb::AuthRoleRevokePermissionResponse>("/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke");
 
-  to.template add_call<health::HealthCheckRequest, health::HealthCheckResponse>("/grpc.health.v1.Health/Check", nullptr);
+  visitor.template add_unary<health::HealthCheckRequest, health::HealthCheckResponse>("/grpc.health.v1.Health/Check", nullptr);
   // clang-format on
 }
 
 /// Calls `to.add_stream(name, path, &calls::…, responses)` for each stream.
 enum class response_count { many, one };
 template <class Visitor>
-void visit_streams(Visitor& to) {
-  to.add_stream("/etcdserverpb.Watch/Watch", "/watch", &calls::watch, response_count::many);
-  to.add_stream("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", &calls::keep_alive,
-                response_count::many);
-  to.add_stream("/v3lockpb.Lock/Lock", "/lock/lock", &calls::lock, response_count::one);
-  to.add_stream("/v3electionpb.Election/Campaign", "/election/campaign", &calls::campaign,
-                response_count::one);
-  to.add_stream("/v3electionpb.Election/Observe", "/election/observe", &calls::observe,
-                response_count::many);
-  to.add_stream("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", &calls::snapshot,
-                response_count::many);
-  to.add_stream("/grpc.health.v1.Health/Watch", nullptr, &calls::watch_health,
-                response_count::many);
+void visit_streams(Visitor& visitor) {
+  visitor.add_stream("/etcdserverpb.Watch/Watch", "/watch", &rpc_service::watch,
+                     response_count::many);
+  visitor.add_stream("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive",
+                     &rpc_service::keep_alive, response_count::many);
+  visitor.add_stream("/v3lockpb.Lock/Lock", "/lock/lock", &rpc_service::lock, response_count::one);
+  visitor.add_stream("/v3electionpb.Election/Campaign", "/election/campaign",
+                     &rpc_service::campaign, response_count::one);
+  visitor.add_stream("/v3electionpb.Election/Observe", "/election/observe", &rpc_service::observe,
+                     response_count::many);
+  visitor.add_stream("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot",
+                     &rpc_service::snapshot, response_count::many);
+  visitor.add_stream("/grpc.health.v1.Health/Watch", nullptr, &rpc_service::watch_health,
+                     response_count::many);
 }
 
 /// Whether such a stream lasts for as long as its client likes, so that the server limits their

@@ -27,17 +27,17 @@ public:
   registered_stream& operator=(const registered_stream&) = delete;
   ~registered_stream() override {
     if (this->source())
-      this->source()->on_client_gone();
+      this->source()->on_disconnect();
   }
 
-  void begin(const typename stream_sender<Request, Response>::stream_factory& make) {
+  void start(const typename stream_sender<Request, Response>::stream_factory& make) {
     streams_.add(*this, this->shared_from_this());
     this->open(make);
   }
 
 protected:
   /// Ends the call, as `finish`.
-  virtual void send_end(const outcome& result) = 0;
+  virtual void send_final_status(const outcome& result) = 0;
 
   /// To be called when a response has been sent, or can't be.
   std::function<void(bool arrived)> sent_callback() {
@@ -46,7 +46,7 @@ protected:
 
 private:
   void finish(outcome result) final {
-    send_end(result);
+    send_final_status(result);
     // On another thread, because this one may be within a call of the stream that is destroyed.
     tasks_.run([self = this->shared_from_this()] { self->streams_.remove(*self); });
   }

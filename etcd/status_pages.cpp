@@ -14,23 +14,23 @@ constexpr auto text = "text/plain; charset=utf-8";
 constexpr auto prometheus_text = "text/plain; version=0.0.4; charset=utf-8";
 
 /// Whether the query has `name=value` among its parts.
-bool says(const web::request& asked, const std::string& part) {
-  return ('&' + asked.query + '&').find('&' + part + '&') != std::string::npos;
+bool has_query_parameter(const web::request& request, const std::string& part) {
+  return ('&' + request.query + '&').find('&' + part + '&') != std::string::npos;
 }
 
 } // namespace
 
-status_pages::status_pages(calls& of, platform::task_thread& tasks, sources from,
-                           const call_counts& counts, const pending_calls& pending)
-  : calls_(of),
+status_pages::status_pages(rpc_service& service, platform::task_thread& tasks, sources from,
+                           const rpc_counts& counts, const pending_rpcs& pending)
+  : service_(service),
     tasks_(tasks),
     sources_(std::move(from)),
     counts_(counts),
-    pending_calls_(pending) {
+    pending_rpcs_(pending) {
   // nop
 }
 
-bool status_pages::answer(const web::exchange_ptr& exchange) {
+bool status_pages::handle(const web::exchange_ptr& exchange) {
   const auto& path = exchange->request().path;
   if (path == "/version")
     send_version(exchange);
@@ -54,11 +54,12 @@ void status_pages::send_version(const web::exchange_ptr& exchange) {
 }
 
 void status_pages::check_health(const web::exchange_ptr& exchange) {
-  const auto& asked = exchange->request();
-  const auto known = calls_.known_state();
-  const bool is_local = says(asked, "serializable=true")
-                        || says(asked, "exclude=linearizable_read");
-  if (known.is_full && asked.path == "/health" && !says(asked, "exclude=NOSPACE"))
+  const auto& request = exchange->request();
+  const auto known = service_.cached_state();
+  const bool is_local = has_query_parameter(request, "serializable=true")
+                        || has_query_parameter(request, "exclude=linearizable_read");
+  if (known.is_full && request.path == "/health"
+      && !has_query_parameter(request, "exclude=NOSPACE"))
     return send_health(exchange, "ALARM NOSPACE");
   if (known.has_leader || is_local)
     return check_read(exchange, is_local);
@@ -78,7 +79,7 @@ void status_pages::check_read(const web::exchange_ptr& exchange, bool is_local) 
   kept->request.set_key("health");
   kept->request.set_keys_only(true);
   kept->request.set_serializable(is_local);
-  calls_.answer(kept->request, kept->response, [this, exchange, kept](const outcome& result) {
+  service_.handle(kept->request, kept->response, [this, exchange, kept](const outcome& result) {
     send_health(exchange, result ? "" : "NO LEADER");
   });
 }
@@ -101,12 +102,12 @@ void status_pages::send_metrics(const web::exchange_ptr& exchange) {
                        ? sources_.guard->refusal(exchange->request(), clearance::any_user)
                        : std::nullopt)
     return exchange->answer(std::move(*refused));
-  auto all = metrics_text(sources_.status().value_or(node_status{}),
-                          {counts_, pending_calls_.count(), calls_.known_state().leader_changes,
-                           health_successes_, health_failures_});
+  auto body = metrics_text(sources_.status().value_or(node_status{}),
+                           {counts_, pending_rpcs_.count(), service_.cached_state().leader_changes,
+                            health_successes_, health_failures_});
   if (sources_.metrics)
-    all += sources_.metrics();
-  exchange->answer({200, prometheus_text, std::move(all), {}});
+    body += sources_.metrics();
+  exchange->answer({200, prometheus_text, std::move(body), {}});
 }
 
 } // namespace quorate::etcd

@@ -39,11 +39,11 @@ public:
   };
 
   /// All have to outlive it. The sources may block.
-  status_pages(calls& of, platform::task_thread& tasks, sources from, const call_counts& counts,
-               const pending_calls& pending);
+  status_pages(rpc_service& service, platform::task_thread& tasks, sources from,
+               const rpc_counts& counts, const pending_rpcs& pending);
 
   /// False: there is no such page.
-  bool answer(const web::exchange_ptr& exchange);
+  bool handle(const web::exchange_ptr& exchange);
 
 private:
   static void send_version(const web::exchange_ptr& exchange);
@@ -53,11 +53,11 @@ private:
   void send_health(const web::exchange_ptr& exchange, std::string_view failure);
   void send_metrics(const web::exchange_ptr& exchange);
 
-  calls& calls_;
+  rpc_service& service_;
   platform::task_thread& tasks_;
   const sources sources_;
-  const call_counts& counts_;
-  const pending_calls& pending_calls_;
+  const rpc_counts& counts_;
+  const pending_rpcs& pending_rpcs_;
   std::atomic<std::uint64_t> health_successes_{0};
   std::atomic<std::uint64_t> health_failures_{0};
 };

@@ -19,7 +19,7 @@ public:
   virtual void cancel(outcome reason) = 0;
 };
 
-inline outcome client_gone() {
+inline outcome client_disconnected() {
   return {status_code::cancelled, "context canceled"};
 }
 
@@ -53,7 +53,7 @@ protected:
 
   void on_sent(bool arrived) {
     if (!arrived)
-      cancel(client_gone()); // It is busy, so this only notes the reason.
+      cancel(client_disconnected()); // It is busy, so this only notes the reason.
     send_next();
   }
 
@@ -81,7 +81,7 @@ private:
         return write(std::move(*response));
       if (auto result = source_->final_outcome())
         return finish(std::move(*result));
-    } while (!become_idle());
+    } while (!try_become_idle());
   }
 
   /// Returns why the stream was cancelled, if it was.
@@ -92,7 +92,7 @@ private:
   }
 
   /// False: something has happened since the round began, so another one is needed.
-  bool become_idle() {
+  bool try_become_idle() {
     const std::lock_guard guard{mutex_};
     busy_ = ready_again_ || cancelled_;
     return !busy_;

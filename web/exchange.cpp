@@ -7,7 +7,7 @@
 
 namespace quorate::web {
 
-exchange::exchange(std::shared_ptr<posted_calls> calls, std::weak_ptr<web::connection> connection,
+exchange::exchange(std::shared_ptr<task_queue> calls, std::weak_ptr<web::connection> connection,
                    std::uint64_t number, web::request request)
   : calls_(std::move(calls)),
     connection_(std::move(connection)),

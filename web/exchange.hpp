@@ -13,7 +13,7 @@
 
 namespace quorate::web {
 
-class posted_calls;
+class task_queue;
 class connection;
 
 struct request {
@@ -39,7 +39,7 @@ struct request {
 /// on the server's thread; after `server::stop` they are dropped.
 class exchange {
 public:
-  exchange(std::shared_ptr<posted_calls> calls, std::weak_ptr<web::connection> connection,
+  exchange(std::shared_ptr<task_queue> calls, std::weak_ptr<web::connection> connection,
            std::uint64_t number, web::request request);
   exchange(const exchange&) = delete;
   exchange& operator=(const exchange&) = delete;
@@ -69,7 +69,7 @@ public:
   void on_disconnect(std::function<void()> callback);
 
 private:
-  const std::shared_ptr<posted_calls> calls_;
+  const std::shared_ptr<task_queue> calls_;
   const std::weak_ptr<web::connection> connection_;
   const std::uint64_t request_number_;
   const web::request request_;

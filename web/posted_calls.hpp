@@ -9,12 +9,12 @@
 namespace quorate::web {
 
 /// Thread safety: `post` may be called from any thread, the other methods from the server's only.
-class posted_calls {
+class task_queue {
 public:
   using call = std::function<void()>;
 
   /// `wake` makes the server's thread call `run` soon. It mustn't block.
-  explicit posted_calls(std::function<void()> wake) : wake_(std::move(wake)) {
+  explicit task_queue(std::function<void()> wake) : wake_(std::move(wake)) {
     // nop
   }
 

@@ -61,7 +61,7 @@ public:
     : at_(platform::local_endpoint(sockets.front().get())),
       address_(to_string(at_)),
       tls_(std::move(tls)),
-      calls_(std::make_shared<posted_calls>(
+      calls_(std::make_shared<task_queue>(
         [this] { boost::asio::post(loop_, [this] { calls_->run(); }); })),
       context_{std::move(options), loop_, calls_},
       limits_timer_(loop_, [this] { enforce_limits(); }) {
@@ -198,7 +198,7 @@ private:
   const std::optional<secure_server> tls_;
   std::string tls_failure_; ///< The message that was reported last.
   boost::asio::io_context loop_{1};
-  const std::shared_ptr<posted_calls> calls_;
+  const std::shared_ptr<task_queue> calls_;
   server_context context_;
   std::list<listener> listeners_;
   deadline limits_timer_;

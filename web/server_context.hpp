@@ -19,7 +19,7 @@ namespace quorate::web {
 struct server_context {
   const server_options options;
   boost::asio::io_context& loop;
-  const std::shared_ptr<posted_calls> calls;
+  const std::shared_ptr<task_queue> calls;
   connection_table connections{options.limits.connections_max};
 
   std::atomic<std::uint64_t> accepted{0};

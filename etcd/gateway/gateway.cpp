@@ -22,12 +22,12 @@ constexpr std::array<std::string_view, 3> versions{"/v3", "/v3beta", "/v3alpha"}
 /// A client that only sends nothing more looks like one that has gone, and still wants its answer.
 constexpr std::chrono::milliseconds half_closed_grace{500};
 
-web::response plain(int status, std::string text) {
+web::response text_response(int status, std::string text) {
   return {status, "text/plain; charset=utf-8", std::move(text), {}};
 }
 
 credentials credentials_of(const web::exchange& call) {
-  return {call.request().from, token_in(call.request().field("Authorization"))};
+  return {call.request().from, extract_token(call.request().field("Authorization"))};
 }
 
 void refuse(const web::exchange_ptr& exchange, const outcome& reason) {
@@ -47,12 +47,12 @@ public:
     // nop
   }
 
-  void begin(const typename stream_sender<Request, Response>::stream_factory& make,
+  void start(const typename stream_sender<Request, Response>::stream_factory& make,
              const Request& request) {
-    registered_stream<Request, Response>::begin(make);
+    registered_stream<Request, Response>::start(make);
     exchange_->on_disconnect([self = this->weak_from_this()] {
       if (const auto alive = self.lock())
-        alive->cancel(client_gone());
+        alive->cancel(client_disconnected());
     });
     this->source()->on_request(request);
     this->source()->on_half_close();
@@ -61,65 +61,65 @@ public:
 private:
   void write(Response response) override {
     if (responses_ == response_count::one) {
-      begun_ = true;
+      headers_sent_ = true;
       exchange_->answer({200, "application/json", json_of(response), {}});
       return this->on_sent(true);
     }
-    begin_with(200);
+    send_headers_once(200);
     exchange_->send(R"({"result":)" + json_of(response) + "}\n", this->sent_callback());
   }
 
-  void send_end(const outcome& result) override {
+  void send_final_status(const outcome& result) override {
     if (responses_ == response_count::many)
       finish_lines(result);
-    else if (!begun_)
+    else if (!headers_sent_)
       refuse(exchange_, result);
   }
 
   void finish_lines(const outcome& result) {
     if (!result) {
-      begin_with(http_status_of(result.code));
-      exchange_->send(json_in_stream(result) + '\n', [](bool) {});
+      send_headers_once(http_status_of(result.code));
+      exchange_->send(stream_error_json(result) + '\n', [](bool) {});
     }
-    begin_with(200);
+    send_headers_once(200);
     exchange_->end();
   }
 
-  void begin_with(int status) {
-    if (!std::exchange(begun_, true))
+  void send_headers_once(int status) {
+    if (!std::exchange(headers_sent_, true))
       exchange_->begin({status, "application/json", {}, {}});
   }
 
   const web::exchange_ptr exchange_;
   const response_count responses_;
-  bool begun_ = false; ///< Only used by the thread that sends the next response.
+  bool headers_sent_ = false; ///< Only used by the thread that sends the next response.
 };
 
 } // namespace
 
-gateway::gateway(calls& of, open_streams& streams, platform::task_thread& tasks,
-                 pending_calls& pending)
-  : calls_(of),
+gateway::gateway(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+                 pending_rpcs& pending)
+  : service_(service),
     streams_(streams),
     tasks_(tasks),
-    pending_calls_(pending) {
-  visit_calls(*this);
+    pending_rpcs_(pending) {
+  visit_unary_rpcs(*this);
   visit_streams(*this);
   // The first versions of the protocol had these calls at other paths.
   for (const char* path : {"/lease/revoke", "/lease/timetolive", "/lease/leases"})
     paths_["/kv" + std::string{path}] = paths_[path];
 }
 
-bool gateway::answer(const web::exchange_ptr& exchange) {
+bool gateway::handle(const web::exchange_ptr& exchange) {
   const std::string_view path = exchange->request().path;
   for (const auto version : versions) {
     if (path.substr(0, version.size() + 1) != std::string{version} + '/')
       continue;
     const auto found = paths_.find(path.substr(version.size()));
     if (found == paths_.end())
-      exchange->answer(plain(404, "Not Found\n"));
+      exchange->answer(text_response(404, "Not Found\n"));
     else if (exchange->request().method != "POST")
-      exchange->answer(plain(405, "Method Not Allowed\n"));
+      exchange->answer(text_response(405, "Method Not Allowed\n"));
     else
       found->second(exchange);
     return true;
@@ -128,7 +128,7 @@ bool gateway::answer(const web::exchange_ptr& exchange) {
 }
 
 template <class Request, class Response>
-void gateway::add_call(const char*, const char* path) {
+void gateway::add_unary(const char*, const char* path) {
   if (path == nullptr)
     return;
   paths_[path] = [this](const web::exchange_ptr& exchange) {
@@ -140,7 +140,7 @@ void gateway::add_call(const char*, const char* path) {
     const auto kept = std::make_shared<messages>(); // Until the call is answered.
     if (const auto read = read_json(exchange->request().body, kept->request); !read)
       return refuse(exchange, read);
-    pending_calls_.add();
+    pending_rpcs_.add();
     call_limits client;
     client.abandoned = {kept, &kept->is_abandoned};
     exchange->on_disconnect([this, call = std::weak_ptr{kept}] {
@@ -149,20 +149,20 @@ void gateway::add_call(const char*, const char* path) {
           waiting->is_abandoned = true;
       });
     });
-    dispatch(calls_, credentials_of(*exchange), std::move(client), kept->request, kept->response,
+    dispatch(service_, credentials_of(*exchange), std::move(client), kept->request, kept->response,
              [this, exchange, kept](const outcome& result) {
                if (result)
                  exchange->answer({200, "application/json", json_of(kept->response), {}});
                else
                  refuse(exchange, result);
-               pending_calls_.remove();
+               pending_rpcs_.remove();
              });
   };
 }
 
 template <class Request, class Response>
 void gateway::add_stream(const char*, const char* path,
-                         stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
+                         stream_ptr<Request, Response> (rpc_service::*method)(ready_callback, bool),
                          response_count responses) {
   if (path == nullptr)
     return;
@@ -173,11 +173,11 @@ void gateway::add_stream(const char*, const char* path,
     if (is_long_lived<Request> && !exchange->try_keep_open())
       return refuse(exchange, too_many_streams());
     const auto make = [&](ready_callback on_ready) {
-      return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
+      return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));
     };
     std::make_shared<json_stream<Request, Response>>(exchange, responses, streams_, tasks_)
-      ->begin(make, request);
+      ->start(make, request);
   };
 }
 

@@ -19,28 +19,29 @@ namespace quorate::etcd {
 class gateway {
 public:
   /// They have to outlive it.
-  gateway(calls& of, open_streams& streams, platform::task_thread& tasks, pending_calls& pending);
+  gateway(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+          pending_rpcs& pending);
   gateway(const gateway&) = delete;
   gateway& operator=(const gateway&) = delete;
 
   /// False: the path isn't one of the gateway's.
-  bool answer(const web::exchange_ptr& exchange);
+  bool handle(const web::exchange_ptr& exchange);
 
   // -- for `visit_calls` and `visit_streams`
   template <class Request, class Response>
-  void add_call(const char* name, const char* path);
+  void add_unary(const char* name, const char* path);
   template <class Request, class Response>
   void add_stream(const char* name, const char* path,
-                  stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
+                  stream_ptr<Request, Response> (rpc_service::*method)(ready_callback, bool),
                   response_count responses);
 
 private:
   using handler = std::function<void(const web::exchange_ptr&)>;
 
-  calls& calls_;
+  rpc_service& service_;
   open_streams& streams_;
   platform::task_thread& tasks_;
-  pending_calls& pending_calls_;
+  pending_rpcs& pending_rpcs_;
   std::map<std::string, handler, std::less<>> paths_; ///< Without `/v3`.
 };
 

@@ -19,12 +19,12 @@ std::string json_of(const google::protobuf::Message& message);
 
 /// Reads both forms of names, and numbers also from strings. Unknown fields are ignored, and an
 /// empty text is an empty message.
-outcome read_json(const std::string& text, google::protobuf::Message& to);
+outcome read_json(const std::string& text, google::protobuf::Message& message);
 
 /// The body of the response to a call that has failed.
 std::string json_of(const outcome& result);
 /// The last line of a stream that has failed.
-std::string json_in_stream(const outcome& result);
+std::string stream_error_json(const outcome& result);
 
 int http_status_of(status_code code) noexcept;
 

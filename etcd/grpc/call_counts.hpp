@@ -15,7 +15,8 @@
 namespace quorate::etcd {
 
 struct method_counts {
-  static constexpr auto codes = static_cast<std::size_t>(status_code::unauthenticated) + 1;
+  static constexpr auto status_code_count = static_cast<std::size_t>(status_code::unauthenticated)
+                                            + 1;
 
   method_counts(std::string_view its_name, std::string_view its_type)
     : name(its_name),
@@ -23,19 +24,19 @@ struct method_counts {
     // nop
   }
 
-  void begin() noexcept {
-    begun.fetch_add(1, std::memory_order_relaxed);
+  void record_start() noexcept {
+    started.fetch_add(1, std::memory_order_relaxed);
   }
-  void end(status_code how) noexcept {
-    ended[static_cast<std::size_t>(how)].fetch_add(1, std::memory_order_relaxed);
+  void record_completion(status_code code) noexcept {
+    completed[static_cast<std::size_t>(code)].fetch_add(1, std::memory_order_relaxed);
   }
 
   const std::string_view name; ///< `/package.Service/Method`.
   const std::string_view type; ///< `unary`, `server_stream` or `bidi_stream`.
-  std::atomic<std::uint64_t> begun{0};
-  std::array<std::atomic<std::uint64_t>, codes> ended{};
+  std::atomic<std::uint64_t> started{0};
+  std::array<std::atomic<std::uint64_t>, status_code_count> completed{};
 };
 
-using call_counts = std::deque<method_counts>;
+using rpc_counts = std::deque<method_counts>;
 
 } // namespace quorate::etcd

@@ -10,19 +10,20 @@ namespace quorate::etcd {
 namespace {
 
 /// Of a connection whose client doesn't read. Each of its streams keeps one message more.
-constexpr std::size_t output_bytes = std::size_t{64} << 10;
+constexpr std::size_t output_bytes_max = std::size_t{64} << 10;
 
 } // namespace
 
 grpc_connection::grpc_connection(web::server_context& server, web::http2_handoff handoff,
-                                 const grpc_handler& on_call)
+                                 const grpc_handler& on_rpc)
   : server_(server),
     socket_(server.loop, std::move(handoff.socket)),
     channel_(std::move(handoff.channel)),
-    on_call_(on_call),
+    on_rpc_(on_rpc),
     received_(std::move(handoff.received)),
-    session_(
-      [this](std::int32_t call, grpc_request request) { return open(call, std::move(request)); }) {
+    session_([this](std::int32_t stream_id, grpc_request request) {
+      return open(stream_id, std::move(request));
+    }) {
   // nop
 }
 
@@ -30,10 +31,11 @@ std::shared_ptr<grpc_connection> grpc_connection::self() {
   return std::static_pointer_cast<grpc_connection>(shared_from_this());
 }
 
-std::shared_ptr<grpc_listener> grpc_connection::open(std::int32_t call, grpc_request request) {
+std::shared_ptr<grpc_listener> grpc_connection::open(std::int32_t stream_id, grpc_request request) {
   if (const auto* secure = channel_.secure(); secure != nullptr)
     request.from = web::peer_of(secure->peer(), server_.options.external_ca);
-  return on_call_(std::make_shared<grpc_exchange>(server_.calls, self(), call, std::move(request)));
+  return on_rpc_(
+    std::make_shared<grpc_exchange>(server_.calls, self(), stream_id, std::move(request)));
 }
 
 void grpc_connection::read_available() {
@@ -66,7 +68,7 @@ void grpc_connection::update_state() {
   const auto idle = was_refused_ ? web::connection_state::closing : web::connection_state::idle;
   const auto busy = state() == web::connection_state::kept_open ? state()
                                                                 : web::connection_state::handling;
-  const auto next = session_.open_calls() > 0 ? busy : idle;
+  const auto next = session_.open_rpc_count() > 0 ? busy : idle;
   if (next != state())
     server_.connections.set_state(*this, next);
 }
@@ -78,7 +80,7 @@ void grpc_connection::close() {
   is_closed_ = true;
   if (socket_.is_open()) {
     session_.send_goaway(); // Behind the responses that were sent before.
-    channel_.send(session_.output(output_bytes));
+    channel_.send(session_.output(output_bytes_max));
     channel_.flush();
   }
   server_.connections.remove(*this);
@@ -97,30 +99,30 @@ void grpc_connection::wait_to_write() {
     socket_.when_writable([me = self()] { me->flush(); });
 }
 
-void grpc_connection::send(std::int32_t call, std::string message,
+void grpc_connection::send(std::int32_t stream_id, std::string message,
                            std::function<void(bool arrived)> on_sent) {
-  session_.send(call, std::move(message), std::move(on_sent));
+  session_.send(stream_id, std::move(message), std::move(on_sent));
   flush_soon();
 }
 
-void grpc_connection::end(std::int32_t call, const outcome& result) {
-  session_.end(call, result);
+void grpc_connection::finish(std::int32_t stream_id, const outcome& result) {
+  session_.finish(stream_id, result);
   flush_soon();
 }
 
-void grpc_connection::reset(std::int32_t call) {
-  session_.reset(call);
+void grpc_connection::reset(std::int32_t stream_id) {
+  session_.reset(stream_id);
   flush_soon();
 }
 
 /// Behind all tasks that the server's thread has now: many responses are ready at the same time,
 /// and are sent together.
 void grpc_connection::flush_soon() {
-  if (will_flush_ || socket_.waits_to_write() || is_closed_)
+  if (flush_scheduled_ || socket_.waits_to_write() || is_closed_)
     return;
-  will_flush_ = true;
+  flush_scheduled_ = true;
   boost::asio::post(server_.loop, [me = self()] {
-    me->will_flush_ = false;
+    me->flush_scheduled_ = false;
     me->flush();
   });
 }
@@ -130,7 +132,7 @@ void grpc_connection::flush() {
     return;
   for (;;) {
     if (!channel_.has_output())
-      if (auto more = session_.output(output_bytes); !more.empty())
+      if (auto more = session_.output(output_bytes_max); !more.empty())
         channel_.send(std::move(more));
     if (!channel_.has_output())
       break;
@@ -139,7 +141,7 @@ void grpc_connection::flush() {
     if (channel_.has_output())
       return wait_to_write();
   }
-  if (session_.is_over())
+  if (session_.is_finished())
     return close();
   update_state();
 }

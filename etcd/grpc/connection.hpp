@@ -18,20 +18,20 @@ namespace quorate::etcd {
 class grpc_connection final : public web::connection_base {
 public:
   grpc_connection(web::server_context& server, web::http2_handoff handoff,
-                  const grpc_handler& on_call);
+                  const grpc_handler& on_rpc);
 
   void read_available() override;
   void close() override;
 
   // The responses of a call, sent together with those of others.
-  void send(std::int32_t call, std::string message, std::function<void(bool arrived)> on_sent);
-  void end(std::int32_t call, const outcome& result);
-  void reset(std::int32_t call);
+  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
+  void finish(std::int32_t stream_id, const outcome& result);
+  void reset(std::int32_t stream_id);
   bool try_keep_open();
 
 private:
   std::shared_ptr<grpc_connection> self();
-  std::shared_ptr<grpc_listener> open(std::int32_t call, grpc_request request);
+  std::shared_ptr<grpc_listener> open(std::int32_t stream_id, grpc_request request);
   void update_state();
   void wait_to_read();
   void wait_to_write();
@@ -41,10 +41,10 @@ private:
   web::server_context& server_;
   platform::watched_socket socket_;
   web::channel channel_;
-  const grpc_handler& on_call_;
+  const grpc_handler& on_rpc_;
   std::string received_; ///< Bytes that were read before HTTP/2 was detected.
   bool is_closed_ = false;
-  bool will_flush_ = false;
+  bool flush_scheduled_ = false;
   bool was_refused_ = false; ///< A place for long calls.
   grpc_session session_;     ///< Last: its listeners may use all of the above.
 };

@@ -7,19 +7,19 @@
 
 namespace quorate::etcd {
 
-grpc_exchange::grpc_exchange(std::shared_ptr<web::posted_calls> calls,
+grpc_exchange::grpc_exchange(std::shared_ptr<web::task_queue> calls,
                              std::weak_ptr<grpc_connection> connection, std::int32_t call,
                              grpc_request request)
-  : calls_(std::move(calls)),
+  : server_tasks_(std::move(calls)),
     connection_(std::move(connection)),
-    call_(call),
+    stream_id_(call),
     request_(std::move(request)) {
   // nop
 }
 
 grpc_exchange::~grpc_exchange() {
   if (!complete_)
-    calls_->post([weak = connection_, call = call_] {
+    server_tasks_->post([weak = connection_, call = stream_id_] {
       if (const auto to = weak.lock())
         to->reset(call);
     });
@@ -31,8 +31,8 @@ bool grpc_exchange::try_keep_open() {
 }
 
 void grpc_exchange::send(std::string message, std::function<void(bool arrived)> on_sent) {
-  calls_->post([weak = connection_, call = call_, message = std::move(message),
-                on_sent = std::move(on_sent)]() mutable {
+  server_tasks_->post([weak = connection_, call = stream_id_, message = std::move(message),
+                       on_sent = std::move(on_sent)]() mutable {
     if (const auto to = weak.lock())
       to->send(call, std::move(message), std::move(on_sent));
     else if (on_sent)
@@ -40,27 +40,28 @@ void grpc_exchange::send(std::string message, std::function<void(bool arrived)> 
   });
 }
 
-void grpc_exchange::end(outcome result) {
+void grpc_exchange::finish(outcome result) {
   complete_ = true;
-  calls_->post([weak = connection_, call = call_, result = std::move(result)] {
+  server_tasks_->post([weak = connection_, call = stream_id_, result = std::move(result)] {
     if (const auto to = weak.lock())
-      to->end(call, result);
+      to->finish(call, result);
   });
 }
 
-void grpc_exchange::answer(std::string message) {
+void grpc_exchange::respond(std::string message) {
   complete_ = true;
-  calls_->post([weak = connection_, call = call_, message = std::move(message)]() mutable {
-    const auto to = weak.lock();
-    if (!to)
-      return;
-    to->send(call, std::move(message), {});
-    to->end(call, {});
-  });
+  server_tasks_->post(
+    [weak = connection_, call = stream_id_, message = std::move(message)]() mutable {
+      const auto to = weak.lock();
+      if (!to)
+        return;
+      to->send(call, std::move(message), {});
+      to->finish(call, {});
+    });
 }
 
 void grpc_exchange::post(std::function<void()> task) {
-  calls_->post(std::move(task));
+  server_tasks_->post(std::move(task));
 }
 
 } // namespace quorate::etcd

@@ -14,7 +14,7 @@
 
 namespace quorate::web {
 
-class posted_calls;
+class task_queue;
 
 } // namespace quorate::web
 
@@ -38,7 +38,7 @@ struct grpc_request {
 /// called on the server's thread; after `server::stop` they are dropped.
 class grpc_exchange {
 public:
-  grpc_exchange(std::shared_ptr<web::posted_calls> calls, std::weak_ptr<grpc_connection> connection,
+  grpc_exchange(std::shared_ptr<web::task_queue> calls, std::weak_ptr<grpc_connection> connection,
                 std::int32_t call, grpc_request request);
   grpc_exchange(const grpc_exchange&) = delete;
   grpc_exchange& operator=(const grpc_exchange&) = delete;
@@ -55,18 +55,18 @@ public:
   /// One message, as `framed` makes it. `on_sent` is called when the system has taken it, which is
   /// late if the client doesn't read; send the next one then. False: the client has gone.
   void send(std::string message, std::function<void(bool arrived)> on_sent);
-  void end(outcome result);
+  void finish(outcome result);
   /// Sends the only message, and ends the call.
-  void answer(std::string message);
+  void respond(std::string message);
 
   /// Runs the task on the server's thread, behind all bytes that have arrived by now: requests that
   /// go to the store together cost less.
   void post(std::function<void()> task);
 
 private:
-  const std::shared_ptr<web::posted_calls> calls_;
+  const std::shared_ptr<web::task_queue> server_tasks_;
   const std::weak_ptr<grpc_connection> connection_;
-  const std::int32_t call_;
+  const std::int32_t stream_id_;
   const grpc_request request_;
   std::atomic<bool> complete_{false};
 };

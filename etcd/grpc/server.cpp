@@ -17,20 +17,20 @@ credentials credentials_of(const grpc_exchange& call) {
   return {call.request().from, call.request().token, call.request().needs_leader};
 }
 
-outcome unreadable() {
+outcome unparsable_request() {
   return {status_code::internal, "grpc: the request message can't be parsed"};
 }
 
 /// One request and one response. Both live until the call is answered, also when the client has
 /// gone.
 template <class Request, class Response>
-class unary_call final : public grpc_listener,
-                         public std::enable_shared_from_this<unary_call<Request, Response>> {
+class unary_rpc final : public grpc_listener,
+                        public std::enable_shared_from_this<unary_rpc<Request, Response>> {
 public:
-  unary_call(calls& of, pending_calls& pending, std::shared_ptr<incomplete_messages> total,
-             grpc_exchange_ptr exchange, method_counts& counts)
-    : calls_(of),
-      pending_calls_(pending),
+  unary_rpc(rpc_service& service, pending_rpcs& pending, std::shared_ptr<incomplete_messages> total,
+            grpc_exchange_ptr exchange, method_counts& counts)
+    : service_(service),
+      pending_rpcs_(pending),
       counts_(counts),
       exchange_(std::move(exchange)),
       reader_(std::move(total)) {
@@ -51,8 +51,8 @@ public:
     if (refused_)
       return;
     if (!is_complete_)
-      return refuse(unreadable());
-    pending_calls_.add();
+      return refuse(unparsable_request());
+    pending_rpcs_.add();
     exchange_->post([self = this->shared_from_this()] { self->dispatch(); });
   }
 
@@ -65,25 +65,25 @@ private:
     call_limits client;
     client.until = exchange_->request().deadline;
     client.abandoned = {this->shared_from_this(), &is_abandoned_};
-    counts_.begin();
-    etcd::dispatch(calls_, credentials_of(*exchange_), std::move(client), request_, response_,
+    counts_.record_start();
+    etcd::dispatch(service_, credentials_of(*exchange_), std::move(client), request_, response_,
                    [self = this->shared_from_this()](outcome result) {
-                     self->counts_.end(result.code);
+                     self->counts_.record_completion(result.code);
                      if (result)
-                       self->exchange_->answer(framed(self->response_));
+                       self->exchange_->respond(frame_message(self->response_));
                      else
-                       self->exchange_->end(std::move(result));
-                     self->pending_calls_.remove();
+                       self->exchange_->finish(std::move(result));
+                     self->pending_rpcs_.remove();
                    });
   }
 
   void refuse(outcome reason) {
     refused_ = true;
-    exchange_->end(std::move(reason));
+    exchange_->finish(std::move(reason));
   }
 
-  calls& calls_;
-  pending_calls& pending_calls_;
+  rpc_service& service_;
+  pending_rpcs& pending_rpcs_;
   method_counts& counts_;
   std::atomic<bool> is_abandoned_{false};
   const grpc_exchange_ptr exchange_;
@@ -95,16 +95,16 @@ private:
 };
 
 template <class Request, class Response>
-class streaming_call final : public registered_stream<Request, Response>, public grpc_listener {
+class streaming_rpc final : public registered_stream<Request, Response>, public grpc_listener {
 public:
-  streaming_call(open_streams& streams, platform::task_thread& tasks,
-                 std::shared_ptr<incomplete_messages> total, grpc_exchange_ptr exchange,
-                 method_counts& counts)
+  streaming_rpc(open_streams& streams, platform::task_thread& tasks,
+                std::shared_ptr<incomplete_messages> total, grpc_exchange_ptr exchange,
+                method_counts& counts)
     : registered_stream<Request, Response>(streams, tasks),
       counts_(counts),
       exchange_(std::move(exchange)),
       reader_(std::move(total)) {
-    counts_.begin();
+    counts_.record_start();
   }
 
   void on_data(std::string_view bytes) override {
@@ -115,7 +115,7 @@ public:
       if (request.ParseFromArray(message.data(), static_cast<int>(message.size())))
         this->source()->on_request(request);
       else
-        refuse(unreadable());
+        refuse(unparsable_request());
     });
     if (!result)
       refuse(std::move(result));
@@ -126,7 +126,7 @@ public:
   }
 
   void on_closed() override {
-    this->cancel(client_gone());
+    this->cancel(client_disconnected());
   }
 
 private:
@@ -136,12 +136,12 @@ private:
   }
 
   void write(Response response) override {
-    exchange_->send(framed(response), this->sent_callback());
+    exchange_->send(frame_message(response), this->sent_callback());
   }
 
-  void send_end(const outcome& result) override {
-    counts_.end(result.code);
-    exchange_->end(result);
+  void send_final_status(const outcome& result) override {
+    counts_.record_completion(result.code);
+    exchange_->finish(result);
   }
 
   method_counts& counts_;
@@ -165,48 +165,49 @@ class ignoring_listener final : public grpc_listener {
 
 } // namespace
 
-grpc_server::grpc_server(calls& of, open_streams& streams, platform::task_thread& tasks,
-                         pending_calls& pending)
-  : calls_(of),
+grpc_server::grpc_server(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+                         pending_rpcs& pending)
+  : service_(service),
     streams_(streams),
     tasks_(tasks),
-    pending_calls_(pending) {
-  visit_calls(*this);
+    pending_rpcs_(pending) {
+  visit_unary_rpcs(*this);
   visit_streams(*this);
 }
 
-std::shared_ptr<grpc_listener> grpc_server::answer(const grpc_exchange_ptr& exchange) const {
+std::shared_ptr<grpc_listener> grpc_server::handle(const grpc_exchange_ptr& exchange) const {
   const auto found = methods_.find(exchange->request().method);
   return found != methods_.end() ? found->second(exchange) : nullptr;
 }
 
 template <class Request, class Response>
-void grpc_server::add_call(const char* name, const char*) {
+void grpc_server::add_unary(const char* name, const char*) {
   methods_[name] =
     [this, &counts = counts_.emplace_back(name, "unary")](const grpc_exchange_ptr& exchange) {
-      return std::make_shared<unary_call<Request, Response>>(calls_, pending_calls_, messages_,
-                                                             exchange, counts);
+      return std::make_shared<unary_rpc<Request, Response>>(service_, pending_rpcs_, messages_,
+                                                            exchange, counts);
     };
 }
 
 /// For clients of gRPC, a stream with one response is like any other.
 template <class Request, class Response>
 void grpc_server::add_stream(const char* name, const char*,
-                             stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
+                             stream_ptr<Request, Response> (rpc_service::*method)(ready_callback,
+                                                                                  bool),
                              response_count responses) {
-  const auto* type = is_among<Request, pb::WatchRequest, pb::LeaseKeepAliveRequest> ? "bidi_stream"
-                     : responses == response_count::one                             ? "unary"
+  const auto* type = is_one_of<Request, pb::WatchRequest, pb::LeaseKeepAliveRequest> ? "bidi_stream"
+                     : responses == response_count::one                              ? "unary"
                                                         : "server_stream";
   methods_[name] = [this, method,
                     &counts = counts_.emplace_back(name, type)](const grpc_exchange_ptr& exchange) {
     if (is_long_lived<Request> && !exchange->try_keep_open()) {
-      exchange->end(too_many_streams());
+      exchange->finish(too_many_streams());
       return std::shared_ptr<grpc_listener>{std::make_shared<ignoring_listener>()};
     }
-    const auto call = std::make_shared<streaming_call<Request, Response>>(
+    const auto call = std::make_shared<streaming_rpc<Request, Response>>(
       streams_, tasks_, messages_, exchange, counts);
-    call->begin([&](ready_callback on_ready) {
-      return admitted_stream<Request, Response>::open(calls_, method, credentials_of(*exchange),
+    call->start([&](ready_callback on_ready) {
+      return admitted_stream<Request, Response>::open(service_, method, credentials_of(*exchange),
                                                       std::move(on_ready));
     });
     return std::shared_ptr<grpc_listener>{call};

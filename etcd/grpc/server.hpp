@@ -22,31 +22,31 @@ namespace quorate::etcd {
 class grpc_server {
 public:
   /// All of them have to outlive it.
-  grpc_server(calls& of, open_streams& streams, platform::task_thread& tasks,
-              pending_calls& pending);
+  grpc_server(rpc_service& service, open_streams& streams, platform::task_thread& tasks,
+              pending_rpcs& pending);
 
   /// Null: there is no such method.
-  std::shared_ptr<grpc_listener> answer(const grpc_exchange_ptr& exchange) const;
+  std::shared_ptr<grpc_listener> handle(const grpc_exchange_ptr& exchange) const;
 
-  const call_counts& counts() const noexcept {
+  const rpc_counts& counts() const noexcept {
     return counts_;
   }
 
   // -- for `visit_calls` and `visit_streams`
   template <class Request, class Response>
-  void add_call(const char* name, const char* path);
+  void add_unary(const char* name, const char* path);
   template <class Request, class Response>
   void add_stream(const char* name, const char* path,
-                  stream_ptr<Request, Response> (calls::*method)(ready_callback, bool),
+                  stream_ptr<Request, Response> (rpc_service::*method)(ready_callback, bool),
                   response_count responses);
 
 private:
-  calls& calls_;
+  rpc_service& service_;
   open_streams& streams_;
   platform::task_thread& tasks_;
-  pending_calls& pending_calls_;
+  pending_rpcs& pending_rpcs_;
   const std::shared_ptr<incomplete_messages> messages_ = std::make_shared<incomplete_messages>();
-  call_counts counts_;
+  rpc_counts counts_;
   std::unordered_map<std::string, grpc_handler> methods_;
 };
 

@@ -19,18 +19,18 @@ namespace quorate::etcd {
 namespace {
 
 /// Of one connection: many services watch thousands of prefixes by a single one.
-constexpr std::uint32_t calls_max = 100'000;
+constexpr std::uint32_t concurrent_streams_max = 100'000;
 /// A client may cancel all its calls at once, and then as many as it could have had answered. By
 /// default, nghttp2 ends the connection after a thousand.
 [[maybe_unused]] constexpr std::uint64_t resets_per_second_max = 100'000;
 /// How much a client may send before the server has read it, by one call and by all: the longest
 /// request has to fit.
-constexpr std::uint32_t call_window = 2U << 20;
-constexpr std::int32_t connection_window = 16 << 20;
+constexpr std::uint32_t stream_window_bytes = 2U << 20;
+constexpr std::int32_t connection_window_bytes = 16 << 20;
 /// Of the headers of a call; clients send some hundred bytes.
 constexpr std::uint32_t headers_bytes_max = 16U << 10;
 
-nghttp2_nv field(std::string_view name, std::string_view value) {
+nghttp2_nv make_header(std::string_view name, std::string_view value) {
   // nghttp2 copies them, and takes them as if it wrote there.
   const auto bytes = [](std::string_view x) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(x.data()));
@@ -66,7 +66,7 @@ outcome unknown_method(const std::string& path) {
 
 /// Up to eight digits, and a letter for their unit. What isn't that, or a day and more, is no
 /// limit.
-std::chrono::steady_clock::time_point deadline_in(std::string_view timeout) {
+std::chrono::steady_clock::time_point parse_deadline(std::string_view timeout) {
   constexpr std::string_view units = "numSMH";
   constexpr double seconds_of[] = {1e-9, 1e-6, 1e-3, 1, 60, 3'600};
   std::uint32_t count = 0;
@@ -85,14 +85,14 @@ struct queued_message {
   std::function<void(bool arrived)> on_sent;
 };
 
-struct call {
+struct rpc_state {
   grpc_request request;
   std::size_t header_bytes = 0;
   bool is_grpc = false;
   std::shared_ptr<grpc_listener> listener;
 
-  bool is_begun = false;    ///< The headers of the response were submitted.
-  bool is_deferred = false; ///< nghttp2 waits to be told that there are more messages.
+  bool headers_submitted = false; ///< The headers of the response were submitted.
+  bool is_deferred = false;       ///< nghttp2 waits to be told that there are more messages.
   std::deque<queued_message> messages;
   std::size_t sent = 0; ///< Of the first message.
   std::optional<outcome> result;
@@ -102,10 +102,10 @@ struct call {
 
 class grpc_session::state {
 public:
-  explicit state(call_handler on_call) : on_call_(std::move(on_call)) {
+  explicit state(rpc_handler on_rpc) : on_rpc_(std::move(on_rpc)) {
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_session_callbacks_new(&callbacks);
-    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data_chunk);
@@ -117,18 +117,19 @@ public:
     // Some clients send a whole URL as `:authority`, which nghttp2 would refuse.
     nghttp2_option_set_no_http_messaging(options, 1);
 #ifdef QUORATE_NGHTTP2_LIMITS_RESETS
-    nghttp2_option_set_stream_reset_rate_limit(options, calls_max, resets_per_second_max);
+    nghttp2_option_set_stream_reset_rate_limit(options, concurrent_streams_max,
+                                               resets_per_second_max);
 #endif
     nghttp2_session_server_new2(&session_, callbacks, this, options);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
     const std::array<nghttp2_settings_entry, 3> settings{{
-      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, calls_max},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, call_window},
+      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, concurrent_streams_max},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_bytes},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, headers_bytes_max},
     }};
     nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
-    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, connection_window);
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, connection_window_bytes);
   }
 
   ~state() {
@@ -156,39 +157,40 @@ public:
     return out;
   }
 
-  bool is_over() const noexcept {
+  bool is_finished() const noexcept {
     return nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0;
   }
 
-  std::size_t open_calls() const noexcept {
-    return calls_.size();
+  std::size_t open_rpc_count() const noexcept {
+    return rpcs_.size();
   }
 
-  void send(std::int32_t number, std::string message, std::function<void(bool arrived)> on_sent) {
-    auto* found = find(number);
+  void send(std::int32_t stream_id, std::string message,
+            std::function<void(bool arrived)> on_sent) {
+    auto* found = find(stream_id);
     if (found == nullptr || found->result) {
       if (on_sent)
         on_sent(false);
       return;
     }
     found->messages.push_back({std::move(message), std::move(on_sent)});
-    resume(number, *found);
+    resume(stream_id, *found);
   }
 
-  void end(std::int32_t number, const outcome& result) {
-    auto* found = find(number);
+  void finish(std::int32_t stream_id, const outcome& result) {
+    auto* found = find(stream_id);
     if (found == nullptr || found->result)
       return;
     found->result = result;
-    if (found->is_begun || !found->messages.empty())
-      resume(number, *found);
+    if (found->headers_submitted || !found->messages.empty())
+      resume(stream_id, *found);
     else
-      refuse(number, result);
+      refuse(stream_id, result);
   }
 
-  void reset(std::int32_t number) {
-    if (find(number) != nullptr)
-      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, number, NGHTTP2_INTERNAL_ERROR);
+  void reset(std::int32_t stream_id) {
+    if (find(stream_id) != nullptr)
+      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream_id, NGHTTP2_INTERNAL_ERROR);
   }
 
   void send_goaway() {
@@ -198,21 +200,21 @@ public:
   }
 
   void close() {
-    for (auto& [number, each] : std::exchange(calls_, {}))
-      close_call(each);
+    for (auto& [stream_id, each] : std::exchange(rpcs_, {}))
+      close_rpc(each);
   }
 
 private:
-  static state& of(void* me) noexcept {
-    return *static_cast<state*>(me);
+  static state& from_user_data(void* user_data) noexcept {
+    return *static_cast<state*>(user_data);
   }
 
-  call* find(std::int32_t number) {
-    const auto found = calls_.find(number);
-    return found != calls_.end() ? &found->second : nullptr;
+  rpc_state* find(std::int32_t stream_id) {
+    const auto found = rpcs_.find(stream_id);
+    return found != rpcs_.end() ? &found->second : nullptr;
   }
 
-  static void close_call(call& closed) {
+  static void close_rpc(rpc_state& closed) {
     for (auto& each : std::exchange(closed.messages, {}))
       if (each.on_sent)
         each.on_sent(false);
@@ -222,42 +224,46 @@ private:
 
   // -- output
 
-  void resume(std::int32_t number, call& opened) {
+  void resume(std::int32_t stream_id, rpc_state& opened) {
     if (std::exchange(opened.is_deferred, false))
-      nghttp2_session_resume_data(session_, number);
-    if (std::exchange(opened.is_begun, true))
+      nghttp2_session_resume_data(session_, stream_id);
+    if (std::exchange(opened.headers_submitted, true))
       return;
-    const std::array head{field(":status", "200"), field("content-type", "application/grpc")};
+    const std::array head{make_header(":status", "200"),
+                          make_header("content-type", "application/grpc")};
     nghttp2_data_provider from{};
     from.source.ptr = &opened; // Its address is stable: `calls_` moves no element.
     from.read_callback = read;
-    nghttp2_submit_response(session_, number, head.data(), head.size(), &from);
+    nghttp2_submit_response(session_, stream_id, head.data(), head.size(), &from);
   }
 
   /// Sends the result as headers, without a body.
-  void refuse(std::int32_t number, const outcome& result) {
+  void refuse(std::int32_t stream_id, const outcome& result) {
     const auto status = std::to_string(static_cast<int>(result.code));
     const auto message = percent_encoded(result.message);
-    const std::array head{field(":status", "200"), field("content-type", "application/grpc"),
-                          field("grpc-status", status), field("grpc-message", message)};
-    nghttp2_submit_response(session_, number, head.data(), message.empty() ? 3 : 4, nullptr);
+    const std::array head{make_header(":status", "200"),
+                          make_header("content-type", "application/grpc"),
+                          make_header("grpc-status", status), make_header("grpc-message", message)};
+    nghttp2_submit_response(session_, stream_id, head.data(), message.empty() ? 3 : 4, nullptr);
   }
 
-  static void submit_end(nghttp2_session* session, std::int32_t number, const outcome& result) {
+  static void submit_trailers(nghttp2_session* session, std::int32_t stream_id,
+                              const outcome& result) {
     const auto status = std::to_string(static_cast<int>(result.code));
     const auto message = percent_encoded(result.message);
-    const std::array trailers{field("grpc-status", status), field("grpc-message", message)};
-    nghttp2_submit_trailer(session, number, trailers.data(), message.empty() ? 1 : 2);
+    const std::array trailers{make_header("grpc-status", status),
+                              make_header("grpc-message", message)};
+    nghttp2_submit_trailer(session, stream_id, trailers.data(), message.empty() ? 1 : 2);
   }
 
-  static ssize_t read(nghttp2_session* session, std::int32_t number, std::uint8_t* to,
+  static ssize_t read(nghttp2_session* session, std::int32_t stream_id, std::uint8_t* buffer,
                       std::size_t bytes, std::uint32_t* flags, nghttp2_data_source* from, void*) {
-    auto& opened = *static_cast<call*>(from->ptr);
+    auto& opened = *static_cast<rpc_state*>(from->ptr);
     std::size_t out = 0;
     while (out < bytes && !opened.messages.empty()) {
       auto& first = opened.messages.front();
       const auto some = std::min(bytes - out, first.bytes.size() - opened.sent);
-      std::memcpy(to + out, first.bytes.data() + opened.sent, some);
+      std::memcpy(buffer + out, first.bytes.data() + opened.sent, some);
       out += some;
       opened.sent += some;
       if (opened.sent < first.bytes.size())
@@ -272,7 +278,7 @@ private:
       return static_cast<ssize_t>(out);
     if (opened.result) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-      submit_end(session, number, *opened.result);
+      submit_trailers(session, stream_id, *opened.result);
     } else if (out == 0) {
       opened.is_deferred = true;
       return NGHTTP2_ERR_DEFERRED;
@@ -282,20 +288,20 @@ private:
 
   // -- input
 
-  static bool opens_call(const nghttp2_frame* frame) {
+  static bool starts_rpc(const nghttp2_frame* frame) {
     return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
   }
 
-  static int on_begin(nghttp2_session*, const nghttp2_frame* frame, void* me) {
-    if (opens_call(frame))
-      of(me).calls_.try_emplace(frame->hd.stream_id);
+  static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+    if (starts_rpc(frame))
+      from_user_data(user_data).rpcs_.try_emplace(frame->hd.stream_id);
     return 0;
   }
 
   static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                        std::size_t name_bytes, const std::uint8_t* value, std::size_t value_bytes,
-                       std::uint8_t, void* me) {
-    auto* found = opens_call(frame) ? of(me).find(frame->hd.stream_id) : nullptr;
+                       std::uint8_t, void* user_data) {
+    auto* found = starts_rpc(frame) ? from_user_data(user_data).find(frame->hd.stream_id) : nullptr;
     if (found == nullptr)
       return 0;
     const std::string_view field_name{reinterpret_cast<const char*>(name), name_bytes};
@@ -310,44 +316,44 @@ private:
     else if (field_name == "hasleader")
       found->request.needs_leader = field_value == "true";
     else if (field_name == "grpc-timeout")
-      found->request.deadline = deadline_in(field_value);
+      found->request.deadline = parse_deadline(field_value);
     else if (field_name == "token"
              || (field_name == "authorization" && found->request.token.empty()))
-      found->request.token = token_in(field_value);
+      found->request.token = extract_token(field_value);
     return 0;
   }
 
-  static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* me) {
-    if (opens_call(frame))
-      of(me).open(frame->hd.stream_id);
+  static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
+    if (starts_rpc(frame))
+      from_user_data(user_data).open(frame->hd.stream_id);
     const bool is_last = (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA)
                          && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    auto* found = is_last ? of(me).find(frame->hd.stream_id) : nullptr;
+    auto* found = is_last ? from_user_data(user_data).find(frame->hd.stream_id) : nullptr;
     if (found != nullptr && found->listener)
       found->listener->on_half_close();
     return 0;
   }
 
-  void open(std::int32_t number) {
-    auto* found = find(number);
+  void open(std::int32_t stream_id) {
+    auto* found = find(stream_id);
     if (found == nullptr)
       return;
     if (!found->is_grpc) {
       found->result.emplace();
-      const std::array head{field(":status", "415")};
-      nghttp2_submit_response(session_, number, head.data(), head.size(), nullptr);
+      const std::array head{make_header(":status", "415")};
+      nghttp2_submit_response(session_, stream_id, head.data(), head.size(), nullptr);
       return;
     }
     const auto method = found->request.method;
-    found->listener = on_call_(number, std::move(found->request));
+    found->listener = on_rpc_(stream_id, std::move(found->request));
     if (found->listener)
       return;
-    end(number, unknown_method(method));
+    finish(stream_id, unknown_method(method));
   }
 
-  static int on_data_chunk(nghttp2_session*, std::uint8_t, std::int32_t number,
-                           const std::uint8_t* bytes, std::size_t length, void* me) {
-    auto* found = of(me).find(number);
+  static int on_data_chunk(nghttp2_session*, std::uint8_t, std::int32_t stream_id,
+                           const std::uint8_t* bytes, std::size_t length, void* user_data) {
+    auto* found = from_user_data(user_data).find(stream_id);
     if (found != nullptr && found->listener)
       found->listener->on_data({reinterpret_cast<const char*>(bytes), length});
     return 0;
@@ -363,19 +369,19 @@ private:
     return 0;
   }
 
-  static int on_close(nghttp2_session*, std::int32_t number, std::uint32_t, void* me) {
-    if (auto over = of(me).calls_.extract(number))
-      close_call(over.mapped());
+  static int on_close(nghttp2_session*, std::int32_t stream_id, std::uint32_t, void* user_data) {
+    if (auto over = from_user_data(user_data).rpcs_.extract(stream_id))
+      close_rpc(over.mapped());
     return 0;
   }
 
-  const call_handler on_call_;
+  const rpc_handler on_rpc_;
   nghttp2_session* session_ = nullptr;
-  std::unordered_map<std::int32_t, call> calls_;
+  std::unordered_map<std::int32_t, rpc_state> rpcs_;
 };
 
-grpc_session::grpc_session(call_handler on_call)
-  : state_(std::make_unique<state>(std::move(on_call))) {
+grpc_session::grpc_session(rpc_handler on_rpc)
+  : state_(std::make_unique<state>(std::move(on_rpc))) {
   // nop
 }
 
@@ -389,25 +395,25 @@ std::string grpc_session::output(std::size_t bytes) {
   return state_->output(bytes);
 }
 
-bool grpc_session::is_over() const noexcept {
-  return state_->is_over();
+bool grpc_session::is_finished() const noexcept {
+  return state_->is_finished();
 }
 
-std::size_t grpc_session::open_calls() const noexcept {
-  return state_->open_calls();
+std::size_t grpc_session::open_rpc_count() const noexcept {
+  return state_->open_rpc_count();
 }
 
-void grpc_session::send(std::int32_t call, std::string message,
+void grpc_session::send(std::int32_t stream_id, std::string message,
                         std::function<void(bool arrived)> on_sent) {
-  state_->send(call, std::move(message), std::move(on_sent));
+  state_->send(stream_id, std::move(message), std::move(on_sent));
 }
 
-void grpc_session::end(std::int32_t call, const outcome& result) {
-  state_->end(call, result);
+void grpc_session::finish(std::int32_t stream_id, const outcome& result) {
+  state_->finish(stream_id, result);
 }
 
-void grpc_session::reset(std::int32_t call) {
-  state_->reset(call);
+void grpc_session::reset(std::int32_t stream_id) {
+  state_->reset(stream_id);
 }
 
 void grpc_session::send_goaway() {

@@ -17,10 +17,10 @@ namespace quorate::etcd {
 class grpc_session {
 public:
   /// Called for each new call, with its number. Null: there is no such method.
-  using call_handler = std::function<std::shared_ptr<grpc_listener>(std::int32_t call,
-                                                                    grpc_request)>;
+  using rpc_handler = std::function<std::shared_ptr<grpc_listener>(std::int32_t call,
+                                                                   grpc_request)>;
 
-  explicit grpc_session(call_handler on_call);
+  explicit grpc_session(rpc_handler on_rpc);
   grpc_session(const grpc_session&) = delete;
   grpc_session& operator=(const grpc_session&) = delete;
   ~grpc_session();
@@ -31,14 +31,14 @@ public:
   /// now.
   std::string output(std::size_t bytes);
   /// Neither side will send anything more.
-  bool is_over() const noexcept;
+  bool is_finished() const noexcept;
   /// How many calls aren't closed.
-  std::size_t open_calls() const noexcept;
+  std::size_t open_rpc_count() const noexcept;
 
   // The responses of a call. Without effect once it is closed.
-  void send(std::int32_t call, std::string message, std::function<void(bool arrived)> on_sent);
-  void end(std::int32_t call, const outcome& result);
-  void reset(std::int32_t call);
+  void send(std::int32_t stream_id, std::string message, std::function<void(bool arrived)> on_sent);
+  void finish(std::int32_t stream_id, const outcome& result);
+  void reset(std::int32_t stream_id);
 
   /// Tells the client that no new calls are accepted.
   void send_goaway();

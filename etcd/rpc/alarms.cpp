@@ -18,9 +18,9 @@ namespace {
 constexpr auto alarms_key = "_quorate/1/etcd/nospace";
 
 /// A node without a log has to ask another one.
-constexpr std::chrono::seconds spare_follows_each{1};
+constexpr std::chrono::seconds spare_refresh_interval{1};
 
-alarms::members members_in(const std::optional<versioned_value>& found) {
+alarms::members parse_members(const std::optional<versioned_value>& found) {
   alarms::members out;
   if (!found)
     return out;
@@ -31,7 +31,7 @@ alarms::members members_in(const std::optional<versioned_value>& found) {
   return out;
 }
 
-std::string value_with(const alarms::members& all) {
+std::string format_members(const alarms::members& all) {
   std::string out;
   for (const auto each : all)
     out += (out.empty() ? "" : " ") + std::to_string(each);
@@ -40,7 +40,7 @@ std::string value_with(const alarms::members& all) {
 
 } // namespace
 
-void alarms::ask_for_room(client store, done_callback on_done) {
+void alarms::check_space(client store, done_callback on_done) {
   read(std::move(store), read_level::linearizable,
        [on_done = std::move(on_done)](const result<members>& raised) {
          on_done(!raised           ? outcome_of(raised.error())
@@ -51,15 +51,15 @@ void alarms::ask_for_room(client store, done_callback on_done) {
 
 void alarms::read(client store, read_level level, client::callback<members> done) {
   store.get(alarms_key, level,
-            [self = shared_from_this(), level, doubts = doubts_.load(),
+            [self = shared_from_this(), level, doubts = invalidations_.load(),
              done = std::move(done)](const result<std::optional<versioned_value>>& found) {
               if (!found)
                 return done(found.error());
-              auto raised = members_in(*found);
-              self->note(raised, level);
+              auto raised = parse_members(*found);
+              self->update_cache(raised, level);
               if (raised.empty() && level == read_level::linearizable) {
                 const std::lock_guard guard{self->mutex_}; // Doubts that came meanwhile stay.
-                self->settled_ = std::max(self->settled_.load(), doubts);
+                self->validated_ = std::max(self->validated_.load(), doubts);
               }
               done(std::move(raised));
             });
@@ -70,13 +70,13 @@ alarms::members alarms::last_read() const {
   return last_read_;
 }
 
-void alarms::note(const members& raised, read_level level) {
+void alarms::update_cache(const members& raised, read_level level) {
   if (!raised.empty())
-    ++doubts_;
+    ++invalidations_;
   const std::lock_guard guard{mutex_};
   last_read_ = raised;
   if (level != read_level::local) // It may have been overtaken, so the next look reads again.
-    followed_ = {};
+    refreshed_revision_ = {};
 }
 
 result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
@@ -84,38 +84,38 @@ result<bool> alarms::set(client store, std::uint64_t member, bool is_raised) {
     const auto found = store.get(alarms_key);
     if (!found)
       return found.error();
-    auto raised = members_in(*found);
+    auto raised = parse_members(*found);
     const bool changes = is_raised ? raised.insert(member).second : raised.erase(member) != 0;
     if (changes) {
-      const auto written = replace_value(store, alarms_key, *found, value_with(raised));
+      const auto written = replace_value(store, alarms_key, *found, format_members(raised));
       if (!written && written.error().code == errc::precondition_failed)
         continue;
       if (!written)
         return written.error();
     }
-    note(raised, read_level::linearizable);
+    update_cache(raised, read_level::linearizable);
     return changes;
   }
 }
 
-void alarms::follow(const client& store, const node_status& node, bool has_leader) {
+void alarms::refresh(const client& store, const node_status& node, bool has_leader) {
   if (!has_leader) // Its clients may reach the leader before it has caught up.
-    ++doubts_;
+    ++invalidations_;
   const auto now = clock::now();
   {
     const std::lock_guard guard{mutex_};
-    const bool is_due = node.has_log ? node.store != followed_
-                                     : has_leader && now - followed_at_ >= spare_follows_each;
-    if (!is_due || std::exchange(is_following_, true))
+    const bool is_due = node.has_log ? node.store != refreshed_revision_
+                                     : has_leader && now - refreshed_at_ >= spare_refresh_interval;
+    if (!is_due || std::exchange(is_refreshing_, true))
       return;
-    followed_ = node.store;
-    followed_at_ = now;
+    refreshed_revision_ = node.store;
+    refreshed_at_ = now;
   }
   read(store, read_level::local, [self = shared_from_this()](const result<members>& found) {
     const std::lock_guard guard{self->mutex_};
-    self->is_following_ = false;
+    self->is_refreshing_ = false;
     if (!found)
-      self->followed_ = {};
+      self->refreshed_revision_ = {};
   });
 }
 

@@ -25,11 +25,11 @@ public:
   using members = std::set<std::uint64_t>;
 
   /// False: what adds to the data has to `ask_for_room` first.
-  bool are_off() const noexcept {
-    return doubts_.load() == settled_.load();
+  bool are_clear() const noexcept {
+    return invalidations_.load() == validated_.load();
   }
   /// Refuses if one is raised, or if the cluster doesn't say.
-  void ask_for_room(client store, done_callback on_done);
+  void check_space(client store, done_callback on_done);
 
   void read(client store, read_level level, client::callback<members> done);
   members last_read() const;
@@ -38,20 +38,20 @@ public:
   result<bool> set(client store, std::uint64_t member, bool is_raised);
 
   /// To be called with each look at the node, by one thread at a time.
-  void follow(const client& store, const node_status& node, bool has_leader);
+  void refresh(const client& store, const node_status& node, bool has_leader);
 
 private:
   using clock = std::chrono::steady_clock;
 
-  void note(const members& raised, read_level level);
+  void update_cache(const members& raised, read_level level);
 
-  std::atomic<std::uint64_t> doubts_{1}; ///< The first one: nothing is known at the start.
-  std::atomic<std::uint64_t> settled_{0};
+  std::atomic<std::uint64_t> invalidations_{1}; ///< The first one: nothing is known at the start.
+  std::atomic<std::uint64_t> validated_{0};
   mutable std::mutex mutex_; ///< Of what follows, and of changes of `settled_`.
   members last_read_;
-  bool is_following_ = false; ///< A read is under way for that.
-  revision followed_{};
-  clock::time_point followed_at_;
+  bool is_refreshing_ = false; ///< A read is under way for that.
+  revision refreshed_revision_{};
+  clock::time_point refreshed_at_;
 };
 
 } // namespace quorate::etcd

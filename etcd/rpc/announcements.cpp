@@ -21,7 +21,7 @@ constexpr std::size_t urls_max = 8;
 /// Members, learners and the spares that are listed are fewer together.
 constexpr std::size_t announcements_max = 64;
 
-constexpr std::array<std::string_view, 3> kind_words{"member", "extra_member", "learner"};
+constexpr std::array<std::string_view, 3> kind_names{"member", "extra_member", "learner"};
 constexpr auto no_address = "-";
 
 bool is_peer_url(std::string_view url) {
@@ -33,27 +33,28 @@ bool is_peer_url(std::string_view url) {
 }
 
 /// The format, and the cluster.
-std::string first_line(std::uint64_t cluster) {
+std::string header_line(std::uint64_t cluster) {
   return "1 " + std::to_string(cluster) + '\n';
 }
 
-std::optional<announcement> announcement_in(const std::string& line) {
-  std::istringstream words{line};
-  words.imbue(std::locale::classic());
+std::optional<announcement> parse_announcement(const std::string& line) {
+  std::istringstream fields{line};
+  fields.imbue(std::locale::classic());
   announcement out;
   std::string kind;
-  if (!(words >> out.number >> out.node.value >> kind >> out.moves_from))
+  if (!(fields >> out.member_id >> out.node.value >> kind >> out.previous_address))
     return std::nullopt;
-  out.urls.assign(std::istream_iterator<std::string>{words}, {});
-  const auto* known = std::find(kind_words.begin(), kind_words.end(), kind);
+  out.urls.assign(std::istream_iterator<std::string>{fields}, {});
+  const auto* known = std::find(kind_names.begin(), kind_names.end(), kind);
   const bool has_started = out.node && out.urls.empty();
-  const bool is_added = out.number == announced_number(static_cast<std::uint32_t>(out.number));
-  if (known == kind_words.end() || !(has_started || are_peer_urls(out.urls))
-      || !(is_added || (out.number == 0 && out.node)))
+  const bool is_added = out.member_id
+                        == provisional_member_id(static_cast<std::uint32_t>(out.member_id));
+  if (known == kind_names.end() || !(has_started || are_peer_urls(out.urls))
+      || !(is_added || (out.member_id == 0 && out.node)))
     return std::nullopt;
-  out.kind = static_cast<added_as>(known - kind_words.begin());
-  if (out.moves_from == no_address)
-    out.moves_from.clear();
+  out.kind = static_cast<added_as>(known - kind_names.begin());
+  if (out.previous_address == no_address)
+    out.previous_address.clear();
   return out;
 }
 
@@ -75,11 +76,11 @@ std::string address_of(const std::string& peer_url) {
 std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster) {
   if (all.empty())
     return {};
-  auto out = first_line(cluster);
+  auto out = header_line(cluster);
   for (const auto& each : all) {
-    out += std::to_string(each.number) + ' ' + std::to_string(each.node.value) + ' ';
-    out += kind_words.at(static_cast<std::size_t>(each.kind));
-    out += ' ' + (each.moves_from.empty() ? no_address : each.moves_from);
+    out += std::to_string(each.member_id) + ' ' + std::to_string(each.node.value) + ' ';
+    out += kind_names.at(static_cast<std::size_t>(each.kind));
+    out += ' ' + (each.previous_address.empty() ? no_address : each.previous_address);
     for (const auto& url : each.urls)
       out += ' ' + url;
     out += '\n';
@@ -87,14 +88,14 @@ std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster)
   return out;
 }
 
-std::vector<announcement> announcements_in(std::string_view text, std::uint64_t cluster) {
+std::vector<announcement> parse_announcements(std::string_view text, std::uint64_t cluster) {
   std::vector<announcement> out;
-  const auto head = first_line(cluster);
+  const auto head = header_line(cluster);
   if (text.substr(0, head.size()) != head)
     return out;
   std::istringstream lines{std::string{text.substr(head.size())}};
   for (std::string line; out.size() < announcements_max && std::getline(lines, line);)
-    if (auto next = announcement_in(line))
+    if (auto next = parse_announcement(line))
       out.push_back(*std::move(next));
   return out;
 }

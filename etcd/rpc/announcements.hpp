@@ -22,10 +22,10 @@ enum class added_as {
 };
 
 struct announcement {
-  std::uint64_t number = 0; ///< What `member add` answered; 0: it is of a `member update` alone.
-  node_id node{};           ///< None: it hasn't started.
+  std::uint64_t member_id = 0; ///< What `member add` answered; 0: it is of a `member update` alone.
+  node_id node{};              ///< None: it hasn't started.
   added_as kind = added_as::member;
-  std::string moves_from;        ///< The node's address at `member update`; empty: there was none.
+  std::string previous_address;  ///< The node's address at `member update`; empty: there was none.
   std::vector<std::string> urls; ///< Where it is going to be reached; none: it is there.
 };
 
@@ -39,6 +39,6 @@ std::string address_of(const std::string& peer_url);
 std::string to_text(const std::vector<announcement>& all, std::uint64_t cluster);
 
 /// Leaves out those of another cluster, and lines that aren't any.
-std::vector<announcement> announcements_in(std::string_view text, std::uint64_t cluster);
+std::vector<announcement> parse_announcements(std::string_view text, std::uint64_t cluster);
 
 } // namespace quorate::etcd

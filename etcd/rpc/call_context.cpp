@@ -15,21 +15,21 @@ using std::chrono::milliseconds;
 /// Until the node has an id in the cluster, and knows its term and a leader.
 constexpr milliseconds first_refresh_interval{50};
 /// A node without a term is likely about to join; after that long it is a spare, maybe for months.
-constexpr milliseconds joining_max{10'000};
+constexpr milliseconds join_time_max{10'000};
 /// As etcd's.
-constexpr milliseconds leaderless_max{3'000};
+constexpr milliseconds leaderless_timeout{3'000};
 
 } // namespace
 
-call_context::call_context(cluster of)
-  : headers(of.current_term),
-    backend_(std::move(of)),
+rpc_context::rpc_context(cluster source)
+  : headers(source.current_term),
+    backend_(std::move(source)),
     started_(std::chrono::steady_clock::now()),
-    last_led_(started_) {
+    leader_seen_at_(started_) {
   refresh_status();
 }
 
-void call_context::refresh_status() {
+void rpc_context::refresh_status() {
   const auto now = std::chrono::steady_clock::now();
   const auto status = backend_.status();
   if (status) {
@@ -38,27 +38,27 @@ void call_context::refresh_status() {
   }
   has_leader = status && knows_of_leader(*status);
   if (status)
-    alarms->follow(backend_.clients.front(), *status, has_leader);
+    alarms->refresh(backend_.clients.front(), *status, has_leader);
   bool leaderless = false;
   {
     const std::lock_guard guard{mutex_};
     if (has_leader || (status && !status->has_log))
-      last_led_ = now;
-    if (status && status->leader && status->current_term != led_term_) {
-      led_term_ = status->current_term;
+      leader_seen_at_ = now;
+    if (status && status->leader && status->current_term != last_leader_term_) {
+      last_leader_term_ = status->current_term;
       ++leader_changes;
     }
-    leaderless = now - last_led_ > leaderless_max;
+    leaderless = now - leader_seen_at_ > leaderless_timeout;
   }
   if (leaderless)
     close_streams(refusal(status_code::unavailable, texts::no_leader), false);
-  const bool is_spare = headers.member() != 0 && now - started_ > joining_max;
-  const bool is_settled = has_leader && (headers.complete() || is_spare);
+  const bool is_spare = headers.member() != 0 && now - started_ > join_time_max;
+  const bool is_settled = has_leader && (headers.is_complete() || is_spare);
   timers.run_in(is_settled ? refresh_interval : first_refresh_interval,
                 [this] { refresh_status(); });
 }
 
-void call_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {
+void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {
   {
     const std::lock_guard guard{mutex_};
     if (!stopped_) {
@@ -75,19 +75,19 @@ void call_context::add_stream(const std::shared_ptr<closable>& stream, bool need
   stream->close(refusal(status_code::unavailable, texts::stopped));
 }
 
-void call_context::close_streams(const outcome& reason, bool all) {
+void rpc_context::close_streams(const outcome& reason, bool close_all) {
   std::vector<std::shared_ptr<closable>> closed; // Outside of the lock: they may call back.
   {
     const std::lock_guard guard{mutex_};
     for (const auto& each : streams_)
-      if (auto stream = each.stream.lock(); stream != nullptr && (all || each.needs_leader))
+      if (auto stream = each.stream.lock(); stream != nullptr && (close_all || each.needs_leader))
         closed.push_back(std::move(stream));
   }
   for (const auto& stream : closed)
     stream->close(reason);
 }
 
-void call_context::stop() {
+void rpc_context::stop() {
   {
     const std::lock_guard guard{mutex_};
     stopped_ = true;

@@ -30,7 +30,7 @@ public:
 };
 
 /// Thread safety: all methods may be called from any thread.
-class call_context {
+class rpc_context {
 public:
   /// Until a stream repeats what the cluster couldn't do just now.
   static constexpr std::chrono::milliseconds retry_delay{100};
@@ -38,9 +38,9 @@ public:
   /// timeout.
   static constexpr std::chrono::milliseconds refresh_interval{100};
 
-  explicit call_context(cluster of);
-  call_context(const call_context&) = delete;
-  call_context& operator=(const call_context&) = delete;
+  explicit rpc_context(cluster source);
+  rpc_context(const rpc_context&) = delete;
+  rpc_context& operator=(const rpc_context&) = delete;
 
   const cluster& backend() const noexcept {
     return backend_;
@@ -74,7 +74,7 @@ private:
   };
 
   void refresh_status();
-  void close_streams(const outcome& reason, bool all);
+  void close_streams(const outcome& reason, bool close_all);
 
   cluster backend_;
   std::atomic<std::size_t> next_{0};
@@ -82,9 +82,10 @@ private:
   std::vector<open_stream> streams_; ///< With some that have gone, until there are too many.
   std::size_t cleanup_size_ = 64;    ///< With so many, those that have gone are removed.
   bool stopped_ = false;
-  term led_term_{}; ///< The last one that is known to have had a leader.
+  term last_leader_term_{}; ///< The last one that is known to have had a leader.
   const std::chrono::steady_clock::time_point started_;
-  std::chrono::steady_clock::time_point last_led_; ///< When there was last known to be a leader.
+  std::chrono::steady_clock::time_point leader_seen_at_; ///< When there was last known to be a
+                                                         ///< leader.
 
 public:
   platform::task_thread timers;         ///< Runs delayed tasks.
@@ -92,8 +93,8 @@ public:
   platform::task_thread logins;         ///< Checks passwords, which is slow on purpose.
   platform::task_thread snapshots;      ///< Makes them, as fast as their clients read.
   std::atomic<std::size_t> logins_waiting{0};
-  const access_control rights{backend_.clients.front()}; ///< With the node's own.
-  const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(rights, backend_);
+  const access_control auth{backend_.clients.front()}; ///< With the node's own.
+  const std::shared_ptr<etcd::tokens> tokens = std::make_shared<etcd::tokens>(auth, backend_);
 };
 
 } // namespace quorate::etcd

@@ -56,8 +56,8 @@ struct cluster_state {
 
 /// What has to be true of a client before its request is looked at.
 enum class admission {
-  by_store, ///< Nothing: the store judges each step.
-  any_user, ///< While rights are on; so is the next one.
+  checked_by_store, ///< Nothing: the store judges each step.
+  any_user,         ///< While rights are on; so is the next one.
   root,
   root_or_operator, ///< While they are off, it has no client's certificate.
   login,            ///< Nothing, not even a certificate.
@@ -70,34 +70,34 @@ enum class admission {
 
 /// Thread safety: all methods may be called from any thread, and none of them waits. Request and
 /// response have to live until `on_done` is called.
-class calls {
+class rpc_service {
 public:
-  explicit calls(cluster of);
-  calls(const calls&) = delete;
-  calls& operator=(const calls&) = delete;
+  explicit rpc_service(cluster source);
+  rpc_service(const rpc_service&) = delete;
+  rpc_service& operator=(const rpc_service&) = delete;
   /// Waits until all calls are answered. Not to be called by an `on_done`.
-  ~calls();
+  ~rpc_service();
 
   /// Calls `on_admitted` once, maybe before it returns. Unless the outcome refuses the client, its
   /// requests are to be handed to `as`, which judges them by its rights and lives for this call.
   /// This object itself answers as the node.
-  using admitted_callback = std::function<void(const outcome&, calls& as)>;
-  void admit(const credentials& shown, admission needed, admitted_callback on_admitted);
+  using admitted_callback = std::function<void(const outcome&, rpc_service& as)>;
+  void admit(const credentials& presented, admission needed, admitted_callback on_admitted);
 
   /// For what `admit` has made: its single calls end so.
-  void limit(call_limits to) {
+  void set_limits(call_limits to) {
     limits_ = std::move(to);
   }
 
-  cluster_state known_state() const;
+  cluster_state cached_state() const;
 
   // -- KV -------------------------------------------------------------------------------------------
-  void answer(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);
-  void answer(const pb::PutRequest& request, pb::PutResponse& response, done_callback on_done);
-  void answer(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response,
+  void handle(const pb::RangeRequest& request, pb::RangeResponse& response, done_callback on_done);
+  void handle(const pb::PutRequest& request, pb::PutResponse& response, done_callback on_done);
+  void handle(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response,
               done_callback on_done);
-  void answer(const pb::TxnRequest& request, pb::TxnResponse& response, done_callback on_done);
-  void answer(const pb::CompactionRequest& request, pb::CompactionResponse& response,
+  void handle(const pb::TxnRequest& request, pb::TxnResponse& response, done_callback on_done);
+  void handle(const pb::CompactionRequest& request, pb::CompactionResponse& response,
               done_callback on_done);
 
   // -- Watch and Lease ------------------------------------------------------------------------------
@@ -106,13 +106,13 @@ public:
   // may be destroyed later.
   std::shared_ptr<watch_stream> watch(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<keep_alive_stream> keep_alive(ready_callback on_ready, bool needs_leader = false);
-  void answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse& response,
+  void handle(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse& response,
               done_callback on_done);
-  void answer(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,
+  void handle(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,
               done_callback on_done);
-  void answer(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiveResponse& response,
+  void handle(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiveResponse& response,
               done_callback on_done);
-  void answer(const pb::LeaseLeasesRequest& request, pb::LeaseLeasesResponse& response,
+  void handle(const pb::LeaseLeasesRequest& request, pb::LeaseLeasesResponse& response,
               done_callback on_done);
 
   // -- Lock and Election ------------------------------------------------------------------------------
@@ -121,108 +121,109 @@ public:
   std::shared_ptr<lock_stream> lock(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<campaign_stream> campaign(ready_callback on_ready, bool needs_leader = false);
   std::shared_ptr<observe_stream> observe(ready_callback on_ready, bool needs_leader = false);
-  void answer(const locks::UnlockRequest& request, locks::UnlockResponse& response,
+  void handle(const locks::UnlockRequest& request, locks::UnlockResponse& response,
               done_callback on_done);
-  void answer(const elections::ProclaimRequest& request, elections::ProclaimResponse& response,
+  void handle(const elections::ProclaimRequest& request, elections::ProclaimResponse& response,
               done_callback on_done);
-  void answer(const elections::LeaderRequest& request, elections::LeaderResponse& response,
+  void handle(const elections::LeaderRequest& request, elections::LeaderResponse& response,
               done_callback on_done);
-  void answer(const elections::ResignRequest& request, elections::ResignResponse& response,
+  void handle(const elections::ResignRequest& request, elections::ResignResponse& response,
               done_callback on_done);
 
   // -- Cluster and Maintenance ----------------------------------------------------------------------
-  void answer(const pb::MemberListRequest& request, pb::MemberListResponse& response,
+  void handle(const pb::MemberListRequest& request, pb::MemberListResponse& response,
               done_callback on_done);
-  void answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
+  void handle(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
               done_callback on_done);
-  void answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
+  void handle(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
               done_callback on_done);
-  void answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
+  void handle(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
               done_callback on_done);
-  void answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
+  void handle(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
               done_callback on_done);
-  void answer(const pb::StatusRequest& request, pb::StatusResponse& response,
+  void handle(const pb::StatusRequest& request, pb::StatusResponse& response,
               done_callback on_done);
-  void answer(const pb::AlarmRequest& request, pb::AlarmResponse& response, done_callback on_done);
-  void answer(const pb::DefragmentRequest& request, pb::DefragmentResponse& response,
+  void handle(const pb::AlarmRequest& request, pb::AlarmResponse& response, done_callback on_done);
+  void handle(const pb::DefragmentRequest& request, pb::DefragmentResponse& response,
               const done_callback& on_done);
-  void answer(const pb::HashRequest& request, pb::HashResponse& response, done_callback on_done);
-  void answer(const pb::HashKVRequest& request, pb::HashKVResponse& response,
+  void handle(const pb::HashRequest& request, pb::HashResponse& response, done_callback on_done);
+  void handle(const pb::HashKVRequest& request, pb::HashKVResponse& response,
               done_callback on_done);
-  void answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
+  void handle(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
               done_callback on_done);
   /// One is made at a time, and others wait for it.
   std::shared_ptr<snapshot_stream> snapshot(ready_callback on_ready, bool needs_leader = false);
 
   // -- gRPC's own Health ----------------------------------------------------------------------------
   /// As etcd's, it says whether this process serves, and nothing of the cluster.
-  static void answer(const health::HealthCheckRequest& request,
+  static void handle(const health::HealthCheckRequest& request,
                      health::HealthCheckResponse& response, const done_callback& on_done);
   std::shared_ptr<health_stream> watch_health(ready_callback on_ready, bool needs_leader = false);
 
   // -- Auth ---------------------------------------------------------------------------------------
-  void answer(const pb::AuthStatusRequest& request, pb::AuthStatusResponse& response,
+  void handle(const pb::AuthStatusRequest& request, pb::AuthStatusResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthEnableRequest& request, pb::AuthEnableResponse& response,
+  void handle(const pb::AuthEnableRequest& request, pb::AuthEnableResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthDisableRequest& request, pb::AuthDisableResponse& response,
+  void handle(const pb::AuthDisableRequest& request, pb::AuthDisableResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
+  void handle(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserAddRequest& request, pb::AuthUserAddResponse& response,
+  void handle(const pb::AuthUserAddRequest& request, pb::AuthUserAddResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserGetRequest& request, pb::AuthUserGetResponse& response,
+  void handle(const pb::AuthUserGetRequest& request, pb::AuthUserGetResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserListRequest& request, pb::AuthUserListResponse& response,
+  void handle(const pb::AuthUserListRequest& request, pb::AuthUserListResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserDeleteRequest& request, pb::AuthUserDeleteResponse& response,
+  void handle(const pb::AuthUserDeleteRequest& request, pb::AuthUserDeleteResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserChangePasswordRequest& request,
+  void handle(const pb::AuthUserChangePasswordRequest& request,
               pb::AuthUserChangePasswordResponse& response, done_callback on_done);
-  void answer(const pb::AuthUserGrantRoleRequest& request, pb::AuthUserGrantRoleResponse& response,
+  void handle(const pb::AuthUserGrantRoleRequest& request, pb::AuthUserGrantRoleResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthUserRevokeRoleRequest& request,
+  void handle(const pb::AuthUserRevokeRoleRequest& request,
               pb::AuthUserRevokeRoleResponse& response, done_callback on_done);
-  void answer(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
+  void handle(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetResponse& response,
+  void handle(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthRoleListRequest& request, pb::AuthRoleListResponse& response,
+  void handle(const pb::AuthRoleListRequest& request, pb::AuthRoleListResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthRoleDeleteRequest& request, pb::AuthRoleDeleteResponse& response,
+  void handle(const pb::AuthRoleDeleteRequest& request, pb::AuthRoleDeleteResponse& response,
               done_callback on_done);
-  void answer(const pb::AuthRoleGrantPermissionRequest& request,
+  void handle(const pb::AuthRoleGrantPermissionRequest& request,
               pb::AuthRoleGrantPermissionResponse& response, done_callback on_done);
-  void answer(const pb::AuthRoleRevokePermissionRequest& request,
+  void handle(const pb::AuthRoleRevokePermissionRequest& request,
               pb::AuthRoleRevokePermissionResponse& response, done_callback on_done);
 
 private:
   class state;
-  calls(std::shared_ptr<state> of, principal who);
+  rpc_service(std::shared_ptr<state> source, principal requester);
 
   /// One of the endpoint's clients, on behalf of whoever asks.
   client store() const;
   /// For what adds to the data. True: it has taken the call, and refuses it if an alarm is raised.
   template <class Request, class Response>
-  bool waits_for_room(const Request& request, Response& response, done_callback& on_done);
+  bool defer_for_alarm_check(const Request& request, Response& response, done_callback& on_done);
   void list_alarms(pb::AlarmResponse& response, done_callback on_done);
   template <class Fill>
-  void answer_by_status(done_callback on_done, Fill fill);
+  void handle_with_status(done_callback on_done, Fill fill);
   template <class Response>
-  void answer_by_hash(revision at, Response& response, done_callback on_done);
+  void handle_hash(revision at, Response& response, done_callback on_done);
   template <class Response, class Ask>
-  void answer_by_rights(Response& response, done_callback on_done, Ask ask);
-  void clear(principal who, admission needed, bool is_operator, admitted_callback on_admitted);
-  void admit_stream(principal who, admission needed, admitted_callback on_admitted);
-  void admit_keep_alive(const credentials& shown, admitted_callback on_admitted);
-  void admit_to_member_list(const principal& who, admitted_callback on_admitted);
+  void handle_auth_rpc(Response& response, done_callback on_done, Ask action);
+  void authorize(principal requester, admission needed, bool is_operator,
+                 admitted_callback on_admitted);
+  void admit_stream(principal requester, admission needed, admitted_callback on_admitted);
+  void admit_keep_alive(const credentials& presented, admitted_callback on_admitted);
+  void admit_to_member_list(const principal& requester, admitted_callback on_admitted);
 
   std::shared_ptr<state> state_;
-  const principal who_;
+  const principal requester_;
   std::string token_; ///< Of a keep-alive stream.
   std::optional<call_limits> limits_;
-  bool has_room_ = false;      ///< The cluster was asked for alarms on behalf of its one call.
-  const bool is_first_ = true; ///< Else it is one that `admit` has made.
+  bool alarms_checked_ = false;    ///< The cluster was asked for alarms on behalf of its one call.
+  const bool owns_context_ = true; ///< Else it is one that `admit` has made.
 };
 
 } // namespace quorate::etcd

@@ -11,7 +11,7 @@ namespace {
 
 /// Each has 128 writes at a time, which travel in one message: more clients would send more
 /// messages, and fewer would send less at once than a disk can sync together.
-constexpr std::size_t clients_of_a_node = 8;
+constexpr std::size_t clients_per_node = 8;
 
 constexpr std::chrono::milliseconds status_timeout{1'000};
 
@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds status_timeout{1'000};
 
 cluster cluster_of(node& from, std::string url) {
   cluster out;
-  for (std::size_t i = 0; i < clients_of_a_node; ++i)
+  for (std::size_t i = 0; i < clients_per_node; ++i)
     out.clients.push_back(from.client());
   out.membership = from.membership();
   out.status = [&from] { return from.status(); };

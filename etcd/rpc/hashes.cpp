@@ -14,12 +14,13 @@ namespace {
 /// FNV-1a with 32 bits, the same in each release.
 class key_hash {
 public:
-  void add(const key_value& x) noexcept {
-    for (const std::uint64_t each : {x.created.value, x.modified.value, x.version, x.lease.value,
-                                     std::uint64_t{x.key.size()}, std::uint64_t{x.value.size()}})
+  void add(const key_value& entry) noexcept {
+    for (const std::uint64_t each :
+         {entry.created.value, entry.modified.value, entry.version, entry.lease.value,
+          std::uint64_t{entry.key.size()}, std::uint64_t{entry.value.size()}})
       for (unsigned shift = 0; shift < 64; shift += 8)
         add_byte(static_cast<unsigned char>(each >> shift));
-    for (const std::string_view text : {x.key, x.value})
+    for (const std::string_view text : {entry.key, entry.value})
       for (const auto each : text)
         add_byte(static_cast<unsigned char>(each));
   }
@@ -39,13 +40,13 @@ private:
 /// Waits, and takes the memory of one page.
 result<std::uint32_t> hash_of_keys(client& store, revision at) {
   constexpr std::uint64_t page_keys = 256;
-  range_options how;
-  how.at = at;
-  how.limit = page_keys;
-  how.level = read_level::local;
+  range_options options;
+  options.at = at;
+  options.limit = page_keys;
+  options.level = read_level::local;
   key_hash out;
   for (key_range rest;;) {
-    const auto page = store.range(rest, how);
+    const auto page = store.range(rest, options);
     if (!page)
       return page.error();
     for (const auto& each : page->entries)
@@ -60,7 +61,7 @@ result<std::uint32_t> hash_of_keys(client& store, revision at) {
 
 /// `at` none: now.
 template <class Response>
-void calls::answer_by_hash(revision at, Response& response, done_callback on_done) {
+void rpc_service::handle_hash(revision at, Response& response, done_callback on_done) {
   state_->context->blocking_tasks.run([self = state_, at, &response, on_done = std::move(on_done)] {
     auto& store = self->context->next_client();
     const auto status = store.status(read_level::local);
@@ -79,14 +80,15 @@ void calls::answer_by_hash(revision at, Response& response, done_callback on_don
   });
 }
 
-void calls::answer(const pb::HashRequest&, pb::HashResponse& response, done_callback on_done) {
-  answer_by_hash({}, response, std::move(on_done));
+void rpc_service::handle(const pb::HashRequest&, pb::HashResponse& response,
+                         done_callback on_done) {
+  handle_hash({}, response, std::move(on_done));
 }
 
-void calls::answer(const pb::HashKVRequest& request, pb::HashKVResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::HashKVRequest& request, pb::HashKVResponse& response,
+                         done_callback on_done) {
   const auto at = request.revision() > 0 ? static_cast<std::uint64_t>(request.revision()) : 0;
-  answer_by_hash(revision{at}, response, std::move(on_done));
+  handle_hash(revision{at}, response, std::move(on_done));
 }
 
 } // namespace quorate::etcd

@@ -16,17 +16,17 @@ namespace quorate::etcd {
 namespace pb = ::etcdserverpb;
 
 /// Never zero for a cluster that has a fingerprint: etcd's clients take zero for "not set".
-std::uint64_t cluster_number(const fingerprint& x) noexcept;
+std::uint64_t etcd_cluster_id(const fingerprint& x) noexcept;
 
 /// Etcd numbers its members by 64 bits, and programs expect long numbers. In hexadecimal, as
 /// etcdctl shows and takes them, ours end with the node's: 100000003 is node 3.
-constexpr std::uint64_t member_number(node_id x) noexcept {
+constexpr std::uint64_t etcd_member_id(node_id x) noexcept {
   return x ? (std::uint64_t{1} << 32U) | x.value : 0;
 }
 
 /// What `member add` answers for a node that has no id yet: eight drawn digits behind a 2.
-constexpr std::uint64_t announced_number(std::uint32_t drawn) noexcept {
-  return (std::uint64_t{2} << 32U) | drawn;
+constexpr std::uint64_t provisional_member_id(std::uint32_t random_bits) noexcept {
+  return (std::uint64_t{2} << 32U) | random_bits;
 }
 
 /// None, if no member has that number.
@@ -56,13 +56,13 @@ public:
     return member_.load(std::memory_order_relaxed);
   }
   /// Whether all of it is known. A node without a log has no term before it joins.
-  bool complete() const noexcept {
+  bool is_complete() const noexcept {
     return complete_.load(std::memory_order_relaxed);
   }
 
-  void fill(pb::ResponseHeader& to, revision at) const;
+  void fill(pb::ResponseHeader& header, revision store_revision) const;
   /// The same, after `note_revision(at)`.
-  void fill_and_note(pb::ResponseHeader& to, revision at);
+  void fill_and_record_revision(pb::ResponseHeader& to, revision at);
   /// For responses that belong to no revision of their own.
   void fill(pb::ResponseHeader& to) const {
     fill(to, newest());

@@ -17,7 +17,7 @@ public:
   }
 
   void on_request(const health::HealthCheckRequest& request) override {
-    if (is_answered_.exchange(true))
+    if (has_responded_.exchange(true))
       return;
     health::HealthCheckResponse now;
     now.set_status(request.service().empty() ? health::HealthCheckResponse::SERVING
@@ -34,7 +34,7 @@ public:
   std::optional<outcome> final_outcome() const override {
     return responses_.final_outcome();
   }
-  void on_client_gone() override {
+  void on_disconnect() override {
     responses_.close();
   }
   void close(const outcome& reason) override {
@@ -44,20 +44,21 @@ public:
 
 private:
   response_queue<health::HealthCheckResponse> responses_;
-  std::atomic<bool> is_answered_{false};
+  std::atomic<bool> has_responded_{false};
 };
 
 } // namespace
 
-void calls::answer(const health::HealthCheckRequest& request, health::HealthCheckResponse& response,
-                   const done_callback& on_done) {
+void rpc_service::handle(const health::HealthCheckRequest& request,
+                         health::HealthCheckResponse& response, const done_callback& on_done) {
   if (!request.service().empty())
     return on_done({status_code::not_found, "unknown service"});
   response.set_status(health::HealthCheckResponse::SERVING);
   on_done({});
 }
 
-std::shared_ptr<health_stream> calls::watch_health(ready_callback on_ready, bool needs_leader) {
+std::shared_ptr<health_stream> rpc_service::watch_health(ready_callback on_ready,
+                                                         bool needs_leader) {
   auto out = std::make_shared<health_watch>(std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;

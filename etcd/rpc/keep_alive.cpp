@@ -16,7 +16,7 @@ namespace {
 
 /// Requests of one stream without a response that the client has taken: more than a client has
 /// leases.
-constexpr std::size_t waiting_max = 100'000;
+constexpr std::size_t outstanding_requests_max = 100'000;
 
 /// Requests that come while others are with the store go together in the next call. Without a
 /// leader, the call is repeated until there is one.
@@ -24,7 +24,7 @@ class lease_renewals : public keep_alive_stream,
                        public closable,
                        public std::enable_shared_from_this<lease_renewals> {
 public:
-  lease_renewals(std::shared_ptr<call_context> context, client store, std::string token,
+  lease_renewals(std::shared_ptr<rpc_context> context, client store, std::string token,
                  ready_callback on_ready)
     : context_(std::move(context)),
       token_(std::move(token)),
@@ -36,7 +36,7 @@ public:
   void on_request(const pb::LeaseKeepAliveRequest& request) override {
     {
       const std::lock_guard guard{mutex_};
-      if (waiting_.size() + responses_.bytes() >= waiting_max)
+      if (waiting_.size() + responses_.bytes() >= outstanding_requests_max)
         responses_.finish(
           {status_code::resource_exhausted, "etcdserver: too many requests without an answer"});
       else
@@ -62,10 +62,10 @@ public:
     return responses_.final_outcome();
   }
 
-  void on_client_gone() override {
+  void on_disconnect() override {
     {
       const std::lock_guard guard{mutex_};
-      client_gone_ = true;
+      disconnected_ = true;
       waiting_.clear();
     }
     responses_.close();
@@ -81,7 +81,7 @@ private:
     std::vector<lease_id> leases;
     {
       const std::lock_guard guard{mutex_};
-      if (client_gone_ || renewing_ || waiting_.empty())
+      if (disconnected_ || renewing_ || waiting_.empty())
         return;
       renewing_ = true;
       leases = std::exchange(waiting_, {});
@@ -106,9 +106,9 @@ private:
                failure.code != status_code::unavailable
                || found.error().code == errc::shutting_down)
         responses_.finish(std::move(failure));
-      else if (!is_client_gone())
+      else if (!is_disconnected())
         return context_->timers.run_in(
-          call_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
+          rpc_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
     } else {
       has_renewed_ = true;
       for (const auto& each : *found) {
@@ -128,9 +128,9 @@ private:
     renew();
   }
 
-  bool is_client_gone() const {
+  bool is_disconnected() const {
     const std::lock_guard guard{mutex_};
-    return client_gone_;
+    return disconnected_;
   }
 
   void finish_if_done() {
@@ -138,7 +138,7 @@ private:
       responses_.finish({});
   }
 
-  const std::shared_ptr<call_context> context_;
+  const std::shared_ptr<rpc_context> context_;
   const std::string token_;  ///< Empty: none.
   bool has_renewed_ = false; ///< Used by `on_renewed`, of which one runs at a time.
   client client_;            ///< One, so that answers come in the order of the requests.
@@ -147,12 +147,13 @@ private:
   std::vector<lease_id> waiting_;
   bool renewing_ = false; ///< A call of the store isn't answered yet.
   bool half_closed_ = false;
-  bool client_gone_ = false;
+  bool disconnected_ = false;
 };
 
 } // namespace
 
-std::shared_ptr<keep_alive_stream> calls::keep_alive(ready_callback on_ready, bool needs_leader) {
+std::shared_ptr<keep_alive_stream> rpc_service::keep_alive(ready_callback on_ready,
+                                                           bool needs_leader) {
   auto out = std::make_shared<lease_renewals>(state_->context, store(), token_,
                                               std::move(on_ready));
   state_->context->add_stream(out, needs_leader);

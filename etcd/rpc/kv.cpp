@@ -5,73 +5,73 @@
 
 namespace quorate::etcd {
 
-void calls::answer(const pb::RangeRequest& request, pb::RangeResponse& response,
-                   done_callback on_done) {
-  if (auto fits = check(request); !fits)
-    return on_done(std::move(fits));
+void rpc_service::handle(const pb::RangeRequest& request, pb::RangeResponse& response,
+                         done_callback on_done) {
+  if (auto valid = check(request); !valid)
+    return on_done(std::move(valid));
   auto range = to_store(request);
   store().range(
     std::move(range.keys), range.how,
     respond<range_result>(state_, std::move(on_done), [&](auto& context, range_result found) {
-      context.headers.fill_and_note(*response.mutable_header(), found.newest);
+      context.headers.fill_and_record_revision(*response.mutable_header(), found.newest);
       fill(response, request, std::move(found));
     }));
 }
 
-void calls::answer(const pb::PutRequest& request, pb::PutResponse& response,
-                   done_callback on_done) {
-  if (auto fits = check(request); !fits)
-    return on_done(std::move(fits));
-  if (waits_for_room(request, response, on_done))
+void rpc_service::handle(const pb::PutRequest& request, pb::PutResponse& response,
+                         done_callback on_done) {
+  if (auto valid = check(request); !valid)
+    return on_done(std::move(valid));
+  if (defer_for_alarm_check(request, response, on_done))
     return;
   auto client = store();
   if (only_sets_value(request))
     return client.put(
       request.key(), request.value(), any,
       respond<revision>(state_, std::move(on_done), [&response](auto& context, revision at) {
-        context.headers.fill_and_note(*response.mutable_header(), at);
+        context.headers.fill_and_record_revision(*response.mutable_header(), at);
       }));
   client.put(
     to_store(request),
     respond<put_result>(state_, std::move(on_done), [&response](auto& context, put_result done) {
-      context.headers.fill_and_note(*response.mutable_header(), done.at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), done.at);
       fill(response, std::move(done));
     }));
 }
 
-void calls::answer(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response,
-                   done_callback on_done) {
-  if (auto fits = check(request); !fits)
-    return on_done(std::move(fits));
+void rpc_service::handle(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response,
+                         done_callback on_done) {
+  if (auto valid = check(request); !valid)
+    return on_done(std::move(valid));
   store().erase(
     to_store(request),
     respond<erase_result>(state_, std::move(on_done), [&response](auto& context, erase_result x) {
-      context.headers.fill_and_note(*response.mutable_header(), x.at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), x.at);
       fill(response, std::move(x));
     }));
 }
 
-void calls::answer(const pb::TxnRequest& request, pb::TxnResponse& response,
-                   done_callback on_done) {
-  if (auto fits = check(request); !fits)
-    return on_done(std::move(fits));
-  if (has_put(request) && waits_for_room(request, response, on_done))
+void rpc_service::handle(const pb::TxnRequest& request, pb::TxnResponse& response,
+                         done_callback on_done) {
+  if (auto valid = check(request); !valid)
+    return on_done(std::move(valid));
+  if (has_put(request) && defer_for_alarm_check(request, response, on_done))
     return;
   store().run(to_store(request),
               respond<txn_result>(state_, std::move(on_done), [&](auto& context, txn_result x) {
-                context.headers.fill_and_note(*response.mutable_header(), x.at);
+                context.headers.fill_and_record_revision(*response.mutable_header(), x.at);
                 fill(response, request, std::move(x));
               }));
 }
 
-void calls::answer(const pb::CompactionRequest& request, pb::CompactionResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::CompactionRequest& request, pb::CompactionResponse& response,
+                         done_callback on_done) {
   if (request.revision() <= 0)
     return on_done(refusal(status_code::out_of_range, texts::compacted));
   store().compact(
     revision{static_cast<std::uint64_t>(request.revision())},
     respond<revision>(state_, std::move(on_done), [&response](auto& context, revision at) {
-      context.headers.fill_and_note(*response.mutable_header(), at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), at);
     }));
 }
 

@@ -25,12 +25,12 @@ public:
     do
       count = std::max(before + 1, now > 0 ? static_cast<std::uint64_t>(now) : 0);
     while (!last_.compare_exchange_weak(before, count));
-    return lease_id{lowest + (count * members + member % members) % lowest};
+    return lease_id{id_min + (count * member_slots + member % member_slots) % id_min};
   }
 
 private:
-  static constexpr std::uint64_t members = 1'024;
-  static constexpr std::uint64_t lowest = std::uint64_t{1} << 62U;
+  static constexpr std::uint64_t member_slots = 1'024;
+  static constexpr std::uint64_t id_min = std::uint64_t{1} << 62U;
 
   std::atomic<std::uint64_t> last_{0};
 };

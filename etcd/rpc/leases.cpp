@@ -29,11 +29,11 @@ std::int64_t in_seconds(std::chrono::milliseconds x) {
 
 } // namespace
 
-void calls::answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse& response,
+                         done_callback on_done) {
   if (request.ttl() > ttl_max)
     return on_done(refusal(status_code::out_of_range, texts::ttl_too_large));
-  if (waits_for_room(request, response, on_done))
+  if (defer_for_alarm_check(request, response, on_done))
     return;
   const std::chrono::seconds ttl{std::max(request.ttl(), ttl_min)};
   auto answered = respond<lease_state>(state_, std::move(on_done),
@@ -42,29 +42,30 @@ void calls::answer(const pb::LeaseGrantRequest& request, pb::LeaseGrantResponse&
                                          response.set_id(id_of(x.id));
                                          response.set_ttl(in_seconds(x.ttl));
                                        });
-  auto by = store();
+  auto user_store = store();
   if (request.id() != 0)
-    return by.grant(ttl, lease_of(request.id()), std::move(answered));
+    return user_store.grant(ttl, lease_of(request.id()), std::move(answered));
   auto& context = *state_->context;
-  by.grant(ttl, context.lease_ids.next(context.headers.member()),
-           [by, ttl, answered = std::move(answered)](result<lease_state> granted) mutable {
-             if (!granted && granted.error().code == errc::lease_exists) // The store draws one.
-               return by.grant(ttl, {}, std::move(answered));
-             answered(std::move(granted));
-           });
+  user_store.grant(
+    ttl, context.lease_ids.next(context.headers.member()),
+    [user_store, ttl, answered = std::move(answered)](result<lease_state> granted) mutable {
+      if (!granted && granted.error().code == errc::lease_exists) // The store draws one.
+        return user_store.grant(ttl, {}, std::move(answered));
+      answered(std::move(granted));
+    });
 }
 
-void calls::answer(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::LeaseRevokeRequest& request, pb::LeaseRevokeResponse& response,
+                         done_callback on_done) {
   store().revoke(
     lease_of(request.id()),
     respond<revision>(state_, std::move(on_done), [&response](auto& context, revision at) {
-      context.headers.fill_and_note(*response.mutable_header(), at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), at);
     }));
 }
 
-void calls::answer(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiveResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::LeaseTimeToLiveRequest& request,
+                         pb::LeaseTimeToLiveResponse& response, done_callback on_done) {
   auto answered = respond<lease_state>(state_, std::move(on_done),
                                        [&](auto& context, lease_state state) {
                                          context.headers.fill(*response.mutable_header());
@@ -81,8 +82,8 @@ void calls::answer(const pb::LeaseTimeToLiveRequest& request, pb::LeaseTimeToLiv
     store().time_left(lease_of(request.id()), std::move(answered));
 }
 
-void calls::answer(const pb::LeaseLeasesRequest&, pb::LeaseLeasesResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::LeaseLeasesRequest&, pb::LeaseLeasesResponse& response,
+                         done_callback on_done) {
   store().leases(respond<std::vector<lease_state>>(
     state_, std::move(on_done), [&response](auto& context, std::vector<lease_state> all) {
       context.headers.fill(*response.mutable_header());

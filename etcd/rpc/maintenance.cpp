@@ -21,7 +21,7 @@ void fill_status(pb::StatusResponse& response, const node_status& status, alarms
   const auto bytes = database_bytes(status);
   response.set_dbsize(static_cast<std::int64_t>(bytes));
   response.set_dbsizeinuse(static_cast<std::int64_t>(bytes));
-  response.set_leader(member_number(status.leader));
+  response.set_leader(etcd_member_id(status.leader));
   response.set_raftindex(status.commit.value);
   response.set_raftappliedindex(status.applied.value);
   response.set_raftterm(status.current_term.value);
@@ -29,7 +29,7 @@ void fill_status(pb::StatusResponse& response, const node_status& status, alarms
   if (!status.leader)
     response.add_errors(std::string{texts::no_leader});
   if (is_full(status))
-    raised.insert(member_number(status.id));
+    raised.insert(etcd_member_id(status.id));
   for (const auto member : raised)
     response.add_errors("memberID:" + std::to_string(member) + " alarm:NOSPACE");
   if (status.halted.code != errc::none)
@@ -40,7 +40,7 @@ void fill_status(pb::StatusResponse& response, const node_status& status, alarms
 
 /// `fill(context, status)` writes the response, and returns the outcome.
 template <class Fill>
-void calls::answer_by_status(done_callback on_done, Fill fill) {
+void rpc_service::handle_with_status(done_callback on_done, Fill fill) {
   state_->context->blocking_tasks.run(
     [self = state_, on_done = std::move(on_done), fill = std::move(fill)] {
       const auto found = self->context->backend().status();
@@ -51,8 +51,9 @@ void calls::answer_by_status(done_callback on_done, Fill fill) {
     });
 }
 
-void calls::answer(const pb::StatusRequest&, pb::StatusResponse& response, done_callback on_done) {
-  answer_by_status(std::move(on_done), [&response](auto& context, const node_status& status) {
+void rpc_service::handle(const pb::StatusRequest&, pb::StatusResponse& response,
+                         done_callback on_done) {
+  handle_with_status(std::move(on_done), [&response](auto& context, const node_status& status) {
     context.headers.fill(*response.mutable_header());
     fill_status(response, status, context.alarms->last_read());
     return outcome{};
@@ -60,7 +61,7 @@ void calls::answer(const pb::StatusRequest&, pb::StatusResponse& response, done_
 }
 
 /// Without a leader, it lists what is known here.
-void calls::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
+void rpc_service::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
   auto& context = *state_->context;
   const auto level = context.has_leader ? read_level::linearizable : read_level::local;
   context.alarms->read(
@@ -76,8 +77,8 @@ void calls::list_alarms(pb::AlarmResponse& response, done_callback on_done) {
     });
 }
 
-void calls::answer(const pb::AlarmRequest& request, pb::AlarmResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::AlarmRequest& request, pb::AlarmResponse& response,
+                         done_callback on_done) {
   const bool raises = request.action() == pb::AlarmRequest::ACTIVATE;
   const bool changes = raises || request.action() == pb::AlarmRequest::DEACTIVATE;
   if (raises && request.alarm() == pb::CORRUPT)
@@ -86,22 +87,23 @@ void calls::answer(const pb::AlarmRequest& request, pb::AlarmResponse& response,
     return on_done({});
   if (!changes)
     return list_alarms(response, std::move(on_done));
-  state_->context->blocking_tasks.run([self = state_, by = store(), member = request.memberid(),
-                                       raises, &response, on_done = std::move(on_done)] {
+  state_->context->blocking_tasks.run([self = state_, user_store = store(),
+                                       member = request.memberid(), raises, &response,
+                                       on_done = std::move(on_done)] {
     auto& context = *self->context;
-    const auto changed = context.alarms->set(by, member, raises);
+    const auto changed = context.alarms->set(user_store, member, raises);
     if (!changed)
       return on_done(outcome_of(changed.error()));
     if (raises || *changed)
       add_alarm(response, member);
     // By then the other members have looked at their data.
-    context.timers.run_in(3 * call_context::refresh_interval, [self, on_done] { on_done({}); });
+    context.timers.run_in(3 * rpc_context::refresh_interval, [self, on_done] { on_done({}); });
   });
 }
 
 /// There is nothing to do: erased data gives back its space by itself.
-void calls::answer(const pb::DefragmentRequest&, pb::DefragmentResponse&,
-                   const done_callback& on_done) {
+void rpc_service::handle(const pb::DefragmentRequest&, pb::DefragmentResponse&,
+                         const done_callback& on_done) {
   on_done({});
 }
 

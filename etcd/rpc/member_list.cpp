@@ -16,9 +16,9 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds valid_for{1'000};
+constexpr milliseconds member_cache_ttl{1'000};
 /// Nodes hardly ever change their URLs.
-constexpr milliseconds url_valid_for{30'000};
+constexpr milliseconds url_cache_ttl{30'000};
 /// Up to so many spares are asked for their URLs, too.
 constexpr std::size_t spares_max = 16;
 
@@ -53,7 +53,7 @@ result<nodes_view> nodes_to_list(membership_client membership, node_id self) {
   return std::move(found->nodes);
 }
 
-std::string_view value_in(const std::optional<versioned_value>& x) {
+std::string_view value_or_empty(const std::optional<versioned_value>& x) {
   return x ? std::string_view{x->value} : std::string_view{};
 }
 
@@ -65,26 +65,26 @@ std::optional<std::vector<pb::Member>> member_list::cached() const {
 }
 
 std::vector<pb::Member> member_list::fetch() {
-  const std::lock_guard fetches{fetching_};
+  const std::lock_guard fetches{fetch_mutex_};
   if (auto newest = cached()) // Another thread has fetched them meanwhile.
     return *std::move(newest);
   return refresh(read_level::local);
 }
 
-std::vector<pb::Member> member_list::fetch_anew() {
-  const std::lock_guard fetches{fetching_};
+std::vector<pb::Member> member_list::fetch_uncached() {
+  const std::lock_guard fetches{fetch_mutex_};
   return refresh(read_level::linearizable);
 }
 
 result<std::vector<pb::Member>> member_list::fetch_linearizable() {
-  const std::lock_guard fetches{fetching_};
+  const std::lock_guard fetches{fetch_mutex_};
   const auto self = cluster_.status();
   auto found = self ? read(self->id, read_level::linearizable) : self.error();
   if (!found)
     return found.error();
-  if (found->all.nodes().version < std::max(self->version, roster_.nodes().version))
+  if (found->members.nodes().version < std::max(self->version, roster_.nodes().version))
     return make_error(errc::no_leader); // A deposed leader has replied.
-  keep(*std::move(found));
+  adopt_roster(*std::move(found));
   return update_cache(self->id);
 }
 
@@ -95,10 +95,10 @@ std::vector<pb::Member> member_list::refresh(read_level level) {
   return update_cache(self ? self->id : node_id{});
 }
 
-void member_list::keep(stored_roster found) {
+void member_list::adopt_roster(stored_roster found) {
   // Else a member that has started and is removed would be awaited again. The next fetch retries.
-  static_cast<void>(write(found, found.all));
-  roster_ = std::move(found.all);
+  static_cast<void>(write(found, found.members));
+  roster_ = std::move(found.members);
 }
 
 std::vector<pb::Member> member_list::update_cache(node_id self) {
@@ -106,17 +106,17 @@ std::vector<pb::Member> member_list::update_cache(node_id self) {
   known_urls urls{self, cluster_.url, {}, cluster_.has_tls ? "https://" : "http://"};
   for (const auto& [id, known] : urls_)
     if (!known.url.empty())
-      urls.others.emplace(id, known.url);
+      urls.queried_urls.emplace(id, known.url);
   const std::lock_guard guard{mutex_};
   members_ = members_of(roster_, urls);
-  valid_until_ = clock::now() + valid_for;
+  valid_until_ = clock::now() + member_cache_ttl;
   return members_;
 }
 
 void member_list::fetch_roster(const node_status& self, read_level level) {
   if (knows_of_leader(self)) // Without a leader, no node would answer.
     if (auto found = read(self.id, level))
-      keep(*std::move(found));
+      adopt_roster(*std::move(found));
   if (roster_.nodes().rows.empty() && self.id) {
     nodes_view alone;
     alone.rows.push_back(row_of(self));
@@ -140,19 +140,19 @@ result<stored_roster> member_list::read(node_id self, read_level level) const {
   auto nodes = nodes_to_list(*cluster_.membership, self);
   if (!nodes)
     return nodes.error();
-  auto announced = announcements_in(value_in(*stored), cluster_number(nodes->cluster));
+  auto announced = parse_announcements(value_or_empty(*stored), etcd_cluster_id(nodes->cluster));
   return stored_roster{roster{std::move(*nodes), std::move(announced)}, std::move(*stored)};
 }
 
 result<void> member_list::write(const stored_roster& before, const roster& after) const {
-  if (after.target() != before.all.target()) {
+  if (after.target() != before.members.target()) {
     auto membership = *cluster_.membership;
     const bool allows_even = after.target() % 2 == 0;
     if (const auto set = membership.set_target(after.target(), allows_even); !set)
       return set.error();
   }
-  auto text = to_text(after.announced(), cluster_number(after.nodes().cluster));
-  if (text == value_in(before.announcements))
+  auto text = to_text(after.announced(), etcd_cluster_id(after.nodes().cluster));
+  if (text == value_or_empty(before.announcements))
     return {};
   return replace_value(cluster_.clients.front(), announcements_key, before.announcements,
                        std::move(text));
@@ -166,7 +166,7 @@ void member_list::fetch_urls(node_id self) {
     if (const auto cached = urls_.find(row.record.id); cached != urls_.end())
       remaining.insert(*cached);
   urls_ = std::move(remaining);
-  std::vector<std::pair<node_id, std::future<result<std::string>>>> asked;
+  std::vector<std::pair<node_id, std::future<result<std::string>>>> queries;
   for (const auto& row : roster_.nodes().rows) {
     const auto id = row.record.id;
     if (!labels_of(roster_.nodes(), id).client_url.empty()) {
@@ -174,12 +174,12 @@ void member_list::fetch_urls(node_id self) {
       continue;
     }
     const auto cached = urls_.find(id);
-    if (id == self || (cached != urls_.end() && now - cached->second.asked_at < url_valid_for))
+    if (id == self || (cached != urls_.end() && now - cached->second.queried_at < url_cache_ttl))
       continue;
-    urls_[id].asked_at = now; // Also if it doesn't answer: its last URL still counts then.
-    asked.emplace_back(id, std::async(std::launch::async, cluster_.url_of, row.record));
+    urls_[id].queried_at = now; // Also if it doesn't answer: its last URL still counts then.
+    queries.emplace_back(id, std::async(std::launch::async, cluster_.url_of, row.record));
   }
-  for (auto& [id, answer] : asked)
+  for (auto& [id, answer] : queries)
     if (auto url = answer.get())
       urls_[id].url = std::move(*url);
 }

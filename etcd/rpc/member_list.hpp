@@ -18,7 +18,7 @@ namespace quorate::etcd {
 
 /// A roster as it was read.
 struct stored_roster {
-  roster all;
+  roster members;
   std::optional<versioned_value> announcements; ///< What their key had.
 };
 
@@ -28,7 +28,7 @@ struct stored_roster {
 /// Thread safety: all methods may be called from any thread.
 class member_list {
 public:
-  explicit member_list(const cluster& of) : cluster_(of) {
+  explicit member_list(const cluster& backend) : cluster_(backend) {
     // nop
   }
 
@@ -37,7 +37,7 @@ public:
   /// Waits for answers, unless those that are cached are new enough.
   std::vector<pb::Member> fetch();
   /// The same after a change of membership, which it has.
-  std::vector<pb::Member> fetch_anew();
+  std::vector<pb::Member> fetch_uncached();
   /// Includes every acknowledged change, and fails instead of returning an older list.
   result<std::vector<pb::Member>> fetch_linearizable();
 
@@ -52,18 +52,18 @@ private:
 
   struct client_url {
     std::string url; ///< Empty: the node serves no clients of etcd.
-    clock::time_point asked_at;
+    clock::time_point queried_at;
   };
 
   result<stored_roster> read(node_id self, read_level level) const;
   std::vector<pb::Member> refresh(read_level level);
   void fetch_roster(const node_status& self, read_level level);
-  void keep(stored_roster found);
+  void adopt_roster(stored_roster found);
   std::vector<pb::Member> update_cache(node_id self);
   void fetch_urls(node_id self);
 
   const cluster& cluster_;
-  std::mutex fetching_; ///< Of what follows.
+  std::mutex fetch_mutex_; ///< Of what follows.
   roster roster_;
   std::map<node_id, client_url> urls_;
 

@@ -4,18 +4,19 @@
 
 namespace quorate::etcd {
 
-std::vector<pb::Member> members_of(const roster& all, const known_urls& urls) {
+std::vector<pb::Member> members_of(const roster& members, const known_urls& urls) {
   std::vector<pb::Member> out;
-  for (const auto& row : all.nodes().rows) {
+  for (const auto& row : members.nodes().rows) {
     const auto id = row.record.id;
-    auto url = id == urls.own ? urls.own_url : labels_of(all.nodes(), id).client_url;
-    if (const auto other = urls.others.find(id); url.empty() && other != urls.others.end())
+    auto url = id == urls.local_id ? urls.local_url : labels_of(members.nodes(), id).client_url;
+    if (const auto other = urls.queried_urls.find(id);
+        url.empty() && other != urls.queried_urls.end())
       url = other->second;
-    const auto* announced = all.announcement_of(member_number(id));
+    const auto* announced = members.announcement_of(etcd_member_id(id));
     if (row.role == node_role::outsider && url.empty() && announced == nullptr)
       continue;
     auto& next = out.emplace_back();
-    next.set_id(member_number(id));
+    next.set_id(etcd_member_id(id));
     next.set_name(row.record.name);
     if (announced != nullptr && !announced->urls.empty())
       next.mutable_peerurls()->Add(announced->urls.begin(), announced->urls.end());
@@ -25,13 +26,13 @@ std::vector<pb::Member> members_of(const roster& all, const known_urls& urls) {
       next.add_clienturls(url);
     next.set_islearner(row.role == node_role::outsider || row.role == node_role::learner);
   }
-  for (const auto& each : all.announced()) {
-    if (each.node)
+  for (const auto& added : members.announced()) {
+    if (added.node)
       continue;
     auto& next = out.emplace_back();
-    next.set_id(each.number);
-    next.mutable_peerurls()->Add(each.urls.begin(), each.urls.end());
-    next.set_islearner(each.kind == added_as::learner);
+    next.set_id(added.member_id);
+    next.mutable_peerurls()->Add(added.urls.begin(), added.urls.end());
+    next.set_islearner(added.kind == added_as::learner);
   }
   return out;
 }

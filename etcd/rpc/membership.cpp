@@ -16,7 +16,7 @@ namespace {
 constexpr int roster_attempts_max = 10;
 
 template <class Response>
-void list(Response& response, const std::vector<pb::Member>& all) {
+void add_members(Response& response, const std::vector<pb::Member>& all) {
   for (const auto& each : all)
     *response.add_members() = each;
 }
@@ -49,7 +49,7 @@ void change_members(const std::shared_ptr<State>& state, Response& response, don
       return on_done(refusal(status_code::not_found, texts::member_unknown));
     if (auto changed = change(context); !changed)
       return on_done(std::move(changed));
-    list(response, context.members.fetch_anew());
+    add_members(response, context.members.fetch_uncached());
     context.headers.fill(*response.mutable_header());
     on_done({});
   });
@@ -62,7 +62,7 @@ outcome change_roster(const member_list& members, Decide decide) {
     const auto before = members.read();
     if (!before)
       return outcome_of(before.error());
-    auto after = before->all;
+    auto after = before->members;
     if (auto decided = decide(after); !decided)
       return decided;
     const auto written = members.write(*before, after);
@@ -73,13 +73,13 @@ outcome change_roster(const member_list& members, Decide decide) {
 }
 
 /// None: it hasn't started, or there is no such member.
-result<node_id> node_with_number(const member_list& members, std::uint64_t member) {
+result<node_id> resolve_member_id(const member_list& members, std::uint64_t member) {
   if (const auto id = node_of(member))
     return id;
   const auto found = members.read();
   if (!found)
     return found.error();
-  const auto* row = found->all.node_named(member);
+  const auto* row = found->members.find_node(member);
   return row != nullptr ? row->record.id : node_id{};
 }
 
@@ -88,32 +88,32 @@ std::vector<std::string> peer_urls_of(const Request& request) {
   return {request.peerurls().begin(), request.peerurls().end()};
 }
 
-outcome add_member(call_context& context, const pb::MemberAddRequest& request, pb::Member& added) {
+outcome add_member(rpc_context& context, const pb::MemberAddRequest& request, pb::Member& added) {
   *added.mutable_peerurls() = request.peerurls();
-  return change_roster(context.members, [&](roster& all) {
-    const auto* known = all.node_at(peer_urls_of(request));
+  return change_roster(context.members, [&](roster& members) {
+    const auto* known = members.find_node_by_url(peer_urls_of(request));
     if (known != nullptr && known->record.state == node_state::standby) {
-      added.set_id(member_number(known->record.id));
+      added.set_id(etcd_member_id(known->record.id));
       auto membership = *context.backend().membership;
       return outcome_of_change(membership.activate(known->record.id));
     }
-    added.set_id(announced_number(std::random_device{}()));
-    return all.add(added.id(), peer_urls_of(request), request.islearner());
+    added.set_id(provisional_member_id(std::random_device{}()));
+    return members.add(added.id(), peer_urls_of(request), request.islearner());
   });
 }
 
 /// The target is raised only for a learner that the leader would take now. Automation may fill the
 /// place first, and with another learner: naming all members puts that right.
-outcome promote_member(call_context& context, std::uint64_t member) {
+outcome promote_member(rpc_context& context, std::uint64_t member) {
   auto membership = *context.backend().membership;
   std::vector<node_id> wanted;
-  auto has_room = change_roster(context.members, [&](roster& all) {
+  auto has_room = change_roster(context.members, [&](roster& members) {
     wanted.clear();
-    auto decided = all.promote(member);
-    if (!decided || all.node_named(member)->role == node_role::voter)
+    auto decided = members.promote(member);
+    if (!decided || members.find_node(member)->role == node_role::voter)
       return decided;
-    wanted = all.voters();
-    wanted.push_back(all.node_named(member)->record.id);
+    wanted = members.voters();
+    wanted.push_back(members.find_node(member)->record.id);
     return outcome_of_change(membership.dry_run().reconfigure(wanted));
   });
   if (!has_room || wanted.empty())
@@ -136,18 +136,19 @@ outcome check_removal(membership_client& membership, const roster& all, node_id 
 
 /// Ignores `min_members`, because etcd's replacement procedure may start with the removal. The
 /// leader still requires a live quorum.
-outcome remove_member(call_context& context, std::uint64_t member) {
+outcome remove_member(rpc_context& context, std::uint64_t member) {
   const auto before = context.members.read();
   if (!before)
     return outcome_of(before.error());
-  const auto* row = before->all.node_named(member);
+  const auto* row = before->members.find_node(member);
   const auto node = row != nullptr ? row->record.id : node_of(member);
   if (!node)
     return change_roster(context.members, [&](roster& all) { return all.withdraw(member); });
   auto membership = *context.backend().membership;
-  if (auto allowed = check_removal(membership, before->all, node); !allowed)
+  if (auto allowed = check_removal(membership, before->members, node); !allowed)
     return allowed;
-  if (const auto target = before->all.target_without(node); target != before->all.target()) {
+  if (const auto target = before->members.target_without(node);
+      target != before->members.target()) {
     // Lowering the target first would release another voter, and removing the node first might halt
     // this endpoint. So the node is parked in between.
     if (const auto parked = membership.park(node, true); !parked)
@@ -171,7 +172,7 @@ void list_linearizably(const std::shared_ptr<State>& state, client store,
     if (!all)
       return on_done(outcome_of(all.error()));
     state->context->headers.fill(*response.mutable_header(), revision{});
-    list(response, *all);
+    add_members(response, *all);
     on_done({});
   };
   store.get(announcements_key, read_level::linearizable, [state, fetch, on_done](const auto& read) {
@@ -183,8 +184,8 @@ void list_linearizably(const std::shared_ptr<State>& state, client store,
 
 } // namespace
 
-void calls::answer(const pb::MemberListRequest& request, pb::MemberListResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::MemberListRequest& request, pb::MemberListResponse& response,
+                         done_callback on_done) {
   auto& context = *state_->context;
   if (request.linearizable() && context.backend().membership) {
     const auto& store = context.next_client();
@@ -192,7 +193,7 @@ void calls::answer(const pb::MemberListRequest& request, pb::MemberListResponse&
   }
   const auto fill = [&response](auto& shared, const auto& all) {
     shared.headers.fill(*response.mutable_header(), revision{}); // As etcd does.
-    list(response, all);
+    add_members(response, all);
   };
   if (const auto known = context.members.cached()) {
     fill(context, *known);
@@ -204,50 +205,49 @@ void calls::answer(const pb::MemberListRequest& request, pb::MemberListResponse&
   });
 }
 
-void calls::answer(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
-                   done_callback on_done) {
-  auto name_it = [&response, on_done = std::move(on_done)](outcome added) {
+void rpc_service::handle(const pb::MemberAddRequest& request, pb::MemberAddResponse& response,
+                         done_callback on_done) {
+  auto fill_added_member = [&response, on_done = std::move(on_done)](outcome added) {
     for (const auto& each : response.members())
       if (each.id() == response.member().id())
         *response.mutable_member() = each;
     on_done(std::move(added));
   };
-  change_members(state_, response, std::move(name_it), [&](call_context& context) {
+  change_members(state_, response, std::move(fill_added_member), [&](rpc_context& context) {
     return add_member(context, request, *response.mutable_member());
   });
 }
 
-void calls::answer(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
-                   done_callback on_done) {
-  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
-    return remove_member(context, request.id());
-  });
+void rpc_service::handle(const pb::MemberRemoveRequest& request, pb::MemberRemoveResponse& response,
+                         done_callback on_done) {
+  change_members(state_, response, std::move(on_done),
+                 [&request](rpc_context& context) { return remove_member(context, request.id()); });
 }
 
-void calls::answer(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
-                   done_callback on_done) {
-  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+void rpc_service::handle(const pb::MemberUpdateRequest& request, pb::MemberUpdateResponse& response,
+                         done_callback on_done) {
+  change_members(state_, response, std::move(on_done), [&request](rpc_context& context) {
     return change_roster(context.members, [&](roster& all) {
       return all.update(request.id(), peer_urls_of(request));
     });
   });
 }
 
-void calls::answer(const pb::MemberPromoteRequest& request, pb::MemberPromoteResponse& response,
-                   done_callback on_done) {
-  change_members(state_, response, std::move(on_done), [&request](call_context& context) {
+void rpc_service::handle(const pb::MemberPromoteRequest& request,
+                         pb::MemberPromoteResponse& response, done_callback on_done) {
+  change_members(state_, response, std::move(on_done), [&request](rpc_context& context) {
     return promote_member(context, request.id());
   });
 }
 
-void calls::answer(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::MoveLeaderRequest& request, pb::MoveLeaderResponse& response,
+                         done_callback on_done) {
   state_->context->blocking_tasks.run(
     [self = state_, &request, &response, on_done = std::move(on_done)] {
       auto& context = *self->context;
       if (const auto own = context.backend().status(); own && own->leader != own->id)
         return on_done(refusal(status_code::failed_precondition, "etcdserver: not leader"));
-      const auto id = node_with_number(context.members, request.targetid());
+      const auto id = resolve_member_id(context.members, request.targetid());
       if (!id || !*id || !context.backend().membership)
         return on_done(
           refusal(status_code::failed_precondition, "etcdserver: bad leader transferee"));

@@ -11,7 +11,7 @@
 namespace quorate::etcd {
 
 /// 0: it has no such counter.
-inline std::uint64_t value_of(const node_status& status, std::string_view name) {
+inline std::uint64_t counter_value(const node_status& status, std::string_view name) {
   const auto found = std::find_if(status.counters.begin(), status.counters.end(),
                                   [&](const counter& each) { return each.name == name; });
   return found != status.counters.end() ? found->value : 0;
@@ -26,7 +26,7 @@ inline bool is_full(const node_status& status) {
 /// take for an answer that lacks it.
 inline std::uint64_t database_bytes(const node_status& status) {
   return std::max<std::uint64_t>(
-    value_of(status, "memory_bytes") + value_of(status, "kv_history_bytes"), 1);
+    counter_value(status, "memory_bytes") + counter_value(status, "kv_history_bytes"), 1);
 }
 
 /// A node without a log isn't told who leads, but it says when it finds nobody.

@@ -19,7 +19,7 @@ bool is_filtered(const pb::RangeRequest& x) {
 /// The store sorts ranges with a limit, and then returns only what the response needs. Without a
 /// limit, all keys come anyway, in several answers, so they are sorted here. Etcd has a quirk that
 /// has to be kept: without an order, it sorts only the first keys, one more than the limit.
-bool is_sorted_here(const pb::RangeRequest& x) {
+bool needs_local_sort(const pb::RangeRequest& x) {
   if (x.sort_target() == pb::RangeRequest::KEY || x.count_only())
     return false;
   return x.limit() <= 0 || (x.sort_order() == pb::RangeRequest::NONE && !is_filtered(x));
@@ -89,7 +89,7 @@ outcome check(const pb::RangeRequest& request) {
     return refusal(status_code::invalid_argument, texts::no_key);
   if (!pb::RangeRequest::SortOrder_IsValid(request.sort_order())
       || !pb::RangeRequest::SortTarget_IsValid(request.sort_target()))
-    return refusal(status_code::invalid_argument, texts::bad_order);
+    return refusal(status_code::invalid_argument, texts::invalid_sort_option);
   return {};
 }
 
@@ -102,7 +102,7 @@ range_request to_store(const pb::RangeRequest& request) {
   options.count_only = request.count_only();
   options.keys_only = request.keys_only();
   options.level = request.serializable() ? read_level::local : read_level::linearizable;
-  if (is_sorted_here(request)) {
+  if (needs_local_sort(request)) {
     options.limit += options.limit != 0 ? 1 : 0;
     options.keys_only = request.keys_only() && request.sort_target() != pb::RangeRequest::VALUE;
   } else {
@@ -122,26 +122,26 @@ range_request to_store(const pb::RangeRequest& request) {
 }
 
 void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found) {
-  if (is_sorted_here(request))
+  if (needs_local_sort(request))
     sort_and_limit(request, found);
   response.set_more(found.more);
   response.set_count(static_cast<std::int64_t>(found.count));
-  auto& all = *response.mutable_kvs();
-  all.Reserve(static_cast<int>(found.entries.size()));
+  auto& entries = *response.mutable_kvs();
+  entries.Reserve(static_cast<int>(found.entries.size()));
   for (auto& each : found.entries) {
     if (request.keys_only())
       each.value.clear();
-    fill(*all.Add(), std::move(each));
+    fill(*entries.Add(), std::move(each));
   }
 }
 
-void fill(mvccpb::KeyValue& to, key_value from) {
-  to.set_key(std::move(from.key));
-  to.set_value(std::move(from.value));
-  to.set_create_revision(static_cast<std::int64_t>(from.created.value));
-  to.set_mod_revision(static_cast<std::int64_t>(from.modified.value));
-  to.set_version(static_cast<std::int64_t>(from.version));
-  to.set_lease(static_cast<std::int64_t>(from.lease.value));
+void fill(mvccpb::KeyValue& message, key_value from) {
+  message.set_key(std::move(from.key));
+  message.set_value(std::move(from.value));
+  message.set_create_revision(static_cast<std::int64_t>(from.created.value));
+  message.set_mod_revision(static_cast<std::int64_t>(from.modified.value));
+  message.set_version(static_cast<std::int64_t>(from.version));
+  message.set_lease(static_cast<std::int64_t>(from.lease.value));
 }
 
 } // namespace quorate::etcd

@@ -26,6 +26,6 @@ range_request to_store(const pb::RangeRequest& request);
 /// Fills all but the header. Sorts, limits and strips the entries where the store hasn't done so.
 void fill(pb::RangeResponse& response, const pb::RangeRequest& request, range_result found);
 
-void fill(mvccpb::KeyValue& to, key_value from);
+void fill(mvccpb::KeyValue& message, key_value from);
 
 } // namespace quorate::etcd

@@ -29,7 +29,7 @@ public:
     const std::lock_guard guard{mutex_};
     if (closed_ || result_)
       return;
-    waiting_.emplace_back(std::move(response), bytes);
+    queue_.emplace_back(std::move(response), bytes);
     bytes_ += bytes;
   }
 
@@ -45,7 +45,7 @@ public:
   void notify() {
     {
       const std::lock_guard guard{mutex_};
-      if (closed_ || !sender_waits_ || (waiting_.empty() && !result_))
+      if (closed_ || !sender_waits_ || (queue_.empty() && !result_))
         return;
       sender_waits_ = false;
       notifying_.push_back(std::this_thread::get_id());
@@ -58,19 +58,19 @@ public:
 
   std::optional<Response> take() {
     const std::lock_guard guard{mutex_};
-    if (waiting_.empty()) {
+    if (queue_.empty()) {
       sender_waits_ = !result_;
       return std::nullopt;
     }
-    std::optional out{std::move(waiting_.front().first)};
-    bytes_ -= waiting_.front().second;
-    waiting_.pop_front();
+    std::optional out{std::move(queue_.front().first)};
+    bytes_ -= queue_.front().second;
+    queue_.pop_front();
     return out;
   }
 
   std::optional<outcome> final_outcome() const {
     const std::lock_guard guard{mutex_};
-    return waiting_.empty() ? result_ : std::nullopt;
+    return queue_.empty() ? result_ : std::nullopt;
   }
 
   /// Of all responses that wait.
@@ -83,7 +83,7 @@ public:
   void close() {
     std::unique_lock lock{mutex_};
     closed_ = true;
-    waiting_.clear();
+    queue_.clear();
     bytes_ = 0;
     const auto this_thread = std::this_thread::get_id();
     notified_.wait(lock, [&] {
@@ -95,7 +95,7 @@ public:
 private:
   const ready_callback on_ready_;
   mutable std::mutex mutex_; ///< Of what follows.
-  std::deque<std::pair<Response, std::size_t>> waiting_;
+  std::deque<std::pair<Response, std::size_t>> queue_;
   std::size_t bytes_ = 0;
   std::optional<outcome> result_;
   bool sender_waits_ = true;

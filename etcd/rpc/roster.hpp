@@ -35,8 +35,8 @@ public:
   }
 
   // Null: there is none.
-  const node_row* node_named(std::uint64_t member) const;
-  const node_row* node_at(const std::vector<std::string>& urls) const;
+  const node_row* find_node(std::uint64_t member) const;
+  const node_row* find_node_by_url(const std::vector<std::string>& urls) const;
   const announcement* announcement_of(std::uint64_t member) const;
 
   std::vector<node_id> voters() const;
@@ -58,19 +58,19 @@ public:
 
 private:
   /// False: nothing is left to keep of it.
-  bool settle(announcement& x) const;
+  bool reconcile(announcement& entry) const;
   announcement* find(std::uint64_t member);
   void erase(const announcement& x);
   /// By another one than `member`.
-  bool is_taken(const std::vector<std::string>& urls, std::uint64_t member) const;
+  bool are_urls_taken(const std::vector<std::string>& urls, std::uint64_t member) const;
 
   std::size_t count(node_role role) const;
-  bool awaits_vote(const announcement& x) const;
+  bool awaits_promotion(const announcement& x) const;
   /// Voters, and those that were added to become one.
-  std::size_t members_to_be() const;
-  bool has_place_for_learner() const;
+  std::size_t expected_voters() const;
+  bool has_learner_capacity() const;
   /// False: there was room.
-  bool make_room();
+  bool ensure_vacancy();
 
   nodes_view nodes_;
   std::vector<announcement> announced_;

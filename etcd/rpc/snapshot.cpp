@@ -18,15 +18,15 @@ namespace {
 
 /// Clients take no message above 4 MiB.
 constexpr std::size_t blob_bytes_max = std::size_t{256} << 10;
-constexpr std::size_t blobs_ahead_bytes = 4 * blob_bytes_max;
+constexpr std::size_t buffered_bytes_max = 4 * blob_bytes_max;
 /// A client that doesn't read keeps an image in memory, and the next snapshot waiting.
-constexpr std::chrono::seconds unread_max{60};
+constexpr std::chrono::seconds stalled_client_timeout{60};
 
-class snapshot_call final : public snapshot_stream,
-                            public closable,
-                            public std::enable_shared_from_this<snapshot_call> {
+class snapshot_rpc final : public snapshot_stream,
+                           public closable,
+                           public std::enable_shared_from_this<snapshot_rpc> {
 public:
-  snapshot_call(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
+  snapshot_rpc(std::shared_ptr<rpc_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
       store_(std::move(store)),
       responses_(std::move(on_ready)) {
@@ -34,7 +34,7 @@ public:
   }
 
   void on_request(const pb::SnapshotRequest&) override {
-    if (!has_begun_.exchange(true))
+    if (!started_.exchange(true))
       context_->snapshots.run([self = shared_from_this()] { self->save(); });
   }
 
@@ -53,45 +53,45 @@ public:
     return responses_.final_outcome();
   }
 
-  void on_client_gone() override {
+  void on_disconnect() override {
     responses_.close();
-    give_up();
+    abort_transfer();
   }
 
   void close(const outcome& reason) override {
     responses_.finish(reason);
-    give_up();
+    abort_transfer();
     responses_.notify();
   }
 
 private:
-  void give_up() {
+  void abort_transfer() {
     const std::lock_guard guard{mutex_};
-    is_over_ = true;
+    aborted_ = true;
     changed_.notify_one();
   }
 
   /// False: nobody wants more.
-  bool wait_for_room() {
+  bool wait_for_buffer_space() {
     std::unique_lock lock{mutex_};
-    const auto may_go_on = [this] { return is_over_ || responses_.bytes() < blobs_ahead_bytes; };
-    return changed_.wait_for(lock, unread_max, may_go_on) && !is_over_;
+    const auto may_go_on = [this] { return aborted_ || responses_.bytes() < buffered_bytes_max; };
+    return changed_.wait_for(lock, stalled_client_timeout, may_go_on) && !aborted_;
   }
 
   void save() {
-    if (!wait_for_room())
+    if (!wait_for_buffer_space())
       return;
-    backup::save_options how;
-    how.format = backup::file_format::etcd;
-    how.progress = [this](std::uint64_t done, std::uint64_t all) { remaining_ = all - done; };
+    backup::save_options options;
+    options.format = backup::file_format::etcd;
+    options.progress = [this](std::uint64_t done, std::uint64_t all) { remaining_ = all - done; };
     const auto saved = backup::save(
-      store_, [this](std::string_view bytes) { return send(bytes); }, how);
+      store_, [this](std::string_view bytes) { return send(bytes); }, options);
     close(saved ? outcome{} : outcome_of(saved.error()));
   }
 
   result<void> send(std::string_view bytes) {
     while (!bytes.empty()) {
-      if (!wait_for_room())
+      if (!wait_for_buffer_space())
         return make_error(errc::deadline_exceeded, "The client stopped reading the snapshot.");
       const auto blob = bytes.substr(0, blob_bytes_max);
       bytes.remove_prefix(blob.size());
@@ -104,20 +104,20 @@ private:
     return {};
   }
 
-  const std::shared_ptr<call_context> context_;
+  const std::shared_ptr<rpc_context> context_;
   const client store_;
   response_queue<pb::SnapshotResponse> responses_;
-  std::atomic<bool> has_begun_{false};
+  std::atomic<bool> started_{false};
   std::uint64_t remaining_ = 0; ///< Of the thread that saves.
   std::mutex mutex_;            ///< Of what follows.
   std::condition_variable changed_;
-  bool is_over_ = false;
+  bool aborted_ = false;
 };
 
 } // namespace
 
-std::shared_ptr<snapshot_stream> calls::snapshot(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<snapshot_call>(state_->context, store(), std::move(on_ready));
+std::shared_ptr<snapshot_stream> rpc_service::snapshot(ready_callback on_ready, bool needs_leader) {
+  auto out = std::make_shared<snapshot_rpc>(state_->context, store(), std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }

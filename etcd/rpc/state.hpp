@@ -12,37 +12,39 @@
 namespace quorate::etcd {
 
 /// Calls keep it until they are answered, so its destructor runs behind the last one.
-class calls::state {
+class rpc_service::state {
 public:
-  explicit state(std::shared_ptr<call_context> shared) : context(std::move(shared)) {
+  explicit state(std::shared_ptr<rpc_context> shared) : context(std::move(shared)) {
     // nop
   }
   ~state() {
-    all_answered.set_value();
+    all_completed.set_value();
   }
   state(const state&) = delete;
   state& operator=(const state&) = delete;
 
-  const std::shared_ptr<call_context> context; ///< Streams keep it, too.
-  std::promise<void> all_answered;
+  const std::shared_ptr<rpc_context> context; ///< Streams keep it, too.
+  std::promise<void> all_completed;
 };
 
 template <class Request, class Response>
-bool calls::waits_for_room(const Request& request, Response& response, done_callback& on_done) {
+bool rpc_service::defer_for_alarm_check(const Request& request, Response& response,
+                                        done_callback& on_done) {
   auto& context = *state_->context;
-  if (has_room_ || context.alarms->are_off())
+  if (alarms_checked_ || context.alarms->are_clear())
     return false;
-  const auto& own = context.next_client(); // Whoever asks may have no right to that key.
-  context.alarms->ask_for_room(limits_ ? own.within(*limits_) : own,
-                               [shared = state_, who = who_, limits = limits_, &request, &response,
-                                on_done = std::move(on_done)](const outcome& room) mutable {
-                                 if (!room)
-                                   return on_done(room);
-                                 calls as{std::move(shared), std::move(who)};
-                                 as.limits_ = std::move(limits);
-                                 as.has_room_ = true;
-                                 as.answer(request, response, std::move(on_done));
-                               });
+  const auto& node_client = context.next_client(); // Whoever asks may have no right to that key.
+  context.alarms->check_space(limits_ ? node_client.within(*limits_) : node_client,
+                              [shared = state_, requester = requester_, limits = limits_, &request,
+                               &response,
+                               on_done = std::move(on_done)](const outcome& space_check) mutable {
+                                if (!space_check)
+                                  return on_done(space_check);
+                                rpc_service authorized{std::move(shared), std::move(requester)};
+                                authorized.limits_ = std::move(limits);
+                                authorized.alarms_checked_ = true;
+                                authorized.handle(request, response, std::move(on_done));
+                              });
   return true;
 }
 

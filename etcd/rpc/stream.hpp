@@ -26,7 +26,7 @@ public:
   virtual std::optional<outcome> final_outcome() const = 0;
   /// The `ready_callback` isn't called any more after it returns. Not to be called while holding a
   /// lock that the `ready_callback` waits for.
-  virtual void on_client_gone() = 0;
+  virtual void on_disconnect() = 0;
 };
 
 template <class Request, class Response>

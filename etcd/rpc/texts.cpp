@@ -7,39 +7,39 @@ namespace quorate::etcd {
 namespace {
 
 /// For errors that etcd has no text for.
-outcome with_own_text(status_code code, const error& failure) {
+outcome with_quorate_message(status_code code, const error& failure) {
   return {code, "etcdserver: " + (failure.message.empty() ? to_string(failure) : failure.message)};
 }
 
-struct known_refusal {
+struct error_mapping {
   errc code;
   status_code status;
   std::string_view text;
 };
 
-constexpr known_refusal refusals_of_rights[] = {
+constexpr error_mapping auth_error_mappings[] = {
   {errc::no_user, status_code::invalid_argument, texts::no_user},
   {errc::invalid_token, status_code::unauthenticated, texts::invalid_token},
   {errc::outdated_token, status_code::invalid_argument, texts::outdated_token},
   {errc::wrong_password, status_code::invalid_argument, texts::wrong_password},
-  {errc::rights_disabled, status_code::failed_precondition, texts::no_authentication},
+  {errc::rights_disabled, status_code::failed_precondition, texts::auth_not_enabled},
   {errc::user_exists, status_code::failed_precondition, texts::user_exists},
   {errc::unknown_user, status_code::failed_precondition, texts::user_unknown},
   {errc::role_exists, status_code::failed_precondition, texts::role_exists},
   {errc::unknown_role, status_code::failed_precondition, texts::role_unknown},
-  {errc::root_needed, status_code::invalid_argument, texts::bad_management},
+  {errc::root_needed, status_code::invalid_argument, texts::invalid_auth_management},
 };
 
 /// For codes that no error of etcd's stands for alone.
 outcome outcome_by_kind(const error& failure) {
-  for (const auto& each : refusals_of_rights)
+  for (const auto& each : auth_error_mappings)
     if (each.code == failure.code)
       return refusal(each.status, each.text);
   switch (kind_of(failure.code)) {
   case error_kind::success:
     return {};
   case error_kind::misuse:
-    return with_own_text(status_code::invalid_argument, failure);
+    return with_quorate_message(status_code::invalid_argument, failure);
   case error_kind::undecided:
     return refusal(status_code::deadline_exceeded, texts::undecided);
   case error_kind::unreachable:
@@ -51,7 +51,7 @@ outcome outcome_by_kind(const error& failure) {
   case error_kind::unanswered:
     break;
   }
-  return with_own_text(status_code::unknown, failure);
+  return with_quorate_message(status_code::unknown, failure);
 }
 
 } // namespace
@@ -84,10 +84,10 @@ outcome outcome_of(const error& failure) {
   case errc::too_many_keys:
   case errc::too_many_leases:
   case errc::too_many_rights:
-    return with_own_text(status_code::resource_exhausted, failure);
+    return with_quorate_message(status_code::resource_exhausted, failure);
   case errc::feature_level_too_low:
   case errc::tls_needed:
-    return with_own_text(status_code::failed_precondition, failure);
+    return with_quorate_message(status_code::failed_precondition, failure);
   default:
     return outcome_by_kind(failure);
   }

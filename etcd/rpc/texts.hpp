@@ -18,7 +18,7 @@ inline constexpr std::string_view lease_given = "etcdserver: lease is provided";
 inline constexpr std::string_view duplicate_key = "etcdserver: duplicate key given in txn request";
 inline constexpr std::string_view
   too_many_operations = "etcdserver: too many operations in txn request";
-inline constexpr std::string_view bad_order = "etcdserver: invalid sort option";
+inline constexpr std::string_view invalid_sort_option = "etcdserver: invalid sort option";
 inline constexpr std::string_view too_large = "etcdserver: request is too large";
 inline constexpr std::string_view
   compacted = "etcdserver: mvcc: required revision has been compacted";
@@ -38,10 +38,10 @@ inline constexpr std::string_view peer_urls_exist = "etcdserver: Peer URLs alrea
 inline constexpr std::string_view peer_urls_invalid = "etcdserver: given member URLs are invalid";
 inline constexpr std::string_view
   too_many_learners = "etcdserver: too many learner members in cluster";
-inline constexpr std::string_view no_learner = "etcdserver: can only promote a learner member";
+inline constexpr std::string_view not_a_learner = "etcdserver: can only promote a learner member";
 inline constexpr std::string_view
   learner_not_ready = "etcdserver: can only promote a learner member which is in sync with leader";
-inline constexpr std::string_view no_authentication = "etcdserver: authentication is not enabled";
+inline constexpr std::string_view auth_not_enabled = "etcdserver: authentication is not enabled";
 inline constexpr std::string_view no_user = "etcdserver: user name is empty";
 inline constexpr std::string_view no_role = "etcdserver: role name is empty";
 inline constexpr std::string_view no_permission = "etcdserver: permission not given";
@@ -56,7 +56,7 @@ inline constexpr std::string_view role_unknown = "etcdserver: role name not foun
 inline constexpr std::string_view role_not_granted = "etcdserver: role is not granted to the user";
 inline constexpr std::string_view
   permission_not_granted = "etcdserver: permission is not granted to the role";
-inline constexpr std::string_view bad_management = "etcdserver: invalid auth management";
+inline constexpr std::string_view invalid_auth_management = "etcdserver: invalid auth management";
 inline constexpr std::string_view too_many_requests = "etcdserver: too many requests";
 inline constexpr std::string_view no_root_role = "etcdserver: root user does not have root role";
 inline constexpr std::string_view no_root_user = "etcdserver: root user does not exist";

@@ -17,7 +17,7 @@ namespace quorate::etcd {
 namespace {
 
 /// Etcd limits the entry that it writes to its log: the encoded request and some bytes around it.
-constexpr std::size_t logged_bytes_max = std::size_t{1536} << 10;
+constexpr std::size_t log_entry_bytes_max = std::size_t{1536} << 10;
 constexpr std::size_t log_overhead_bytes = 24;
 
 constexpr int operations_max = 128;
@@ -27,7 +27,7 @@ constexpr int nested_operations_max = 8 * operations_max;
 /// Most requests are so far below the limit that their exact length doesn't matter.
 template <class Request>
 outcome check_size(const Request& x) {
-  if (x.ByteSizeLong() + log_overhead_bytes > logged_bytes_max)
+  if (x.ByteSizeLong() + log_overhead_bytes > log_entry_bytes_max)
     return refusal(status_code::invalid_argument, texts::too_large);
   return {};
 }
@@ -67,12 +67,12 @@ outcome check_lists(const pending_txn& transaction, std::deque<pending_txn>& inn
       return refusal(status_code::invalid_argument, texts::no_key);
   for (const auto* branch : {&transaction.request->success(), &transaction.request->failure()})
     for (const auto& each : *branch)
-      if (auto fits = check_operation(each, transaction.operations_left - count, inner); !fits)
-        return fits;
+      if (auto valid = check_operation(each, transaction.operations_left - count, inner); !valid)
+        return valid;
   return {};
 }
 
-bool writes(const pb::TxnRequest& x) {
+bool may_write(const pb::TxnRequest& x) {
   const auto is_write = [](const pb::RequestOp& each) { return !each.has_request_range(); };
   return std::any_of(x.success().begin(), x.success().end(), is_write)
          || std::any_of(x.failure().begin(), x.failure().end(), is_write);
@@ -80,16 +80,16 @@ bool writes(const pb::TxnRequest& x) {
 
 // -- comparisons ----------------------------------------------------------------------------------
 
-std::int64_t number_of(const pb::Compare& x) {
-  switch (x.target()) {
+std::int64_t operand_of(const pb::Compare& compare) {
+  switch (compare.target()) {
   case pb::Compare::CREATE:
-    return x.create_revision();
+    return compare.create_revision();
   case pb::Compare::MOD:
-    return x.mod_revision();
+    return compare.mod_revision();
   case pb::Compare::LEASE:
-    return x.lease();
+    return compare.lease();
   default:
-    return x.version();
+    return compare.version();
   }
 }
 
@@ -127,7 +127,7 @@ comparison to_store(const pb::Compare& request) {
   out.field = field_of(request);
   out.how = relation_of(request);
   out.value = request.value();
-  const auto number = number_of(request);
+  const auto number = operand_of(request);
   out.number = static_cast<std::uint64_t>(number);
   // The store's numbers have no sign, so comparisons with a negative one are replaced: "greater" is
   // true for all of them, as "unequal" to the number without sign is, and "less" is true for none.
@@ -165,12 +165,13 @@ private:
 /// The next step of a transaction whose response is being written.
 struct response_cursor {
   const pb::TxnRequest* request;
-  pb::TxnResponse* to;
-  std::shared_ptr<const txn_result> from;
+  pb::TxnResponse* response;
+  std::shared_ptr<const txn_result> results;
   std::size_t next = 0;
 
   const pb::RequestOp& request_at(std::size_t which) const {
-    return (from->succeeded ? request->success() : request->failure()).at(static_cast<int>(which));
+    return (results->succeeded ? request->success() : request->failure())
+      .at(static_cast<int>(which));
   }
 };
 
@@ -203,10 +204,10 @@ outcome check(const pb::TxnRequest& request) {
                   + next.request->failure_size();
     if (operations > nested_operations_max)
       return refusal(status_code::invalid_argument, texts::too_many_operations);
-    if (auto fits = check_lists(next, waiting); !fits)
-      return fits;
+    if (auto valid = check_lists(next, waiting); !valid)
+      return valid;
   }
-  return writes(request) ? check_size(request) : outcome{};
+  return may_write(request) ? check_size(request) : outcome{};
 }
 
 // -- requests -------------------------------------------------------------------------------------
@@ -296,8 +297,8 @@ void fill(pb::DeleteRangeResponse& to, erase_result from) {
     fill(*to.add_prev_kvs(), std::move(each));
 }
 
-void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from) {
-  const auto at = from.at;
+void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from) {
+  const auto txn_revision = from.at;
   inner_headers headers;
   std::vector<response_cursor> entered;
   const auto enter = [&](const pb::TxnRequest& inner, pb::TxnResponse& response,
@@ -305,16 +306,16 @@ void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from) {
     response.set_succeeded(found->succeeded);
     entered.push_back({&inner, &response, std::move(found)});
   };
-  enter(request, to, std::make_shared<const txn_result>(std::move(from)));
+  enter(request, out, std::make_shared<const txn_result>(std::move(from)));
   while (!entered.empty()) {
     auto& now = entered.back();
-    if (now.next == now.from->steps.size()) {
+    if (now.next == now.results->steps.size()) {
       entered.pop_back();
       continue;
     }
     const auto& operation = now.request_at(now.next);
-    const auto& step = now.from->steps[now.next++];
-    auto& response = *now.to->add_responses();
+    const auto& step = now.results->steps[now.next++];
+    auto& response = *now.response->add_responses();
     if (const auto* put = std::get_if<put_result>(&step)) {
       headers.add(*response.mutable_response_put()->mutable_header(), true);
       fill(*response.mutable_response_put(), *put);
@@ -330,7 +331,7 @@ void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from) {
             std::get<std::shared_ptr<const txn_result>>(step));
     }
   }
-  headers.finish(at);
+  headers.finish(txn_revision);
 }
 
 } // namespace quorate::etcd

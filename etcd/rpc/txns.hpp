@@ -34,6 +34,6 @@ txn to_store(const pb::TxnRequest& request);
 
 void fill(pb::PutResponse& to, put_result from);
 void fill(pb::DeleteRangeResponse& to, erase_result from);
-void fill(pb::TxnResponse& to, const pb::TxnRequest& request, txn_result from);
+void fill(pb::TxnResponse& out, const pb::TxnRequest& request, txn_result from);
 
 } // namespace quorate::etcd

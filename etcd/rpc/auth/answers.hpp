@@ -13,10 +13,11 @@ namespace quorate::etcd {
 
 /// `ask(rights)` writes the response but for its header, and returns the outcome.
 template <class Response, class Ask>
-void calls::answer_by_rights(Response& response, done_callback on_done, Ask ask) {
+void rpc_service::handle_auth_rpc(Response& response, done_callback on_done, Ask action) {
   state_->context->blocking_tasks.run([self = state_, &response, rights = access_control{store()},
-                                       on_done = std::move(on_done), ask = std::move(ask)] {
-    auto result = ask(rights);
+                                       on_done = std::move(on_done),
+                                       run_action = std::move(action)] {
+    auto result = run_action(rights);
     self->context->headers.fill(*response.mutable_header());
     on_done(std::move(result));
   });

@@ -23,9 +23,9 @@ bool is_abandoned(const std::optional<call_limits>& client) {
              || client->until <= std::chrono::steady_clock::now());
 }
 
-outcome log_in(call_context& context, const pb::AuthenticateRequest& request,
+outcome log_in(rpc_context& context, const pb::AuthenticateRequest& request,
                pb::AuthenticateResponse& response) {
-  const auto holder = context.rights.check_password(request.name(), request.password());
+  const auto holder = context.auth.check_password(request.name(), request.password());
   auto token = holder ? context.tokens->issue(*holder) : holder.error();
   if (!token) {
     const auto kind = kind_of(token.error().code);
@@ -40,8 +40,8 @@ outcome log_in(call_context& context, const pb::AuthenticateRequest& request,
 
 } // namespace
 
-void calls::answer(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::AuthenticateRequest& request, pb::AuthenticateResponse& response,
+                         done_callback on_done) {
   auto& context = *state_->context;
   if (++context.logins_waiting > logins_waiting_max) {
     --context.logins_waiting;
@@ -56,10 +56,10 @@ void calls::answer(const pb::AuthenticateRequest& request, pb::AuthenticateRespo
     });
 }
 
-void calls::answer(const pb::AuthStatusRequest&, pb::AuthStatusResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done), [&response](const access_control& rights) {
-    const auto found = rights.status();
+void rpc_service::handle(const pb::AuthStatusRequest&, pb::AuthStatusResponse& response,
+                         done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done), [&response](const access_control& access) {
+    const auto found = access.status();
     if (!found)
       return outcome_of(found.error());
     response.set_enabled(found->enabled);
@@ -68,20 +68,20 @@ void calls::answer(const pb::AuthStatusRequest&, pb::AuthStatusResponse& respons
   });
 }
 
-void calls::answer(const pb::AuthEnableRequest&, pb::AuthEnableResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done), [](const access_control& rights) {
-    const auto done = rights.enable();
+void rpc_service::handle(const pb::AuthEnableRequest&, pb::AuthEnableResponse& response,
+                         done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done), [](const access_control& access) {
+    const auto done = access.enable();
     return !done && done.error().code == errc::unknown_user
              ? refusal(status_code::failed_precondition, texts::no_root_user)
              : outcome_of(done, texts::no_root_role);
   });
 }
 
-void calls::answer(const pb::AuthDisableRequest&, pb::AuthDisableResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done),
-                   [](const access_control& rights) { return outcome_of(rights.disable()); });
+void rpc_service::handle(const pb::AuthDisableRequest&, pb::AuthDisableResponse& response,
+                         done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done),
+                  [](const access_control& access) { return outcome_of(access.disable()); });
 }
 
 } // namespace quorate::etcd

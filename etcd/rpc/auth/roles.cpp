@@ -7,12 +7,12 @@ namespace quorate::etcd {
 namespace {
 
 /// The way back from `keys_of`.
-void fill_permission(authpb::Permission& to, const permission& from) {
+void fill_permission(authpb::Permission& message, const permission& from) {
   const auto& [first, end] = from.keys;
-  to.set_permtype(static_cast<authpb::Permission::Type>(static_cast<int>(from.allows) - 1));
-  to.set_key(first);
+  message.set_permtype(static_cast<authpb::Permission::Type>(static_cast<int>(from.allows) - 1));
+  message.set_key(first);
   if (end != first + '\0')
-    to.set_range_end(end.empty() ? std::string(1, '\0') : end);
+    message.set_range_end(end.empty() ? std::string(1, '\0') : end);
 }
 
 /// As `keys_of`, but a range from the zero byte on stays as it was written.
@@ -22,66 +22,66 @@ key_range permitted_keys(const std::string& key, const std::string& end) {
 
 } // namespace
 
-void calls::answer(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const pb::AuthRoleAddRequest& request, pb::AuthRoleAddResponse& response,
+                         done_callback on_done) {
   if (request.name().empty())
     return on_done(refusal(status_code::invalid_argument, texts::no_role));
-  answer_by_rights(response, std::move(on_done), [&request](const access_control& rights) {
-    return outcome_of(rights.add_role(request.name()));
+  handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
+    return outcome_of(access.add_role(request.name()));
   });
 }
 
-void calls::answer(const pb::AuthRoleDeleteRequest& request, pb::AuthRoleDeleteResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done), [&request](const access_control& rights) {
-    return outcome_of(rights.remove_role(request.role()));
+void rpc_service::handle(const pb::AuthRoleDeleteRequest& request,
+                         pb::AuthRoleDeleteResponse& response, done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
+    return outcome_of(access.remove_role(request.role()));
   });
 }
 
-void calls::answer(const pb::AuthRoleListRequest&, pb::AuthRoleListResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done), [&response](const access_control& rights) {
-    return list_names(rights.roles(), *response.mutable_roles());
+void rpc_service::handle(const pb::AuthRoleListRequest&, pb::AuthRoleListResponse& response,
+                         done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done), [&response](const access_control& access) {
+    return list_names(access.roles(), *response.mutable_roles());
   });
 }
 
-void calls::answer(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetResponse& response,
-                   done_callback on_done) {
-  answer_by_rights(response, std::move(on_done),
-                   [&request, &response](const access_control& rights) {
-                     auto found = rights.permissions_of(request.role());
-                     if (!found)
-                       return outcome_of(found.error());
-                     if (request.role() == "root")
-                       *found = {{access_mode::read_write, {}}};
-                     for (const auto& each : *found)
-                       fill_permission(*response.add_perm(), each);
-                     return outcome{};
-                   });
+void rpc_service::handle(const pb::AuthRoleGetRequest& request, pb::AuthRoleGetResponse& response,
+                         done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done),
+                  [&request, &response](const access_control& access) {
+                    auto found = access.permissions_of(request.role());
+                    if (!found)
+                      return outcome_of(found.error());
+                    if (request.role() == "root")
+                      *found = {{access_mode::read_write, {}}};
+                    for (const auto& each : *found)
+                      fill_permission(*response.add_perm(), each);
+                    return outcome{};
+                  });
 }
 
-void calls::answer(const pb::AuthRoleGrantPermissionRequest& request,
-                   pb::AuthRoleGrantPermissionResponse& response, done_callback on_done) {
+void rpc_service::handle(const pb::AuthRoleGrantPermissionRequest& request,
+                         pb::AuthRoleGrantPermissionResponse& response, done_callback on_done) {
   if (!request.has_perm() || !authpb::Permission::Type_IsValid(request.perm().permtype()))
     return on_done(refusal(status_code::invalid_argument, texts::no_permission));
   if (request.perm().key().empty() && request.perm().range_end().empty())
-    return on_done(refusal(status_code::invalid_argument, texts::bad_management));
-  answer_by_rights(response, std::move(on_done), [&request](const access_control& rights) {
-    const auto& what = request.perm();
-    const auto allows = static_cast<access_mode>(what.permtype() + 1);
-    const auto done = rights.grant(request.name(),
-                                   {allows, permitted_keys(what.key(), what.range_end())});
+    return on_done(refusal(status_code::invalid_argument, texts::invalid_auth_management));
+  handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
+    const auto& requested = request.perm();
+    const auto allows = static_cast<access_mode>(requested.permtype() + 1);
+    const auto done = access.grant(
+      request.name(), {allows, permitted_keys(requested.key(), requested.range_end())});
     return !done && done.error().code == errc::invalid_argument
-             ? refusal(status_code::invalid_argument, texts::bad_management)
+             ? refusal(status_code::invalid_argument, texts::invalid_auth_management)
              : outcome_of(done);
   });
 }
 
-void calls::answer(const pb::AuthRoleRevokePermissionRequest& request,
-                   pb::AuthRoleRevokePermissionResponse& response, done_callback on_done) {
-  answer_by_rights(response, std::move(on_done), [&request](const access_control& rights) {
+void rpc_service::handle(const pb::AuthRoleRevokePermissionRequest& request,
+                         pb::AuthRoleRevokePermissionResponse& response, done_callback on_done) {
+  handle_auth_rpc(response, std::move(on_done), [&request](const access_control& access) {
     return outcome_of(
-      rights.revoke(request.role(), permitted_keys(request.key(), request.range_end())),
+      access.revoke(request.role(), permitted_keys(request.key(), request.range_end())),
       texts::permission_not_granted);
   });
 }

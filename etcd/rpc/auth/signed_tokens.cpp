@@ -62,32 +62,32 @@ long seconds_since_epoch(std::chrono::milliseconds from_now) {
 
 } // namespace
 
-result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_options& how) {
-  if (how.jwt_key_file.empty() && how.jwt_public_key_file.empty())
+result<std::shared_ptr<const signed_tokens>> signed_tokens::open(const token_options& options) {
+  if (options.jwt_key_file.empty() && options.jwt_public_key_file.empty())
     return std::shared_ptr<const signed_tokens>{};
-  const auto method = jwt_str_alg(how.jwt_method.c_str());
+  const auto method = jwt_str_alg(options.jwt_method.c_str());
   if (method == JWT_ALG_NONE || method == JWT_ALG_INVAL)
-    return unusable_keys("there is no method '" + how.jwt_method + "'.");
+    return unusable_keys("there is no method '" + options.jwt_method + "'.");
   const bool has_secret = method == JWT_ALG_HS256 || method == JWT_ALG_HS384
                           || method == JWT_ALG_HS512;
-  if (has_secret && !how.jwt_public_key_file.empty())
-    return unusable_keys(how.jwt_method + " uses a shared secret, not a public key.");
-  auto signing = read_jwt_key(how.jwt_key_file);
-  auto checking = !how.jwt_public_key_file.empty() ? read_jwt_key(how.jwt_public_key_file)
-                  : has_secret || !signing         ? signing
-                                                   : public_key_of(*signing, how.jwt_key_file);
+  if (has_secret && !options.jwt_public_key_file.empty())
+    return unusable_keys(options.jwt_method + " uses a shared secret, not a public key.");
+  auto signing = read_jwt_key(options.jwt_key_file);
+  auto checking = !options.jwt_public_key_file.empty() ? read_jwt_key(options.jwt_public_key_file)
+                  : has_secret || !signing             ? signing
+                                           : public_key_of(*signing, options.jwt_key_file);
   if (!signing || !checking)
     return signing ? checking.error() : signing.error();
   if (!has_secret && checking->find("PUBLIC KEY-----") == std::string::npos)
-    return unusable_keys("'" + how.jwt_public_key_file + "' contains no PEM public key.");
+    return unusable_keys("'" + options.jwt_public_key_file + "' contains no PEM public key.");
   auto out = std::make_shared<signed_tokens>();
   out->method_ = method;
   out->signing_key_ = std::move(*signing);
-  out->checking_key_ = std::move(*checking);
+  out->verification_key_ = std::move(*checking);
   if (!out->signing_key_.empty()) {
     const auto sample = out->sign({proof::jwt, "sample", 0, false}, std::chrono::minutes{1});
     if (!sample || out->verify(*sample).holder.by != proof::jwt)
-      return unusable_keys("they aren't a PEM key pair for " + how.jwt_method + '.');
+      return unusable_keys("they aren't a PEM key pair for " + options.jwt_method + '.');
   }
   return std::shared_ptr<const signed_tokens>{std::move(out)};
 }
@@ -118,22 +118,22 @@ result<std::string> signed_tokens::sign(const principal& holder,
 
 token_state signed_tokens::verify(const std::string& token, bool may_be_expired) const {
   jwt_t* read = nullptr;
-  if (jwt_decode(&read, token.c_str(), key_bytes(checking_key_),
-                 static_cast<int>(checking_key_.size()))
+  if (jwt_decode(&read, token.c_str(), key_bytes(verification_key_),
+                 static_cast<int>(verification_key_.size()))
       != 0)
     return {};
   const jwt_ptr kept{read, jwt_free};
   const char* user = jwt_get_grant(read, "username");
   const auto revision = jwt_get_grant_int(read, "revision");
-  const auto ends_s = jwt_get_grant_int(read, "exp");
+  const auto expires_s = jwt_get_grant_int(read, "exp");
   const auto now_s = seconds_since_epoch({});
   // libjwt believes the method that the token names, and would take a public key for a secret.
   if (jwt_get_alg(read) != method_ || user == nullptr || revision < 1
-      || (ends_s <= now_s && !may_be_expired))
+      || (expires_s <= now_s && !may_be_expired))
     return {};
   constexpr long day_s = 86'400; // Then it is looked at again.
   return {{proof::jwt, user, static_cast<std::uint64_t>(revision) - etcd_revision(0), false},
-          std::chrono::seconds{std::min(ends_s - now_s, day_s)}};
+          std::chrono::seconds{std::min(expires_s - now_s, day_s)}};
 }
 
 } // namespace quorate::etcd

@@ -14,15 +14,15 @@
 namespace quorate::etcd {
 
 /// etcd counts revisions of rights from 1.
-constexpr std::uint64_t etcd_revision(std::uint64_t of_rights) noexcept {
-  return of_rights + 1;
+constexpr std::uint64_t etcd_revision(std::uint64_t auth_revision) noexcept {
+  return auth_revision + 1;
 }
 
 /// Thread safety: immutable.
 class signed_tokens {
 public:
   /// Null if the options name no key. Errors: `invalid_argument`, with the file and what is wrong.
-  static result<std::shared_ptr<const signed_tokens>> open(const token_options& how);
+  static result<std::shared_ptr<const signed_tokens>> open(const token_options& options);
 
   /// Errors: `invalid_argument` if there is no key to sign with.
   result<std::string> sign(const principal& holder, std::chrono::milliseconds ttl) const;
@@ -33,7 +33,7 @@ public:
 private:
   int method_ = 0;
   std::string signing_key_;
-  std::string checking_key_;
+  std::string verification_key_;
 };
 
 } // namespace quorate::etcd

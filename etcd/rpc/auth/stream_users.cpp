@@ -6,27 +6,27 @@
 
 namespace quorate::etcd {
 
-principal by_name(principal who) {
-  return {proof::certificate, std::move(who.user), 0, who.needs_rights};
+principal name_only_principal(principal requester) {
+  return {proof::certificate, std::move(requester.user), 0, requester.needs_rights};
 }
 
-bool is_permanent(const principal& who) noexcept {
-  return who.by == proof::trusted || who.by == proof::certificate;
+bool is_permanent(const principal& requester) noexcept {
+  return requester.by == proof::trusted || requester.by == proof::certificate;
 }
 
 /// The local replica answers without a leader, but may not know a new user or password yet.
-void authenticate_stream(const access_control& rights, const principal& who,
+void authenticate_stream(const access_control& access, const principal& requester,
                          std::function<void(const result<principal>&)> done) {
-  const auto finish = [who, done = std::move(done)](const result<access_status>& auth) {
+  const auto finish = [requester, done = std::move(done)](const result<access_status>& auth) {
     if (!auth)
       return done(auth.error());
-    done(auth->enabled ? by_name(who) : who);
+    done(auth->enabled ? name_only_principal(requester) : requester);
   };
-  rights.admit(who, clearance::any_user, read_level::local,
-               [rights, who, finish](const result<access_status>& auth) {
-                 if (who.user.empty() || (auth && auth->enabled))
+  access.admit(requester, clearance::any_user, read_level::local,
+               [access, requester, finish](const result<access_status>& auth) {
+                 if (requester.user.empty() || (auth && auth->enabled))
                    return finish(auth);
-                 rights.admit(who, clearance::any_user, read_level::linearizable, finish);
+                 access.admit(requester, clearance::any_user, read_level::linearizable, finish);
                });
 }
 

@@ -11,14 +11,14 @@
 namespace quorate::etcd {
 
 /// The same user, whose permissions are checked from now on, but not its password or token.
-principal by_name(principal who);
+principal name_only_principal(principal requester);
 
 /// Whether no change of a password or of another user invalidates this principal.
-bool is_permanent(const principal& who) noexcept;
+bool is_permanent(const principal& requester) noexcept;
 
 /// Checks the credentials now, and returns the principal for the rest of the stream's life. While
 /// auth is disabled, that is `who`.
-void authenticate_stream(const access_control& rights, const principal& who,
+void authenticate_stream(const access_control& access, const principal& requester,
                          std::function<void(const result<principal>&)> done);
 
 /// Whether the client can continue after it has logged in again.

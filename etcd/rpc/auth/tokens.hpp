@@ -21,7 +21,7 @@ namespace quorate::etcd {
 /// Thread safety: all methods may be called from any thread.
 class tokens : public std::enable_shared_from_this<tokens> {
 public:
-  tokens(access_control rights, const cluster& of);
+  tokens(access_control rights, const cluster& backend);
 
   /// Waits for the cluster.
   result<std::string> issue(const principal& holder);
@@ -37,22 +37,23 @@ public:
 
 private:
   using clock = std::chrono::steady_clock;
-  struct known_token {
+  struct cached_token {
     principal holder;
-    clock::time_point ends;
-    bool is_being_prolonged = false;
+    clock::time_point expires_at;
+    bool is_renewing = false;
     bool is_revoked = false; ///< The store refuses `holder`, so only keep-alives extend it.
   };
 
-  void remember(const std::string& token, const token_state& x, clock::time_point asked);
-  void prolong(const std::string& token, const principal& holder);
+  void add_to_cache(const std::string& token, const token_state& state,
+                    clock::time_point requested_at);
+  void renew(const std::string& token, const principal& holder);
 
-  const access_control rights_;
+  const access_control auth_;
   const std::chrono::milliseconds ttl_;
-  const std::chrono::milliseconds granted_;
+  const std::chrono::milliseconds granted_ttl_;
   const std::shared_ptr<const signed_tokens> signer_;
   std::mutex mutex_; ///< Guards `known_`.
-  std::unordered_map<std::string, known_token> known_;
+  std::unordered_map<std::string, cached_token> cache_;
 };
 
 } // namespace quorate::etcd

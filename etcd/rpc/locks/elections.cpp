@@ -16,11 +16,11 @@ lock_request to_candidate(const elections::CampaignRequest& request) {
   return {request.name(), request.value(), lease_id{static_cast<std::uint64_t>(request.lease())}};
 }
 
-elections::CampaignResponse campaign_response(call_context& context,
+elections::CampaignResponse campaign_response(rpc_context& context,
                                               const elections::CampaignRequest& request,
                                               const lock_grant& grant) {
   elections::CampaignResponse out;
-  context.headers.fill_and_note(*out.mutable_header(), grant.at);
+  context.headers.fill_and_record_revision(*out.mutable_header(), grant.store_revision);
   auto& leader = *out.mutable_leader();
   leader.set_name(request.name());
   leader.set_key(grant.key);
@@ -48,7 +48,7 @@ outcome no_leader_key() {
 
 struct election_result {
   std::optional<key_value> leader;
-  revision at{}; ///< Of the store.
+  revision store_revision{}; ///< Of the store.
 };
 
 /// The oldest of the keys that belong to the election.
@@ -85,7 +85,7 @@ class leader_observation : public observe_stream,
                            public closable,
                            public std::enable_shared_from_this<leader_observation> {
 public:
-  leader_observation(std::shared_ptr<call_context> context, client store, ready_callback on_ready)
+  leader_observation(std::shared_ptr<rpc_context> context, client store, ready_callback on_ready)
     : context_(std::move(context)),
       client_(std::move(store)),
       responses_(std::move(on_ready)) {
@@ -115,12 +115,12 @@ public:
   std::optional<outcome> final_outcome() const override {
     return responses_.final_outcome();
   }
-  void on_client_gone() override {
+  void on_disconnect() override {
     std::shared_ptr<quorate::watch> closed; // Destroyed without the lock.
     {
       const std::lock_guard guard{mutex_};
       closed = std::exchange(changes_, nullptr);
-      client_gone_ = true;
+      disconnected_ = true;
     }
     responses_.close();
   }
@@ -135,7 +135,7 @@ private:
       return close(outcome_of_open_stream(opened.error()));
     {
       const std::lock_guard guard{mutex_};
-      if (client_gone_)
+      if (disconnected_)
         return;
       changes_ = std::make_shared<quorate::watch>(std::move(*opened));
     }
@@ -156,10 +156,11 @@ private:
     {
       const std::lock_guard guard{mutex_};
       changes = changes_;
-      if (found->leader && sent_ != found->leader->modified) {
-        sent_ = found->leader->modified;
+      if (found->leader && sent_revision_ != found->leader->modified) {
+        sent_revision_ = found->leader->modified;
         elections::LeaderResponse response;
-        context_->headers.fill_and_note(*response.mutable_header(), found->at);
+        context_->headers.fill_and_record_revision(*response.mutable_header(),
+                                                   found->store_revision);
         fill(*response.mutable_kv(), std::move(*found->leader));
         responses_.add(std::move(response));
       }
@@ -175,38 +176,38 @@ private:
       });
   }
 
-  const std::shared_ptr<call_context> context_;
+  const std::shared_ptr<rpc_context> context_;
   client client_;
   response_queue<elections::LeaderResponse> responses_;
   std::mutex mutex_; ///< Of what follows.
   std::string name_;
-  revision sent_{}; ///< Of the leader's key, in the last response.
+  revision sent_revision_{}; ///< Of the leader's key, in the last response.
   std::shared_ptr<quorate::watch> changes_;
-  bool client_gone_ = false;
+  bool disconnected_ = false;
 };
 
 } // namespace
 
-std::shared_ptr<campaign_stream> calls::campaign(ready_callback on_ready, bool needs_leader) {
-  using call = lock_call<elections::CampaignRequest, elections::CampaignResponse>;
+std::shared_ptr<campaign_stream> rpc_service::campaign(ready_callback on_ready, bool needs_leader) {
+  using call = lock_rpc<elections::CampaignRequest, elections::CampaignResponse>;
   const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready),
                                           to_candidate, campaign_response);
   state_->context->add_stream(out, needs_leader);
   return out;
 }
 
-std::shared_ptr<observe_stream> calls::observe(ready_callback on_ready, bool needs_leader) {
+std::shared_ptr<observe_stream> rpc_service::observe(ready_callback on_ready, bool needs_leader) {
   const auto out = std::make_shared<leader_observation>(state_->context, store(),
                                                         std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;
 }
 
-void calls::answer(const elections::ProclaimRequest& request, elections::ProclaimResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const elections::ProclaimRequest& request,
+                         elections::ProclaimResponse& response, done_callback on_done) {
   if (!request.has_leader())
     return on_done(no_leader_key());
-  if (waits_for_room(request, response, on_done))
+  if (defer_for_alarm_check(request, response, on_done))
     return;
   txn change;
   change.when = {still_leads(request.leader())};
@@ -217,13 +218,13 @@ void calls::answer(const elections::ProclaimRequest& request, elections::Proclai
                                   on_done = std::move(on_done)](const result<txn_result>& done) {
     if (!done)
       return on_done(outcome_of(done.error()));
-    self->context->headers.fill_and_note(*response.mutable_header(), done->at);
+    self->context->headers.fill_and_record_revision(*response.mutable_header(), done->at);
     on_done(done->succeeded ? outcome{} : not_leader());
   });
 }
 
-void calls::answer(const elections::LeaderRequest& request, elections::LeaderResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const elections::LeaderRequest& request,
+                         elections::LeaderResponse& response, done_callback on_done) {
   find_leader(
     store(), request.name(),
     [self = state_, &response, on_done = std::move(on_done)](result<election_result> found) {
@@ -231,14 +232,15 @@ void calls::answer(const elections::LeaderRequest& request, elections::LeaderRes
         return on_done(outcome_of(found.error()));
       if (!found->leader)
         return on_done({status_code::unknown, "election: no leader"});
-      self->context->headers.fill_and_note(*response.mutable_header(), found->at);
+      self->context->headers.fill_and_record_revision(*response.mutable_header(),
+                                                      found->store_revision);
       fill(*response.mutable_kv(), std::move(*found->leader));
       on_done({});
     });
 }
 
-void calls::answer(const elections::ResignRequest& request, elections::ResignResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const elections::ResignRequest& request,
+                         elections::ResignResponse& response, done_callback on_done) {
   if (!request.has_leader())
     return on_done(no_leader_key());
   txn change;
@@ -247,7 +249,7 @@ void calls::answer(const elections::ResignRequest& request, elections::ResignRes
   store().run(
     std::move(change),
     respond<txn_result>(state_, std::move(on_done), [&response](auto& context, const auto& done) {
-      context.headers.fill_and_note(*response.mutable_header(), done.at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), done.at);
     }));
 }
 

@@ -17,15 +17,15 @@ namespace quorate::etcd {
 
 /// Thread safety: as `stream`.
 template <class Request, class Response>
-class lock_call : public stream<Request, Response>,
-                  public closable,
-                  public std::enable_shared_from_this<lock_call<Request, Response>> {
+class lock_rpc : public stream<Request, Response>,
+                 public closable,
+                 public std::enable_shared_from_this<lock_rpc<Request, Response>> {
 public:
   using request_translator = lock_request (*)(const Request&);
-  using response_maker = Response (*)(call_context&, const Request&, const lock_grant&);
+  using response_maker = Response (*)(rpc_context&, const Request&, const lock_grant&);
 
-  lock_call(std::shared_ptr<call_context> context, client store, ready_callback on_ready,
-            request_translator to_lock, response_maker to_response)
+  lock_rpc(std::shared_ptr<rpc_context> context, client store, ready_callback on_ready,
+           request_translator to_lock, response_maker to_response)
     : context_(std::move(context)),
       store_(std::move(store)),
       to_lock_(to_lock),
@@ -38,7 +38,7 @@ public:
     std::shared_ptr<queued_lock> begun;
     {
       const std::lock_guard guard{mutex_};
-      if (std::exchange(begun_, true))
+      if (std::exchange(started_, true))
         return;
       begun = lock_ = std::make_shared<queued_lock>(
         store_, to_lock_(request),
@@ -47,15 +47,15 @@ public:
             alive->respond(request, result, grant);
         });
     }
-    if (context_->alarms->are_off())
-      return begun->begin();
-    context_->alarms->ask_for_room(context_->next_client(),
-                                   [self = this->weak_from_this(), begun](const outcome& room) {
-                                     if (room)
-                                       begun->begin();
-                                     else if (const auto alive = self.lock())
-                                       alive->close(room);
-                                   });
+    if (context_->alarms->are_clear())
+      return begun->start();
+    context_->alarms->check_space(
+      context_->next_client(), [self = this->weak_from_this(), begun](const outcome& space_check) {
+        if (space_check)
+          begun->start();
+        else if (const auto alive = self.lock())
+          alive->close(space_check);
+      });
   }
   void on_half_close() override {
     // The response follows all the same.
@@ -65,14 +65,14 @@ public:
     auto out = responses_.take();
     if (out)
       if (const auto granted = take_lock())
-        granted->leave_to_client();
+        granted->detach();
     return out;
   }
   std::optional<outcome> final_outcome() const override {
     return responses_.final_outcome();
   }
 
-  void on_client_gone() override {
+  void on_disconnect() override {
     if (const auto unwanted = take_lock())
       unwanted->release();
     responses_.close();
@@ -95,13 +95,13 @@ private:
     return std::exchange(lock_, nullptr);
   }
 
-  const std::shared_ptr<call_context> context_;
+  const std::shared_ptr<rpc_context> context_;
   const client store_;
   const request_translator to_lock_;
   const response_maker to_response_;
   response_queue<Response> responses_;
   std::mutex mutex_;                  ///< Of what follows.
-  bool begun_ = false;                ///< Only the first request counts.
+  bool started_ = false;              ///< Only the first request counts.
   std::shared_ptr<queued_lock> lock_; ///< Until the client has the response, or has gone.
 };
 

@@ -10,32 +10,32 @@ lock_request to_lock(const locks::LockRequest& request) {
   return {request.name(), {}, lease_id{static_cast<std::uint64_t>(request.lease())}};
 }
 
-locks::LockResponse lock_response(call_context& context, const locks::LockRequest&,
+locks::LockResponse lock_response(rpc_context& context, const locks::LockRequest&,
                                   const lock_grant& grant) {
   locks::LockResponse out;
-  context.headers.fill_and_note(*out.mutable_header(), grant.at);
+  context.headers.fill_and_record_revision(*out.mutable_header(), grant.store_revision);
   out.set_key(grant.key);
   return out;
 }
 
 } // namespace
 
-std::shared_ptr<lock_stream> calls::lock(ready_callback on_ready, bool needs_leader) {
-  using call = lock_call<locks::LockRequest, locks::LockResponse>;
+std::shared_ptr<lock_stream> rpc_service::lock(ready_callback on_ready, bool needs_leader) {
+  using call = lock_rpc<locks::LockRequest, locks::LockResponse>;
   const auto out = std::make_shared<call>(state_->context, store(), std::move(on_ready), to_lock,
                                           lock_response);
   state_->context->add_stream(out, needs_leader);
   return out;
 }
 
-void calls::answer(const locks::UnlockRequest& request, locks::UnlockResponse& response,
-                   done_callback on_done) {
+void rpc_service::handle(const locks::UnlockRequest& request, locks::UnlockResponse& response,
+                         done_callback on_done) {
   if (request.key().empty())
     return on_done(refusal(status_code::invalid_argument, texts::no_key));
   store().erase(
     erase_request{only(request.key())},
     respond<erase_result>(state_, std::move(on_done), [&response](auto& context, const auto& x) {
-      context.headers.fill_and_note(*response.mutable_header(), x.at);
+      context.headers.fill_and_record_revision(*response.mutable_header(), x.at);
     }));
 }
 

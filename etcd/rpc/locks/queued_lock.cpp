@@ -10,7 +10,7 @@ namespace quorate::etcd {
 
 namespace {
 
-constexpr std::chrono::seconds own_lease_ttl{60};
+constexpr std::chrono::seconds default_lease_ttl{60};
 
 /// Etcd gives this error no code.
 outcome session_expired() {
@@ -26,15 +26,16 @@ queued_lock::queued_lock(client store, lock_request request, granted_callback on
   // nop
 }
 
-void queued_lock::begin() {
+void queued_lock::start() {
   if (request_.lease)
     return enqueue(request_.lease);
-  client_.grant(own_lease_ttl, {}, [self = shared_from_this()](const result<lease_state>& granted) {
-    if (granted)
-      self->enqueue(granted->id);
-    else
-      self->on_granted_(outcome_of_open_stream(granted.error()), {});
-  });
+  client_.grant(default_lease_ttl, {},
+                [self = shared_from_this()](const result<lease_state>& granted) {
+                  if (granted)
+                    self->enqueue(granted->id);
+                  else
+                    self->on_granted_(outcome_of_open_stream(granted.error()), {});
+                });
 }
 
 void queued_lock::enqueue(lease_id lease) {
@@ -48,12 +49,12 @@ void queued_lock::enqueue(lease_id lease) {
   lock_.emplace(client_.lock(request_.name, std::move(options),
                              [self = weak_from_this()](const result<fencing_token>& held) {
                                if (const auto alive = self.lock())
-                                 alive->on_held(held);
+                                 alive->on_acquired(held);
                              }));
 }
 
 /// Reads the key, because the header of the response has the store's revision.
-void queued_lock::on_held(const result<fencing_token>& held) {
+void queued_lock::on_acquired(const result<fencing_token>& held) {
   if (!held) {
     const auto& failure = held.error();
     return on_granted_(
@@ -81,7 +82,7 @@ void queued_lock::on_key_found(const result<range_result>& found) {
     if (released_)
       return;
     if (found)
-      grant_.at = found->at;
+      grant_.store_revision = found->at;
     grant = grant_;
   }
   if (!found)
@@ -96,7 +97,7 @@ std::optional<quorate::lock> queued_lock::take_lock() {
   return std::exchange(lock_, std::nullopt);
 }
 
-void queued_lock::leave_to_client() {
+void queued_lock::detach() {
   if (auto held = take_lock())
     held->detach();
 }

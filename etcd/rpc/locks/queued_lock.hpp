@@ -26,7 +26,7 @@ struct lock_grant {
   std::string key;
   revision created{}; ///< Of the key.
   lease_id lease{};
-  revision at{}; ///< Of the store, when the key was found to hold the lock.
+  revision store_revision{}; ///< Of the store, when the key was found to hold the lock.
 };
 
 /// Thread safety: all methods may be called from any thread, and none of them waits.
@@ -37,15 +37,15 @@ public:
   /// `on_granted` is called once, unless the lock is released before.
   queued_lock(client store, lock_request request, granted_callback on_granted);
 
-  void begin();
+  void start();
   /// The client has the response: the lock ends with its lease, or when its key is erased.
-  void leave_to_client();
+  void detach();
   /// The client has gone: its key is erased, also if it doesn't hold the lock yet.
   void release();
 
 private:
   void enqueue(lease_id lease);
-  void on_held(const result<fencing_token>& held);
+  void on_acquired(const result<fencing_token>& held);
   void on_key_found(const result<range_result>& found);
   std::optional<quorate::lock> take_lock();
 

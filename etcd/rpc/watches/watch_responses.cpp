@@ -19,46 +19,47 @@ void fill_event(mvccpb::Event& to, key_event from) {
     fill(*to.mutable_prev_kv(), std::move(*from.before));
 }
 
-void refuse_watch(pb::WatchResponse& to, std::string_view why) {
+void refuse_watch(pb::WatchResponse& to, std::string_view reason) {
   to.set_created(true);
   to.set_canceled(true);
-  to.set_cancel_reason(std::string{why});
+  to.set_cancel_reason(std::string{reason});
 }
 
-void cancel_watch(pb::WatchResponse& to, const error& why) {
-  to.set_canceled(true);
-  if (why.code == errc::compacted) {
-    to.set_compact_revision(static_cast<std::int64_t>(why.at.value));
-    to.mutable_header()->set_revision(0); // As etcd's.
-  } else if (why.code != errc::none) {
-    to.set_cancel_reason(cancel_reason_of(why));
+void cancel_watch(pb::WatchResponse& message, const error& reason) {
+  message.set_canceled(true);
+  if (reason.code == errc::compacted) {
+    message.set_compact_revision(static_cast<std::int64_t>(reason.at.value));
+    message.mutable_header()->set_revision(0); // As etcd's.
+  } else if (reason.code != errc::none) {
+    message.set_cancel_reason(cancel_reason_of(reason));
   }
 }
 
 } // namespace
 
-watch_creation to_store(const pb::WatchCreateRequest& x) {
+watch_creation to_store(const pb::WatchCreateRequest& request) {
   watch_creation out;
-  out.id = x.watch_id();
-  out.keys = keys_of(x.key().empty() ? std::string(1, '\0') : x.key(), x.range_end());
-  out.how.from = revision{
-    static_cast<std::uint64_t>(std::max<std::int64_t>(x.start_revision(), 0))};
-  out.how.previous = x.prev_kv();
-  for (const auto filter : x.filters()) {
-    out.how.puts &= filter != pb::WatchCreateRequest::NOPUT;
-    out.how.erasures &= filter != pb::WatchCreateRequest::NODELETE;
+  out.id = request.watch_id();
+  out.keys = keys_of(request.key().empty() ? std::string(1, '\0') : request.key(),
+                     request.range_end());
+  out.options.from = revision{
+    static_cast<std::uint64_t>(std::max<std::int64_t>(request.start_revision(), 0))};
+  out.options.previous = request.prev_kv();
+  for (const auto filter : request.filters()) {
+    out.options.puts &= filter != pb::WatchCreateRequest::NOPUT;
+    out.options.erasures &= filter != pb::WatchCreateRequest::NODELETE;
   }
-  out.in_fragments = x.fragment();
-  out.reports_progress = x.progress_notify();
+  out.allows_fragments = request.fragment();
+  out.reports_progress = request.progress_notify();
   return out;
 }
 
-std::optional<watch_request> request_of(const pb::WatchRequest& x) {
-  switch (x.request_union_case()) {
+std::optional<watch_request> request_of(const pb::WatchRequest& request) {
+  switch (request.request_union_case()) {
   case pb::WatchRequest::kCreateRequest:
-    return to_store(x.create_request());
+    return to_store(request.create_request());
   case pb::WatchRequest::kCancelRequest:
-    return watch_cancellation{x.cancel_request().watch_id()};
+    return watch_cancellation{request.cancel_request().watch_id()};
   case pb::WatchRequest::kProgressRequest:
     return progress_request{};
   case pb::WatchRequest::REQUEST_UNION_NOT_SET:
@@ -67,11 +68,12 @@ std::optional<watch_request> request_of(const pb::WatchRequest& x) {
   return std::nullopt;
 }
 
-pb::WatchResponse to_message(watch_response x, headers& known) {
+pb::WatchResponse to_message(watch_response response, headers& known) {
   pb::WatchResponse out;
-  out.set_watch_id(x.id);
-  known.fill_and_note(*out.mutable_header(), x.at.value_or(known.newest()));
-  switch (x.kind) {
+  out.set_watch_id(response.id);
+  known.fill_and_record_revision(*out.mutable_header(),
+                                 response.resume_revision.value_or(known.newest()));
+  switch (response.kind) {
   case response_kind::created:
     out.set_created(true);
     break;
@@ -82,18 +84,18 @@ pb::WatchResponse to_message(watch_response x, headers& known) {
     refuse_watch(out, texts::watch_id_taken);
     break;
   case response_kind::refused:
-    refuse_watch(out, cancel_reason_of(x.reason));
+    refuse_watch(out, cancel_reason_of(response.reason));
     break;
   case response_kind::events:
-    out.set_fragment(x.is_fragment);
-    out.mutable_events()->Reserve(static_cast<int>(x.events.size()));
-    for (auto& each : x.events)
+    out.set_fragment(response.is_fragment);
+    out.mutable_events()->Reserve(static_cast<int>(response.events.size()));
+    for (auto& each : response.events)
       fill_event(*out.add_events(), std::move(each));
     break;
   case response_kind::progress:
     break;
   case response_kind::canceled:
-    cancel_watch(out, x.reason);
+    cancel_watch(out, response.reason);
     break;
   }
   return out;

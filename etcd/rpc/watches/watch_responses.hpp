@@ -11,11 +11,11 @@
 
 namespace quorate::etcd {
 
-watch_creation to_store(const pb::WatchCreateRequest& x);
+watch_creation to_store(const pb::WatchCreateRequest& request);
 /// None: it asks for nothing.
-std::optional<watch_request> request_of(const pb::WatchRequest& x);
+std::optional<watch_request> request_of(const pb::WatchRequest& request);
 
 /// `known` takes note of its revision.
-pb::WatchResponse to_message(watch_response x, headers& known);
+pb::WatchResponse to_message(watch_response response, headers& known);
 
 } // namespace quorate::etcd

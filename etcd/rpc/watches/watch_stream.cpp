@@ -20,7 +20,7 @@ namespace {
 stream_settings settings_of(const cluster& backend) {
   stream_settings out;
   out.report_interval = backend.progress_interval;
-  out.retry_delay = call_context::retry_delay;
+  out.retry_delay = rpc_context::retry_delay;
   return out;
 }
 
@@ -30,12 +30,14 @@ class multiplexed_watches : public watch_stream,
                             public closable,
                             public std::enable_shared_from_this<multiplexed_watches> {
 public:
-  multiplexed_watches(std::shared_ptr<call_context> context, client store, principal who,
+  multiplexed_watches(std::shared_ptr<rpc_context> context, client store, principal requester,
                       ready_callback on_ready)
     : context_(std::move(context)),
-      who_(std::move(who)),
+      requester_(std::move(requester)),
       client_(std::move(store)),
-      user_client_(has_password() ? context_->next_client().on_behalf_of(by_name(who_)) : client_),
+      user_client_(has_password()
+                     ? context_->next_client().on_behalf_of(name_only_principal(requester_))
+                     : client_),
       responses_(std::move(on_ready)),
       open_(open_state{watch_multiplexer{settings_of(context_->backend())}, {}}) {
     // nop
@@ -60,7 +62,7 @@ public:
     return responses_.final_outcome();
   }
 
-  void on_client_gone() override {
+  void on_disconnect() override {
     take_state();
     responses_.close();
   }
@@ -79,13 +81,13 @@ private:
 
     // The watch of the store that an action is about; null: none.
     source_ptr source_for(const close_watch& x) {
-      return std::move(sources.extract(x.source.opening).mapped());
+      return std::move(sources.extract(x.source.generation).mapped());
     }
     source_ptr source_for(const acknowledge_batch& x) {
-      return sources.at(x.source.opening);
+      return sources.at(x.source.generation);
     }
     source_ptr source_for(const request_progress& x) {
-      return sources.at(x.source.opening);
+      return sources.at(x.source.generation);
     }
     template <class Action>
     source_ptr source_for(const Action&) {
@@ -159,7 +161,7 @@ private:
   // -- actions
 
   bool has_password() const noexcept {
-    return who_.by == proof::password;
+    return requester_.by == proof::password;
   }
 
   /// A new watch needs valid credentials. From then on, only its user's permissions count.
@@ -167,7 +169,7 @@ private:
     if (!has_password() || action.is_resumed)
       return open_with(user_client_, std::move(action));
     authenticate_stream(
-      context_->rights, who_, [self = weak_from_this(), action](const result<principal>& user) {
+      context_->auth, requester_, [self = weak_from_this(), action](const result<principal>& user) {
         if (const auto alive = self.lock())
           alive->open_with(user && is_permanent(*user) ? alive->user_client_ : alive->client_,
                            action);
@@ -179,7 +181,7 @@ private:
       if (!made)
         return x.watches.on_opened(source, made.error());
       x.watches.on_opened(source, made->from());
-      x.sources.emplace(source.opening, std::make_shared<watch>(std::move(*made)));
+      x.sources.emplace(source.generation, std::make_shared<watch>(std::move(*made)));
     };
     auto on_opened = handler<result<watch>>(opened);
     store.watch(std::move(action.keys), action.options,
@@ -200,10 +202,10 @@ private:
   }
 
   void perform(const request_progress& action, const source_ptr& source) {
-    source->report_at(action.at);
+    source->report_at(action.target);
   }
 
-  void perform(const ask_newest_revision& action, const source_ptr&) {
+  void perform(const query_newest_revision& action, const source_ptr&) {
     const auto answered = [action](open_state& x, const result<store_status>& status) {
       x.watches.on_newest_revision(action.purpose, status ? status->current : revision{});
     };
@@ -212,11 +214,11 @@ private:
 
   void perform(const start_timer& action, const source_ptr&) {
     context_->timers.run_in(action.delay,
-                            handler([action](open_state& x) { x.watches.on_timer(action.which); }));
+                            handler([action](open_state& x) { x.watches.on_timer(action.timer); }));
   }
 
-  const std::shared_ptr<call_context> context_;
-  const principal who_;
+  const std::shared_ptr<rpc_context> context_;
+  const principal requester_;
   client client_;      ///< With the credentials that the stream was opened with.
   client user_client_; ///< For the same user, whatever becomes of its password.
   response_queue<watch_response> responses_;
@@ -227,8 +229,8 @@ private:
 
 } // namespace
 
-std::shared_ptr<watch_stream> calls::watch(ready_callback on_ready, bool needs_leader) {
-  auto out = std::make_shared<multiplexed_watches>(state_->context, store(), who_,
+std::shared_ptr<watch_stream> rpc_service::watch(ready_callback on_ready, bool needs_leader) {
+  auto out = std::make_shared<multiplexed_watches>(state_->context, store(), requester_,
                                                    std::move(on_ready));
   state_->context->add_stream(out, needs_leader);
   return out;

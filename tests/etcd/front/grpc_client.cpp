@@ -48,7 +48,7 @@ grpc_client::~grpc_client() {
 
 bool grpc_client::call(const std::string& path, const google::protobuf::MessageLite& question,
                        google::protobuf::MessageLite& answer, bool is_stream) {
-  unsent_ = framed(question);
+  unsent_ = frame_message(question);
   answers_.clear();
   is_stream_ = is_stream;
   is_over_ = false;

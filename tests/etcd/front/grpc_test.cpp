@@ -169,7 +169,7 @@ TEST_F(grpc_sessions, carry_a_question_and_its_answer) {
   EXPECT_EQ(called[0]->received, "question.");
   EXPECT_TRUE(called[0]->asked.needs_leader);
   server.send(call, "answer", {});
-  server.end(call, {});
+  server.finish(call, {});
   talk();
   const auto& got = answers[call];
   EXPECT_EQ(got.body, "answer");
@@ -177,12 +177,12 @@ TEST_F(grpc_sessions, carry_a_question_and_its_answer) {
   EXPECT_EQ(got.fields.at("content-type"), "application/grpc");
   EXPECT_EQ(got.fields.at("grpc-status"), "0");
   EXPECT_TRUE(got.is_over && called[0]->is_gone);
-  EXPECT_EQ(server.open_calls(), 0U);
+  EXPECT_EQ(server.open_rpc_count(), 0U);
 }
 
 TEST_F(grpc_sessions, say_what_was_wrong) {
   const auto call = ask("/a.B/C", "");
-  server.end(call, {status_code::not_found, "100 % d\u00e9j\u00e0"});
+  server.finish(call, {status_code::not_found, "100 % d\u00e9j\u00e0"});
   talk();
   EXPECT_EQ(answers[call].fields.at("grpc-status"), "5");
   EXPECT_EQ(answers[call].fields.at("grpc-message"), "100 %25 d%C3%A9j%C3%A0");
@@ -198,7 +198,7 @@ TEST_F(grpc_sessions, end_calls_whose_clients_have_more_to_say) {
   sends_more_later = true;
   const auto call = ask("/a.B/D", "");
   EXPECT_EQ(answers[call].fields.at("grpc-status"), "12");
-  EXPECT_EQ(server.open_calls(), 0U);
+  EXPECT_EQ(server.open_rpc_count(), 0U);
 }
 
 TEST_F(grpc_sessions, wait_for_a_client_that_does_not_read) {
@@ -223,7 +223,7 @@ TEST_F(grpc_sessions, go_on_when_there_is_more) {
   }
   EXPECT_EQ(answers[call].body, "one two three");
   EXPECT_FALSE(answers[call].is_over);
-  server.end(call, {status_code::unavailable, "stopped"});
+  server.finish(call, {status_code::unavailable, "stopped"});
   talk();
   EXPECT_EQ(answers[call].fields.at("grpc-status"), "14");
   EXPECT_TRUE(answers[call].is_over);
@@ -267,7 +267,7 @@ std::string one_call() {
 
 TEST(a_grpc_connection, that_was_answered_gives_way_to_the_next) {
   const grpc_handler answers = [](const grpc_exchange_ptr& x) {
-    x->answer(framed(etcdserverpb::PutResponse{}));
+    x->respond(frame_message(etcdserverpb::PutResponse{}));
     return std::make_shared<recording_listener>();
   };
   web::server_options options;
@@ -289,8 +289,8 @@ std::shared_ptr<incomplete_messages> all_messages() {
 TEST(grpc_messages, come_in_any_pieces) {
   etcdserverpb::PutRequest put;
   put.set_key(std::string(300, 'k'));
-  const auto one = framed(put);
-  const auto all = one + framed(etcdserverpb::PutRequest{}) + one;
+  const auto one = frame_message(put);
+  const auto all = one + frame_message(etcdserverpb::PutRequest{}) + one;
   for (std::size_t size = 1; size < all.size(); ++size) {
     message_reader reader{all_messages()};
     std::vector<std::size_t> lengths;

@@ -94,7 +94,7 @@ TEST(json, of_errors_is_what_clients_of_both_kinds_look_at) {
   EXPECT_EQ(json_of(why),
             R"({"error":"etcdserver: \"x\"\u000a","message":"etcdserver: \"x\"\u000a",)"
             R"("code":5})");
-  EXPECT_EQ(json_in_stream({status_code::cancelled, "context canceled"}),
+  EXPECT_EQ(stream_error_json({status_code::cancelled, "context canceled"}),
             R"({"error":{"grpc_code":1,"http_code":408,"message":"context canceled",)"
             R"("http_status":"Request Timeout"}})");
   EXPECT_EQ(http_status_of(status_code::failed_precondition), 412);

@@ -56,7 +56,7 @@ public:
     const std::lock_guard guard{mutex_};
     return answers_.empty() ? over_ : std::nullopt;
   }
-  void on_client_gone() override {
+  void on_disconnect() override {
     // nop
   }
 

@@ -29,7 +29,7 @@ public:
     return out;
   }
 
-  static std::string refusal_of_a_put(calls& endpoint) {
+  static std::string refusal_of_a_put(rpc_service& endpoint) {
     pb::PutRequest x;
     x.set_key("a");
     return call_at<pb::PutResponse>(endpoint, x).status.message;
@@ -42,12 +42,12 @@ TEST_F(etcd_alarms, refuse_puts_until_the_last_one_is_disarmed) {
   EXPECT_EQ(alarm(pb::AlarmRequest::GET, 0, pb::NONE), "0;7;");
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 0), "0;");
   EXPECT_EQ(refusal_of_a_put(subject), no_space);
-  EXPECT_TRUE(subject.known_state().is_full);
+  EXPECT_TRUE(subject.cached_state().is_full);
   EXPECT_EQ(call<pb::StatusResponse>(pb::StatusRequest{})->errors_size(), 1);
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 7), "7;");
   EXPECT_EQ(get(std::string(1, '\0'), std::string(1, '\0'))->count(), 0);
   EXPECT_EQ(refusal_of_a_put(subject), "");
-  EXPECT_FALSE(subject.known_state().is_full);
+  EXPECT_FALSE(subject.cached_state().is_full);
 }
 
 TEST_F(etcd_alarms, refuse_all_that_adds_to_the_data_and_nothing_else) {
@@ -77,7 +77,7 @@ TEST_F(etcd_alarms, refuse_all_that_adds_to_the_data_and_nothing_else) {
 
 TEST_F(etcd_alarms, hold_at_an_endpoint_that_begins_later_and_end_there_at_once) {
   alarm(pb::AlarmRequest::ACTIVATE);
-  calls later{cluster_of(nodes, "n1")};
+  rpc_service later{cluster_of(nodes, "n1")};
   EXPECT_EQ(refusal_of_a_put(later), no_space);
   alarm(pb::AlarmRequest::DEACTIVATE);
   EXPECT_EQ(refusal_of_a_put(later), "");

@@ -60,10 +60,10 @@ public:
   }
 
   template <class Response, class Request>
-  static call_result<Response> call_at(calls& endpoint, const Request& request) {
+  static call_result<Response> call_at(rpc_service& endpoint, const Request& request) {
     call_result<Response> out;
     std::promise<outcome> promise;
-    endpoint.answer(request, out.response,
+    endpoint.handle(request, out.response,
                     [&](outcome result) { promise.set_value(std::move(result)); });
     out.status = promise.get_future().get();
     return out;
@@ -86,7 +86,7 @@ public:
   }
 
   local_cluster nodes;
-  calls subject;
+  rpc_service subject;
 };
 
 } // namespace quorate::etcd

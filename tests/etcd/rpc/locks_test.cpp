@@ -20,9 +20,9 @@ using std::chrono::seconds;
 template <class Request, class Response>
 class pending_call : public stream_reader<Request, Response> {
 public:
-  using method = stream_ptr<Request, Response> (calls::*)(ready_callback, bool);
+  using method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback, bool);
 
-  pending_call(calls& of, method open, const Request& request)
+  pending_call(rpc_service& of, method open, const Request& request)
     : stream_reader<Request, Response>(
       [&](ready_callback on_ready) { return (of.*open)(std::move(on_ready), false); }) {
     this->send(request);
@@ -30,7 +30,7 @@ public:
   }
 
   void cancel() {
-    this->source().on_client_gone();
+    this->source().on_disconnect();
   }
 };
 
@@ -80,10 +80,10 @@ public:
 };
 
 TEST_F(etcd_locks, are_held_by_one_client_after_the_other) {
-  pending_lock first{subject, &calls::lock, lock_by(grant())};
+  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &calls::lock, lock_by(grant())};
+  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
   EXPECT_FALSE(second.next(a_moment));
   unlock(held->key());
   EXPECT_TRUE(second.next());
@@ -92,7 +92,7 @@ TEST_F(etcd_locks, are_held_by_one_client_after_the_other) {
 TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
   const auto lease = grant();
   const auto before = put("a", "1")->header().revision();
-  pending_lock call{subject, &calls::lock, lock_by(lease)};
+  pending_lock call{subject, &rpc_service::lock, lock_by(lease)};
   const auto held = call.next();
   ASSERT_TRUE(held);
   char digits[17];
@@ -107,19 +107,19 @@ TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
 
 TEST_F(etcd_locks, are_kept_when_the_call_that_took_them_is_over) {
   {
-    pending_lock first{subject, &calls::lock, lock_by(grant())};
+    pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
     ASSERT_TRUE(first.next());
   }
-  pending_lock second{subject, &calls::lock, lock_by(grant())};
+  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
   EXPECT_FALSE(second.next(a_moment));
 }
 
 TEST_F(etcd_locks, are_lost_by_a_client_that_goes_while_it_waits) {
-  pending_lock first{subject, &calls::lock, lock_by(grant())};
+  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &calls::lock, lock_by(grant())};
-  pending_lock third{subject, &calls::lock, lock_by(grant())};
+  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
+  pending_lock third{subject, &rpc_service::lock, lock_by(grant())};
   EXPECT_FALSE(third.next(a_moment));
   second.cancel();
   unlock(held->key());
@@ -128,34 +128,34 @@ TEST_F(etcd_locks, are_lost_by_a_client_that_goes_while_it_waits) {
 
 TEST_F(etcd_locks, end_with_their_lease) {
   const auto lease = grant();
-  pending_lock first{subject, &calls::lock, lock_by(lease)};
+  pending_lock first{subject, &rpc_service::lock, lock_by(lease)};
   ASSERT_TRUE(first.next());
-  pending_lock second{subject, &calls::lock, lock_by(0)};
+  pending_lock second{subject, &rpc_service::lock, lock_by(0)};
   EXPECT_FALSE(second.next(a_moment));
   revoke(lease);
   EXPECT_TRUE(second.next());
 }
 
 TEST_F(etcd_locks, tell_a_waiting_client_that_its_lease_has_ended) {
-  pending_lock first{subject, &calls::lock, lock_by(grant())};
+  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
   ASSERT_TRUE(first.next());
   const auto lease = grant();
-  pending_lock second{subject, &calls::lock, lock_by(lease)};
+  pending_lock second{subject, &rpc_service::lock, lock_by(lease)};
   EXPECT_FALSE(second.next(a_moment));
   revoke(lease);
   unlock(get("door/", "door0")->kvs(0).key());
   EXPECT_FALSE(second.next());
   ASSERT_TRUE(second.source().final_outcome());
   EXPECT_EQ(second.source().final_outcome()->message, "mutex: session is expired");
-  pending_lock third{subject, &calls::lock, lock_by(lease)};
+  pending_lock third{subject, &rpc_service::lock, lock_by(lease)};
   EXPECT_FALSE(third.next());
   EXPECT_EQ(third.source().final_outcome()->message, "etcdserver: requested lease not found");
 }
 
 TEST_F(etcd_locks, do_not_wait_for_names_within_their_own) {
-  pending_lock inner{subject, &calls::lock, lock_by(grant(), "door/inner")};
+  pending_lock inner{subject, &rpc_service::lock, lock_by(grant(), "door/inner")};
   ASSERT_TRUE(inner.next());
-  pending_lock outer{subject, &calls::lock, lock_by(grant())};
+  pending_lock outer{subject, &rpc_service::lock, lock_by(grant())};
   EXPECT_TRUE(outer.next());
 }
 
@@ -163,7 +163,7 @@ TEST_F(etcd_locks, exclude_clients_of_the_store) {
   auto client = nodes.client();
   auto own = client.lock("door");
   ASSERT_TRUE(own) << to_string(own.error());
-  pending_lock other{subject, &calls::lock, lock_by(grant())};
+  pending_lock other{subject, &rpc_service::lock, lock_by(grant())};
   EXPECT_FALSE(other.next(a_moment));
   EXPECT_TRUE(own->release());
   EXPECT_TRUE(other.next());
@@ -171,15 +171,15 @@ TEST_F(etcd_locks, exclude_clients_of_the_store) {
 
 TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
   EXPECT_EQ(call<elections::LeaderResponse>(chair()).status.message, "election: no leader");
-  observer sees{subject, &calls::observe, chair()};
+  observer sees{subject, &rpc_service::observe, chair()};
   EXPECT_FALSE(sees.next(a_moment));
-  campaign anna{subject, &calls::campaign, campaign_by(grant(), "anna")};
+  campaign anna{subject, &rpc_service::campaign, campaign_by(grant(), "anna")};
   const auto won = anna.next();
   ASSERT_TRUE(won);
   EXPECT_EQ(call<elections::LeaderResponse>(chair())->kv().value(), "anna");
   EXPECT_EQ(sees.next()->kv().value(), "anna");
 
-  campaign ben{subject, &calls::campaign, campaign_by(grant(), "ben")};
+  campaign ben{subject, &rpc_service::campaign, campaign_by(grant(), "ben")};
   EXPECT_FALSE(ben.next(a_moment));
   elections::ProclaimRequest proclaims;
   *proclaims.mutable_leader() = won->leader();
@@ -197,12 +197,12 @@ TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
 
 TEST_F(etcd_locks, keep_the_place_of_a_candidate_who_asks_again) {
   const auto lease = grant();
-  campaign first{subject, &calls::campaign, campaign_by(lease, "anna")};
+  campaign first{subject, &rpc_service::campaign, campaign_by(lease, "anna")};
   const auto won = first.next();
   ASSERT_TRUE(won);
-  campaign other{subject, &calls::campaign, campaign_by(grant(), "ben")};
+  campaign other{subject, &rpc_service::campaign, campaign_by(grant(), "ben")};
   EXPECT_FALSE(other.next(a_moment));
-  campaign again{subject, &calls::campaign, campaign_by(lease, "anna again")};
+  campaign again{subject, &rpc_service::campaign, campaign_by(lease, "anna again")};
   const auto still = again.next();
   ASSERT_TRUE(still);
   EXPECT_EQ(still->leader().rev(), won->leader().rev());
@@ -210,13 +210,13 @@ TEST_F(etcd_locks, keep_the_place_of_a_candidate_who_asks_again) {
 }
 
 TEST_F(etcd_locks, elect_nobody_by_names_within_their_own) {
-  campaign inner{subject, &calls::campaign, campaign_by(grant(), "inner", "chair/inner")};
+  campaign inner{subject, &rpc_service::campaign, campaign_by(grant(), "inner", "chair/inner")};
   ASSERT_TRUE(inner.next());
   EXPECT_EQ(call<elections::LeaderResponse>(chair()).status.message, "election: no leader");
-  campaign outer{subject, &calls::campaign, campaign_by(grant(), "outer")};
+  campaign outer{subject, &rpc_service::campaign, campaign_by(grant(), "outer")};
   ASSERT_TRUE(outer.next());
   EXPECT_EQ(call<elections::LeaderResponse>(chair())->kv().value(), "outer");
-  observer sees{subject, &calls::observe, chair()};
+  observer sees{subject, &rpc_service::observe, chair()};
   EXPECT_EQ(sees.next()->kv().value(), "outer");
 }
 

@@ -30,11 +30,11 @@ struct etcd_cluster : cluster_fixture {
 
   std::uint64_t leader() {
     const auto found = nodes.status("n1");
-    return found ? member_number(found->leader) : 0;
+    return found ? etcd_member_id(found->leader) : 0;
   }
   std::uint64_t id_of(const std::string& name) {
     const auto found = nodes.status(name);
-    return found ? member_number(found->id) : 0;
+    return found ? etcd_member_id(found->id) : 0;
   }
 };
 
@@ -78,7 +78,7 @@ TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compac
 TEST_F(etcd_cluster, has_another_one_lead) {
   ASSERT_EQ(leader(), id_of("n1"));
   pb::MoveLeaderRequest x;
-  x.set_targetid(member_number(node_id{99}));
+  x.set_targetid(etcd_member_id(node_id{99}));
   EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: bad leader transferee");
   x.set_targetid(id_of("n2"));
   EXPECT_TRUE(call<pb::MoveLeaderResponse>(x).status);
@@ -127,7 +127,7 @@ TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
   EXPECT_EQ(added->member().peerurls(0), "http://n9:2380");
   EXPECT_EQ(added->members_size(), 4);
   EXPECT_EQ(target(), 4U);
-  calls other{cluster_of(nodes, "n2")};
+  rpc_service other{cluster_of(nodes, "n2")};
   EXPECT_EQ(call_at<pb::MemberAddResponse>(other, add).status.message,
             "etcdserver: Peer URLs already exists");
   pb::MemberRemoveRequest x;
@@ -138,7 +138,7 @@ TEST_F(etcd_cluster, lists_an_added_member_everywhere_until_it_is_removed) {
 }
 
 TEST_F(etcd_cluster, has_every_acknowledged_change_in_a_linearizable_list) {
-  calls other{cluster_of(nodes, "n2")};
+  rpc_service other{cluster_of(nodes, "n2")};
   pb::MemberListRequest request;
   request.set_linearizable(true);
   EXPECT_EQ(call_at<pb::MemberListResponse>(other, request)->members_size(), 3);
@@ -163,7 +163,7 @@ TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote
 
 TEST_F(etcd_cluster, loses_no_member_that_is_added_beside_another) {
   const auto add = [this](const std::string& url) {
-    calls endpoint{cluster_of(nodes, "n2")};
+    rpc_service endpoint{cluster_of(nodes, "n2")};
     pb::MemberAddRequest x;
     x.add_peerurls(url);
     EXPECT_NE(call_at<pb::MemberAddResponse>(endpoint, x)->member().id(), 0U);
@@ -209,7 +209,7 @@ TEST_F(etcd_cluster, lists_where_a_member_is_going_to_be) {
   x.set_peerurls(0, "http://" + nodes.status("n1")->address);
   EXPECT_THAT(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0),
               HasSubstr(nodes.status("n1")->address));
-  x.set_id(member_number(node_id{99}));
+  x.set_id(etcd_member_id(node_id{99}));
   EXPECT_EQ(call<pb::MemberUpdateResponse>(x).status.message, "etcdserver: member not found");
 }
 
@@ -218,7 +218,7 @@ TEST_F(etcd_cluster, says_how_a_parked_node_is_promoted) {
   parked.parked = true;
   const auto name = nodes.start_node(parked);
   ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
-  calls its_own{cluster_of(nodes, *name)};
+  rpc_service its_own{cluster_of(nodes, *name)};
   pb::MemberPromoteRequest x;
   x.set_id(id_of(*name));
   EXPECT_THAT(call_at<pb::MemberPromoteResponse>(its_own, x).status.message,
@@ -241,7 +241,7 @@ TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   const auto removed = call<pb::MemberRemoveResponse>(x);
   EXPECT_TRUE(removed.status) << removed.status.message;
   EXPECT_EQ(removed->members_size(), 3);
-  x.set_id(member_number(node_id{99}));
+  x.set_id(etcd_member_id(node_id{99}));
   EXPECT_EQ(call<pb::MemberRemoveResponse>(x).status.message, "etcdserver: member not found");
 }
 

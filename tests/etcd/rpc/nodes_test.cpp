@@ -19,10 +19,10 @@ namespace {
 using testing::Contains;
 using testing::UnorderedElementsAre;
 
-std::vector<std::string> listed(calls& by) {
+std::vector<std::string> listed(rpc_service& by) {
   pb::MemberListResponse all;
   std::promise<outcome> promise;
-  by.answer(pb::MemberListRequest{}, all, [&](outcome x) { promise.set_value(std::move(x)); });
+  by.handle(pb::MemberListRequest{}, all, [&](outcome x) { promise.set_value(std::move(x)); });
   const auto status = promise.get_future().get();
   EXPECT_TRUE(status) << status.message;
   std::vector<std::string> out;
@@ -33,8 +33,8 @@ std::vector<std::string> listed(calls& by) {
 
 TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
   auto all = network::joined_nodes(3);
-  calls first{cluster_of(all[0], "http://one:2379")};
-  calls second{cluster_of(all[1], "http://two:2379")};
+  rpc_service first{cluster_of(all[0], "http://one:2379")};
+  rpc_service second{cluster_of(all[1], "http://two:2379")};
   EXPECT_TRUE(network::eventually([&] { return listed(first).size() == 3; }));
   EXPECT_THAT(listed(first),
               UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379", "n3 -"))
@@ -49,7 +49,7 @@ TEST(etcd_endpoints, answer_in_the_term_that_their_node_is_in) {
   pb::PutRequest put;
   put.set_key("k");
   const auto done = [&] {
-    calls endpoint{std::move(backend)};
+    rpc_service endpoint{std::move(backend)};
     return cluster_fixture::call_at<pb::PutResponse>(endpoint, put);
   }();
   const auto wanted = all[0].status()->current_term;

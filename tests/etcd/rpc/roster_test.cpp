@@ -21,8 +21,8 @@ using testing::IsEmpty;
 
 /// Three members and a target of three. Node 4 is at `n4:2380`.
 struct a_roster : testing::Test {
-  static constexpr auto added = announced_number(7);
-  static constexpr auto next_added = announced_number(8);
+  static constexpr auto added = provisional_member_id(7);
+  static constexpr auto next_added = provisional_member_id(8);
 
   a_roster() {
     for (const std::uint32_t id : {1, 2, 3})
@@ -34,7 +34,7 @@ struct a_roster : testing::Test {
   void happens(Change change) {
     auto nodes = all.nodes();
     change(nodes.rows);
-    all = roster{nodes, announcements_in(to_text(all.announced(), 1), 1)};
+    all = roster{nodes, parse_announcements(to_text(all.announced(), 1), 1)};
   }
   void becomes(std::uint32_t id, node_role role, const std::string& address = {}) {
     node_row row{{node_id{id}, "n" + std::to_string(id)}, role};
@@ -68,7 +68,7 @@ TEST_F(a_roster, lists_an_added_member_before_and_after_it_starts) {
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380 learner"));
   becomes(4, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380"));
-  EXPECT_EQ(all.node_named(added), all.node_named(member_number(node_id{4})));
+  EXPECT_EQ(all.find_node(added), all.find_node(etcd_member_id(node_id{4})));
   last_one_goes();
   EXPECT_THAT(all.announced(), IsEmpty());
 }
@@ -148,15 +148,15 @@ TEST_F(a_roster, grows_for_a_learner_when_that_is_promoted) {
     EXPECT_EQ(all.target(), 4U);
   }
   becomes(4, node_role::voter);
-  EXPECT_EQ(all.promote(added).message, texts::no_learner);
+  EXPECT_EQ(all.promote(added).message, texts::not_a_learner);
 }
 
 TEST_F(a_roster, promotes_once_a_learner_that_has_taken_a_free_place_by_itself) {
   last_one_goes();
   ASSERT_TRUE(all.add(added, {"http://n3:2380"}, true));
   becomes(3, node_role::voter);
-  EXPECT_TRUE(all.promote(member_number(node_id{3})));
-  EXPECT_EQ(all.promote(added).message, texts::no_learner);
+  EXPECT_TRUE(all.promote(etcd_member_id(node_id{3})));
+  EXPECT_EQ(all.promote(added).message, texts::not_a_learner);
   EXPECT_EQ(all.target(), 3U);
 }
 
@@ -168,11 +168,11 @@ TEST_F(a_roster, has_as_many_learners_as_warm_spares) {
   }
   EXPECT_EQ(all.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
   becomes(5, node_role::outsider);
-  EXPECT_THAT(all.promote(member_number(node_id{5})).message, HasSubstr("quorate target"));
+  EXPECT_THAT(all.promote(etcd_member_id(node_id{5})).message, HasSubstr("quorate target"));
 }
 
 TEST_F(a_roster, lists_an_update_until_the_node_has_moved_wherever) {
-  ASSERT_TRUE(all.update(member_number(node_id{3}), {"http://new:1"}));
+  ASSERT_TRUE(all.update(etcd_member_id(node_id{3}), {"http://new:1"}));
   becomes(3, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre("n3 http://new:1"));
   becomes(3, node_role::voter, "elsewhere:1");
@@ -191,7 +191,7 @@ TEST_F(a_roster, gives_no_address_twice) {
   ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
   for (const auto* url : {"http://n1:2380", "https://n4:2380"}) {
     EXPECT_EQ(all.add(next_added, {url}, false).message, texts::peer_urls_exist);
-    EXPECT_EQ(all.update(member_number(node_id{2}), {url}).message, texts::peer_urls_exist);
+    EXPECT_EQ(all.update(etcd_member_id(node_id{2}), {url}).message, texts::peer_urls_exist);
   }
   EXPECT_EQ(all.announced().size(), 1U);
   EXPECT_EQ(all.target(), 4U);
@@ -206,7 +206,7 @@ TEST_F(a_roster, takes_only_urls_of_peers) {
     refused.push_back({url});
   for (const auto& urls : refused) {
     EXPECT_EQ(all.add(added, urls, false).message, texts::peer_urls_invalid);
-    EXPECT_EQ(all.update(member_number(node_id{1}), urls).message, texts::peer_urls_invalid);
+    EXPECT_EQ(all.update(etcd_member_id(node_id{1}), urls).message, texts::peer_urls_invalid);
   }
   EXPECT_EQ(all.target(), 3U);
   EXPECT_TRUE(all.add(added, {"https://[::1]:2380"}, false));
@@ -219,23 +219,23 @@ constexpr auto announcements_of_format_1 = "1 77\n"
 
 TEST(announcements, are_written_as_they_were) {
   const std::vector<announcement> all{
-    {announced_number(7), {}, added_as::extra_member, {}, {"http://a:1", "https://b:2"}},
-    {announced_number(8), node_id{4}, added_as::learner, {}, {}},
+    {provisional_member_id(7), {}, added_as::extra_member, {}, {"http://a:1", "https://b:2"}},
+    {provisional_member_id(8), node_id{4}, added_as::learner, {}, {}},
     {0, node_id{2}, added_as::member, "old:1", {"http://new:1"}}};
   EXPECT_EQ(to_text(all, 77), announcements_of_format_1);
-  EXPECT_EQ(to_text(announcements_in(announcements_of_format_1, 77), 77),
+  EXPECT_EQ(to_text(parse_announcements(announcements_of_format_1, 77), 77),
             announcements_of_format_1);
 }
 
 TEST(announcements, are_none_of_a_restored_clusters_business) {
-  EXPECT_THAT(announcements_in(announcements_of_format_1, 7), IsEmpty());
+  EXPECT_THAT(parse_announcements(announcements_of_format_1, 7), IsEmpty());
 }
 
 TEST(announcements, outlive_lines_that_are_none) {
   for (const std::string line :
        {"", "words", "0 0 member - http://a:1", "8589934601 0 member -", "8589934601 5 other -",
         "8589934601 0 member - \xff", "4294967297 2 member -"})
-    EXPECT_EQ(announcements_in(announcements_of_format_1 + line + '\n', 77).size(), 3U) << line;
+    EXPECT_EQ(parse_announcements(announcements_of_format_1 + line + '\n', 77).size(), 3U) << line;
 }
 
 } // namespace

@@ -23,7 +23,7 @@ public:
     // nop
   }
   ~stream_reader() {
-    stream_->on_client_gone();
+    stream_->on_disconnect();
   }
   stream_reader(const stream_reader&) = delete;
   stream_reader& operator=(const stream_reader&) = delete;

@@ -144,8 +144,8 @@ TEST(etcd_watches, are_of_one_key_or_of_all_behind_it) {
   x.set_range_end("a");
   EXPECT_EQ(to_store(x).keys.to, "a");
   x.add_filters(pb::WatchCreateRequest::NOPUT);
-  EXPECT_FALSE(to_store(x).how.puts);
-  EXPECT_TRUE(to_store(x).how.erasures);
+  EXPECT_FALSE(to_store(x).options.puts);
+  EXPECT_TRUE(to_store(x).options.erasures);
 }
 
 TEST(etcd_watches, say_that_a_fragment_follows) {
@@ -188,11 +188,11 @@ TEST(etcd_headers, are_complete_once_the_node_knows_its_term) {
   of_node.cluster = fingerprint{1, 2};
   of_node.id = node_id{3};
   known.update(of_node);
-  EXPECT_FALSE(known.complete());
+  EXPECT_FALSE(known.is_complete());
   of_node.has_log = true;
   of_node.current_term = term{2};
   known.update(of_node);
-  EXPECT_TRUE(known.complete());
+  EXPECT_TRUE(known.is_complete());
 }
 
 TEST(etcd_refusals, let_clients_ask_again_where_nobody_was_reached) {

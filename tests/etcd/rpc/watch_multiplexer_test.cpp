@@ -33,10 +33,10 @@ struct describe_action {
     return "open " + std::to_string(x.source.id) + at(x.options.from);
   }
   std::string operator()(const start_timer& x) const {
-    timer = x.which;
-    return std::holds_alternative<reopening_due>(timer) ? "reopen later"
-           : std::holds_alternative<hold_over>(timer)   ? "hold"
-                                                        : "report later";
+    timer = x.timer;
+    return std::holds_alternative<reopening_due>(timer)  ? "reopen later"
+           : std::holds_alternative<hold_expired>(timer) ? "hold"
+                                                         : "report later";
   }
   std::string operator()(const close_watch& x) const {
     return "close " + std::to_string(x.source.id);
@@ -45,9 +45,9 @@ struct describe_action {
     return "acknowledge " + std::to_string(x.source.id);
   }
   std::string operator()(const request_progress& x) const {
-    return "progress " + std::to_string(x.source.id) + at(x.at);
+    return "progress " + std::to_string(x.source.id) + at(x.target);
   }
-  std::string operator()(const ask_newest_revision& x) const {
+  std::string operator()(const query_newest_revision& x) const {
     return x.purpose == progress_purpose::request ? "newest" : "newest for reports";
   }
 };
@@ -85,10 +85,10 @@ protected:
                                      "events",  "progress", "canceled"};
     std::vector<std::string> out;
     for (const auto& x : subject.take_responses()) {
-      out.push_back(std::to_string(x.id) + ' '
-                    + (x.events.empty() ? "" : std::to_string(x.events.size()) + ' ')
-                    + kinds[static_cast<std::size_t>(x.kind)] + (x.at ? at(*x.at) : "")
-                    + (x.is_fragment ? " and" : ""));
+      out.push_back(
+        std::to_string(x.id) + ' ' + (x.events.empty() ? "" : std::to_string(x.events.size()) + ' ')
+        + kinds[static_cast<std::size_t>(x.kind)]
+        + (x.resume_revision ? at(*x.resume_revision) : "") + (x.is_fragment ? " and" : ""));
       subject.on_taken(x.bytes);
     }
     return out;

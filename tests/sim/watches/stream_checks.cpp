@@ -25,7 +25,12 @@ kv::record stored_record(const key_value& x) {
 }
 
 kv::watch_begin as_of_the_store(const etcd::watch_creation& x) {
-  return {{}, {x.keys.from, x.keys.to}, x.how.from, x.how.previous, x.how.puts, x.how.erasures};
+  return {{},
+          {x.keys.from, x.keys.to},
+          x.options.from,
+          x.options.previous,
+          x.options.puts,
+          x.options.erasures};
 }
 
 /// Less than any encoding takes.
@@ -64,20 +69,21 @@ void stream_checks::create(const etcd::watch_creation& what, revision acknowledg
                                  return x.what.id == what.id || x.what.id == 0;
                                });
   requested_.push_back({what, acknowledged, what.id != 0 && may_be_taken});
-  latest_start_ = std::max(latest_start_, what.how.from);
-  if (what.how.from.value > acknowledged.value + 1) // The store may not be there.
+  latest_start_ = std::max(latest_start_, what.options.from);
+  if (what.options.from.value > acknowledged.value + 1) // The store may not be there.
     excuse_progress();
 }
 
 // -- responses ----------------------------------------------------------------------------------------------------
 
 void stream_checks::told(const etcd::watch_response& said) {
-  require(said.at <= store().current(), "a stream tells no revision that is yet to come", said.id,
-          "at", said.at.value_or(revision{}).value);
+  require(said.resume_revision <= store().current(),
+          "a stream tells no revision that is yet to come", said.id, "at",
+          said.resume_revision.value_or(revision{}).value);
   require(!in_fragments_ || (said.id == *in_fragments_ && said.kind == response_kind::events),
           "nothing comes between fragments", said.id);
   if (said.kind == response_kind::progress && said.id == etcd::no_watch)
-    return take_progress_of_all(said.at.value());
+    return take_progress_of_all(said.resume_revision.value());
   if (said.kind < response_kind::events)
     return answered(said);
   const auto found = watches_.find(said.id);
@@ -88,7 +94,7 @@ void stream_checks::told(const etcd::watch_response& said) {
   } else if (said.kind == response_kind::progress) {
     require(x.what.reports_progress, "reports are for who wants them", said.id);
     world_.situations().hit(situation::stream_watch_reported);
-    take_progress(x, said.at.value());
+    take_progress(x, said.resume_revision.value());
   } else {
     take_end(x, said.reason);
     watches_.erase(found);
@@ -110,12 +116,12 @@ void stream_checks::answered(const etcd::watch_response& said) {
     return;
   require((asked.what.id == 0 || said.id == asked.what.id) && watches_.count(said.id) == 0,
           "watches are created in order, each with an id of its own", said.id);
-  watch x{asked.what, expected_events{wanted}, said.at};
+  watch x{asked.what, expected_events{wanted}, said.resume_revision};
   x.is_canceled = std::count(asked.canceled.begin(), asked.canceled.end(), said.id) != 0;
   if (wanted.from)
     x.position = revision{wanted.from.value - 1};
   else
-    require(said.at ? *said.at >= asked.acknowledged : x.is_canceled,
+    require(said.resume_revision ? *said.resume_revision >= asked.acknowledged : x.is_canceled,
             "a stream's watch begins behind what was acknowledged", said.id);
   if (x.position)
     x.events.begin_at(revision{x.position->value + 1}, store());
@@ -136,13 +142,14 @@ void stream_checks::take_events(watch& of, const etcd::watch_response& said) {
                    store());
   const auto bytes = bytes_at_least(said.events);
   require((bytes <= settings_.response_bytes_max || first == last)
-            && (of.what.in_fragments ? bytes <= settings_.fragment_bytes || said.events.size() == 1
-                                     : !said.is_fragment),
+            && (of.what.allows_fragments
+                  ? bytes <= settings_.fragment_bytes || said.events.size() == 1
+                  : !said.is_fragment),
           "a response is cut as its client wants it", said.id, "bytes", bytes);
   in_fragments_ = said.is_fragment ? std::optional{said.id} : std::nullopt;
   if (said.is_fragment)
     return world_.situations().hit(situation::stream_in_fragments);
-  require(said.at == last, "a response has the revision of its last event", said.id);
+  require(said.resume_revision == last, "a response has the revision of its last event", said.id);
   take_progress(of, last);
 }
 

@@ -148,7 +148,7 @@ void stream_shell::perform(const etcd::open_watch& action) {
     require(options.from >= paused.mapped(), "a paused watch needs no history before what it lacks",
             "from", options.from.value, "lacks", paused.mapped().value);
   }
-  const kv::watch_id id{action.source.opening};
+  const kv::watch_id id{action.source.generation};
   openings_.emplace(id, opening{action.source});
   const kv::watch_begin what{id,           {action.keys.from, action.keys.to},
                              options.from, options.previous,
@@ -160,7 +160,7 @@ void stream_shell::perform(const etcd::open_watch& action) {
 }
 
 void stream_shell::perform(const etcd::close_watch& action) {
-  const auto closed = openings_.extract(kv::watch_id{action.source.opening});
+  const auto closed = openings_.extract(kv::watch_id{action.source.generation});
   require(closed && closed.mapped().begun, "a stream closes what is open", action.source.id);
   if (const auto& x = closed.mapped(); !x.is_awaited && x.handed && x.failure.code == errc::none)
     closed_at_[action.source.id] = x.handed;
@@ -168,7 +168,7 @@ void stream_shell::perform(const etcd::close_watch& action) {
 }
 
 void stream_shell::perform(const etcd::acknowledge_batch& action) {
-  const auto found = openings_.find(kv::watch_id{action.source.opening});
+  const auto found = openings_.find(kv::watch_id{action.source.generation});
   require(found != openings_.end() && found->second.begun && !found->second.is_awaited,
           "a stream waits for one batch of an open watch", action.source.id);
   found->second.is_awaited = true;
@@ -176,12 +176,12 @@ void stream_shell::perform(const etcd::acknowledge_batch& action) {
 }
 
 void stream_shell::perform(const etcd::request_progress& action) {
-  const kv::watch_id id{action.source.opening};
+  const kv::watch_id id{action.source.generation};
   require(openings_.count(id) != 0, "a stream asks an open watch", action.source.id);
-  soon([this, id, at = action.at] { lines_.client().request_progress(id, at); });
+  soon([this, id, at = action.target] { lines_.client().request_progress(id, at); });
 }
 
-void stream_shell::perform(const etcd::ask_newest_revision& action) {
+void stream_shell::perform(const etcd::query_newest_revision& action) {
   constexpr int attempts = 4;
   const bool is_request = action.purpose == etcd::progress_purpose::request;
   under_way_ += is_request ? 1 : 0;
@@ -194,15 +194,15 @@ void stream_shell::perform(const etcd::ask_newest_revision& action) {
 }
 
 void stream_shell::perform(const etcd::start_timer& action) {
-  if (std::holds_alternative<etcd::hold_over>(action.which))
+  if (std::holds_alternative<etcd::hold_expired>(action.timer))
     world_.situations().hit(situation::stream_held_for_progress);
-  if (std::holds_alternative<etcd::reopening_due>(action.which))
+  if (std::holds_alternative<etcd::reopening_due>(action.timer))
     world_.situations().hit(situation::stream_found_no_node);
-  const std::size_t counts = std::holds_alternative<etcd::reports_due>(action.which) ? 0 : 1;
+  const std::size_t counts = std::holds_alternative<etcd::reports_due>(action.timer) ? 0 : 1;
   under_way_ += counts;
   world_.time().after(ms(static_cast<std::uint64_t>(action.delay.count())), [=] {
     under_way_ -= counts;
-    handle([&] { watches_.on_timer(action.which); });
+    handle([&] { watches_.on_timer(action.timer); });
   });
 }
 

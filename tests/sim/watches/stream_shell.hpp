@@ -61,7 +61,7 @@ private:
   void perform(const etcd::close_watch& action);
   void perform(const etcd::acknowledge_batch& action);
   void perform(const etcd::request_progress& action);
-  void perform(const etcd::ask_newest_revision& action);
+  void perform(const etcd::query_newest_revision& action);
   void perform(const etcd::start_timer& action);
 
   void hear(kv::watch_id id, const client_side::watch_notification& news);

@@ -22,14 +22,14 @@ etcd::stream_settings draw_stream_settings(base::random draw) {
   out.response_bytes_max = draw.between(100, 2'000);
   out.fragment_bytes = draw.between(100, 500);
   out.report_interval = std::chrono::milliseconds{draw.between(100, 800)};
-  out.hold_max = std::chrono::milliseconds{draw.between(1, 200)};
+  out.hold_timeout = std::chrono::milliseconds{draw.between(1, 200)};
   return out;
 }
 
 std::string describe_request(const etcd::watch_request& what) {
   if (const auto* x = std::get_if<etcd::watch_creation>(&what))
     return "create " + std::to_string(x->id) + " [" + x->keys.from.c_str() + ", "
-           + x->keys.to.c_str() + ") from " + std::to_string(x->how.from.value);
+           + x->keys.to.c_str() + ") from " + std::to_string(x->options.from.value);
   if (const auto* x = std::get_if<etcd::watch_cancellation>(&what))
     return "cancel " + std::to_string(x->id);
   return "progress";
@@ -39,7 +39,7 @@ std::string describe_response(const etcd::watch_response& x) {
   constexpr const char* kinds[] = {"created", "range_empty", "id_taken", "refused",
                                    "events",  "progress",    "canceled"};
   return std::to_string(x.id) + ' ' + kinds[static_cast<std::size_t>(x.kind)]
-         + (x.at ? " at " + std::to_string(x.at->value) : "")
+         + (x.resume_revision ? " at " + std::to_string(x.resume_revision->value) : "")
          + (x.reason.code != errc::none ? ' ' + to_string(x.reason) : "");
 }
 
@@ -97,13 +97,13 @@ etcd::watch_creation stream_user::draw_creation() {
   etcd::watch_creation out;
   out.id = draw_.chance(30) ? 0 : static_cast<std::int64_t>(draw_.between(1, own_ids));
   out.keys = draw_.chance(3) ? key_range{"k", "a"} : key_range{drawn.keys.from, drawn.keys.to};
-  out.how = {drawn.from, drawn.previous, drawn.puts, drawn.erasures};
+  out.options = {drawn.from, drawn.previous, drawn.puts, drawn.erasures};
   const auto known = shared_.newest_acknowledged.value;
   if (draw_.chance(30))
-    out.how.from = revision{known + 1 - std::min(known, draw_.below(100))};
+    out.options.from = revision{known + 1 - std::min(known, draw_.below(100))};
   else if (draw_.chance(4))
-    out.how.from = revision{known + draw_.between(2, 40)};
-  out.in_fragments = draw_.chance(30);
+    out.options.from = revision{known + draw_.between(2, 40)};
+  out.allows_fragments = draw_.chance(30);
   out.reports_progress = draw_.chance(50);
   return out;
 }

@@ -10,21 +10,23 @@ namespace quorate::etcd {
 
 namespace {
 
-std::size_t bytes_at_most(const key_event& event) {
+std::size_t size_upper_bound(const key_event& event) {
   constexpr std::size_t numbers_bytes = 64;
-  const auto of = [](const key_value& x) { return numbers_bytes + x.key.size() + x.value.size(); };
-  return of(event.now) + (event.before ? of(*event.before) : 0);
+  const auto watcher = [](const key_value& x) {
+    return numbers_bytes + x.key.size() + x.value.size();
+  };
+  return watcher(event.now) + (event.before ? watcher(*event.before) : 0);
 }
 
 /// Several responses of `bytes` at most, or of one event.
-std::vector<watch_response> in_fragments(watch_response whole, std::size_t bytes) {
+std::vector<watch_response> split_into_fragments(watch_response whole, std::size_t bytes) {
   std::vector<watch_response> out;
-  for (auto& each : whole.events) {
-    const auto size = bytes_at_most(each);
+  for (auto& event : whole.events) {
+    const auto size = size_upper_bound(event);
     if (out.empty() || out.back().bytes + size > bytes)
-      out.push_back({whole.kind, whole.id, whole.at, {}, {}, true});
+      out.push_back({whole.kind, whole.id, whole.resume_revision, {}, {}, true});
     out.back().bytes += size;
-    out.back().events.push_back(std::move(each));
+    out.back().events.push_back(std::move(event));
   }
   out.back().is_fragment = false;
   return out;
@@ -45,65 +47,68 @@ void watch_multiplexer::on_batch(const watch_source& source,
     send({response_kind::canceled, source.id, {}, batch.error()});
     erase(*found);
   }
-  settle_progress();
+  advance_progress_query();
 }
 
 /// Sends its updates, as far as it may.
-void watch_multiplexer::forward(entry& of) {
-  auto& all = of.updates;
-  const auto first = std::find_if(all.begin(), all.end(),
+void watch_multiplexer::forward(entry& watcher) {
+  auto& updates = watcher.updates;
+  const auto first = std::find_if(updates.begin(), updates.end(),
                                   [](const watch_update& x) { return !x.events.empty(); });
-  if (first != all.end() && is_full())
-    return pause(of, first->at);
-  auto next = all.begin();
-  for (; next != all.end() && !is_held(next->at); ++next)
-    add_events(of, std::move(*next));
-  all.erase(all.begin(), next);
-  if (!of.is_partial || mutated(mutant::stream_cuts_a_revision))
-    send_pending(of);
-  if (!all.empty()) {
-    of.sent_up_to = std::max(*of.sent_up_to, query_->at);
-    held_.insert(of.wanted.id);
+  if (first != updates.end() && is_full())
+    return pause(watcher, first->at);
+  auto next = updates.begin();
+  for (; next != updates.end() && !is_held(next->at); ++next)
+    add_events(watcher, std::move(*next));
+  updates.erase(updates.begin(), next);
+  if (!watcher.is_partial || mutated(mutant::stream_cuts_a_revision))
+    send_pending(watcher);
+  if (!updates.empty()) {
+    watcher.sent_up_to = std::max(*watcher.sent_up_to, query_->target);
+    held_.insert(watcher.request.id);
   }
-  note_progress(of);
-  if (all.empty())
-    acknowledge(of);
+  note_progress(watcher);
+  if (updates.empty())
+    acknowledge(watcher);
 }
 
 /// Events of one revision go into one response, and so do those of one batch as far as they fit.
-void watch_multiplexer::add_events(entry& of, watch_update update) {
+void watch_multiplexer::add_events(entry& watcher, watch_update update) {
   if (!update.events.empty()) {
     std::size_t bytes = 0;
     for (const auto& each : update.events)
-      bytes += bytes_at_most(each);
-    const bool begins = !std::exchange(of.is_partial, !update.complete);
-    if (begins && (of.is_partial || of.pending_bytes + bytes > settings_.response_bytes_max))
-      send_pending(of);
-    of.pending_bytes += bytes;
-    std::move(update.events.begin(), update.events.end(), std::back_inserter(of.pending));
+      bytes += size_upper_bound(each);
+    const bool begins = !std::exchange(watcher.is_partial, !update.complete);
+    if (begins
+        && (watcher.is_partial || watcher.pending_bytes + bytes > settings_.response_bytes_max))
+      send_pending(watcher);
+    watcher.pending_bytes += bytes;
+    std::move(update.events.begin(), update.events.end(), std::back_inserter(watcher.pending));
   }
-  of.sent_up_to = std::max(*of.sent_up_to, revision{update.at.value - (update.complete ? 0 : 1)});
+  watcher.sent_up_to = std::max(*watcher.sent_up_to,
+                                revision{update.at.value - (update.complete ? 0 : 1)});
 }
 
-void watch_multiplexer::send_pending(entry& of) {
-  if (of.pending.empty())
+void watch_multiplexer::send_pending(entry& watcher) {
+  if (watcher.pending.empty())
     return;
-  of.had_events = true;
-  watch_response next{response_kind::events, of.wanted.id, of.pending.back().now.modified};
-  next.events = std::exchange(of.pending, {});
-  next.bytes = std::exchange(of.pending_bytes, 0);
-  if (!of.wanted.in_fragments || next.bytes <= settings_.fragment_bytes)
+  watcher.had_events = true;
+  watch_response next{response_kind::events, watcher.request.id,
+                      watcher.pending.back().now.modified};
+  next.events = std::exchange(watcher.pending, {});
+  next.bytes = std::exchange(watcher.pending_bytes, 0);
+  if (!watcher.request.allows_fragments || next.bytes <= settings_.fragment_bytes)
     return send(std::move(next));
-  for (auto& each : in_fragments(std::move(next), settings_.fragment_bytes))
+  for (auto& each : split_into_fragments(std::move(next), settings_.fragment_bytes))
     send(std::move(each));
 }
 
 /// It has sent all that it has, and asks for more.
-void watch_multiplexer::acknowledge(entry& of) {
-  of.awaits_batch = true;
-  if (query_ && !has_reached(of, query_->at))
-    actions_.emplace_back(request_progress{source_of(of), query_->at});
-  actions_.emplace_back(acknowledge_batch{source_of(of)});
+void watch_multiplexer::acknowledge(entry& watcher) {
+  watcher.awaits_batch = true;
+  if (query_ && !has_reached(watcher, query_->target))
+    actions_.emplace_back(request_progress{source_of(watcher), query_->target});
+  actions_.emplace_back(acknowledge_batch{source_of(watcher)});
 }
 
 // -- a client that is slow ------------------------------------------------------------------------
@@ -114,18 +119,18 @@ bool watch_multiplexer::is_full() const noexcept {
 
 /// `next`: of the first event that it doesn't send. It goes on there, and not behind the last one
 /// that it has sent: after a long silence, the history between them may be gone.
-void watch_multiplexer::pause(entry& of, revision next) {
+void watch_multiplexer::pause(entry& watcher, revision next) {
   if (mutated(mutant::stream_resumes_behind_a_gap))
     ++next.value;
   if (!mutated(mutant::stream_resumes_at_its_last_event))
-    of.sent_up_to = revision{next.value - 1};
-  of.updates.clear();
-  of.pending = std::vector<key_event>{}; // With its memory.
-  of.pending_bytes = 0;
-  of.is_partial = false;
-  close(of);
-  paused_.insert(of.wanted.id);
-  note_progress(of);
+    watcher.sent_up_to = revision{next.value - 1};
+  watcher.updates.clear();
+  watcher.pending = std::vector<key_event>{}; // With its memory.
+  watcher.pending_bytes = 0;
+  watcher.is_partial = false;
+  close(watcher);
+  paused_.insert(watcher.request.id);
+  note_progress(watcher);
 }
 
 void watch_multiplexer::on_taken(std::size_t bytes) {

@@ -20,8 +20,8 @@ inline constexpr std::int64_t no_watch = -1;
 struct watch_creation {
   std::int64_t id = 0; ///< Zero: any that is free.
   key_range keys;
-  watch_options how;
-  bool in_fragments = false;     ///< The client joins the parts of a long response.
+  watch_options options;
+  bool allows_fragments = false; ///< The client joins the parts of a long response.
   bool reports_progress = false; ///< Regularly, while it has no events.
 };
 struct watch_cancellation {
@@ -46,7 +46,7 @@ struct watch_response {
   response_kind kind = response_kind::progress;
   std::int64_t id = no_watch;
   /// The revision behind which a client that loses its stream goes on. None: it isn't for that.
-  std::optional<revision> at{};
+  std::optional<revision> resume_revision{};
   error reason{}; ///< With `refused`; with `canceled`, unless the client has asked for that.
   std::vector<key_event> events{};
   bool is_fragment = false; ///< The next response goes on with it.

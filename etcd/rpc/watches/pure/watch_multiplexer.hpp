@@ -30,14 +30,14 @@ struct stream_settings {
   /// Until a watch that found no node is opened again.
   std::chrono::milliseconds retry_delay{100};
   /// How long events wait so that all watches are at one revision for a response of progress.
-  std::chrono::milliseconds hold_max{100};
+  std::chrono::milliseconds hold_timeout{100};
 };
 
 /// One opening of a watch of the store. A watch that has paused, or has found no node, is opened
 /// again; what comes from an earlier opening is ignored.
 struct watch_source {
   std::int64_t id = 0; ///< Of the client's watch.
-  std::uint64_t opening = 0;
+  std::uint64_t generation = 0;
 };
 
 /// Why the store's newest revision is asked for.
@@ -50,10 +50,10 @@ struct reopening_due {
   watch_source source;
 };
 struct reports_due {};
-struct hold_over {
+struct hold_expired {
   std::uint64_t number = 0;
 };
-using watch_timer = std::variant<reopening_due, reports_due, hold_over>;
+using watch_timer = std::variant<reopening_due, reports_due, hold_expired>;
 
 // -- what its owner is to do ----------------------------------------------------------------------
 
@@ -74,19 +74,19 @@ struct acknowledge_batch {
 /// An update without events is to come when the watch has reached that revision.
 struct request_progress {
   watch_source source;
-  revision at;
+  revision target;
 };
 /// Linearizably. Answered by `on_newest_revision`.
-struct ask_newest_revision {
+struct query_newest_revision {
   progress_purpose purpose;
 };
 /// Answered by `on_timer`.
 struct start_timer {
   std::chrono::milliseconds delay;
-  watch_timer which;
+  watch_timer timer;
 };
 using watch_action = std::variant<open_watch, close_watch, acknowledge_batch, request_progress,
-                                  ask_newest_revision, start_timer>;
+                                  query_newest_revision, start_timer>;
 
 /// Each watch asks the store for the next events as soon as it has queued the last ones. When some
 /// megabytes wait for the client, the watch of the store is closed and opened again, from where it
@@ -110,7 +110,7 @@ public:
   void on_batch(const watch_source& source, result<std::vector<watch_update>> batch);
   /// Zero: there was no answer.
   void on_newest_revision(progress_purpose purpose, revision newest);
-  void on_timer(const watch_timer& which);
+  void on_timer(const watch_timer& timer);
 
   // -- what is to be done since the last call; responses in their order
   std::vector<watch_response> take_responses();
@@ -118,10 +118,10 @@ public:
 
 private:
   struct entry {
-    watch_creation wanted;     ///< With the id that it has got.
-    std::uint64_t number = 0;  ///< Of its request; ids are used again.
-    bool is_announced = false; ///< Its `created` is queued.
-    std::uint64_t opening = 0; ///< The newest one.
+    watch_creation request;       ///< With the id that it has got.
+    std::uint64_t sequence = 0;   ///< Of its request; ids are used again.
+    bool created_sent = false;    ///< Its `created` is queued.
+    std::uint64_t generation = 0; ///< The newest one.
     bool is_open = false;
     bool awaits_batch = false;
     std::vector<watch_update> updates; ///< Of the last batch, as far as they are held back.
@@ -142,49 +142,49 @@ private:
 
   /// The client has asked for the progress of all watches: it is answered when none is behind `at`.
   struct progress_query {
-    revision at{};
-    std::set<std::int64_t> behind;
-    std::uint64_t hold = 0; ///< While it isn't zero, nothing beyond `at` is sent.
+    revision target{};
+    std::set<std::int64_t> lagging;
+    std::uint64_t hold_id = 0; ///< While it isn't zero, nothing beyond `at` is sent.
   };
 
   // -- requests and openings: watch_multiplexer.cpp
   void create(watch_creation wanted);
-  void refuse(response_kind why);
+  void refuse(response_kind kind);
   void cancel(std::int64_t id);
-  std::int64_t free_id(std::int64_t wanted);
+  std::int64_t allocate_id(std::int64_t wanted);
   entry* find(const watch_source& source);
   void open(entry& opened);
-  void opened(entry& which, revision from);
-  void open_failed(entry& which, const error& reason);
+  void open_succeeded(entry& watcher, revision from);
+  void open_failed(entry& watcher, const error& reason);
   void close(entry& closed);
   void erase(entry& erased);
-  void send_creations();
+  void send_create_responses();
   void send(watch_response response);
   static watch_source source_of(const entry& x);
 
   // -- events: watch_events.cpp
-  void forward(entry& of);
-  void add_events(entry& of, watch_update update);
-  void send_pending(entry& of);
-  void acknowledge(entry& of);
-  void pause(entry& of, revision next);
+  void forward(entry& watcher);
+  void add_events(entry& watcher, watch_update update);
+  void send_pending(entry& watcher);
+  void acknowledge(entry& watcher);
+  void pause(entry& watcher, revision next);
   bool is_full() const noexcept;
 
   // -- progress: watch_progress.cpp
   void query_progress();
-  void await_progress(entry& of);
-  void aim_at(revision at);
-  void note_progress(entry& of);
-  void settle_progress();
-  void answer_progress_query();
-  void end_progress_query(bool again);
-  void end_hold(std::uint64_t number);
+  void await_progress(entry& watcher);
+  void set_progress_target(revision target);
+  void note_progress(entry& watcher);
+  void advance_progress_query();
+  void send_progress_response();
+  void finish_progress_query(bool again);
+  void on_hold_expired(std::uint64_t number);
   void release_held();
   bool is_held(revision at) const noexcept;
   void schedule_reports();
   void report_progress(revision newest);
   static bool has_reached(const entry& x, revision at);
-  static bool begins_beyond(const entry& x, revision at);
+  static bool starts_after(const entry& x, revision at);
 
   stream_settings settings_;
   std::map<std::int64_t, entry> entries_;
@@ -192,14 +192,14 @@ private:
   std::set<std::int64_t> paused_;                       ///< Until the client has taken more.
   std::set<std::int64_t> held_;                         ///< Those with `updates`.
   std::size_t queued_bytes_ = 0;
-  revision told_{}; ///< The highest `at` of all responses.
+  revision reported_revision_{}; ///< The highest `at` of all responses.
   std::optional<progress_query> query_;
-  bool progress_asked_ = false;       ///< And not answered yet.
-  bool progress_asked_again_ = false; ///< Once more, meanwhile.
-  std::uint64_t asked_behind_ = 0;    ///< The number of the last request before it.
+  bool progress_requested_ = false;             ///< And not answered yet.
+  bool progress_requested_again_ = false;       ///< Once more, meanwhile.
+  std::uint64_t progress_request_sequence_ = 0; ///< The number of the last request before it.
   bool reports_scheduled_ = false;
   std::int64_t next_id_ = 0;
-  std::uint64_t numbers_ = 0; ///< Of requests, openings and holds.
+  std::uint64_t last_sequence_ = 0; ///< Of requests, openings and holds.
   std::vector<watch_response> responses_;
   std::vector<watch_action> actions_;
 };
