@@ -25,28 +25,28 @@ entity_messages::entity_messages() : state_(std::make_shared<state>()) {
 }
 
 /// Copies share what they know until one of them learns more.
-entity_messages& entity_messages::add(message x) {
+entity_messages& entity_messages::add(message entry) {
   if (state_.use_count() > 1)
     state_ = std::make_shared<state>(*state_);
-  const std::pair id{x.name, x.version};
-  if (x.name.empty() || x.name.size() > limits::name_bytes_max)
+  const std::pair id{entry.name, entry.version};
+  if (entry.name.empty() || entry.name.size() > limits::name_bytes_max)
     state_->registration_error = "A message name must have 1 to 255 bytes.";
-  else if (!state_->names.emplace(x.type, id).second)
-    state_->registration_error = "The message type '" + x.name + "' already has a name.";
-  else if (!state_->by_name.emplace(id, std::move(x)).second)
+  else if (!state_->names.emplace(entry.type, id).second)
+    state_->registration_error = "The message type '" + entry.name + "' already has a name.";
+  else if (!state_->by_name.emplace(id, std::move(entry)).second)
     state_->registration_error = "Two messages are named '" + id.first + "' in version "
                                  + std::to_string(id.second) + '.';
   return *this;
 }
 
-entity_messages& entity_messages::add(errors x) {
+entity_messages& entity_messages::add(errors entry) {
   if (state_.use_count() > 1)
     state_ = std::make_shared<state>(*state_);
-  const auto name = x.name;
+  const auto name = entry.name;
   if (name.empty() || name.size() > limits::name_bytes_max)
     state_->registration_error = "The name of an error enum must have 1 to 255 bytes.";
-  else if (!state_->error_names.emplace(x.category, name).second
-           || !state_->errors_by_name.emplace(name, std::move(x)).second)
+  else if (!state_->error_names.emplace(entry.category, name).second
+           || !state_->errors_by_name.emplace(name, std::move(entry)).second)
     state_->registration_error = "The error enum '" + name + "' is added twice.";
   return *this;
 }

@@ -43,62 +43,62 @@ inline constexpr std::size_t depth_max = 64;
 
 /// Uses a zigzag varint, so small numbers of either sign are short.
 template <class Inspector, class T>
-bool visit_integer(Inspector& f, T& x) {
+bool visit_integer(Inspector& f, T& integer) {
   if constexpr (sizeof(T) == 1) {
-    char byte = static_cast<char>(x);
+    char byte = static_cast<char>(integer);
     const bool done = f.raw(&byte, 1);
-    x = static_cast<T>(byte);
+    integer = static_cast<T>(byte);
     return done && (!std::is_same_v<T, bool> || byte == 0 || byte == 1);
   } else if constexpr (std::is_signed_v<T>) {
-    const std::int64_t value = x;
+    const std::int64_t value = integer;
     auto bits = (static_cast<std::uint64_t>(value) << 1) ^ (value < 0 ? ~std::uint64_t{0} : 0);
     if (!f.number(bits))
       return false;
     const auto read = static_cast<std::int64_t>((bits >> 1) ^ (~(bits & 1) + 1));
-    x = static_cast<T>(read);
-    return x == read;
+    integer = static_cast<T>(read);
+    return integer == read;
   } else {
-    std::uint64_t value = x;
+    std::uint64_t value = integer;
     if (!f.number(value))
       return false;
-    x = static_cast<T>(value);
-    return x == value;
+    integer = static_cast<T>(value);
+    return integer == value;
   }
 }
 
 template <class Inspector, class T>
-bool visit_floating(Inspector& f, T& x) {
+bool visit_floating(Inspector& f, T& value) {
   static_assert(std::numeric_limits<T>::is_iec559 && sizeof(T) <= 8,
                 "quorate: float and double can be sent, long double can't.");
   char bytes[sizeof(T)];
-  std::memcpy(bytes, &x, sizeof(T));
+  std::memcpy(bytes, &value, sizeof(T));
   const bool done = f.raw(bytes, sizeof(T));
-  std::memcpy(&x, bytes, sizeof(T));
+  std::memcpy(&value, bytes, sizeof(T));
   return done;
 }
 
 template <class Inspector, class T>
-bool visit_optional(Inspector& f, T& x) {
-  bool has_value = x.has_value();
+bool visit_optional(Inspector& f, T& value) {
+  bool has_value = value.has_value();
   if (!visit_integer(f, has_value))
     return false;
   if constexpr (Inspector::is_loading) {
-    x.reset();
+    value.reset();
     if (has_value)
-      x.emplace();
+      value.emplace();
   }
-  return !has_value || visit(f, *x);
+  return !has_value || visit(f, *value);
 }
 
 template <class Inspector, class... Ts, std::size_t... Index>
-bool visit_variant(Inspector& f, std::variant<Ts...>& x, std::index_sequence<Index...>) {
-  std::uint64_t index = x.index(); // Without a value it is none that can be read.
+bool visit_variant(Inspector& f, std::variant<Ts...>& value, std::index_sequence<Index...>) {
+  std::uint64_t index = value.index(); // Without a value it is none that can be read.
   if (!f.number(index))
     return false;
-  const auto visit_one = [&](auto which) {
+  const auto visit_one = [&](auto alternative) {
     if constexpr (Inspector::is_loading)
-      x.template emplace<decltype(which)::value>();
-    return visit(f, *std::get_if<decltype(which)::value>(&x));
+      value.template emplace<decltype(alternative)::value>();
+    return visit(f, *std::get_if<decltype(alternative)::value>(&value));
   };
   bool done = false;
   (void)((index == Index && (done = visit_one(std::integral_constant<std::size_t, Index>{}), true))
@@ -108,28 +108,28 @@ bool visit_variant(Inspector& f, std::variant<Ts...>& x, std::index_sequence<Ind
 
 /// Each element takes at least one byte, which bounds the count that a reader accepts.
 template <class Inspector, class T>
-bool visit_container(Inspector& f, T& x) {
-  std::uint64_t count = x.size();
+bool visit_container(Inspector& f, T& container) {
+  std::uint64_t count = container.size();
   if (!f.number(count))
     return false;
   if constexpr (Inspector::is_loading) {
     if (count > f.left())
       return false;
-    x.clear();
+    container.clear();
     for (std::uint64_t i = 0; i < count; ++i) {
       typename element<typename T::value_type>::type each{};
       if (!visit(f, each))
         return false;
-      x.insert(x.end(), std::move(each));
+      container.insert(container.end(), std::move(each));
     }
-    return x.size() == count; // Each key of a set or map once.
+    return container.size() == count; // Each key of a set or map once.
   } else {
-    for (auto&& each : x) {
+    for (auto&& item : container) {
       if constexpr (std::is_same_v<typename T::value_type, bool>) {
-        bool copy = each; // A vector of them has no elements to refer to.
+        bool copy = item; // A vector of them has no elements to refer to.
         if (!visit_integer(f, copy))
           return false;
-      } else if (!visit(f, each)) {
+      } else if (!visit(f, item)) {
         return false;
       }
     }
@@ -162,7 +162,7 @@ bool is_done(const Result& x) {
 }
 
 template <class Inspector, class T>
-bool visit(Inspector& f, T& x) {
+bool visit(Inspector& f, T& object) {
   using type = std::remove_const_t<T>;
   static_assert(!is_handle<type>::value,
                 "quorate: actors, messages, errors and promises of CAF mean nothing in another "
@@ -170,7 +170,7 @@ bool visit(Inspector& f, T& x) {
   static_assert(!std::is_pointer_v<type>,
                 "quorate: a pointer means nothing in another process. Send what it points to.");
   // A writer changes nothing, but a user's `inspect` wants to be able to.
-  auto& value = const_cast<type&>(x); // NOLINT(cppcoreguidelines-pro-type-const-cast)
+  auto& value = const_cast<type&>(object); // NOLINT(cppcoreguidelines-pro-type-const-cast)
   if constexpr (is_handle<type>::value || std::is_pointer_v<type>) {
     return false;
   } else if constexpr (std::is_enum_v<type>) {

@@ -16,7 +16,7 @@ namespace quorate::fields {
 // NOLINTBEGIN(misc-no-recursion): up to `depth_max`.
 /// Writes or reads a value (fields.hpp).
 template <class Inspector, class T>
-bool visit(Inspector& f, T& x);
+bool visit(Inspector& f, T& object);
 
 /// The interface that `inspect` functions use, in the syntax of CAF 0.17 and of CAF 1.x.
 template <class Self>
@@ -157,48 +157,48 @@ public:
   static constexpr bool reads_state = false;
   static constexpr bool writes_state = true;
 
-  explicit reader(std::string_view in) : in_(in), size_(in.size()) {
+  explicit reader(std::string_view in) : input_(in), size_(in.size()) {
     // nop
   }
 
-  bool number(std::uint64_t& x) {
-    x = 0;
-    for (int shift = 0; shift < 64 && !in_.empty(); shift += 7) {
-      const auto byte = static_cast<unsigned char>(in_.front());
-      in_.remove_prefix(1);
+  bool number(std::uint64_t& value) {
+    value = 0;
+    for (int shift = 0; shift < 64 && !input_.empty(); shift += 7) {
+      const auto byte = static_cast<unsigned char>(input_.front());
+      input_.remove_prefix(1);
       if (shift == 63 && byte > 1)
         return false; // It is longer than 64 bits.
-      x |= std::uint64_t{byte & 0x7fU} << shift;
+      value |= std::uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80)
         return byte != 0 || shift == 0; // Each number has one form, the shortest.
     }
     return false;
   }
   bool raw(char* bytes, std::size_t size) {
-    if (size > in_.size())
+    if (size > input_.size())
       return false;
-    std::memcpy(bytes, in_.data(), size);
-    in_.remove_prefix(size);
+    std::memcpy(bytes, input_.data(), size);
+    input_.remove_prefix(size);
     return true;
   }
   bool text(std::string& x) {
     std::uint64_t size = 0;
-    if (!number(size) || size > in_.size())
+    if (!number(size) || size > input_.size())
       return false;
-    x.assign(in_.data(), static_cast<std::size_t>(size));
-    in_.remove_prefix(static_cast<std::size_t>(size));
+    x.assign(input_.data(), static_cast<std::size_t>(size));
+    input_.remove_prefix(static_cast<std::size_t>(size));
     return true;
   }
   std::size_t position() const noexcept {
-    return size_ - in_.size();
+    return size_ - input_.size();
   }
   std::size_t left() const noexcept {
-    return in_.size();
+    return input_.size();
   }
   std::size_t depth = 0;
 
 private:
-  std::string_view in_;
+  std::string_view input_;
   const std::size_t size_;
 };
 

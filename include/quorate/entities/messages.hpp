@@ -79,8 +79,8 @@ public:
   }
 
 private:
-  entity_messages& add(message x);
-  entity_messages& add(errors x);
+  entity_messages& add(message entry);
+  entity_messages& add(errors entry);
 
   template <class T>
   static caf_type type_of() {
