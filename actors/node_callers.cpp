@@ -15,7 +15,7 @@ namespace {
 
 errc outcome_of(const driver::reply_body& body) {
   if (const auto* refused = std::get_if<kv::refusal>(std::get_if<kv::store_reply>(&body)))
-    return refused->why.code;
+    return refused->reason.code;
   const auto* reply = std::get_if<kv::reply>(&body);
   const auto* refusal = reply != nullptr ? std::get_if<error>(reply) : nullptr;
   return refusal != nullptr ? refusal->code : errc::none;
@@ -132,7 +132,7 @@ void node_actor::handle(watch_requests& requests) {
   if (fresh)
     monitors_.add(place->second,
                   [this, id = place->second.id()](const caf::error&) { forget_watcher(id); });
-  for (auto& each : requests.calls.all)
+  for (auto& each : requests.calls.requests)
     driver_->watch(who, std::move(each));
   flush_soon();
 }
@@ -141,7 +141,7 @@ void node_actor::send_watch_replies(std::vector<kv::watcher_update> news) {
   std::map<kv::watcher_id, watch_replies> out;
   for (auto& each : news) {
     audit_.observe(each.update);
-    out[each.recipient].report.all.push_back(std::move(each.update));
+    out[each.recipient].report.updates.push_back(std::move(each.update));
   }
   for (auto& [watcher, replies] : out) {
     const auto found = watchers_.find(watcher);

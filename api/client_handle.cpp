@@ -79,7 +79,7 @@ kv::watch_id client_handle::next_watch_id() {
 
 void client_handle::open_watch(kv::watch_begin request, bool progress,
                                std::function<void(client_side::watch_notification)> callback) {
-  request.by = identity_;
+  request.caller = identity_;
   {
     const std::lock_guard guard{connection_->mutex};
     if (connection_->clients)

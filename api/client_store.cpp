@@ -22,25 +22,26 @@ result<kv::change_result> extract_change_result(client_side::client_reply reply)
   if (!done || done->outcome == errc::none)
     return done;
   auto failure = make_error(done->outcome);
-  if (done->outcome == errc::answer_forgotten && !done->done.blocks.empty()
-      && !done->done.blocks.front().succeeded)
+  if (done->outcome == errc::answer_forgotten && !done->results.blocks.empty()
+      && !done->results.blocks.front().succeeded)
     failure.message = "The comparisons failed, so the transaction's else branch took effect. Its "
                       "response was too large to be retained: read at its revision.";
-  failure.at = done->at;
+  failure.at = done->at_revision;
   return failure;
 }
 
 result<revision> to_revision_after(client_side::client_reply reply) {
   const auto done = extract_change_result(std::move(reply));
-  return done ? result<revision>{done->at} : done.error();
+  return done ? result<revision>{done->at_revision} : done.error();
 }
 
 result<txn_result> to_txn_result(client_side::client_reply reply) {
   if (auto* store = std::get_if<kv::store_reply>(&reply))
     if (auto* read = std::get_if<kv::txn_read_reply>(store))
-      return api::to_public(std::move(read->found), read->store);
+      return api::to_public(std::move(read->found), read->store_revision);
   auto done = extract_change_result(std::move(reply));
-  return done ? result<txn_result>{api::to_public(std::move(done->done), done->at)} : done.error();
+  return done ? result<txn_result>{api::to_public(std::move(done->results), done->at_revision)}
+              : done.error();
 }
 
 /// The result of a transaction that has one step.
@@ -58,12 +59,12 @@ result<store_status> to_status(client_side::client_reply reply) {
   if (!state)
     return state.error();
   return store_status{state->current,
-                      state->readable,
+                      state->first_readable,
                       state->keys,
                       state->bytes,
                       state->history_events,
                       state->history_bytes,
-                      state->history_bytes_kept,
+                      state->history_bytes_max,
                       state->leases,
                       state->watches};
 }
@@ -86,7 +87,7 @@ public:
       query_(api::to_message(request)),
       level_(api::to_message(request.how.level)),
       done_(std::move(done)),
-      needs_count_(query_.counted || query_.count_only) {
+      needs_count_(query_.with_count || query_.count_only) {
     // nop
   }
 
@@ -103,8 +104,8 @@ private:
       return finish(page.error());
     const bool first = !result_.at;
     if (first) {
-      result_.at = query_.at ? query_.at : page->store;
-      result_.newest = page->store;
+      result_.at = query_.at_revision ? query_.at_revision : page->store_revision;
+      result_.newest = page->store_revision;
     }
     if (first && (needs_count_ || !page->found.more))
       result_.count = page->found.count;
@@ -113,7 +114,7 @@ private:
     std::move(found.entries.begin(), found.entries.end(), std::back_inserter(result_.entries));
     result_.more = found.more;
     const bool enough = query_.limit != 0 && received >= query_.limit;
-    if (!found.more || enough || received == 0 || query_.by != kv::ordering::key) {
+    if (!found.more || enough || received == 0 || query_.sort_by != kv::ordering::key) {
       if (!found.more && !first && !needs_count_)
         result_.count = result_.entries.size();
       return finish(std::move(result_));
@@ -127,9 +128,9 @@ private:
       query_.keys.to = last;
     else
       query_.keys.from = last + '\0';
-    query_.at = result_.at;
+    query_.at_revision = result_.at;
     query_.limit -= query_.limit != 0 ? received : 0;
-    query_.counted = false;
+    query_.with_count = false;
     level_ = kv::consistency::linearizable; // Another replica may not have applied that revision
                                             // yet.
   }

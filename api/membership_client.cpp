@@ -129,14 +129,14 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
   constexpr int attempts_max = 5;
   for (int i = 0; i < attempts_max; ++i) {
     ops::page_request asked;
-    asked.wanted.parked = asked.wanted.waiting = true;
+    asked.filter.parked = asked.filter.waiting = true;
     nodes_view out;
     do {
       auto page = query_new(to, asked, &ops::page_reply::page);
       if (!page)
         return page.error();
       auto& part = page->nodes;
-      if (!asked.wanted.after) {
+      if (!asked.filter.after) {
         out = std::move(part);
       } else if (part.version == out.version) {
         std::move(part.rows.begin(), part.rows.end(), std::back_inserter(out.rows));
@@ -144,9 +144,9 @@ result<nodes_view> read_page_by_page(api::client_handle& to) {
       } else {
         break;
       }
-      asked.wanted.after = page->next;
-    } while (asked.wanted.after);
-    if (asked.wanted.after)
+      asked.filter.after = page->next;
+    } while (asked.filter.after);
+    if (asked.filter.after)
       continue;
     auto history = query(to, ops::history_request{}, &ops::history_reply::transitions);
     if (!history)
@@ -196,8 +196,8 @@ membership::pause_intent pause_for(std::chrono::milliseconds lasts, std::string 
 
 result<intent_preview> preview(membership_client::state& from, membership::intent what) {
   ops::dry_run_request request;
-  request.what.op = from.generate_op_id();
-  request.what.want = std::move(what);
+  request.request.op = from.generate_op_id();
+  request.request.want = std::move(what);
   return query(from.handle(), std::move(request), &ops::dry_run_reply::preview);
 }
 
@@ -296,11 +296,11 @@ result<health_report> membership_client::check_health(std::chrono::milliseconds 
 // -- questions ------------------------------------------------------------------------------------
 
 result<explanation> membership_client::explain(node_id node) {
-  return query(state_->handle(), ops::explain_request{node}, &ops::explain_reply::about);
+  return query(state_->handle(), ops::explain_request{node}, &ops::explain_reply::details);
 }
 
 std::future<result<explanation>> membership_client::async_explain(node_id node) {
-  return query_async(state_->handle(), ops::explain_request{node}, &ops::explain_reply::about);
+  return query_async(state_->handle(), ops::explain_request{node}, &ops::explain_reply::details);
 }
 
 result<membership_plan> membership_client::plan() {

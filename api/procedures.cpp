@@ -134,11 +134,11 @@ result<procedure_result> to_procedure_result(client_side::client_reply from) {
     return done.error();
   if (done->outcome != errc::none)
     return make_error(done->outcome);
-  std::string text{done->answer.text.view()};
-  if (done->answer.failure == errc::none)
-    return procedure_result{std::move(text), done->at};
-  auto failure = make_error(done->answer.failure, std::move(text));
-  failure.at = done->at;
+  std::string text{done->output.text.view()};
+  if (done->output.failure == errc::none)
+    return procedure_result{std::move(text), done->at_revision};
+  auto failure = make_error(done->output.failure, std::move(text));
+  failure.at = done->at_revision;
   return failure;
 }
 

@@ -64,7 +64,7 @@ kv::key_range to_message(const key_range& x) {
 }
 
 kv::comparison to_message(const comparison& x) {
-  return {to_message(x.keys), to_wire_enum<kv::compared>(x.field),
+  return {to_message(x.keys), to_wire_enum<kv::compare_target>(x.field),
           to_wire_enum<kv::relation>(x.how), x.number, shared_bytes{x.value}};
 }
 
@@ -75,13 +75,13 @@ kv::consistency to_message(read_level x) {
 kv::range_query to_message(const range_request& request) {
   kv::range_query out;
   out.keys = to_message(request.keys);
-  out.at = request.how.at;
+  out.at_revision = request.how.at;
   out.limit = request.how.limit;
-  out.by = to_wire_enum<kv::ordering>(request.how.order);
+  out.sort_by = to_wire_enum<kv::ordering>(request.how.order);
   out.descending = request.how.descending;
   out.keys_only = request.how.keys_only;
   out.count_only = request.how.count_only;
-  out.counted = request.how.counted;
+  out.with_count = request.how.counted;
   out.created_min = request.how.created_min;
   out.created_max = request.how.created_max;
   out.modified_min = request.how.modified_min;
@@ -121,7 +121,7 @@ kv::txn to_message(const txn& transaction) {
   for (std::size_t i = 0; i < transactions.size(); ++i) {
     const auto& from = *transactions[i];
     kv::txn_block block;
-    add_all(from.when, block.when, [](const comparison& x) { return to_message(x); });
+    add_all(from.when, block.conditions, [](const comparison& x) { return to_message(x); });
     add_all(from.then, block.then, step_of);
     add_all(from.otherwise, block.otherwise, step_of);
     out.blocks.push_back(std::move(block));
@@ -166,9 +166,9 @@ txn_result to_public(kv::txn_result result, revision store_revision) {
 key_event to_public(kv::watch_event event) {
   key_event out;
   out.erased = event.erased;
-  out.now = to_public(std::move(event.now));
-  if (event.before)
-    out.before = to_public(std::move(*event.before));
+  out.now = to_public(std::move(event.current));
+  if (event.previous)
+    out.before = to_public(std::move(*event.previous));
   return out;
 }
 

@@ -17,14 +17,14 @@ namespace quorate::kv {
 
 /// A place between two events, the same on all replicas.
 struct history_position {
-  revision at{};
+  revision at_revision{};
   std::uint64_t skip = 0; ///< Behind so many events of that revision.
 
   friend bool operator<(const history_position& a, const history_position& b) {
-    return std::tie(a.at, a.skip) < std::tie(b.at, b.skip);
+    return std::tie(a.at_revision, a.skip) < std::tie(b.at_revision, b.skip);
   }
   friend bool operator==(const history_position& a, const history_position& b) {
-    return a.at == b.at && a.skip == b.skip;
+    return a.at_revision == b.at_revision && a.skip == b.skip;
   }
 };
 
@@ -36,8 +36,8 @@ struct chunk_name {
   std::uint64_t log_time_ms = 0; ///< When it was cut: none of its events is newer.
 
   /// Whether the event behind that position is in it.
-  bool has(const history_position& which) const {
-    return !(which < from) && which < to;
+  bool contains(const history_position& position) const {
+    return !(position < from) && position < to;
   }
 };
 
@@ -55,10 +55,10 @@ struct archive_contents {
 };
 
 /// Carried out in order. Only `read` is answered, by a `chunk_read`.
-struct archive_order {
-  enum class verb : std::uint8_t { write, read, drop };
+struct archive_io_request {
+  enum class operation : std::uint8_t { write, read, drop };
 
-  verb what = verb::read;
+  operation op = operation::read;
   chunk_name name;
   shared_bytes content; ///< Of `write`.
 };
@@ -93,7 +93,7 @@ struct archive_message {
 
 template <class Inspector>
 inspected<Inspector, history_position> inspect(Inspector& f, history_position& x) {
-  return f.object(x).fields(f.field("at", x.at), f.field("skip", x.skip));
+  return f.object(x).fields(f.field("at", x.at_revision), f.field("skip", x.skip));
 }
 
 template <class Inspector>

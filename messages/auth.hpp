@@ -27,7 +27,7 @@ struct grant {
 };
 
 /// With the fields of `change` that each one has.
-enum class verb : std::uint8_t {
+enum class operation : std::uint8_t {
   enable = 1,
   disable,
   add_user,     ///< `user`, `hash`; without a hash, it has no password.
@@ -39,11 +39,11 @@ enum class verb : std::uint8_t {
   remove_role,  ///< `role`.
   grant_keys,   ///< `role`, `permission`.
   revoke_keys,  ///< `role`, the keys of `permission`.
-  keep_token,   ///< `hash` of a simple token of `user` since `revision`, for `ttl_ms` from now on.
+  store_token,  ///< `hash` of a simple token of `user` since `revision`, for `ttl_ms` from now on.
 };
 
 struct change {
-  verb what = verb::enable;
+  operation op = operation::enable;
   std::string user{};
   std::string role{};
   std::string hash{};
@@ -73,7 +73,7 @@ enum class topic : std::uint8_t {
 };
 
 struct question {
-  topic about = topic::any_user;
+  topic subject = topic::any_user;
   std::string name{};
   kv::consistency level = kv::consistency::linearizable;
 };
@@ -85,7 +85,7 @@ struct report {
   std::vector<grant> permissions{};
   std::string hash{};
   principal holder{proof::invalid, {}, 0};
-  std::uint64_t left_ms = 0;
+  std::uint64_t remaining_ms = 0;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -97,10 +97,9 @@ inspected<Inspector, grant> inspect(Inspector& f, grant& x) {
 
 template <class Inspector>
 inspected<Inspector, change> inspect(Inspector& f, change& x) {
-  return f.object(x).fields(f.field("what", x.what), f.field("user", x.user),
-                            f.field("role", x.role), f.field("hash", x.hash),
-                            f.field("permission", x.permission), f.field("revision", x.revision),
-                            f.field("ttl_ms", x.ttl_ms));
+  return f.object(x).fields(f.field("what", x.op), f.field("user", x.user), f.field("role", x.role),
+                            f.field("hash", x.hash), f.field("permission", x.permission),
+                            f.field("revision", x.revision), f.field("ttl_ms", x.ttl_ms));
 }
 
 template <class Inspector>
@@ -111,7 +110,7 @@ inspected<Inspector, session_change> inspect(Inspector& f, session_change& x) {
 
 template <class Inspector>
 inspected<Inspector, question> inspect(Inspector& f, question& x) {
-  return f.object(x).fields(f.field("about", x.about), f.field("name", x.name),
+  return f.object(x).fields(f.field("about", x.subject), f.field("name", x.name),
                             f.field("level", x.level));
 }
 
@@ -120,7 +119,7 @@ inspected<Inspector, report> inspect(Inspector& f, report& x) {
   return f.object(x).fields(f.field("enabled", x.enabled), f.field("revision", x.revision),
                             f.field("names", x.names), f.field("permissions", x.permissions),
                             f.field("hash", x.hash), f.field("holder", x.holder),
-                            f.field("left_ms", x.left_ms));
+                            f.field("left_ms", x.remaining_ms));
 }
 
 } // namespace quorate::auth
@@ -132,8 +131,8 @@ struct enum_bounds<auth::mode>
   : enum_between<auth::mode, auth::mode::read, auth::mode::read_write> {};
 
 template <>
-struct enum_bounds<auth::verb>
-  : enum_between<auth::verb, auth::verb::enable, auth::verb::store_token> {};
+struct enum_bounds<auth::operation>
+  : enum_between<auth::operation, auth::operation::enable, auth::operation::store_token> {};
 
 template <>
 struct enum_bounds<auth::topic>

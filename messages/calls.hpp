@@ -12,7 +12,7 @@
 namespace quorate::calls {
 
 /// From now on, this connection has calls to shards alone. Not answered.
-struct opening {
+struct open_channel {
   /// Drawn once by the process that asks. Its next connection ends the one before, so that nothing
   /// which is still on its way there comes behind what the process says later.
   std::uint64_t caller = 0;
@@ -27,7 +27,7 @@ struct request {
   /// Rises when a call of the caller for this shard was refused: all others of that round are, too,
   /// so that they stay in order.
   std::uint64_t round = 0;
-  std::uint64_t at_most_ms = 0; ///< So long the caller waits from now on.
+  std::uint64_t timeout_ms = 0; ///< So long the caller waits from now on.
   std::string key;
   shared_bytes input;
   std::uint32_t count = 0; ///< The caller's shard count; zero: unknown, as from release 0.3.0.
@@ -41,7 +41,7 @@ struct reply {
 // -- fields ---------------------------------------------------------------------------------------
 
 template <class Inspector>
-inspected<Inspector, opening> inspect(Inspector& f, opening& x) {
+inspected<Inspector, open_channel> inspect(Inspector& f, open_channel& x) {
   return f.object(x).fields(f.field("caller", x.caller));
 }
 
@@ -49,7 +49,7 @@ template <class Inspector>
 inspected<Inspector, request> inspect(Inspector& f, request& x) {
   return f.object(x).fields(f.field("shards", x.shards), f.field("number", x.number),
                             f.field("token", x.token), f.field("round", x.round),
-                            f.field("at_most_ms", x.at_most_ms), f.field("key", x.key),
+                            f.field("at_most_ms", x.timeout_ms), f.field("key", x.key),
                             f.field("input", x.input));
 }
 

@@ -20,14 +20,14 @@ struct initial_node {
 };
 
 /// What the initial nodes have to agree on before any of them does anything.
-struct charter {
+struct bootstrap_config {
   std::string cluster_name;
   std::vector<initial_node> nodes; ///< The first proposes. None: the node has no list.
   membership_policy policy;
 };
 
 /// One of the first members, as it says so itself.
-struct founder {
+struct initial_member {
   std::string name;
   std::string address;
   storage_id storage;
@@ -37,17 +37,17 @@ struct founder {
 
 /// "That's how I am, and that's what I have agreed to."
 struct founder_word {
-  charter wants;
-  founder self;
-  bool asks = false;       ///< It wants to hear the same of the other end.
-  fingerprint accepted;    ///< Of the first entry that is on its disk, and doesn't count yet.
-  quorate::term attempt{}; ///< Of that entry.
-  fingerprint cluster;     ///< Of the cluster that it belongs to.
+  bootstrap_config config;
+  initial_member self;
+  bool wants_reply = false; ///< It wants to hear the same of the other end.
+  fingerprint accepted;     ///< Of the first entry that is on its disk, and doesn't count yet.
+  quorate::term attempt{};  ///< Of that entry.
+  fingerprint cluster;      ///< Of the cluster that it belongs to.
 };
 
 /// The whole first entry of a cluster that is to be.
 struct first_entry {
-  founder_word by;
+  founder_word sender;
   quorate::term attempt{}; ///< Its term. Of two, the later one counts.
   shared_bytes change;     ///< A `delta`, of the same bytes everywhere.
   bool decided = false;    ///< All have accepted it: it is the beginning of the log.
@@ -61,13 +61,13 @@ inspected<Inspector, initial_node> inspect(Inspector& f, initial_node& x) {
 }
 
 template <class Inspector>
-inspected<Inspector, charter> inspect(Inspector& f, charter& x) {
+inspected<Inspector, bootstrap_config> inspect(Inspector& f, bootstrap_config& x) {
   return f.object(x).fields(f.field("cluster_name", x.cluster_name), f.field("nodes", x.nodes),
                             f.field("policy", x.policy));
 }
 
 template <class Inspector>
-inspected<Inspector, founder> inspect(Inspector& f, founder& x) {
+inspected<Inspector, initial_member> inspect(Inspector& f, initial_member& x) {
   return f.object(x).fields(f.field("name", x.name), f.field("address", x.address),
                             f.field("storage", x.storage), f.field("boot", x.boot),
                             f.field("versions", x.versions));
@@ -75,14 +75,14 @@ inspected<Inspector, founder> inspect(Inspector& f, founder& x) {
 
 template <class Inspector>
 inspected<Inspector, founder_word> inspect(Inspector& f, founder_word& x) {
-  return f.object(x).fields(f.field("wants", x.wants), f.field("self", x.self),
-                            f.field("asks", x.asks), f.field("accepted", x.accepted),
+  return f.object(x).fields(f.field("wants", x.config), f.field("self", x.self),
+                            f.field("asks", x.wants_reply), f.field("accepted", x.accepted),
                             f.field("attempt", x.attempt), f.field("cluster", x.cluster));
 }
 
 template <class Inspector>
 inspected<Inspector, first_entry> inspect(Inspector& f, first_entry& x) {
-  return f.object(x).fields(f.field("by", x.by), f.field("attempt", x.attempt),
+  return f.object(x).fields(f.field("by", x.sender), f.field("attempt", x.attempt),
                             f.field("change", x.change), f.field("decided", x.decided));
 }
 

@@ -24,14 +24,14 @@ struct image_request {
 };
 
 /// What is in an image, as of the moment that it is of.
-struct image_facts {
+struct image_metadata {
   std::string cluster_name;
   fingerprint cluster;
   std::uint16_t feature_level = 0; ///< That a build has to know to read it.
   log_index applied{};
   std::uint64_t state_hash = 0; ///< Of all of it there.
-  revision store{};
-  revision readable{}; ///< The first revision that can be read.
+  revision store_revision{};
+  revision first_readable{}; ///< The first revision that can be read.
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0; ///< Of keys and values.
   std::uint64_t history_events = 0;
@@ -39,10 +39,10 @@ struct image_facts {
 };
 
 struct image_part {
-  std::string node;                 ///< Where the rest is.
-  std::uint64_t image_bytes = 0;    ///< All of them. Zero: it is still being taken.
-  std::optional<image_facts> facts; ///< With the first part.
-  shared_bytes content;             ///< Empty: there is nothing behind that offset.
+  std::string node;                       ///< Where the rest is.
+  std::uint64_t image_bytes = 0;          ///< All of them. Zero: it is still being taken.
+  std::optional<image_metadata> metadata; ///< With the first part.
+  shared_bytes content;                   ///< Empty: there is nothing behind that offset.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -54,19 +54,19 @@ inspected<Inspector, image_request> inspect(Inspector& f, image_request& x) {
 }
 
 template <class Inspector>
-inspected<Inspector, image_facts> inspect(Inspector& f, image_facts& x) {
+inspected<Inspector, image_metadata> inspect(Inspector& f, image_metadata& x) {
   return f.object(x).fields(
     f.field("cluster_name", x.cluster_name), f.field("cluster", x.cluster),
     f.field("feature_level", x.feature_level), f.field("applied", x.applied),
-    f.field("state_hash", x.state_hash), f.field("store", x.store), f.field("readable", x.readable),
-    f.field("keys", x.keys), f.field("bytes", x.bytes), f.field("history_events", x.history_events),
-    f.field("leases", x.leases));
+    f.field("state_hash", x.state_hash), f.field("store", x.store_revision),
+    f.field("readable", x.first_readable), f.field("keys", x.keys), f.field("bytes", x.bytes),
+    f.field("history_events", x.history_events), f.field("leases", x.leases));
 }
 
 template <class Inspector>
 inspected<Inspector, image_part> inspect(Inspector& f, image_part& x) {
   return f.object(x).fields(f.field("node", x.node), f.field("image_bytes", x.image_bytes),
-                            f.field("facts", x.facts), f.field("content", x.content));
+                            f.field("facts", x.metadata), f.field("content", x.content));
 }
 
 } // namespace quorate::kv

@@ -17,8 +17,8 @@ struct policy_row {
   std::string_view member; ///< Of both structs, and in JSON. A duration ends with `_ms`.
   T membership_policy::*value;
   std::optional<T> policy_change::*change;
-  std::uint64_t least = 0;
-  std::uint64_t most = 0;
+  std::uint64_t min_value = 0;
+  std::uint64_t max_value = 0;
   std::string_view option; ///< On a command line, without its dashes.
   std::string_view help;   ///< One sentence.
 };
@@ -70,7 +70,7 @@ inline constexpr auto policy_rows = all_policy_rows();
 
 /// Calls `f` with each row.
 template <class F>
-void for_each_knob(F f) {
+void for_each_setting(F f) {
   std::apply([&f](const auto&... row) { (f(row), ...); }, policy_rows);
 }
 

@@ -30,7 +30,7 @@ struct procedure_request {
 };
 
 /// What a procedure has returned.
-struct procedure_answer {
+struct procedure_output {
   errc failure = errc::none;
   shared_bytes text; ///< Of a failure: its sentence.
 };
@@ -44,17 +44,17 @@ struct session_procedure {
   /// too, so it doesn't count if one of those is refused.
   log_index computed_at{};
   txn writes; ///< Puts and erasures of single keys. Without a block: none.
-  procedure_answer answer;
+  procedure_output output;
   /// The session holds a provisional failure for this call, which the leader committed before the
   /// run. Encoded as the command's format, not as a field.
-  bool replaces_answer = false;
+  bool replaces_reply = false;
 };
 
 /// Stored with the session, so that a retry gets the same answer.
 struct procedure_reply {
   errc outcome = errc::none; ///< Why the session didn't take it, as in `write_result`.
-  revision at{};             ///< The store's revision after it.
-  procedure_answer answer;
+  revision at_revision{};    ///< The store's revision after it.
+  procedure_output output;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -71,7 +71,7 @@ inspected<Inspector, procedure_request> inspect(Inspector& f, procedure_request&
 }
 
 template <class Inspector>
-inspected<Inspector, procedure_answer> inspect(Inspector& f, procedure_answer& x) {
+inspected<Inspector, procedure_output> inspect(Inspector& f, procedure_output& x) {
   return f.object(x).fields(f.field("failure", x.failure), f.field("text", x.text));
 }
 
@@ -80,13 +80,13 @@ inspected<Inspector, session_procedure> inspect(Inspector& f, session_procedure&
   return f.object(x).fields(f.field("session", x.session), f.field("sequence", x.sequence),
                             f.field("ack_below", x.ack_below),
                             f.field("computed_at", x.computed_at), f.field("writes", x.writes),
-                            f.field("answer", x.answer));
+                            f.field("answer", x.output));
 }
 
 template <class Inspector>
 inspected<Inspector, procedure_reply> inspect(Inspector& f, procedure_reply& x) {
-  return f.object(x).fields(f.field("outcome", x.outcome), f.field("at", x.at),
-                            f.field("answer", x.answer));
+  return f.object(x).fields(f.field("outcome", x.outcome), f.field("at", x.at_revision),
+                            f.field("answer", x.output));
 }
 
 } // namespace quorate::kv

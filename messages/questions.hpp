@@ -144,7 +144,7 @@ struct explain_request {
 
 struct explain_reply {
   error refusal; ///< `unknown_node`, or `not_leader` with a hint.
-  explanation about;
+  explanation details;
 };
 
 /// What would the controller do now?
@@ -157,7 +157,7 @@ struct plan_reply {
 
 /// What would this intent do now? Nothing is proposed.
 struct dry_run_request {
-  membership::reconfigure_request what;
+  membership::reconfigure_request request;
 };
 
 struct dry_run_reply {
@@ -177,7 +177,7 @@ struct op_reply {
 
 /// Which transitions were there?
 struct history_request {
-  history_filter wanted;
+  history_filter filter;
 };
 
 struct history_reply {
@@ -207,7 +207,7 @@ struct health_reply {
 
 /// Which nodes are there? In pages, because there may be very many.
 struct page_request {
-  nodes_filter wanted;
+  nodes_filter filter;
 };
 
 struct page_reply {
@@ -224,8 +224,8 @@ using question_reply = std::variant<explain_reply, plan_reply, dry_run_reply, op
 /// The feature level of the builds that know it. Whoever is of a lower one takes it for garbage,
 /// and ends the connection.
 constexpr std::uint16_t feature_level_of(const question& x) noexcept {
-  constexpr std::size_t of_first_level = 6;
-  return x.index() < of_first_level ? 1 : 3;
+  constexpr std::size_t level_1_query_count = 6;
+  return x.index() < level_1_query_count ? 1 : 3;
 }
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -237,7 +237,7 @@ inspected<Inspector, explain_request> inspect(Inspector& f, explain_request& x) 
 
 template <class Inspector>
 inspected<Inspector, explain_reply> inspect(Inspector& f, explain_reply& x) {
-  return f.object(x).fields(f.field("refusal", x.refusal), f.field("about", x.about));
+  return f.object(x).fields(f.field("refusal", x.refusal), f.field("about", x.details));
 }
 
 template <class Inspector>
@@ -252,7 +252,7 @@ inspected<Inspector, plan_reply> inspect(Inspector& f, plan_reply& x) {
 
 template <class Inspector>
 inspected<Inspector, dry_run_request> inspect(Inspector& f, dry_run_request& x) {
-  return f.object(x).fields(f.field("what", x.what));
+  return f.object(x).fields(f.field("what", x.request));
 }
 
 template <class Inspector>
@@ -272,7 +272,7 @@ inspected<Inspector, op_reply> inspect(Inspector& f, op_reply& x) {
 
 template <class Inspector>
 inspected<Inspector, history_request> inspect(Inspector& f, history_request& x) {
-  return f.object(x).fields(f.field("wanted", x.wanted));
+  return f.object(x).fields(f.field("wanted", x.filter));
 }
 
 template <class Inspector>
@@ -302,7 +302,7 @@ inspected<Inspector, health_reply> inspect(Inspector& f, health_reply& x) {
 
 template <class Inspector>
 inspected<Inspector, page_request> inspect(Inspector& f, page_request& x) {
-  return f.object(x).fields(f.field("wanted", x.wanted));
+  return f.object(x).fields(f.field("wanted", x.filter));
 }
 
 template <class Inspector>

@@ -23,7 +23,7 @@ namespace quorate::kv {
 
 /// What was before that revision can't be read any more.
 struct compaction {
-  revision to{};
+  revision up_to{};
 };
 
 /// How much history is kept without being asked for.
@@ -48,10 +48,10 @@ struct change_result {
   /// retry whose first answer was too long to be kept; branches, counts and revision are true.
   errc outcome = errc::none;
   /// The store's revision after it. With `compacted`: the first one that can be read.
-  revision at{};
+  revision at_revision{};
   lease_id lease{};         ///< Which was granted,
   std::uint64_t ttl_ms = 0; ///< and for how long it lives.
-  txn_result done;
+  txn_result results;
 };
 
 /// Executes `content` unless the session has executed `sequence` before.
@@ -64,14 +64,14 @@ struct session_change {
 
 /// The leader proposes this by itself: nobody waits for an answer.
 struct housekeeping {
-  revision compact_to{};            ///< Zero: nothing is compacted.
-  std::vector<lease_id> lease_ends; ///< Their time is over.
+  revision compact_to{};                ///< Zero: nothing is compacted.
+  std::vector<lease_id> expired_leases; ///< Their time is over.
 };
 
 /// Likewise, from feature level 4 on: whether what `housekeeping` compacts stays on the members'
 /// disks.
 struct archiving {
-  bool goes_on = true;
+  bool enabled = true;
   revision compact_to{}; ///< What was before goes from there, too. Zero: nothing.
 };
 
@@ -94,13 +94,13 @@ struct command {
 // -- requests -------------------------------------------------------------------------------------
 
 struct range_request {
-  range_query what;
+  range_query query;
   consistency level = consistency::linearizable;
 };
 
 /// A transaction that writes in neither branch. It doesn't enter the log.
 struct txn_read_request {
-  txn what;
+  txn transaction;
   consistency level = consistency::linearizable;
 };
 
@@ -130,31 +130,31 @@ using store_request = std::variant<range_request, txn_read_request, change_reque
 
 /// What a build has to know to read the request.
 constexpr std::uint16_t feature_level_of(const store_request& x) noexcept {
-  constexpr std::size_t of_third_level = 7;
-  constexpr std::size_t of_fourth_level = 10;
-  return x.index() < of_third_level ? 3 : x.index() < of_fourth_level ? 4 : dispatch_feature_level;
+  constexpr std::size_t level_3_end = 7;
+  constexpr std::size_t level_4_end = 10;
+  return x.index() < level_3_end ? 3 : x.index() < level_4_end ? 4 : dispatch_feature_level;
 }
 
 /// Why nothing was done.
 struct refusal {
-  error why;
-  revision at{}; ///< As `error::at`, which never travels.
+  error reason;
+  revision at_revision{}; ///< As `error::at`, which never travels.
 };
 
 struct range_reply {
   range_result found;
-  revision store{}; ///< Of the whole store when it was read.
+  revision store_revision{}; ///< Of the whole store when it was read.
 };
 
 struct txn_read_reply {
   txn_result found;
-  revision store{};
+  revision store_revision{};
 };
 
 struct lease_state {
   lease_id lease{};
-  std::uint64_t ttl_ms = 0;  ///< As granted; zero: there is no such lease.
-  std::uint64_t left_ms = 0; ///< Until it ends, as the leader counts.
+  std::uint64_t ttl_ms = 0;       ///< As granted; zero: there is no such lease.
+  std::uint64_t remaining_ms = 0; ///< Until it ends, as the leader counts.
   std::vector<std::string> keys;
 };
 
@@ -165,12 +165,12 @@ struct lease_reply {
 /// How the store of one node stands.
 struct store_state {
   revision current{};
-  revision readable{}; ///< The first revision that can be read.
+  revision first_readable{}; ///< The first revision that can be read.
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0; ///< Of keys and values.
   std::uint64_t history_events = 0;
   std::uint64_t history_bytes = 0;
-  std::uint64_t history_bytes_kept = 0; ///< The limit beyond which the leader compacts.
+  std::uint64_t history_bytes_max = 0; ///< The limit beyond which the leader compacts.
   std::uint64_t leases = 0;
   std::uint64_t watches = 0; ///< At the asked node.
 };
@@ -183,7 +183,7 @@ using store_reply = std::variant<refusal, range_reply, txn_read_reply, change_re
 
 template <class Inspector>
 inspected<Inspector, compaction> inspect(Inspector& f, compaction& x) {
-  return f.object(x).fields(f.field("to", x.to));
+  return f.object(x).fields(f.field("to", x.up_to));
 }
 
 template <class Inspector>
@@ -203,9 +203,9 @@ inspected<Inspector, lease_revocation> inspect(Inspector& f, lease_revocation& x
 
 template <class Inspector>
 inspected<Inspector, change_result> inspect(Inspector& f, change_result& x) {
-  return f.object(x).fields(f.field("outcome", x.outcome), f.field("at", x.at),
+  return f.object(x).fields(f.field("outcome", x.outcome), f.field("at", x.at_revision),
                             f.field("lease", x.lease), f.field("ttl_ms", x.ttl_ms),
-                            f.field("done", x.done));
+                            f.field("done", x.results));
 }
 
 template <class Inspector>
@@ -217,12 +217,12 @@ inspected<Inspector, session_change> inspect(Inspector& f, session_change& x) {
 template <class Inspector>
 inspected<Inspector, housekeeping> inspect(Inspector& f, housekeeping& x) {
   return f.object(x).fields(f.field("compact_to", x.compact_to),
-                            f.field("lease_ends", x.lease_ends));
+                            f.field("lease_ends", x.expired_leases));
 }
 
 template <class Inspector>
 inspected<Inspector, archiving> inspect(Inspector& f, archiving& x) {
-  return f.object(x).fields(f.field("goes_on", x.goes_on), f.field("compact_to", x.compact_to));
+  return f.object(x).fields(f.field("goes_on", x.enabled), f.field("compact_to", x.compact_to));
 }
 
 template <class Inspector>
@@ -238,12 +238,12 @@ inspected<Inspector, command> inspect(Inspector& f, command& x) {
 
 template <class Inspector>
 inspected<Inspector, range_request> inspect(Inspector& f, range_request& x) {
-  return f.object(x).fields(f.field("what", x.what), f.field("level", x.level));
+  return f.object(x).fields(f.field("what", x.query), f.field("level", x.level));
 }
 
 template <class Inspector>
 inspected<Inspector, txn_read_request> inspect(Inspector& f, txn_read_request& x) {
-  return f.object(x).fields(f.field("what", x.what), f.field("level", x.level));
+  return f.object(x).fields(f.field("what", x.transaction), f.field("level", x.level));
 }
 
 template <class Inspector>
@@ -268,23 +268,23 @@ inspected<Inspector, store_status_request> inspect(Inspector& f, store_status_re
 
 template <class Inspector>
 inspected<Inspector, refusal> inspect(Inspector& f, refusal& x) {
-  return f.object(x).fields(f.field("why", x.why), f.field("at", x.at));
+  return f.object(x).fields(f.field("why", x.reason), f.field("at", x.at_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, range_reply> inspect(Inspector& f, range_reply& x) {
-  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store));
+  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, txn_read_reply> inspect(Inspector& f, txn_read_reply& x) {
-  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store));
+  return f.object(x).fields(f.field("found", x.found), f.field("store", x.store_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, lease_state> inspect(Inspector& f, lease_state& x) {
   return f.object(x).fields(f.field("lease", x.lease), f.field("ttl_ms", x.ttl_ms),
-                            f.field("left_ms", x.left_ms), f.field("keys", x.keys));
+                            f.field("left_ms", x.remaining_ms), f.field("keys", x.keys));
 }
 
 template <class Inspector>
@@ -295,9 +295,9 @@ inspected<Inspector, lease_reply> inspect(Inspector& f, lease_reply& x) {
 template <class Inspector>
 inspected<Inspector, store_state> inspect(Inspector& f, store_state& x) {
   return f.object(x).fields(
-    f.field("current", x.current), f.field("readable", x.readable), f.field("keys", x.keys),
+    f.field("current", x.current), f.field("readable", x.first_readable), f.field("keys", x.keys),
     f.field("bytes", x.bytes), f.field("history_events", x.history_events),
-    f.field("history_bytes", x.history_bytes), f.field("history_bytes_kept", x.history_bytes_kept),
+    f.field("history_bytes", x.history_bytes), f.field("history_bytes_kept", x.history_bytes_max),
     f.field("leases", x.leases), f.field("watches", x.watches));
 }
 

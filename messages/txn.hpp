@@ -35,13 +35,13 @@ enum class ordering : std::uint8_t { key = 1, version, created, modified, value 
 
 struct range_query {
   key_range keys;
-  revision at{};           ///< Zero: now.
+  revision at_revision{};  ///< Zero: now.
   std::uint64_t limit = 0; ///< Of records; zero: none.
-  ordering by = ordering::key;
+  ordering sort_by = ordering::key;
   bool descending = false;
   bool keys_only = false;
   bool count_only = false;
-  bool counted = false; ///< The number of keys in all of the range is wanted, too: O(keys).
+  bool with_count = false; ///< The number of keys in all of the range is wanted, too: O(keys).
   revision created_min{};
   revision created_max{}; ///< Zero: no bound, here and below.
   revision modified_min{};
@@ -56,15 +56,15 @@ struct range_result {
 
 // -- transactions ---------------------------------------------------------------------------------
 
-enum class compared : std::uint8_t { value = 1, version, created, modified, lease };
+enum class compare_target : std::uint8_t { value = 1, version, created, modified, lease };
 enum class relation : std::uint8_t { equal = 1, unequal, less, greater };
 
 /// Holds if it does so for every key of the range. Where there is none, numbers count as zero, and
 /// nothing is true of the value.
 struct comparison {
   key_range keys;
-  compared what = compared::version;
-  relation how = relation::equal;
+  compare_target target = compare_target::version;
+  relation op = relation::equal;
   std::uint64_t number = 0; ///< For all but a value.
   shared_bytes value;
 };
@@ -92,7 +92,7 @@ using txn_step = std::variant<put_step, erase_step, range_query, block_step>;
 
 /// Takes one of two branches, each a list of steps that see what those before them did.
 struct txn_block {
-  std::vector<comparison> when; ///< All have to hold, before any step of the transaction.
+  std::vector<comparison> conditions; ///< All have to hold, before any step of the transaction.
   std::vector<txn_step> then;
   std::vector<txn_step> otherwise;
 };
@@ -111,15 +111,15 @@ struct erase_done {
   std::vector<record> previous;
 };
 
-using step_done = std::variant<put_done, erase_done, range_result, block_step>;
+using txn_step_result = std::variant<put_done, erase_done, range_result, block_step>;
 
-struct block_done {
+struct block_result {
   bool succeeded = false;
-  std::vector<step_done> steps; ///< A `block_step` names a place in the result's list.
+  std::vector<txn_step_result> steps; ///< A `block_step` names a place in the result's list.
 };
 
 struct txn_result {
-  std::vector<block_done> blocks; ///< Those that were entered, the first one first.
+  std::vector<block_result> blocks; ///< Those that were entered, the first one first.
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -139,11 +139,12 @@ inspected<Inspector, record> inspect(Inspector& f, record& x) {
 template <class Inspector>
 inspected<Inspector, range_query> inspect(Inspector& f, range_query& x) {
   return f.object(x).fields(
-    f.field("keys", x.keys), f.field("at", x.at), f.field("limit", x.limit), f.field("by", x.by),
-    f.field("descending", x.descending), f.field("keys_only", x.keys_only),
-    f.field("count_only", x.count_only), f.field("counted", x.counted),
-    f.field("created_min", x.created_min), f.field("created_max", x.created_max),
-    f.field("modified_min", x.modified_min), f.field("modified_max", x.modified_max));
+    f.field("keys", x.keys), f.field("at", x.at_revision), f.field("limit", x.limit),
+    f.field("by", x.sort_by), f.field("descending", x.descending),
+    f.field("keys_only", x.keys_only), f.field("count_only", x.count_only),
+    f.field("counted", x.with_count), f.field("created_min", x.created_min),
+    f.field("created_max", x.created_max), f.field("modified_min", x.modified_min),
+    f.field("modified_max", x.modified_max));
 }
 
 template <class Inspector>
@@ -154,8 +155,9 @@ inspected<Inspector, range_result> inspect(Inspector& f, range_result& x) {
 
 template <class Inspector>
 inspected<Inspector, comparison> inspect(Inspector& f, comparison& x) {
-  return f.object(x).fields(f.field("keys", x.keys), f.field("what", x.what), f.field("how", x.how),
-                            f.field("number", x.number), f.field("value", x.value));
+  return f.object(x).fields(f.field("keys", x.keys), f.field("what", x.target),
+                            f.field("how", x.op), f.field("number", x.number),
+                            f.field("value", x.value));
 }
 
 template <class Inspector>
@@ -177,7 +179,7 @@ inspected<Inspector, block_step> inspect(Inspector& f, block_step& x) {
 
 template <class Inspector>
 inspected<Inspector, txn_block> inspect(Inspector& f, txn_block& x) {
-  return f.object(x).fields(f.field("when", x.when), f.field("then", x.then),
+  return f.object(x).fields(f.field("when", x.conditions), f.field("then", x.then),
                             f.field("otherwise", x.otherwise));
 }
 
@@ -197,7 +199,7 @@ inspected<Inspector, erase_done> inspect(Inspector& f, erase_done& x) {
 }
 
 template <class Inspector>
-inspected<Inspector, block_done> inspect(Inspector& f, block_done& x) {
+inspected<Inspector, block_result> inspect(Inspector& f, block_result& x) {
   return f.object(x).fields(f.field("succeeded", x.succeeded), f.field("steps", x.steps));
 }
 
@@ -215,8 +217,8 @@ struct enum_bounds<kv::ordering>
   : enum_between<kv::ordering, kv::ordering::key, kv::ordering::value> {};
 
 template <>
-struct enum_bounds<kv::compared>
-  : enum_between<kv::compared, kv::compared::value, kv::compared::lease> {};
+struct enum_bounds<kv::compare_target>
+  : enum_between<kv::compare_target, kv::compare_target::value, kv::compare_target::lease> {};
 
 template <>
 struct enum_bounds<kv::relation>

@@ -27,7 +27,7 @@ struct watch_begin {
   bool previous = false; ///< Events also have what the key had before.
   bool puts = true;
   bool erasures = true;
-  principal by{}; ///< On a connection, it stands in `watch_calls::by`.
+  principal caller{}; ///< On a connection, it stands in `watch_calls::by`.
 };
 
 /// The watcher has processed the newest batch, and is ready for the next.
@@ -45,12 +45,13 @@ struct watch_request_progress {
   revision reached{};
 };
 
-using watch_call = std::variant<watch_begin, watch_acknowledge, watch_end, watch_request_progress>;
+using watch_request = std::variant<watch_begin, watch_acknowledge, watch_end,
+                                   watch_request_progress>;
 
 struct watch_calls {
-  std::vector<watch_call> all;
-  std::vector<principal> by{}; ///< Of each `watch_begin` in turn, on a connection; none: all are
-                               ///< trusted.
+  std::vector<watch_request> requests;
+  std::vector<principal> principals{}; ///< Of each `watch_begin` in turn, on a connection; none:
+                                       ///< all are trusted.
 };
 
 // -- from a node ----------------------------------------------------------------------------------
@@ -62,34 +63,34 @@ struct watch_begun {
 
 struct watch_event {
   bool erased = false;
-  record now; ///< Of an erasure: the key and the revision only.
-  std::optional<record> before;
+  record current; ///< Of an erasure: the key and the revision only.
+  std::optional<record> previous;
 };
 
 struct watch_batch {
   watch_id id{};
   std::vector<watch_event> events;
-  revision next{};   ///< All events before it were sent.
-  bool whole = true; ///< False: the next batch has more events of the last one's revision.
+  revision next{};         ///< All events before it were sent.
+  bool is_complete = true; ///< False: the next batch has more events of the last one's revision.
 };
 
 /// All events before `next` were sent to all watches of this connection but those `behind`.
 struct watch_mark {
   revision next{};
-  std::vector<watch_id> behind;
+  std::vector<watch_id> lagging;
 };
 
 /// The node has ended the watch.
 struct watch_ended {
   watch_id id{};
-  error why;
-  revision at{}; ///< With `compacted`: the oldest revision that can still be watched from.
+  error reason;
+  revision at_revision{}; ///< With `compacted`: the oldest revision that can still be watched from.
 };
 
-using watch_news = std::variant<watch_begun, watch_batch, watch_mark, watch_ended>;
+using watch_notification = std::variant<watch_begun, watch_batch, watch_mark, watch_ended>;
 
 struct watch_report {
-  std::vector<watch_news> all;
+  std::vector<watch_notification> updates;
 };
 
 // -- fields ---------------------------------------------------------------------------------------
@@ -118,13 +119,13 @@ inspected<Inspector, watch_request_progress> inspect(Inspector& f, watch_request
 
 template <class Inspector>
 inspected<Inspector, watch_calls> inspect(Inspector& f, watch_calls& x) {
-  return f.object(x).fields(f.field("all", x.all));
+  return f.object(x).fields(f.field("all", x.requests));
 }
 
 /// Since feature level 4 (runtime/wire/late_fields.hpp).
 template <class Visitor>
 void late_fields(Visitor& f, watch_calls& x) {
-  f(1, x.by);
+  f(1, x.principals);
 }
 
 template <class Inspector>
@@ -134,29 +135,30 @@ inspected<Inspector, watch_begun> inspect(Inspector& f, watch_begun& x) {
 
 template <class Inspector>
 inspected<Inspector, watch_event> inspect(Inspector& f, watch_event& x) {
-  return f.object(x).fields(f.field("erased", x.erased), f.field("now", x.now),
-                            f.field("before", x.before));
+  return f.object(x).fields(f.field("erased", x.erased), f.field("now", x.current),
+                            f.field("before", x.previous));
 }
 
 template <class Inspector>
 inspected<Inspector, watch_batch> inspect(Inspector& f, watch_batch& x) {
   return f.object(x).fields(f.field("id", x.id), f.field("events", x.events),
-                            f.field("next", x.next), f.field("whole", x.whole));
+                            f.field("next", x.next), f.field("whole", x.is_complete));
 }
 
 template <class Inspector>
 inspected<Inspector, watch_mark> inspect(Inspector& f, watch_mark& x) {
-  return f.object(x).fields(f.field("next", x.next), f.field("behind", x.behind));
+  return f.object(x).fields(f.field("next", x.next), f.field("behind", x.lagging));
 }
 
 template <class Inspector>
 inspected<Inspector, watch_ended> inspect(Inspector& f, watch_ended& x) {
-  return f.object(x).fields(f.field("id", x.id), f.field("why", x.why), f.field("at", x.at));
+  return f.object(x).fields(f.field("id", x.id), f.field("why", x.reason),
+                            f.field("at", x.at_revision));
 }
 
 template <class Inspector>
 inspected<Inspector, watch_report> inspect(Inspector& f, watch_report& x) {
-  return f.object(x).fields(f.field("all", x.all));
+  return f.object(x).fields(f.field("all", x.updates));
 }
 
 } // namespace quorate::kv

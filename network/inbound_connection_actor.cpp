@@ -59,16 +59,16 @@ std::size_t bytes_of(const kv::store_reply& x) {
       polled->jobs.begin(), polled->jobs.end(), std::size_t{0},
       [](std::size_t sum, const kv::assigned_job& job) { return sum + job.value.size(); });
   const auto* changed = std::get_if<kv::change_result>(&x);
-  return changed != nullptr ? bytes_of(changed->done) : 0;
+  return changed != nullptr ? bytes_of(changed->results) : 0;
 }
 
-std::size_t bytes_of(const kv::watch_news& x) {
+std::size_t bytes_of(const kv::watch_notification& x) {
   const auto* batch = std::get_if<kv::watch_batch>(&x);
   std::size_t out = 0;
   if (batch != nullptr)
     for (const auto& each : batch->events)
-      out += each.now.key.size() + each.now.value.size()
-             + (each.before ? each.before->value.size() : 0);
+      out += each.current.key.size() + each.current.value.size()
+             + (each.previous ? each.previous->value.size() : 0);
   return out;
 }
 
@@ -192,7 +192,7 @@ bool inbound_connection_actor::is_for_calls(wire::message& x) {
     first_calls_.push_back(std::move(x));
     return true;
   }
-  const auto* opening = std::get_if<calls::opening>(&x);
+  const auto* opening = std::get_if<calls::open_channel>(&x);
   if (opening == nullptr)
     return false;
   calls_of_ = opening->caller;
@@ -253,7 +253,7 @@ void inbound_connection_actor::pass_on(kv::watch_calls& x) {
   if (!may_use_store({}))
     return;
   watch_elsewhere(elsewhere_.take_forwarded(x));
-  if (!x.all.empty())
+  if (!x.requests.empty())
     send(node_, actors::watch_requests{own_address_, std::move(x)});
 }
 
@@ -342,7 +342,7 @@ void inbound_connection_actor::send_watch_news() {
     kv::watch_report out;
     for (std::size_t bytes = 0; !watch_news_.empty() && bytes < sent_ahead_max;) {
       bytes += bytes_of(watch_news_.front());
-      out.all.push_back(std::move(watch_news_.front()));
+      out.updates.push_back(std::move(watch_news_.front()));
       watch_news_.pop_front();
     }
     if (auto sent = link()->send(out); !sent)

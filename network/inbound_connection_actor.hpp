@@ -99,11 +99,11 @@ private:
   const std::shared_ptr<inbound_limits> limits_;
   int socket_; ///< The socket until the base class has it; then -1.
   std::string own_address_;
-  actors::client_requests requests_;      ///< Requests of one read, for the node.
-  std::deque<waiting_answer> answers_;    ///< Large answers that wait for room.
-  std::size_t waiting_bytes_ = 0;         ///< Bytes of values in `answers_`.
-  std::deque<kv::watch_news> watch_news_; ///< Events that wait for room. They are few, because the
-                                          ///< node waits for acknowledgements.
+  actors::client_requests requests_;              ///< Requests of one read, for the node.
+  std::deque<waiting_answer> answers_;            ///< Large answers that wait for room.
+  std::size_t waiting_bytes_ = 0;                 ///< Bytes of values in `answers_`.
+  std::deque<kv::watch_notification> watch_news_; ///< Events that wait for room. They are few,
+                                                  ///< because the node waits for acknowledgements.
   wire::forwarded_watches elsewhere_;
   std::map<std::string, caf::actor> servers_; ///< The nodes that serve those watches, by address.
   std::optional<std::uint64_t> calls_of_;     ///< The connection is for the calls of that process.

@@ -81,9 +81,9 @@ void outbound_connection_actor::on_messages_end() {
 
 actors::watch_replies refusal_of(std::string from, const kv::watch_calls& what, const error& why) {
   actors::watch_replies out{std::move(from), {}};
-  for (const auto& each : what.all)
+  for (const auto& each : what.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      out.report.all.emplace_back(kv::watch_ended{begun->id, why, {}});
+      out.report.updates.emplace_back(kv::watch_ended{begun->id, why, {}});
   return out;
 }
 
@@ -107,7 +107,7 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
       link()->close(sent.error()); // If a request is lost, a watch would wait for ever.
     return refuse(reply_to, calls, sent.error());
   }
-  for (const auto& each : calls.all)
+  for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       watches_[begun->id] = reply_to;
     else if (const auto* ended = std::get_if<kv::watch_end>(&each))
@@ -118,7 +118,7 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
                                        const kv::watch_calls& what, const error& why) {
   auto out = refusal_of(address_, what, why);
-  if (!out.report.all.empty())
+  if (!out.report.updates.empty())
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
 }
 
@@ -127,7 +127,8 @@ void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
 void outbound_connection_actor::end_watches() {
   std::map<caf::strong_actor_ptr, actors::watch_replies> ended;
   for (const auto& [id, reply_to] : std::exchange(watches_, {}))
-    ended[reply_to].report.all.emplace_back(kv::watch_ended{id, make_error(errc::unreachable), {}});
+    ended[reply_to].report.updates.emplace_back(
+      kv::watch_ended{id, make_error(errc::unreachable), {}});
   for (auto& [reply_to, replies] : ended) {
     replies.from = address_;
     send(caf::actor_cast<caf::actor>(reply_to), std::move(replies));
@@ -140,25 +141,25 @@ void outbound_connection_actor::end_watches() {
 void outbound_connection_actor::handle(kv::watch_report& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
   kv::watch_calls ended;
-  const auto pass_on = [&](kv::watch_id id, kv::watch_news& each) {
+  const auto pass_on = [&](kv::watch_id id, kv::watch_notification& each) {
     const auto found = watches_.find(id);
     if (found == watches_.end()) {
       if (!std::holds_alternative<kv::watch_ended>(each))
-        ended.all.emplace_back(kv::watch_end{id});
+        ended.requests.emplace_back(kv::watch_end{id});
       return;
     }
     const auto reply_to = found->second;
     if (std::holds_alternative<kv::watch_ended>(each))
       watches_.erase(found);
-    out[reply_to].report.all.push_back(std::move(each));
+    out[reply_to].report.updates.push_back(std::move(each));
   };
-  for (auto& each : report.all) {
+  for (auto& each : report.updates) {
     if (const auto* mark = std::get_if<kv::watch_mark>(&each)) {
       std::set<caf::strong_actor_ptr> all;
       for (const auto& [id, reply_to] : watches_)
         all.insert(reply_to);
       for (const auto& reply_to : all)
-        out[reply_to].report.all.emplace_back(*mark);
+        out[reply_to].report.updates.emplace_back(*mark);
     } else if (const auto* begun = std::get_if<kv::watch_begun>(&each)) {
       pass_on(begun->id, each);
     } else if (const auto* batch = std::get_if<kv::watch_batch>(&each)) {
@@ -171,7 +172,7 @@ void outbound_connection_actor::handle(kv::watch_report& report) {
     replies.from = address_;
     send(caf::actor_cast<caf::actor>(reply_to), std::move(replies));
   }
-  if (ended.all.empty())
+  if (ended.requests.empty())
     return;
   if (auto sent = link()->send(ended); !sent)
     link()->close(sent.error());

@@ -14,8 +14,8 @@ namespace quorate {
 
 namespace {
 
+using auth::operation;
 using auth::topic;
-using auth::verb;
 
 result<void> to_auth_change_result(client_side::client_reply from) {
   const auto done = api::extract_reply<kv::change_result>(std::move(from));
@@ -36,7 +36,7 @@ result<std::vector<std::string>> names_reported(result<auth::report> found) {
 
 auth::change token_change(std::string_view token, const principal& holder,
                           std::chrono::milliseconds ttl) {
-  return {verb::keep_token,
+  return {operation::store_token,
           holder.user,
           {},
           api::hash_of_token(token),
@@ -121,46 +121,46 @@ result<access_status> access_control::status(read_level level) const {
 }
 
 result<void> access_control::enable() const {
-  return state_->change({verb::enable});
+  return state_->change({operation::enable});
 }
 
 result<void> access_control::disable() const {
-  auto done = state_->change({verb::disable});
+  auto done = state_->change({operation::disable});
   return !done && done.error().code == errc::feature_level_too_low ? result<void>{} : done;
 }
 
 // -- users and roles ------------------------------------------------------------------------------
 
 result<void> access_control::add_user(std::string name, const password_hash& password) const {
-  return state_->change({verb::add_user, std::move(name), {}, password.text()});
+  return state_->change({operation::add_user, std::move(name), {}, password.text()});
 }
 
 result<void> access_control::set_password(std::string name, const password_hash& password) const {
-  return state_->change({verb::set_password, std::move(name), {}, password.text()});
+  return state_->change({operation::set_password, std::move(name), {}, password.text()});
 }
 
 result<void> access_control::remove_user(std::string name) const {
-  return state_->change({verb::remove_user, std::move(name)});
+  return state_->change({operation::remove_user, std::move(name)});
 }
 
 result<void> access_control::grant_role(std::string user, std::string role) const {
-  return state_->change({verb::grant_role, std::move(user), std::move(role)});
+  return state_->change({operation::grant_role, std::move(user), std::move(role)});
 }
 
 result<void> access_control::revoke_role(std::string user, std::string role) const {
-  return state_->change({verb::revoke_role, std::move(user), std::move(role)});
+  return state_->change({operation::revoke_role, std::move(user), std::move(role)});
 }
 
 result<void> access_control::add_role(std::string name) const {
-  return state_->change({verb::add_role, {}, std::move(name)});
+  return state_->change({operation::add_role, {}, std::move(name)});
 }
 
 result<void> access_control::remove_role(std::string name) const {
-  return state_->change({verb::remove_role, {}, std::move(name)});
+  return state_->change({operation::remove_role, {}, std::move(name)});
 }
 
 result<void> access_control::grant(std::string role, permission granted) const {
-  return state_->change({verb::grant_keys,
+  return state_->change({operation::grant_keys,
                          {},
                          std::move(role),
                          {},
@@ -169,7 +169,7 @@ result<void> access_control::grant(std::string role, permission granted) const {
 }
 
 result<void> access_control::revoke(std::string role, key_range keys) const {
-  return state_->change({verb::revoke_keys,
+  return state_->change({operation::revoke_keys,
                          {},
                          std::move(role),
                          {},
@@ -233,7 +233,7 @@ void access_control::find_token(std::string_view token, callback<token_state> do
     auto found = extract_auth_report(std::move(from));
     if (!found)
       return found.error();
-    return token_state{std::move(found->holder), std::chrono::milliseconds{found->left_ms}};
+    return token_state{std::move(found->holder), std::chrono::milliseconds{found->remaining_ms}};
   };
   client::state::handle_of(state_->store)
     .submit(kv::store_request{auth::question{topic::token, api::hash_of_token(token),

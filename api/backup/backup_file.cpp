@@ -44,8 +44,8 @@ contents contents_of(const file_header& from) {
   out.cluster_name = from.is_etcd_snapshot ? "" : from.facts.cluster_name;
   out.cluster = from.facts.cluster;
   out.feature_level = from.facts.feature_level;
-  out.store = from.facts.store;
-  out.readable = from.facts.readable;
+  out.store = from.facts.store_revision;
+  out.readable = from.facts.first_readable;
   out.keys = from.facts.keys;
   out.bytes = from.facts.bytes;
   out.history_events = from.facts.history_events;

@@ -79,7 +79,7 @@ public:
         std::this_thread::sleep_for(pause);
         continue;
       }
-      if (!first->facts || first->content.empty() || first->content.size() > part_bytes_max)
+      if (!first->metadata || first->content.empty() || first->content.size() > part_bytes_max)
         return unexpected_reply();
       bytes_ = first->image_bytes;
       part_bytes_ = first->content.size();
@@ -184,7 +184,7 @@ result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::ima
   file_header header;
   header.is_etcd_snapshot = true;
   header.created_ms = now_ms();
-  header.facts = *part->facts;
+  header.facts = *part->metadata;
   image_assembler image;
   for (; part && !part->content.empty(); part = from->next())
     image.add(*part);
@@ -210,7 +210,7 @@ result<contents> save_once(const client& from, const sink& output, const save_op
   file_header header;
   header.created_ms = now_ms();
   header.image_bytes = part->image_bytes;
-  header.facts = *part->facts;
+  header.facts = *part->metadata;
   part_writer out;
   auto written = output(out.begin(header));
   for (std::uint64_t done = 0; written && !part->content.empty();) {

@@ -38,7 +38,7 @@ result<lease_state> to_granted(client_side::client_reply from) {
 
 result<revision> to_revoked(client_side::client_reply from) {
   const auto done = extract_lease_change(std::move(from));
-  return done ? result<revision>{done->at} : done.error();
+  return done ? result<revision>{done->at_revision} : done.error();
 }
 
 result<std::vector<lease_state>> to_leases(client_side::client_reply from) {
@@ -49,7 +49,7 @@ result<std::vector<lease_state>> to_leases(client_side::client_reply from) {
   out.reserve(found->leases.size());
   for (auto& each : found->leases)
     out.push_back({each.lease, std::chrono::milliseconds{each.ttl_ms},
-                   std::chrono::milliseconds{each.left_ms}, std::move(each.keys)});
+                   std::chrono::milliseconds{each.remaining_ms}, std::move(each.keys)});
   return out;
 }
 

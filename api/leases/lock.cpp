@@ -110,8 +110,8 @@ void lock::state::handle(client_side::client_reply answer) {
   {
     const std::lock_guard guard{mutex_};
     is_unwanted = entered != nullptr && is_closed_;
-    next = entered != nullptr ? entry_->on_reply(entered->done, entered->at)
-                              : entry_->on_reply(found->found, found->store);
+    next = entered != nullptr ? entry_->on_reply(entered->results, entered->at_revision)
+                              : entry_->on_reply(found->found, found->store_revision);
   }
   if (is_unwanted) // The lock was ended before its key was there.
     return erase_key({});

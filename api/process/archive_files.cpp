@@ -21,8 +21,9 @@ namespace {
 
 /// A file's name is these in hexadecimal digits, with `-` between them.
 std::array<std::uint64_t*, 7> name_fields_of(kv::chunk_name& x) {
-  return {&x.cluster.high, &x.cluster.low, &x.from.at.value, &x.from.skip,
-          &x.to.at.value,  &x.to.skip,     &x.log_time_ms};
+  return {&x.cluster.high, &x.cluster.low,          &x.from.at_revision.value,
+          &x.from.skip,    &x.to.at_revision.value, &x.to.skip,
+          &x.log_time_ms};
 }
 
 std::string file_name_of(kv::chunk_name name) {

@@ -39,9 +39,9 @@ template <class Visit>
 result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Visit visit) {
   std::uint64_t sum = 0;
   kv::range_request page;
-  page.what.keys = std::move(keys);
-  page.what.limit = jobs_per_removal;
-  page.what.keys_only = true;
+  page.query.keys = std::move(keys);
+  page.query.limit = jobs_per_removal;
+  page.query.keys_only = true;
   for (;;) {
     const auto reply = api::request_and_wait<kv::range_reply>(store, kv::store_request{page});
     if (!reply)
@@ -56,7 +56,7 @@ result<std::uint64_t> sum_over_pages(const client& store, kv::key_range keys, Vi
     sum += *count;
     if (!reply->found.more || reply->found.records.empty())
       return sum;
-    page.what.keys.from = reply->found.records.back().key + '\0';
+    page.query.keys.from = reply->found.records.back().key + '\0';
   }
 }
 
@@ -87,7 +87,7 @@ void queue::add(const std::string& name, std::string value, job_options options,
           return written.error();
         if (written->outcome != errc::none)
           return make_error(written->outcome);
-        return !written->done.blocks.empty() && written->done.blocks.front().succeeded;
+        return !written->results.blocks.empty() && written->results.blocks.front().succeeded;
       }));
 }
 
@@ -109,7 +109,7 @@ result<void> enqueue(txn& transaction, const std::string& queue, const std::stri
   if (!block)
     return block.error();
   auto adding = std::make_shared<txn>();
-  for (const auto& absent : block->when)
+  for (const auto& absent : block->conditions)
     adding->when.push_back(is_absent(absent.keys.from));
   for (const auto& step : block->then) {
     const auto& put = std::get<kv::put_step>(step);
@@ -124,7 +124,7 @@ result<bool> enqueue(procedure_call& call, const std::string& queue, const std::
   const auto block = make_enqueue_block(queue, name, value, options);
   if (!block)
     return block.error();
-  for (const auto& absent : block->when)
+  for (const auto& absent : block->conditions)
     if (call.get(absent.keys.from))
       return false;
   for (const auto& step : block->then) {
@@ -165,7 +165,7 @@ result<std::uint64_t> queue::clear(job_state state) {
     for (const auto& name : names) {
       const auto key = is_waiting ? keys.waiting(name) : keys.failed(name);
       const kv::comparison exists{
-        kv::single_key(key), kv::compared::version, kv::relation::greater, 0, {}};
+        kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
       batch.add({{exists, queues::unchanged(keys.claim(name), {})},
                  {queues::erase(key), queues::erase(keys.details(name))},
                  {}});
@@ -201,7 +201,7 @@ result<bool> queue::retry(const std::string& name) {
   if (!details.empty() && details.front().modified >= failed.front().created)
     kept.timeout_ms = queues::read_details(details.front().value).timeout_ms;
   kv::txn_block block;
-  block.when = {queues::unchanged(keys.failed(name), failed.front().modified)};
+  block.conditions = {queues::unchanged(keys.failed(name), failed.front().modified)};
   block.then = {queues::erase(keys.failed(name)), queues::put(keys.waiting(name), to_text(record)),
                 kept.timeout_ms != 0 ? queues::put(keys.details(name), to_text(kept))
                                      : queues::erase(keys.details(name))};

@@ -61,7 +61,7 @@ result<kv::txn_result> write_and_wait(const client& store, kv::txn transaction) 
     return written.error();
   if (written->outcome != errc::none)
     return make_error(written->outcome);
-  return std::move(written->done);
+  return std::move(written->results);
 }
 
 } // namespace quorate::api

@@ -103,11 +103,11 @@ void watch::state::handle(client_side::watch_notification event) {
 void watch::state::handle(kv::watch_batch batch) {
   std::vector<watch_update> updates;
   for (auto& each : batch.events) {
-    if (updates.empty() || each.now.modified != updates.back().at)
-      updates.push_back({each.now.modified, {}, true});
+    if (updates.empty() || each.current.modified != updates.back().at)
+      updates.push_back({each.current.modified, {}, true});
     updates.back().events.push_back(api::to_public(std::move(each)));
   }
-  updates.back().complete = batch.whole;
+  updates.back().complete = batch.is_complete;
   add(std::move(updates), true);
 }
 

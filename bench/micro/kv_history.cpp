@@ -40,8 +40,11 @@ void kv_txn(benchmark::State& state) {
   for (auto _ : state) {
     iteration += 100;
     auto request = puts_of(iteration, state.range(0));
-    request.blocks[0].when.push_back(
-      {kv::single_key(key_of(iteration)), kv::compared::version, kv::relation::greater, 0, {}});
+    request.blocks[0].conditions.push_back({kv::single_key(key_of(iteration)),
+                                            kv::compare_target::version,
+                                            kv::relation::greater,
+                                            0,
+                                            {}});
     benchmark::DoNotOptimize(store.change(std::move(request)));
   }
   state.SetItemsProcessed(state.iterations());
@@ -103,7 +106,7 @@ void kv_range_100_before(benchmark::State& state) {
   std::uint64_t iteration = 0;
   for (auto _ : state) {
     auto request = query_100_keys(++iteration);
-    request.at = past;
+    request.at_revision = past;
     benchmark::DoNotOptimize(store.content().range(request));
   }
   state.SetItemsProcessed(state.iterations() * 100);

@@ -290,7 +290,7 @@ private:
       return x.socket->close(
         make_error(errc::untrusted_peer, "The node at " + address + " is " + who + ", not " + x.node
                                            + ", which should receive calls there."));
-    x.socket->send(calls::opening{caller_});
+    x.socket->send(calls::open_channel{caller_});
     {
       const std::lock_guard guard{mutex_};
       open_[address] = x.socket;

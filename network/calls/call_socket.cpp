@@ -110,7 +110,7 @@ bool call_socket::send(const wire::call<calls::reply>& x) {
 bool call_socket::send(const wire::call_refused& x) {
   return say(x);
 }
-bool call_socket::send(const calls::opening& x) {
+bool call_socket::send(const calls::open_channel& x) {
   return say(x);
 }
 

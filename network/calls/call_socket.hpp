@@ -54,14 +54,14 @@ public:
   bool send(const wire::call<calls::request>& x) override;
   bool send(const wire::call<calls::reply>& x) override;
   bool send(const wire::call_refused& x) override;
-  bool send(const calls::opening& x);
+  bool send(const calls::open_channel& x);
   /// In the loop's thread, behind all that has come with what it hears now.
   void flush() override;
   void flush_soon() override;
 
 private:
   using outgoing = std::variant<wire::call<calls::request>, wire::call<calls::reply>,
-                                wire::call_refused, calls::opening>;
+                                wire::call_refused, calls::open_channel>;
 
   template <class T>
   bool say(const T& x);

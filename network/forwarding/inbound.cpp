@@ -98,12 +98,12 @@ kv::watch_id next_id_elsewhere() {
 
 void inbound_connection_actor::handle(actors::watch_replies& replies) {
   wire::forwarded_watches::requests_by_address begun;
-  for (auto& each : replies.report.all) {
+  for (auto& each : replies.report.updates) {
     if (replies.from != own_address_) {
       if (!elsewhere_.translate(each))
         continue;
     } else if (auto next = elsewhere_.forward_if_refused(each, next_id_elsewhere())) {
-      begun[next->address].all.emplace_back(std::move(next->request));
+      begun[next->address].requests.emplace_back(std::move(next->request));
       continue;
     }
     watch_news_.push_back(std::move(each));

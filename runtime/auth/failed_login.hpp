@@ -15,7 +15,7 @@ inline question failed_login_report() {
 }
 
 inline bool reports_failed_login(const question& query) {
-  return query.about == topic::any_user && query.name == failed_login_name;
+  return query.subject == topic::any_user && query.name == failed_login_name;
 }
 
 } // namespace quorate::auth

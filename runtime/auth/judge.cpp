@@ -219,7 +219,7 @@ result<void> authorizer::check(const kv::write& write) const {
 /// Inner transactions are blocks of the same list.
 result<void> authorizer::check(const kv::txn& transaction) const {
   for (const auto& block : transaction.blocks) {
-    for (const auto& each : block.when)
+    for (const auto& each : block.conditions)
       if (auto allowed = check_range(mode::read, each.keys); !allowed)
         return allowed;
     for (const auto* branch : {&block.then, &block.otherwise})
@@ -257,9 +257,9 @@ result<void> authorizer::check(const kv::change& requested) const {
 /// While rights are off, a client's certificate doesn't make its owner the one who lays them out.
 result<void> authorizer::check(const change& requested) const {
   const bool is_client = caller_.by == proof::connection || caller_.by == proof::certificate;
-  if (requested.what == verb::keep_token
+  if (requested.op == operation::store_token
         ? !is_trusted(caller_)
-        : is_client && !registry_.enabled() && requested.what != verb::disable)
+        : is_client && !registry_.enabled() && requested.op != operation::disable)
     return make_error(errc::not_authorised, "This request needs an operator certificate.");
   return require_root();
 }
@@ -272,9 +272,9 @@ result<void> authorizer::check_request(const kv::store_request& request) const {
   if (user_ == nullptr)
     return require_user();
   if (const auto* range = std::get_if<kv::range_request>(&request))
-    return check_range(mode::read, range->what.keys);
+    return check_range(mode::read, range->query.keys);
   if (const auto* read = std::get_if<kv::txn_read_request>(&request))
-    return check(read->what);
+    return check(read->transaction);
   if (const auto* leases = std::get_if<kv::lease_request>(&request))
     return check(*leases);
   const bool needs_only_a_user = std::holds_alternative<kv::store_status_request>(request)
@@ -292,17 +292,17 @@ result<void> authorizer::check(const kv::lease_request& request) const {
 }
 
 result<void> authorizer::check(const question& query) const {
-  if (query.about == topic::password || query.about == topic::token)
+  if (query.subject == topic::password || query.subject == topic::token)
     return is_trusted(caller_) ? result<void>{}
                                : make_error(errc::not_authorised,
                                             "Only nodes and operators may read password hashes.");
   const bool is_about_caller = user_ != nullptr
-                               && (query.about == topic::user
+                               && (query.subject == topic::user
                                      ? query.name == caller_.user
-                                     : query.about == topic::role
+                                     : query.subject == topic::role
                                          && std::binary_search(user_->roles.begin(),
                                                                user_->roles.end(), query.name));
-  return is_about_caller || query.about == topic::any_user ? require_user() : require_root();
+  return is_about_caller || query.subject == topic::any_user ? require_user() : require_root();
 }
 
 } // namespace quorate::auth

@@ -58,27 +58,27 @@ std::vector<std::string> names_in(const Map& all) {
 
 errc registry::apply(const change& request, std::uint64_t log_time_ms) {
   auto outcome = errc::none;
-  switch (request.what) {
-  case verb::keep_token:
+  switch (request.op) {
+  case operation::store_token:
     return store_token(request, log_time_ms);
-  case verb::enable:
-  case verb::disable:
-    return set_enabled(request.what == verb::enable);
-  case verb::add_user:
-  case verb::remove_user:
-  case verb::set_password:
+  case operation::enable:
+  case operation::disable:
+    return set_enabled(request.op == operation::enable);
+  case operation::add_user:
+  case operation::remove_user:
+  case operation::set_password:
     outcome = change_user(request);
     break;
-  case verb::grant_role:
-  case verb::revoke_role:
+  case operation::grant_role:
+  case operation::revoke_role:
     outcome = change_roles_of_user(request);
     break;
-  case verb::add_role:
-  case verb::remove_role:
+  case operation::add_role:
+  case operation::remove_role:
     outcome = add_or_remove_role(request);
     break;
-  case verb::grant_keys:
-  case verb::revoke_keys:
+  case operation::grant_keys:
+  case operation::revoke_keys:
     outcome = change_permissions(request);
     break;
   }
@@ -109,12 +109,12 @@ errc registry::set_enabled(bool on) {
 
 errc registry::change_user(const change& request) {
   const auto* known = find_user(request.user);
-  if (request.what == verb::remove_user && enabled_ && request.user == root)
+  if (request.op == operation::remove_user && enabled_ && request.user == root)
     return errc::root_needed;
-  if ((known != nullptr) == (request.what == verb::add_user))
+  if ((known != nullptr) == (request.op == operation::add_user))
     return known != nullptr ? errc::user_exists : errc::unknown_user;
   std::optional<user> next;
-  if (request.what != verb::remove_user)
+  if (request.op != operation::remove_user)
     next = user{request.hash, revision_ + 1,
                 known != nullptr ? known->roles : std::vector<std::string>{}};
   return replace(users_, request.user, std::move(next)) ? errc::none : errc::too_many_rights;
@@ -127,7 +127,7 @@ errc registry::change_roles_of_user(const change& request) {
     return errc::unknown_user;
   auto next = *known;
   const auto position = std::lower_bound(next.roles.begin(), next.roles.end(), request.role);
-  if (request.what == verb::revoke_role) {
+  if (request.op == operation::revoke_role) {
     if (enabled_ && request.user == root && request.role == root)
       return errc::root_needed;
     if (!has_role(next, request.role))
@@ -145,7 +145,7 @@ errc registry::change_roles_of_user(const change& request) {
 
 errc registry::add_or_remove_role(const change& request) {
   const bool is_known = find_role(request.role) != nullptr;
-  if (request.what == verb::add_role) {
+  if (request.op == operation::add_role) {
     if (is_known)
       return errc::role_exists;
     return replace(roles_, request.role, {role{}}) ? errc::none : errc::too_many_rights;
@@ -157,7 +157,7 @@ errc registry::add_or_remove_role(const change& request) {
   replace(roles_, request.role, {});
   for (const auto& [name, holder] : users_)
     if (has_role(holder, request.role))
-      change_roles_of_user({verb::revoke_role, name, request.role, {}, {}, 0, 0});
+      change_roles_of_user({operation::revoke_role, name, request.role, {}, {}, 0, 0});
   return errc::none;
 }
 
@@ -172,9 +172,9 @@ errc registry::change_permissions(const change& request) {
   auto position = std::lower_bound(grants.begin(), grants.end(), request.permission, is_before);
   if (position != grants.end() && !is_before(request.permission, *position))
     position = grants.erase(position);
-  else if (request.what == verb::revoke_keys)
+  else if (request.op == operation::revoke_keys)
     return errc::not_granted;
-  if (request.what == verb::grant_keys)
+  if (request.op == operation::grant_keys)
     grants.insert(position, request.permission);
   const bool fits = grants.size() <= limits::permissions_per_role_max;
   return fits && replace(roles_, request.role, {make_role(std::move(grants))})
@@ -298,25 +298,25 @@ result<report> registry::evaluate(const question& query, std::uint64_t log_time_
   out.enabled = enabled_;
   out.revision = revision_;
   const auto* named_user = find_user(query.name);
-  if (query.about == topic::users || query.about == topic::roles) {
-    out.names = query.about == topic::users ? names_in(users_) : names_in(roles_);
-  } else if (query.about == topic::user) {
+  if (query.subject == topic::users || query.subject == topic::roles) {
+    out.names = query.subject == topic::users ? names_in(users_) : names_in(roles_);
+  } else if (query.subject == topic::user) {
     if (named_user == nullptr)
       return make_error(errc::unknown_user);
     out.names = named_user->roles;
-  } else if (query.about == topic::role) {
+  } else if (query.subject == topic::role) {
     const auto* named_role = find_role(query.name);
     if (named_role == nullptr)
       return make_error(errc::unknown_role);
     out.permissions = named_role->permissions;
-  } else if (query.about == topic::password && named_user != nullptr) {
+  } else if (query.subject == topic::password && named_user != nullptr) {
     out.hash = named_user->hash;
   } else if (const auto found = tokens_.find(query.name);
-             query.about == topic::token && found != tokens_.end()) {
+             query.subject == topic::token && found != tokens_.end()) {
     const auto& [name, since, expires_ms] = found->second;
     if (expires_ms > log_time_ms && is_login_valid(name, since)) {
       out.holder = {proof::password, name, since};
-      out.left_ms = expires_ms - log_time_ms;
+      out.remaining_ms = expires_ms - log_time_ms;
     }
   }
   return out;

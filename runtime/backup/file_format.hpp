@@ -31,7 +31,7 @@ struct file_header {
   std::uint64_t created_ms = 0; ///< When it was written: milliseconds since 1970, by the writer's
                                 ///< clock.
   std::uint64_t image_bytes = 0;
-  kv::image_facts facts;
+  kv::image_metadata facts;
   bool is_etcd_snapshot = false; ///< In no file: this describes a snapshot of etcd.
 };
 

@@ -61,9 +61,9 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   // Its level rises again when the node starts, unless an option keeps it there.
   auto versions = membership::this_build;
   versions.feature_level = header.facts.feature_level;
-  const membership::founder founder{node.name, node.address, node.storage,
-                                    boot_number{node.boots, node.nonce},
-                                    membership::reported_versions(versions)};
+  const membership::initial_member founder{node.name, node.address, node.storage,
+                                           boot_number{node.boots, node.nonce},
+                                           membership::reported_versions(versions)};
   auto policy = state.nodes().policy();
   if (policy.target_members < node.initial_node_count)
     policy.target_members = node.initial_node_count | (policy.allow_even ? 0U : 1U);
@@ -82,7 +82,7 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
                                               : "a backup of cluster " + header.facts.cluster_name
                                                   + " (" + to_string(header.facts.cluster) + ')';
   transition.why = "restored from " + source + " at revision "
-                   + std::to_string(header.facts.store.value);
+                   + std::to_string(header.facts.store_revision.value);
   return membership::nodes_config::load(table);
 }
 
@@ -97,7 +97,7 @@ std::uint64_t revision_jump(const file_header& header, std::uint64_t now_ms) noe
 
 revision first_revision(const file_header& header, const first_node& node) noexcept {
   const auto jump = node.no_later_writes ? 0 : revision_jump(header, node.now_ms);
-  return revision{header.facts.store.value + jump};
+  return revision{header.facts.store_revision.value + jump};
 }
 
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits) {
@@ -124,7 +124,7 @@ result<storage::write_batch> make_restore_batch(const file_header& header, machi
   snapshot->last = {log_index{header.facts.applied.value + jump}, term{1}};
   snapshot->config = nodes->configuration();
   state.begin_cluster(std::move(*nodes), snapshot->last,
-                      first_revision(header, node).value - header.facts.store.value);
+                      first_revision(header, node).value - header.facts.store_revision.value);
   snapshot->image = shared_bytes{state.image()};
 
   storage::write_batch out;

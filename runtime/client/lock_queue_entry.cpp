@@ -44,7 +44,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   kv::txn_block block;
   kv::comparison absent;
   absent.keys = kv::single_key(key_);
-  block.when.push_back(absent);
+  block.conditions.push_back(absent);
   kv::put_step put;
   put.key = key_;
   put.value = std::move(value);
@@ -67,7 +67,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
 kv::range_query lock_queue_entry::predecessor_query() const {
   kv::range_query out;
   out.keys = kv::prefix_range(prefix_);
-  out.by = kv::ordering::created;
+  out.sort_by = kv::ordering::created;
   out.descending = true;
   out.limit = keys_per_query;
   out.keys_only = true;

@@ -13,10 +13,10 @@ namespace quorate::client_side {
 kv::store_request range_cache::next_read() {
   state_ = state::reading;
   kv::range_request out;
-  out.what.keys = keys_;
+  out.query.keys = keys_;
   if (!pages_.empty()) {
-    out.what.keys.from = pages_.back().key + '\0';
-    out.what.at = read_at_;
+    out.query.keys.from = pages_.back().key + '\0';
+    out.query.at_revision = read_at_;
   }
   return out;
 }
@@ -30,7 +30,7 @@ std::vector<range_cache::change> range_cache::on_read(result<kv::store_reply> fo
     return {};
   }
   if (pages_.empty())
-    read_at_ = reply->store;
+    read_at_ = reply->store_revision;
   auto& records = reply->found.records;
   pages_.insert(pages_.end(), std::make_move_iterator(records.begin()),
                 std::make_move_iterator(records.end()));
@@ -91,16 +91,16 @@ std::vector<range_cache::change> range_cache::apply(kv::watch_batch batch) {
   std::vector<change> out;
   partial_events_.insert(partial_events_.end(), std::make_move_iterator(batch.events.begin()),
                          std::make_move_iterator(batch.events.end()));
-  if (!batch.whole)
+  if (!batch.is_complete)
     return out;
   for (auto& event : std::exchange(partial_events_, {})) {
     if (event.erased) {
-      records_.erase(event.now.key);
-      out.push_back({std::move(event.now.key), std::nullopt});
+      records_.erase(event.current.key);
+      out.push_back({std::move(event.current.key), std::nullopt});
       continue;
     }
-    out.push_back({event.now.key, event.now});
-    records_.insert_or_assign(event.now.key, std::move(event.now));
+    out.push_back({event.current.key, event.current});
+    records_.insert_or_assign(event.current.key, std::move(event.current));
   }
   revision_ = revision{batch.next.value - 1};
   return out;
@@ -112,12 +112,12 @@ std::vector<watch_notification> split_by_revision(watch_notification update) {
     return {std::move(update)};
   std::vector<watch_notification> out;
   for (auto& event : batch->events) {
-    const revision next{event.now.modified.value + 1};
+    const revision next{event.current.modified.value + 1};
     if (out.empty() || std::get<kv::watch_batch>(out.back()).next != next)
       out.emplace_back(kv::watch_batch{batch->id, {}, next, true});
     std::get<kv::watch_batch>(out.back()).events.push_back(std::move(event));
   }
-  std::get<kv::watch_batch>(out.back()).whole = batch->whole;
+  std::get<kv::watch_batch>(out.back()).is_complete = batch->is_complete;
   return out;
 }
 

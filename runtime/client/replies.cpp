@@ -13,7 +13,7 @@ const error* error_in(const reply_content& reply) {
     return std::get_if<error>(kv);
   if (const auto* store = std::get_if<kv::store_reply>(&reply)) {
     const auto* refused = std::get_if<kv::refusal>(store);
-    return refused != nullptr ? &refused->why : nullptr;
+    return refused != nullptr ? &refused->reason : nullptr;
   }
   if (const auto* change = std::get_if<membership::reconfigure_reply>(&reply))
     return change->refusal.code != errc::none ? &change->refusal : nullptr;
@@ -45,12 +45,12 @@ bool is_evicted_read_only_reply(const reply_content& reply) {
   const auto* changed = std::get_if<kv::change_result>(std::get_if<kv::store_reply>(&reply));
   if (changed == nullptr || changed->outcome != errc::answer_forgotten)
     return false;
-  const auto writes = [](const kv::step_done& x) {
+  const auto writes = [](const kv::txn_step_result& x) {
     const auto* erased = std::get_if<kv::erase_done>(&x);
     return std::holds_alternative<kv::put_done>(x) || (erased != nullptr && erased->count != 0);
   };
-  const auto& done = changed->done;
-  return std::none_of(done.blocks.begin(), done.blocks.end(), [&](const kv::block_done& x) {
+  const auto& done = changed->results;
+  return std::none_of(done.blocks.begin(), done.blocks.end(), [&](const kv::block_result& x) {
     return std::any_of(x.steps.begin(), x.steps.end(), writes);
   });
 }
@@ -58,8 +58,8 @@ bool is_evicted_read_only_reply(const reply_content& reply) {
 client_reply to_client_reply(reply_content reply) {
   if (auto* store = std::get_if<kv::store_reply>(&reply)) {
     if (auto* refused = std::get_if<kv::refusal>(store)) {
-      refused->why.at = refused->at;
-      return std::move(refused->why);
+      refused->reason.at = refused->at_revision;
+      return std::move(refused->reason);
     }
     return std::move(*store);
   }

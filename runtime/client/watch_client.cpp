@@ -177,8 +177,8 @@ void watch_client::schedule(watch& watched, std::uint64_t due_ms) {
     due_.emplace(due_ms, watched.request.id);
 }
 
-void watch_client::send(const std::string& to, kv::watch_call message) {
-  effects_.calls[to].all.push_back(std::move(message));
+void watch_client::send(const std::string& to, kv::watch_request message) {
+  effects_.calls[to].requests.push_back(std::move(message));
 }
 
 void watch_client::on_disconnect(const std::string& address, std::uint64_t now_ms) {
@@ -222,7 +222,8 @@ std::optional<std::uint64_t> watch_client::next_due_ms() const {
 
 // -- of nodes -------------------------------------------------------------------------------------
 
-void watch_client::received(const std::string& from, kv::watch_news message, std::uint64_t now_ms) {
+void watch_client::received(const std::string& from, kv::watch_notification message,
+                            std::uint64_t now_ms) {
   if (const auto* begun = std::get_if<kv::watch_begun>(&message))
     on(from, *begun);
   else if (auto* batch = std::get_if<kv::watch_batch>(&message))
@@ -279,15 +280,15 @@ void watch_client::on(const std::string& from, kv::watch_batch batch) {
     watched->events_to_skip,
     static_cast<std::size_t>(
       std::count_if(batch.events.begin(), batch.events.end(),
-                    [&](const kv::watch_event& e) { return e.now.modified == resumed; })));
+                    [&](const kv::watch_event& e) { return e.current.modified == resumed; })));
   batch.events.erase(batch.events.begin(),
                      batch.events.begin() + static_cast<std::ptrdiff_t>(repeated));
   watched->events_to_skip -= repeated;
   // Of a revision that isn't complete, the next node must skip what the user has.
   const auto of_next = static_cast<std::size_t>(
     std::count_if(batch.events.begin(), batch.events.end(),
-                  [&](const kv::watch_event& e) { return e.now.modified == batch.next; }));
-  watched->events_reported = batch.whole
+                  [&](const kv::watch_event& e) { return e.current.modified == batch.next; }));
+  watched->events_reported = batch.is_complete
                                ? 0
                                : of_next + (batch.next == resumed ? watched->events_reported : 0);
   watched->request.from = batch.next;
@@ -313,8 +314,8 @@ void watch_client::on(const std::string& from, const kv::watch_mark& mark) {
     return;
   for (const auto id : there->second) {
     auto& watched = watches_.at(id);
-    const bool behind = std::find(mark.behind.begin(), mark.behind.end(), watched.attempt)
-                        != mark.behind.end();
+    const bool behind = std::find(mark.lagging.begin(), mark.lagging.end(), watched.attempt)
+                        != mark.lagging.end();
     if (watched.is_confirmed && !behind && watched.request.from < mark.next) {
       watched.request.from = mark.next;
       watched.events_reported = watched.events_to_skip = 0;
@@ -330,13 +331,13 @@ void watch_client::on(const std::string& from, const kv::watch_ended& cancelled,
   auto* watched = find_attempt(from, cancelled.id);
   if (watched == nullptr)
     return;
-  if (!is_permanent(cancelled.why.code)) {
-    if (!cancelled.why.leader_address.empty())
-      watched->leader = cancelled.why.leader_address;
+  if (!is_permanent(cancelled.reason.code)) {
+    if (!cancelled.reason.leader_address.empty())
+      watched->leader = cancelled.reason.leader_address;
     return retry(*watched, now_ms);
   }
-  auto reason = cancelled.why;
-  reason.at = cancelled.at;
+  auto reason = cancelled.reason;
+  reason.at = cancelled.at_revision;
   effects_.notifications.emplace_back(watched->request.id, std::move(reason));
   remove(watches_.find(watched->request.id));
 }

@@ -76,7 +76,7 @@ public:
 
   // -- nodes and time: messages name watches by the ids in `effects::calls` -----------------------
 
-  void received(const std::string& from, kv::watch_news message, std::uint64_t now_ms);
+  void received(const std::string& from, kv::watch_notification message, std::uint64_t now_ms);
   void on_disconnect(const std::string& address, std::uint64_t now_ms);
   /// Watches that had no node to ask begin at once.
   void nodes_changed(std::vector<std::string> addresses, std::string local_node,
@@ -119,7 +119,7 @@ private:
   void start_attempt(watch& watched, std::uint64_t now_ms);
   void retry(watch& watched, std::uint64_t now_ms);
   void schedule(watch& watched, std::uint64_t due_ms);
-  void send(const std::string& to, kv::watch_call message);
+  void send(const std::string& to, kv::watch_request message);
   void remove(map::iterator entry);
 
   void on(const std::string& from, const kv::watch_begun& begun);

@@ -14,10 +14,10 @@ auth_replay::auth_replay(const std::vector<raft::entry>& entries) {
     const auto command = kv::read_command(entry.payload);
     if (!command)
       continue;
-    const auto operation = std::get<auth::session_change>(command->content).content.what;
-    if (operation == auth::verb::enable)
+    const auto operation = std::get<auth::session_change>(command->content).content.op;
+    if (operation == auth::operation::enable)
       last_enable_ = entry.index;
-    else if (operation != auth::verb::keep_token && operation != auth::verb::disable)
+    else if (operation != auth::operation::store_token && operation != auth::operation::disable)
       last_change_ = entry.index;
   }
 }

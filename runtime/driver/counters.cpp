@@ -81,12 +81,12 @@ struct message_size_estimator {
   }
   std::uint64_t operator()(const membership::founder_word& m) const {
     auto sum = row_bytes + m.self.name.size() + m.self.address.size();
-    for (const auto& node : m.wants.nodes)
+    for (const auto& node : m.config.nodes)
       sum += node.name.size() + node.address.size();
     return sum;
   }
   std::uint64_t operator()(const membership::first_entry& m) const {
-    return (*this)(m.by) + m.change.size();
+    return (*this)(m.sender) + m.change.size();
   }
 };
 

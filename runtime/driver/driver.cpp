@@ -89,8 +89,8 @@ driver::driver(options settings, const storage::recovered& disk, base::random rn
     outsider_(options_, rng.fork(2)),
     last_leader_contact_{{}, {}, now_ms},
     seeds_probed_ms_(now_ms),
-    group_bootstrap_(membership::charter{}, membership::founder{}, storage::recovered{}, rng,
-                     now_ms),
+    group_bootstrap_(membership::bootstrap_config{}, membership::initial_member{},
+                     storage::recovered{}, rng, now_ms),
     procedures_(options_.procedures, election_timeout_ms() * 1'000),
     watches_(options_.keys_per_iteration),
     archive_(options_.archive) {

@@ -132,7 +132,7 @@ public:
   // -- those who watch keys -----------------------------------------------------------------------
 
   /// Answered by `effects::news`. A watch that is refused, or ends by itself, may go on elsewhere.
-  void watch(kv::watcher_id watcher, kv::watch_call call);
+  void watch(kv::watcher_id watcher, kv::watch_request call);
   /// That watcher is gone, with all that it watched.
   void remove_watcher(kv::watcher_id id);
 
@@ -382,7 +382,7 @@ private:
   void record_start(procedures::waiting_call call);
   void follow_log();
   void run(procedures::waiting_call call);
-  void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_answer outcome);
+  void propose(procedures::waiting_call call, const kv::txn& writes, kv::procedure_output outcome);
   void postpone(procedures::waiting_call call, log_index until);
   bool hold_back(request_token token, const kv::write_id& name, const shared_bytes& command,
                  const principal& caller);

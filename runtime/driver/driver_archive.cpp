@@ -61,12 +61,12 @@ void driver::propose_archiving() {
     return;
   const auto kept_ms = options_.archive.retention_ms;
   kv::archiving next;
-  next.goes_on = kept_ms != 0
+  next.enabled = kept_ms != 0
                  && now_ms_ - *archiving.wish_heard_ms
                       < std::max(kept_ms, archive_request_ttl_ms_min);
   if (store.has_archive() && now_ms_ - archiving.proposed_ms >= archive_upkeep_ms)
     next.compact_to = std::min(archive_.compaction_target(log_time_ms()), store.readable_from());
-  if (next.goes_on == store.has_archive() && next.compact_to <= store.retained_from())
+  if (next.enabled == store.has_archive() && next.compact_to <= store.retained_from())
     return;
   archiving.proposed_ms = now_ms_;
   if (const auto at = replica_->core.propose({kv::make_archiving(next)}, log_time_ms()))
@@ -159,12 +159,12 @@ void driver::follow_past_reads(const kv::chunk_search::results& results) {
     const bool is_missing = std::count(results.missing.begin(), results.missing.end(),
                                        range.next_position())
                             != 0;
-    if (is_missing || range.query().at < store.retained_from()) {
+    if (is_missing || range.query().at_revision < store.retained_from()) {
       respond(read.token, reply_to(store.range(range.query())));
       return true;
     }
     for (const auto& each : results.found)
-      if (!range.is_complete(store) && each->name().has(range.next_position()))
+      if (!range.is_complete(store) && each->name().contains(range.next_position()))
         range.add_chunk(*each, store);
     const bool is_complete = range.is_complete(store);
     if (is_complete)

@@ -41,8 +41,8 @@ void driver::propose_housekeeping() {
   const auto grace_ms = mutated(mutant::lease_ends_a_tick_early)
                           ? 0
                           : std::min(now_ms, lease_grace_ticks * options_.tick_ms);
-  todo.lease_ends = clock.take_expired(store.leases(), limits::keys_per_change_max,
-                                       now_ms - grace_ms);
+  todo.expired_leases = clock.take_expired(store.leases(), limits::keys_per_change_max,
+                                           now_ms - grace_ms);
   if (take_history_needed())
     leadership_->record_watch_activity(now_ms_);
   const bool watched = leadership_->is_watched(now_ms_);
@@ -50,9 +50,9 @@ void driver::propose_housekeeping() {
   if (leadership_->compaction_due(now_ms_, busy ? busy_compact_every_ms : compact_every_ms))
     todo.compact_to = store.compaction_target(
       machine::history_bytes_to_retain(replica_->state, options_.memory_limit_bytes, watched));
-  if (!todo.compact_to && todo.lease_ends.empty())
+  if (!todo.compact_to && todo.expired_leases.empty())
     return;
-  auto ends = todo.lease_ends;
+  auto ends = todo.expired_leases;
   const auto at = replica_->core.propose({kv::make_housekeeping(std::move(todo))}, log_time_ms());
   clock.on_expiry_proposed(std::move(ends), at ? at->index : log_index{}, lease_now_ms());
 }

@@ -16,8 +16,9 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
     if (lease == nullptr)
       return;
     added.ttl_ms = lease->ttl_ms;
-    added.left_ms = leadership_ ? leadership_->leases().remaining_ms(id, lease->ttl_ms, awake_ms_)
-                                : 0;
+    added.remaining_ms = leadership_
+                           ? leadership_->leases().remaining_ms(id, lease->ttl_ms, awake_ms_)
+                           : 0;
     if (request.keys && request.lease)
       for (const auto* key : lease->keys)
         added.keys.push_back(*key);

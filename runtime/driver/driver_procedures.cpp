@@ -120,7 +120,7 @@ void driver::run(procedures::waiting_call call) {
 }
 
 void driver::propose(procedures::waiting_call call, const kv::txn& writes,
-                     kv::procedure_answer outcome) {
+                     kv::procedure_output outcome) {
   const auto& invocation = call.request;
   const auto index = append(
     call.token, name_of_call(invocation),

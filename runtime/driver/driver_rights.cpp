@@ -17,7 +17,7 @@ void driver::change_rights(request_token token, auth::session_change content,
   if (replica_->state.nodes().feature_level() < auth::feature_level)
     return respond(token, kv::reply{below_level(auth::feature_level, "users and roles")});
   const kv::write_id name{content.session, content.sequence};
-  const bool enables = content.content.what == auth::verb::enable
+  const bool enables = content.content.op == auth::operation::enable
                        && !replica_->state.auth_registry().enabled();
   if (auto refusal = enables ? check_can_enable_auth() : error{}; refusal.code != errc::none)
     return respond(token, kv::reply{std::move(refusal)});
@@ -166,7 +166,7 @@ result<driver::allowance> driver::judge_write(const std::optional<kv::write_id>&
 }
 
 result<void> driver::judge_watch(const kv::watch_begin& content) const {
-  return replica_->state.authorizer_for(content.by).check_range(auth::mode::read, content.keys);
+  return replica_->state.authorizer_for(content.caller).check_range(auth::mode::read, content.keys);
 }
 
 /// Behind each entry, so that a watch gets no event from after its right was lost.

@@ -17,7 +17,7 @@ namespace {
 /// Whoever lists keys may ask for the next page as of then, or watch what comes after.
 bool needs_history(const kv::store_request& content) {
   const auto* range = std::get_if<kv::range_request>(&content);
-  return range != nullptr && (range->what.at || !kv::is_one_key(range->what.keys));
+  return range != nullptr && (range->query.at_revision || !kv::is_one_key(range->query.keys));
 }
 
 kv::store_reply to_store_refusal(const error& reason) {
@@ -26,7 +26,7 @@ kv::store_reply to_store_refusal(const error& reason) {
 
 bool needs_archive(const kv::store_request& content, const kv::store& store) {
   const auto* range = std::get_if<kv::range_request>(&content);
-  return range != nullptr && kv::past_range::is_needed(range->what, store);
+  return range != nullptr && kv::past_range::is_needed(range->query, store);
 }
 
 } // namespace
@@ -85,7 +85,7 @@ void driver::read_store(const store_read& read) {
     return replica_->reads.postpone(read);
   if (needs_archive(read.request, state.store())
       && (is_trusted(read.caller) || state.authorizer_for(read.caller).check_request(read.request)))
-    return read_past(read.token, std::get<kv::range_request>(read.request).what);
+    return read_past(read.token, std::get<kv::range_request>(read.request).query);
   send_reply({read.token, look_up(read.request, read.caller)});
 }
 
@@ -130,9 +130,9 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
   }
   const auto& store = replica_->state.store();
   if (const auto* range = std::get_if<kv::range_request>(&content))
-    return reply_to(store.range(range->what));
+    return reply_to(store.range(range->query));
   if (const auto* read = std::get_if<kv::txn_read_request>(&content)) {
-    auto found = store.read(read->what);
+    auto found = store.read(read->transaction);
     if (!found)
       return to_store_refusal(found.error());
     return kv::txn_read_reply{std::move(found).value(), store.current()};
@@ -141,12 +141,12 @@ kv::store_reply driver::look_up(const kv::store_request& content, const principa
     return look_up(*leases);
   kv::store_state out;
   out.current = store.current();
-  out.readable = store.retained_from();
+  out.first_readable = store.retained_from();
   out.keys = store.size();
   out.bytes = store.bytes();
   out.history_events = store.events().end() - store.events().first();
   out.history_bytes = store.history_bytes();
-  out.history_bytes_kept = history_limit_bytes();
+  out.history_bytes_max = history_limit_bytes();
   out.leases = store.leases().size();
   out.watches = watches_.size();
   return out;

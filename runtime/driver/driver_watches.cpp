@@ -21,7 +21,7 @@ constexpr std::size_t events_freed_per_tick = 2'000;
 
 } // namespace
 
-void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
+void driver::watch(kv::watcher_id watcher, kv::watch_request call) {
   if (const auto* taken = std::get_if<kv::watch_acknowledge>(&call))
     return watches_.acknowledge(watcher, taken->id);
   if (const auto* ended = std::get_if<kv::watch_end>(&call))
@@ -36,7 +36,7 @@ void driver::watch(kv::watcher_id watcher, kv::watch_call call) {
     return refuse(not_leader());
   if (!has_history())
     return refuse(without_history());
-  if (!can_authorize_locally(begun.by))
+  if (!can_authorize_locally(begun.caller))
     return refuse(not_leader());
   if (kv::is_empty(begun.keys))
     return refuse(make_error(errc::invalid_argument, "The watched range is empty."));

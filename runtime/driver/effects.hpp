@@ -65,7 +65,7 @@ struct effects {
   /// The log is told what the controller refuses.
   std::vector<membership::refused> refusals;
   /// For the history on its disk.
-  std::vector<kv::archive_order> archive;
+  std::vector<kv::archive_io_request> archive;
   /// For the audit trail.
   std::vector<applied_auth_change> auth_changes;
 

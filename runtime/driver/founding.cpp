@@ -49,7 +49,7 @@ solo_bootstrap::outcome solo_bootstrap::on_reply(const std::string& from,
 }
 
 result<storage::write_batch> solo_bootstrap::make_first_write(
-  const membership::cluster_identity& identity, const membership::founder& self) {
+  const membership::cluster_identity& identity, const membership::initial_member& self) {
   auto change = membership::make_provision(identity, self, request_.policy);
   if (!change)
     return change.error();

@@ -56,7 +56,7 @@ public:
   }
   /// Makes the entry, for a write that the caller numbers. Errors: those of `make_provision`.
   result<storage::write_batch> make_first_write(const membership::cluster_identity& identity,
-                                                const membership::founder& self);
+                                                const membership::initial_member& self);
   void set_write_sequence(storage::write_sequence sequence) noexcept {
     sequence_ = sequence;
   }

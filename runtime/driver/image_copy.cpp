@@ -46,7 +46,7 @@ result<kv::image_part> snapshot_download::part(const kv::image_request& request,
     return out;
   out.content = image_.share(image_.view().substr(request.offset, part_bytes));
   if (request.offset == 0)
-    out.facts = metadata_;
+    out.metadata = metadata_;
   return out;
 }
 

@@ -54,7 +54,7 @@ private:
 
   kv::image_id id_{};          ///< Zero: nobody copies.
   kv::image_id released_id_{}; ///< Released last: a late request for it begins no new image.
-  std::optional<kv::image_facts> metadata_;
+  std::optional<kv::image_metadata> metadata_;
   shared_bytes image_;
   std::uint64_t last_request_ms_ = 0;
 };

@@ -60,7 +60,7 @@ bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
   if (const auto* status = std::get_if<membership::founder_word>(&incoming.message))
     return status->self.name != name;
   if (const auto* first = std::get_if<membership::first_entry>(&incoming.message))
-    return first->by.self.name != name;
+    return first->sender.self.name != name;
   auto claimed = std::visit(sender_extractor{}, incoming.message);
   if (claimed.cluster && claimed.cluster != own_cluster)
     claimed.node.id = node_id{}; // Another cluster gives the same ids to others.

@@ -48,7 +48,7 @@ std::size_t size_of(const session_change& x) {
 }
 
 std::size_t size_of(const session_procedure& x) {
-  return size_of(x.writes) + x.answer.text.size();
+  return size_of(x.writes) + x.output.text.size();
 }
 
 /// The encoding of a client's command, without room that nobody needs: logs keep it as it is.
@@ -114,7 +114,7 @@ result<command> read_plain_command(const shared_bytes& from) {
   if (const auto whole = in.finish(); !whole)
     out = whole.error();
   else if (found.format == replacing_format && found.content.index() == session_procedure_index)
-    std::get<session_procedure>(found.content).replaces_answer = true;
+    std::get<session_procedure>(found.content).replaces_reply = true;
   else if (found.format != format_for(found))
     out = make_error(errc::malformed, "The command has format " + std::to_string(found.format)
                                         + ", which this build doesn't know.");
@@ -136,7 +136,7 @@ shared_bytes make_housekeeping(housekeeping payload) {
 }
 
 shared_bytes make_procedure_entry(session_procedure payload) {
-  const auto format = payload.replaces_answer ? replacing_format : third_format;
+  const auto format = payload.replaces_reply ? replacing_format : third_format;
   return encode_command(format, std::move(payload));
 }
 

@@ -24,17 +24,17 @@ bool relation_holds(relation wanted, const T& a, const T& b) {
 }
 
 inline bool comparison_holds(const comparison& condition, const content& current) {
-  switch (condition.what) {
-  case compared::value:
-    return current && relation_holds(condition.how, current.value.view(), condition.value.view());
-  case compared::version:
-    return relation_holds(condition.how, current.version, condition.number);
-  case compared::created:
-    return relation_holds(condition.how, current.created.value, condition.number);
-  case compared::modified:
-    return relation_holds(condition.how, current.modified.value, condition.number);
-  case compared::lease:
-    return relation_holds(condition.how, current.lease.value, condition.number);
+  switch (condition.target) {
+  case compare_target::value:
+    return current && relation_holds(condition.op, current.value.view(), condition.value.view());
+  case compare_target::version:
+    return relation_holds(condition.op, current.version, condition.number);
+  case compare_target::created:
+    return relation_holds(condition.op, current.created.value, condition.number);
+  case compare_target::modified:
+    return relation_holds(condition.op, current.modified.value, condition.number);
+  case compare_target::lease:
+    return relation_holds(condition.op, current.lease.value, condition.number);
   }
   return false;
 }

@@ -15,10 +15,10 @@ watch_event archived_event_for_watch(const store& source, const archived_event& 
                                      bool previous) {
   watch_event out;
   out.erased = !event.after;
-  out.now = record_of(event.key, event.after);
-  out.now.modified = event.position.at;
-  if (previous && event.before && event.position.at > source.retained_from())
-    out.before = record_of(event.key, event.before);
+  out.current = record_of(event.key, event.after);
+  out.current.modified = event.position.at_revision;
+  if (previous && event.before && event.position.at_revision > source.retained_from())
+    out.previous = record_of(event.key, event.before);
   return out;
 }
 
@@ -42,9 +42,9 @@ void watches::schedule_catch_up(watch& watched) {
 void watches::catch_up(watch& watched, const store& source, std::size_t& budget) {
   if (watched.awaits_chunk)
     return;
-  if (watched.next.at < source.events_retained_from())
+  if (watched.next.at_revision < source.events_retained_from())
     fail_watch(watched, make_error(errc::compacted), source.events_retained_from());
-  else if (watched.next.at < source.events_from())
+  else if (watched.next.at_revision < source.events_from())
     read_archive(watched, source, budget);
   else
     read_memory(watched, source, budget);
@@ -56,17 +56,17 @@ void watches::suspend_when_full(watch& watched, history_position next) {
   if (watched.batch.empty())
     watched.owner->throttled.push_back(watched.spec.id); // Its watcher has too much under way.
   else
-    send(watched, next.at);
+    send(watched, next.at_revision);
 }
 
 /// Its turn is over. A batch that ends within a revision promises more of it, so it waits until
 /// that is known.
 void watches::yield_catch_up(watch& watched, history_position next) {
   watched.next = next;
-  if (watched.batch.empty() || watched.last_revision == next.at)
+  if (watched.batch.empty() || watched.last_revision == next.at_revision)
     schedule_catch_up(watched);
   else
-    send(watched, next.at);
+    send(watched, next.at_revision);
 }
 
 // -- from memory ----------------------------------------------------------------------------------
@@ -75,7 +75,7 @@ void watches::yield_catch_up(watch& watched, history_position next) {
 std::vector<event_number> watches::candidates(const watch& watched, const store& source,
                                               std::size_t count_max) {
   const auto& events = source.events();
-  const auto first = events.first_at_or_after(watched.next.at) + watched.next.skip;
+  const auto first = events.first_at_or_after(watched.next.at_revision) + watched.next.skip;
   const auto end = source.events_end();
   std::vector<event_number> out;
   if (is_one_key(watched.spec.keys)) {
@@ -130,7 +130,7 @@ void watches::read_archive(watch& watched, const store& source, std::size_t& bud
   for (auto archived = from->first_at_or_after(watched.next), end = from->first_at_or_after(memory);
        archived < end; ++archived) {
     budget -= std::min<std::size_t>(budget, 1);
-    if (!matches_filter(watched, archived->position.at, !archived->after)
+    if (!matches_filter(watched, archived->position.at_revision, !archived->after)
         || !in_range(watched.spec.keys, archived->key))
       continue;
     if (is_full(watched))
@@ -167,7 +167,7 @@ void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
 
 /// The memory has all that there is for sure.
 void watches::on_chunk_missing(const history_position& position, const store& at) {
-  for (auto* watched : take_chunk_waiters(position, {position.at, position.skip + 1}))
+  for (auto* watched : take_chunk_waiters(position, {position.at_revision, position.skip + 1}))
     fail_watch(*watched, make_error(errc::compacted), at.events_from());
 }
 

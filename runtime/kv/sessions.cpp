@@ -14,7 +14,7 @@ namespace quorate::kv {
 
 namespace {
 
-void strip_records(step_done& step) {
+void strip_records(txn_step_result& step) {
   if (auto* put = std::get_if<put_done>(&step))
     put->previous.reset();
   else if (auto* erased = std::get_if<erase_done>(&step))
@@ -175,14 +175,14 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
       refused = target.execute(std::move(call.writes)).outcome;
     has_unapplied_writes = has_unapplied_writes && refused != errc::none;
     if (refused != errc::none)
-      call.answer = {refused, std::string{sentence(refused)}};
-    out = procedure_reply{errc::none, target.current(), std::move(call.answer)};
+      call.output = {refused, std::string{sentence(refused)}};
+    out = procedure_reply{errc::none, target.current(), std::move(call.output)};
     if (mutated(mutant::procedure_answer_not_kept))
       return std::nullopt;
     return to_cached_reply(*out);
   };
   const auto dedup = execute_once(
-    {call.session, call.sequence, call.ack_below, authorization.owner, call.replaces_answer},
+    {call.session, call.sequence, call.ack_below, authorization.owner, call.replaces_reply},
     log_time_ms, action);
   // Whoever has seen the writes of an outdated entry is outdated already.
   if (has_unapplied_writes && !is_outdated)
@@ -222,12 +222,12 @@ sessions::cached_reply sessions::to_cached_reply(change_result change) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
   out.outcome = change.outcome;
-  out.rev = change.at;
+  out.rev = change.at_revision;
   out.has_payload = true;
   auto bytes = base::encode(change);
   if (bytes.size() > limits::cached_reply_bytes_max) {
     change.outcome = errc::answer_forgotten;
-    for (auto& block : change.done.blocks)
+    for (auto& block : change.results.blocks)
       for (auto& step : block.steps)
         strip_records(step);
     bytes = base::encode(change);
@@ -239,7 +239,7 @@ sessions::cached_reply sessions::to_cached_reply(change_result change) {
 sessions::cached_reply sessions::to_cached_reply(const procedure_reply& item) {
   cached_reply out;
   out.kind = reply_kind::procedure;
-  out.rev = item.at;
+  out.rev = item.at_revision;
   out.has_payload = true;
   out.payload = base::encode(item);
   return out;

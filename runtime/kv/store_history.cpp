@@ -17,7 +17,7 @@ constexpr std::size_t free_batch_size = 32;
 change_result make_change_result(errc code, revision at) {
   change_result out;
   out.outcome = code;
-  out.at = at;
+  out.at_revision = at;
   return out;
 }
 
@@ -84,7 +84,7 @@ void store::compact_archive(revision to) {
 }
 
 void store::execute(const archiving& op) {
-  if (!op.goes_on)
+  if (!op.enabled)
     archive_.reset();
   else if (!archive_)
     archive_ = archive_bounds{compacted_, events_from_};
@@ -92,13 +92,13 @@ void store::execute(const archiving& op) {
 }
 
 change_result store::run(compaction& op) {
-  if (op.to > current_)
+  if (op.up_to > current_)
     return make_change_result(errc::future_revision, current_);
-  if (op.to <= retained_from())
+  if (op.up_to <= retained_from())
     return make_change_result(errc::compacted, retained_from());
-  if (op.to > compacted_)
-    compact(op.to);
-  compact_archive(op.to);
+  if (op.up_to > compacted_)
+    compact(op.up_to);
+  compact_archive(op.up_to);
   return make_change_result(errc::none, current_);
 }
 
@@ -178,7 +178,7 @@ void store::revoke_lease(lease_id id) {
 }
 
 void store::execute(const housekeeping& op) {
-  for (const auto id : op.lease_ends)
+  for (const auto id : op.expired_leases)
     if (leases_.find(id) != nullptr)
       revoke_lease(id);
   if (op.compact_to > compacted_ && op.compact_to <= current_)

@@ -187,25 +187,26 @@ void store::visit_range(const key_range& keys, revision at, bool descending, Vis
 }
 
 result<range_result> store::range(const range_query& query, std::size_t bytes_max) const {
-  if (auto readable = check_revision(query.at); !readable)
+  if (auto readable = check_revision(query.at_revision); !readable)
     return readable.error();
-  if (query.by != ordering::key && !query.count_only)
+  if (query.sort_by != ordering::key && !query.count_only)
     return sorted_range(query, bytes_max);
   range_result out;
   record_list found{!query.keys_only};
-  visit_range(
-    query.keys, query.at, query.descending, [&](const std::string& key, const content& item) {
-      ++out.count;
-      if (query.count_only || out.more || !passes_filters(query, item))
-        return true;
-      out.more = found.bytes() >= bytes_max || (query.limit != 0 && found.size() == query.limit);
-      if (out.more)
-        return query.counted;
-      found.add(key, item);
-      return true;
-    });
+  visit_range(query.keys, query.at_revision, query.descending,
+              [&](const std::string& key, const content& item) {
+                ++out.count;
+                if (query.count_only || out.more || !passes_filters(query, item))
+                  return true;
+                out.more = found.bytes() >= bytes_max
+                           || (query.limit != 0 && found.size() == query.limit);
+                if (out.more)
+                  return query.with_count;
+                found.add(key, item);
+                return true;
+              });
   out.records = found.take();
-  if (out.more && !query.counted)
+  if (out.more && !query.with_count)
     out.count = 0;
   return out;
 }
@@ -214,19 +215,20 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
 result<range_result> store::sorted_range(const range_query& query, std::size_t bytes_max) const {
   range_result out;
   std::vector<found_key> matches;
-  visit_range(query.keys, query.at, false, [&](const std::string& key, const content& item) {
-    ++out.count;
-    if (passes_filters(query, item))
-      matches.push_back({&key, &item});
-    return out.count <= limits::keys_per_change_max;
-  });
+  visit_range(query.keys, query.at_revision, false,
+              [&](const std::string& key, const content& item) {
+                ++out.count;
+                if (passes_filters(query, item))
+                  matches.push_back({&key, &item});
+                return out.count <= limits::keys_per_change_max;
+              });
   if (out.count > limits::keys_per_change_max)
     return make_error(errc::too_many_keys,
                       "at most " + std::to_string(limits::keys_per_change_max)
                         + " keys can be sorted by something other than the key.");
   std::stable_sort(matches.begin(), matches.end(), [&](const found_key& a, const found_key& b) {
-    return query.descending ? sorts_before(query.by, *b.item, *a.item)
-                            : sorts_before(query.by, *a.item, *b.item);
+    return query.descending ? sorts_before(query.sort_by, *b.item, *a.item)
+                            : sorts_before(query.sort_by, *a.item, *b.item);
   });
   out.more = query.limit != 0 && query.limit < matches.size();
   if (out.more)

@@ -61,9 +61,9 @@ private:
   std::uint64_t put_bytes_in(const key_range& keys) const;
   result<void> check_leases() const;
 
-  step_done execute_step(const put_step& x, store* target) const;
-  step_done execute_step(const erase_step& x, store* target);
-  step_done execute_step(const range_query& x, store* to) const;
+  txn_step_result execute_step(const put_step& x, store* target) const;
+  txn_step_result execute_step(const erase_step& x, store* target);
+  txn_step_result execute_step(const range_query& x, store* to) const;
 
   const store& store_;
   const txn& transaction_;
@@ -80,7 +80,7 @@ void txn_executor::select_branches() {
   const auto enter = [this](std::size_t number) {
     const auto& block = transaction_.blocks[number];
     const bool succeeded = std::all_of(
-      block.when.begin(), block.when.end(),
+      block.conditions.begin(), block.conditions.end(),
       [this](const comparison& condition) { return holds(condition); });
     branches_[number] = {succeeded ? &block.then : &block.otherwise, succeeded};
   };
@@ -252,7 +252,7 @@ txn_result txn_executor::run(store* target) {
   return out;
 }
 
-step_done txn_executor::execute_step(const put_step& step, store* target) const {
+txn_step_result txn_executor::execute_step(const put_step& step, store* target) const {
   QUORATE_CHECK(target != nullptr, "key", step.key);
   put_done out;
   const auto found = target->find(step.key);
@@ -265,7 +265,7 @@ step_done txn_executor::execute_step(const put_step& step, store* target) const 
   return out;
 }
 
-step_done txn_executor::execute_step(const erase_step& step, store* target) {
+txn_step_result txn_executor::execute_step(const erase_step& step, store* target) {
   QUORATE_CHECK(target != nullptr, "from", step.keys.from);
   erase_done out;
   if (is_one_key(step.keys) && !step.previous) {
@@ -291,7 +291,7 @@ step_done txn_executor::execute_step(const erase_step& step, store* target) {
   return out;
 }
 
-step_done txn_executor::execute_step(const range_query& x, store*) const {
+txn_step_result txn_executor::execute_step(const range_query& x, store*) const {
   auto found = store_.range(x, limits::txn_reply_bytes_max);
   QUORATE_CHECK(found, "why", to_string(found.error()));
   return std::move(found).value();
@@ -305,16 +305,16 @@ change_result store::run(txn& transaction, std::size_t erase_batch_size) {
   executor.allow_incremental_erase(erase_batch_size);
   if (auto fits = executor.check(); !fits) {
     out.outcome = fits.error().code;
-    out.at = fits.error().at ? fits.error().at : current_;
+    out.at_revision = fits.error().at ? fits.error().at : current_;
     return out;
   }
   const auto before = history_.end();
-  out.done = executor.run(this);
-  out.at = history_.end() != before ? next_revision() : current_;
+  out.results = executor.run(this);
+  out.at_revision = history_.end() != before ? next_revision() : current_;
   if (const auto* rest = executor.unfinished_range())
     erasing_ = pending_erase{*rest, before, out};
   else
-    current_ = out.at;
+    current_ = out.at_revision;
   return out;
 }
 
@@ -326,12 +326,12 @@ std::optional<change_result> store::erase_some(std::size_t keys) {
   if (next != end)
     return std::nullopt;
   auto out = std::move(erasing_->result);
-  for (auto& block : out.done.blocks)
+  for (auto& block : out.results.blocks)
     for (auto& step : block.steps)
       if (auto* done = std::get_if<erase_done>(&step))
         done->count = history_.end() - erasing_->first_event;
   erasing_.reset();
-  current_ = out.at;
+  current_ = out.at_revision;
   return out;
 }
 

@@ -23,7 +23,7 @@ std::size_t encoded_bytes_of(const kv::txn_step& step) {
 
 std::size_t encoded_bytes_of(const kv::txn_block& block) {
   std::size_t out = overhead_bytes;
-  for (const auto& condition : block.when)
+  for (const auto& condition : block.conditions)
     out += overhead_bytes + 2 * condition.keys.from.size();
   for (const auto& step : block.then)
     out += encoded_bytes_of(step);
@@ -33,7 +33,7 @@ std::size_t encoded_bytes_of(const kv::txn_block& block) {
 } // namespace
 
 kv::comparison key_exists(std::string_view key) {
-  return {kv::single_key(key), kv::compared::created, kv::relation::unequal, 0, {}};
+  return {kv::single_key(key), kv::compare_target::created, kv::relation::unequal, 0, {}};
 }
 
 kv::comparison key_absent(std::string_view key) {
@@ -41,19 +41,20 @@ kv::comparison key_absent(std::string_view key) {
 }
 
 kv::comparison created_at(std::string_view key, revision created) {
-  return {kv::single_key(key), kv::compared::created, kv::relation::equal, created.value, {}};
+  return {kv::single_key(key), kv::compare_target::created, kv::relation::equal, created.value, {}};
 }
 
 kv::comparison unchanged(std::string_view key, revision modified) {
-  return {kv::single_key(key), kv::compared::modified, kv::relation::equal, modified.value, {}};
+  return {
+    kv::single_key(key), kv::compare_target::modified, kv::relation::equal, modified.value, {}};
 }
 
 kv::comparison attached_to(std::string_view key, lease_id lease) {
-  return {kv::single_key(key), kv::compared::lease, kv::relation::equal, lease.value, {}};
+  return {kv::single_key(key), kv::compare_target::lease, kv::relation::equal, lease.value, {}};
 }
 
 kv::comparison value_equals(std::string_view key, shared_bytes value) {
-  return {kv::single_key(key), kv::compared::value, kv::relation::equal, 0, std::move(value)};
+  return {kv::single_key(key), kv::compare_target::value, kv::relation::equal, 0, std::move(value)};
 }
 
 kv::txn_step put(std::string key, shared_bytes value, lease_id lease) {
@@ -87,7 +88,7 @@ kv::txn first_match(std::vector<kv::txn_block> cases) {
 }
 
 void txn_builder::require(kv::comparison condition) {
-  transaction_.blocks.front().when.push_back(std::move(condition));
+  transaction_.blocks.front().conditions.push_back(std::move(condition));
 }
 
 void txn_builder::add(kv::txn_step step) {
@@ -106,7 +107,7 @@ void txn_builder::add(kv::txn_block outer, kv::txn_block inner) {
 
 bool txn_builder::has_room_for(std::size_t steps) const noexcept {
   const auto& root = transaction_.blocks.front();
-  return std::max(root.when.size(), root.then.size()) + steps <= limits::txn_steps_max;
+  return std::max(root.conditions.size(), root.then.size()) + steps <= limits::txn_steps_max;
 }
 
 void txn_builder::append(std::size_t parent, kv::txn_block block) {

@@ -117,7 +117,7 @@ result<void> check_step(const block_step&) {
 }
 
 std::size_t longest_list(const txn_block& x) {
-  return std::max({x.when.size(), x.then.size(), x.otherwise.size()});
+  return std::max({x.conditions.size(), x.then.size(), x.otherwise.size()});
 }
 
 /// The usual one: a block whose branches have a step at most. Nothing in it happens twice.
@@ -127,7 +127,7 @@ bool is_simple(const txn& transaction) {
            || (branch.size() == 1 && !std::holds_alternative<block_step>(branch.front()));
   };
   return transaction.blocks.size() == 1
-         && transaction.blocks.front().when.size() <= limits::txn_steps_max
+         && transaction.blocks.front().conditions.size() <= limits::txn_steps_max
          && has_one(transaction.blocks.front().then)
          && has_one(transaction.blocks.front().otherwise);
 }
@@ -145,7 +145,7 @@ result<void> check_shape(const txn& transaction) {
     const auto& block = transaction.blocks[i];
     if (!named[i])
       return make_error(errc::invalid_argument, "A block of the transaction is named by no step.");
-    steps += block.when.size() + block.then.size() + block.otherwise.size();
+    steps += block.conditions.size() + block.then.size() + block.otherwise.size();
     used[i] += longest_list(block);
     if (used[i] > limits::txn_steps_max || steps > total_steps_max)
       return make_error(errc::invalid_argument, "The transaction has more than "
@@ -167,7 +167,7 @@ result<void> check_shape(const txn& transaction) {
 }
 
 result<void> check_block(const txn_block& x) {
-  for (const auto& each : x.when)
+  for (const auto& each : x.conditions)
     if (auto fits = check_range(each.keys); !fits)
       return fits;
   for (const auto* branch : {&x.then, &x.otherwise})
@@ -182,7 +182,7 @@ std::size_t payload_bytes_of(const txn& transaction) {
   const auto of_range = [](const key_range& x) { return x.from.size() + x.to.size(); };
   std::size_t out = 0;
   for (const auto& block : transaction.blocks) {
-    for (const auto& condition : block.when)
+    for (const auto& condition : block.conditions)
       out += of_range(condition.keys) + condition.value.size();
     for (const auto* branch : {&block.then, &block.otherwise})
       for (const auto& step : *branch) {

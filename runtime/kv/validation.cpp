@@ -92,7 +92,7 @@ result<void> check(const txn& x) {
 }
 
 result<void> check(const compaction& x) {
-  if (!x.to)
+  if (!x.up_to)
     return make_error(errc::invalid_argument, "A compaction needs a revision.");
   return {};
 }
@@ -124,15 +124,15 @@ result<void> check_query(const range_query& query) {
 
 result<void> check(const range_request& x) {
   auto level = check_level(x.level);
-  return level ? check_query(x.what) : level;
+  return level ? check_query(x.query) : level;
 }
 
 result<void> check(const txn_read_request& input) {
   if (auto level = check_level(input.level); !level)
     return level;
-  if (has_writes(input.what))
+  if (has_writes(input.transaction))
     return make_error(errc::invalid_argument, "A transaction that writes is a change.");
-  return check_txn(input.what);
+  return check_txn(input.transaction);
 }
 
 result<void> check(const change_request& x, command* decoded = nullptr) {
@@ -256,12 +256,12 @@ result<void> check_invocation(const invocation& input) {
 }
 
 result<void> check_auth_change(const auth::change& input) {
-  using auth::verb;
+  using auth::operation;
   const auto bad = [](const std::string& why) { return make_error(errc::invalid_argument, why); };
-  const auto kind = input.what;
-  const bool has_user = (kind >= verb::add_user && kind <= verb::revoke_role)
-                        || kind == verb::keep_token;
-  const bool has_role = kind >= verb::grant_role && kind <= verb::revoke_keys;
+  const auto kind = input.op;
+  const bool has_user = (kind >= operation::add_user && kind <= operation::revoke_role)
+                        || kind == operation::store_token;
+  const bool has_role = kind >= operation::grant_role && kind <= operation::revoke_keys;
   if ((has_user && input.user.empty()) || (has_role && input.role.empty())
       || std::max({input.user.size(), input.role.size(), input.hash.size()})
            > limits::name_bytes_max)
@@ -273,7 +273,8 @@ result<void> check_auth_change(const auth::change& input) {
                      std::max(keys.from.size(), keys.to.size()), limits::permission_key_bytes_max);
   if (is_empty(keys))
     return bad("The end of a permission's range must come after its first key.");
-  if (input.ttl_ms > limits::token_ttl_ms_max || (kind == verb::keep_token && input.hash.empty()))
+  if (input.ttl_ms > limits::token_ttl_ms_max
+      || (kind == operation::store_token && input.hash.empty()))
     return bad("A token needs a hash, and a TTL of at most 30 days.");
   return {};
 }

@@ -21,18 +21,18 @@ watch_event event_for_watch(const store& source, event_number number, bool previ
   watch_event out;
   out.erased = event.erased;
   if (event.erased) {
-    out.now.key = event.key->first;
-    out.now.modified = event.rev;
+    out.current.key = event.key->first;
+    out.current.modified = event.rev;
   } else {
-    out.now = record_of(event.key->first, has);
+    out.current = record_of(event.key->first, has);
   }
   if (previous && event.before && event.rev > source.retained_from())
-    out.before = record_of(event.key->first, event.before);
+    out.previous = record_of(event.key->first, event.before);
   return out;
 }
 
 std::size_t size_of(const watch_event& x) {
-  return size_of(x.now) + (x.before ? size_of(*x.before) : 0);
+  return size_of(x.current) + (x.previous ? size_of(*x.previous) : 0);
 }
 
 } // namespace
@@ -182,7 +182,7 @@ void watches::cancel_unauthorized(
     }
 }
 
-void watches::send_update(const watch& watched, watch_news update) {
+void watches::send_update(const watch& watched, watch_notification update) {
   updates_.push_back({watched.owner->id, std::move(update)});
 }
 
@@ -231,7 +231,8 @@ void watches::scan(const store& source) {
   if (!scan_new(source))
     return;
   for (auto* watched : std::exchange(unsent_, {}))
-    send(*watched, watched->is_lagging ? watched->next.at : revision{scanned_revision_.value + 1});
+    send(*watched,
+         watched->is_lagging ? watched->next.at_revision : revision{scanned_revision_.value + 1});
   for (const auto& [watcher, id] : std::exchange(progress_waiters_, {}))
     if (auto* watched = find(watcher, id); watched != nullptr && !report_progress(*watched)
                                            && watched->requested_progress > scanned_revision_)
@@ -283,7 +284,7 @@ void watches::add(watch& watched, watch_event next) {
   const auto bytes = size_of(next);
   watched.batch_bytes += bytes;
   watched.owner->bytes_in_flight += bytes;
-  watched.last_revision = next.now.modified;
+  watched.last_revision = next.current.modified;
   watched.batch.push_back(std::move(next));
 }
 
@@ -310,7 +311,7 @@ void watches::send(watch& watched, revision next) {
   out.id = watched.spec.id;
   out.events = std::exchange(watched.batch, {});
   out.next = next;
-  out.whole = watched.last_revision != next;
+  out.is_complete = watched.last_revision != next;
   watched.awaits_ack = true;
   if (next > watched.requested_progress)
     watched.requested_progress = revision{};
@@ -327,7 +328,7 @@ void watches::notify_progress() {
     if (owner.lagging_count > 0) // Otherwise watches without events cost nothing.
       for (const auto& [own_id, watched] : owner.active)
         if (watched.is_lagging && !mutated(mutant::watch_mark_runs_ahead))
-          out.behind.push_back(own_id);
+          out.lagging.push_back(own_id);
     updates_.push_back({id, std::move(out)});
   }
 }

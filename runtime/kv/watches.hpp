@@ -24,7 +24,7 @@ using watcher_id = strong<struct watcher_id_tag, std::uint64_t>;
 
 struct watcher_update {
   watcher_id recipient{};
-  watch_news update;
+  watch_notification update;
 };
 
 /// A watch that was requested and hasn't begun: its node has to ask the leader first.
@@ -144,7 +144,7 @@ private:
   void request_pending_progress(watcher_id owner_id, watch_id id, revision reached);
   void remove(watch& watched);
   void release_throttled(watcher& owner);
-  void send_update(const watch& watched, watch_news update);
+  void send_update(const watch& watched, watch_notification update);
   void fail_watch(watch& watched, const error& reason, revision at);
 
   bool scan_new(const store& source);

@@ -276,7 +276,7 @@ kv::change_result machine::apply_auth_change(const auth::change& change, log_ind
   const auto before = auth_registry_.revision();
   kv::change_result out;
   out.outcome = auth_registry_.apply(change, log_time_ms_);
-  out.at = store_.current();
+  out.at_revision = store_.current();
   if (auth_registry_.revision() != before)
     sessions_.invalidate_procedure_runs(index);
   return out;
@@ -327,8 +327,8 @@ void machine::begin_cluster(membership::nodes_config nodes, raft::log_position p
     store_.skip_revisions(revision_jump);
 }
 
-kv::image_facts machine::snapshot_metadata() const {
-  kv::image_facts out;
+kv::image_metadata machine::snapshot_metadata() const {
+  kv::image_metadata out;
   out.cluster_name = nodes_.identity().name;
   out.cluster = nodes_.identity().cluster;
   const bool has_more_than_store = auth_registry_.revision() != 0 || sessions_.has_third_format()
@@ -337,8 +337,8 @@ kv::image_facts machine::snapshot_metadata() const {
                                           : std::min(nodes_.feature_level(), store_feature_level);
   out.applied = applied_.index;
   out.state_hash = state_hash();
-  out.store = store_.current();
-  out.readable = store_.readable_from();
+  out.store_revision = store_.current();
+  out.first_readable = store_.readable_from();
   out.keys = store_.size();
   out.bytes = store_.bytes();
   out.history_events = store_.events().end() - store_.events().first();

@@ -171,7 +171,7 @@ public:
   }
 
   /// What an image of this moment has in it. O(members + log events).
-  kv::image_facts snapshot_metadata() const;
+  kv::image_metadata snapshot_metadata() const;
 
   /// Equal on all replicas that have applied the same entries. O(1).
   std::uint64_t state_hash() const;

@@ -22,11 +22,11 @@ kv::txn as_transaction(kv::put request) {
   if (request.pre.kind != kv::condition::none) {
     const auto expected = request.pre.kind == kv::condition::matches ? request.pre.expected
                                                                      : revision{};
-    block.when.push_back({kv::single_key(request.key),
-                          kv::compared::modified,
-                          kv::relation::equal,
-                          expected.value,
-                          {}});
+    block.conditions.push_back({kv::single_key(request.key),
+                                kv::compare_target::modified,
+                                kv::relation::equal,
+                                expected.value,
+                                {}});
   }
   kv::put_step step;
   step.key = std::move(request.key);

@@ -49,7 +49,7 @@ result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_byt
   if (!attempt || !content->identity || !content->identity->cluster || !content->policy
       || rows.empty() || rows.size() > limits::members_max)
     return refusal;
-  std::vector<founder> initial_members;
+  std::vector<initial_member> initial_members;
   initial_members.reserve(rows.size());
   for (const auto& row : rows)
     initial_members.push_back({row.name, row.address, row.storage, row.boot, row.versions});

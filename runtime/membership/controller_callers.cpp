@@ -229,7 +229,7 @@ ops::question_reply controller::reply_to_query(const ops::plan_request&) const {
 }
 
 ops::question_reply controller::reply_to_query(const ops::dry_run_request& query) const {
-  auto outcome = dry_run(config_, observed_, query.what);
+  auto outcome = dry_run(config_, observed_, query.request);
   if (!outcome)
     return ops::dry_run_reply{outcome.error(), {}};
   auto preview = std::move(outcome).value();
@@ -283,7 +283,7 @@ ops::question_reply controller::reply_to_query(const ops::op_request& query) con
 }
 
 ops::question_reply controller::reply_to_query(const ops::history_request& query) const {
-  return ops::history_reply{{}, select_history(config_, query.wanted)};
+  return ops::history_reply{{}, select_history(config_, query.filter)};
 }
 
 ops::question_reply controller::reply_to_query(const ops::refusals_request&) const {
@@ -291,7 +291,7 @@ ops::question_reply controller::reply_to_query(const ops::refusals_request&) con
 }
 
 ops::question_reply controller::reply_to_query(const ops::page_request& query) const {
-  auto page = page_of(config_, observed_, query.wanted);
+  auto page = page_of(config_, observed_, query.filter);
   if (!page)
     return ops::page_reply{page.error(), {}};
   return ops::page_reply{{}, std::move(page).value()};

@@ -29,8 +29,8 @@ constexpr std::size_t contacts_max = std::size_t{2} * limits::members_max;
 
 } // namespace
 
-bootstrapper::bootstrapper(charter config, founder self, const storage::recovered& disk,
-                           base::random rng, std::uint64_t now_ms)
+bootstrapper::bootstrapper(bootstrap_config config, initial_member self,
+                           const storage::recovered& disk, base::random rng, std::uint64_t now_ms)
   : config_(std::move(config)),
     self_(std::move(self)),
     rng_(rng),
@@ -64,16 +64,16 @@ void bootstrapper::tick(std::uint64_t now_ms) {
 void bootstrapper::on(const std::string& from, const founder_word& m) {
   if (m.self.storage == self_.storage || !record_status(from, m))
     return;
-  if (m.asks)
+  if (m.wants_reply)
     send_reply(from, m);
   proceed();
 }
 
 void bootstrapper::on(const std::string& from, first_entry& m) {
-  if (m.by.self.storage == self_.storage || !record_status(from, m.by))
+  if (m.sender.self.storage == self_.storage || !record_status(from, m.sender))
     return;
   if (cluster_ && !m.decided)
-    send_reply(from, m.by);
+    send_reply(from, m.sender);
   if (cluster_ || write_)
     return;
   auto next = decode_bootstrap_entry(m.attempt, std::move(m.change));
@@ -83,9 +83,9 @@ void bootstrapper::on(const std::string& from, first_entry& m) {
   if (is_named && m.decided) {
     // An entry that was accepted since then can't come to count: one of its members has another
     // log.
-    if (!accepted_ || !is_new || accepted_->find(m.by.self.storage) != nullptr)
+    if (!accepted_ || !is_new || accepted_->find(m.sender.self.storage) != nullptr)
       write(bootstrap_write::kind::decide, std::move(*next));
-  } else if (is_named && is_new && is_valid_proposal(*next, m.by) && may_supersede(*next)) {
+  } else if (is_named && is_new && is_valid_proposal(*next, m.sender) && may_supersede(*next)) {
     write(bootstrap_write::kind::accept, std::move(*next));
   } else {
     send(from, local_status(false));
@@ -202,9 +202,9 @@ bool bootstrapper::is_responsive(const contact& peer) const noexcept {
 
 founder_word bootstrapper::local_status(bool wants_reply) const {
   founder_word out;
-  out.wants = config_;
+  out.config = config_;
   out.self = self_;
-  out.asks = wants_reply;
+  out.wants_reply = wants_reply;
   out.attempt = attempt_;
   out.cluster = cluster_;
   if (!cluster_ && accepted_)

@@ -54,8 +54,8 @@ public:
   };
 
   /// Begins with the node's list, which may be empty, and with what is on its disk.
-  bootstrapper(charter config, founder self, const storage::recovered& disk, base::random rng,
-               std::uint64_t now_ms);
+  bootstrapper(bootstrap_config config, initial_member self, const storage::recovered& disk,
+               base::random rng, std::uint64_t now_ms);
 
   // -- events -------------------------------------------------------------------------------------
 
@@ -125,8 +125,8 @@ private:
   bool has_accepted(const std::string& name) const;
   bool should_abandon() const;
   void propose();
-  std::vector<founder> participants() const;
-  bool matches_config(const charter& peer_config) const noexcept;
+  std::vector<initial_member> participants() const;
+  bool matches_config(const bootstrap_config& peer_config) const noexcept;
   bool is_listed(const std::string& name) const noexcept;
   bool entry_matches_config(const bootstrap_entry& next) const;
   bool is_valid_proposal(const bootstrap_entry& next, const founder_word& sender) const;
@@ -138,8 +138,8 @@ private:
   error config_mismatch(const contact& other) const;
   std::string describe_missing() const;
 
-  charter config_;
-  founder self_;
+  bootstrap_config config_;
+  initial_member self_;
   base::random rng_;
   fingerprint cluster_; ///< The cluster that this node belongs to; none: there is none yet.
   std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.

@@ -7,8 +7,8 @@
 namespace quorate::membership {
 
 /// The nodes with which this one can found a cluster now, itself first; empty: they are too few.
-std::vector<founder> bootstrapper::participants() const {
-  std::vector<founder> out{self_};
+std::vector<initial_member> bootstrapper::participants() const {
+  std::vector<initial_member> out{self_};
   for (const auto& node : config_.nodes) {
     const auto known = contacts_.find(node.name);
     if (known == contacts_.end() || (forced_ && !is_responsive(known->second)))
@@ -21,10 +21,10 @@ std::vector<founder> bootstrapper::participants() const {
   const bool enough = forced_ || mutated(mutant::founded_by_a_majority)
                         ? 2 * out.size() > config_.nodes.size()
                         : out.size() == config_.nodes.size();
-  return enough ? out : std::vector<founder>{};
+  return enough ? out : std::vector<initial_member>{};
 }
 
-bool bootstrapper::matches_config(const charter& peer_config) const noexcept {
+bool bootstrapper::matches_config(const bootstrap_config& peer_config) const noexcept {
   return peer_config.cluster_name == config_.cluster_name && peer_config.nodes == config_.nodes
          && peer_config.policy == config_.policy;
 }
@@ -51,7 +51,7 @@ bool bootstrapper::entry_matches_config(const bootstrap_entry& next) const {
 bool bootstrapper::is_valid_proposal(const bootstrap_entry& next,
                                      const founder_word& sender) const {
   return next.attempt > attempt_ && next.proposer().storage == sender.self.storage
-         && matches_config(sender.wants) && entry_matches_config(next);
+         && matches_config(sender.config) && entry_matches_config(next);
 }
 
 /// Whether the proposer of the entry that this node has accepted said that it has another in mind,
@@ -114,7 +114,7 @@ std::string text_of(const std::vector<initial_node>& nodes) {
 
 /// Says in which option the other node differs from this one; `none`: in none.
 error bootstrapper::config_mismatch(const contact& other) const {
-  const auto& peer_config = other.status.wants;
+  const auto& peer_config = other.status.config;
   const auto differs = [&](const std::string& text) {
     return make_error(errc::initial_nodes_differ,
                       other.status.self.name + " at " + other.address + ' ' + text);

@@ -144,7 +144,7 @@ result<plan> plan_pause(const nodes_config& config, const proposal& proposed,
 
 /// Makes the sentence about the founding that everybody finds in the log. A volume that isn't
 /// mounted looks like an empty disk.
-std::string bootstrap_reason(const std::vector<founder>& all, bool forced) {
+std::string bootstrap_reason(const std::vector<initial_member>& all, bool forced) {
   if (all.size() == 1 && !forced)
     return "founds the cluster";
   std::string names;
@@ -249,12 +249,13 @@ delta make_leave(const nodes_config& config) {
   return config.complete(std::move(draft));
 }
 
-result<delta> make_provision(const cluster_identity& identity, const founder& self,
+result<delta> make_provision(const cluster_identity& identity, const initial_member& self,
                              const membership_policy& policy) {
-  return make_provision(identity, std::vector<founder>{self}, policy, false);
+  return make_provision(identity, std::vector<initial_member>{self}, policy, false);
 }
 
-result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& members,
+result<delta> make_provision(const cluster_identity& identity,
+                             const std::vector<initial_member>& members,
                              const membership_policy& policy, bool forced) {
   QUORATE_CHECK(!members.empty());
   if (auto valid = validate(policy); !valid)

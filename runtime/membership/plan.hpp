@@ -56,9 +56,10 @@ delta make_leave(const nodes_config& config);
 
 /// The delta that founds a cluster: on one node, or on several that are all members from the
 /// beginning. `forced`: an operator has said that others, which were to found it, too, are gone.
-result<delta> make_provision(const cluster_identity& identity, const founder& self,
+result<delta> make_provision(const cluster_identity& identity, const initial_member& self,
                              const membership_policy& policy);
-result<delta> make_provision(const cluster_identity& identity, const std::vector<founder>& members,
+result<delta> make_provision(const cluster_identity& identity,
+                             const std::vector<initial_member>& members,
                              const membership_policy& policy, bool forced);
 
 } // namespace quorate::membership

@@ -32,11 +32,11 @@ row<membership_policy> option_for_setting() {
   const row_labels labels{setting.option, setting.member, setting.help};
   if constexpr (is_duration(setting.member)) {
     return option_in_ms<setting.value>(
-      labels, duration_between(milliseconds{setting.least}, milliseconds{setting.most}));
+      labels, duration_between(milliseconds{setting.min_value}, milliseconds{setting.max_value}));
   } else if constexpr (std::is_same_v<decltype(setting.value), bool membership_policy::*>) {
     return option<setting.value>(labels, flag());
   } else {
-    auto allowed = count_between(setting.least, setting.most);
+    auto allowed = count_between(setting.min_value, setting.max_value);
     if (setting.member == "min_members")
       allowed.note = "0 to the target";
     return option<setting.value>(labels, allowed);
@@ -109,7 +109,7 @@ result<void> turn(policy_change& change, std::string_view setting, std::string_v
       return refusal(options::out_of_range_message(r.allowed, *wanted, value));
     membership_policy updated;
     r.write(updated, std::move(*wanted));
-    for_each_knob([&](const auto& row) {
+    for_each_setting([&](const auto& row) {
       if (row.member == r.labels.member)
         change.*row.change = updated.*row.value;
     });

@@ -18,7 +18,7 @@ constexpr std::uint64_t slow_us = 50'000;
 /// Each takes an election timeout, and clients repeat them for some seconds.
 constexpr std::size_t fatal_calls_max = 64;
 
-kv::procedure_answer to_procedure_reply(result<std::string> returned,
+kv::procedure_output to_procedure_reply(result<std::string> returned,
                                         const execution_context& context) {
   if (context.failure().code != errc::none)
     return failure_of(context.failure());
@@ -34,7 +34,7 @@ kv::procedure_answer to_procedure_reply(result<std::string> returned,
 
 } // namespace
 
-kv::procedure_answer failure_of(const error& reason) {
+kv::procedure_output failure_of(const error& reason) {
   // These would tell the caller that it has succeeded, or may have.
   const bool misleads = reason.code == errc::none || reason.code == errc::outcome_unknown
                         || reason.code == errc::answer_forgotten;
@@ -62,7 +62,7 @@ bool catalog::has_time_budget(const std::string& name) const {
          || known->second.iteration_us < iteration_budget_us;
 }
 
-kv::procedure_answer catalog::run(const kv::procedure_request& call, execution_context& context) {
+kv::procedure_output catalog::run(const kv::procedure_request& call, execution_context& context) {
   const kv::write_id name{call.session, call.sequence};
   if (const auto* fatal = find_fatal(name))
     return failure_of(

@@ -54,7 +54,7 @@ public:
 
   /// Runs one that it has. A call that has cost the leadership once fails without a run: its client
   /// repeats it, and it would do so again.
-  kv::procedure_answer run(const kv::procedure_request& call, execution_context& context);
+  kv::procedure_output run(const kv::procedure_request& call, execution_context& context);
   /// Another node has reported that this call crashed or blocked it: `run` fails the call.
   void quarantine(const faulty_call& report, const std::string& node);
   /// Its last run didn't count.
@@ -93,6 +93,6 @@ private:
   std::uint64_t iteration_ = 0;
 };
 
-kv::procedure_answer failure_of(const error& reason);
+kv::procedure_output failure_of(const error& reason);
 
 } // namespace quorate::procedures

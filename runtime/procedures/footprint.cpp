@@ -80,7 +80,7 @@ key_set writes_of(const shared_bytes& command) {
   if (const auto* dispatched = std::get_if<kv::dispatch>(&read->content))
     return writes_of_dispatch(*dispatched);
   if (auto* upkeep = std::get_if<kv::housekeeping>(&read->content))
-    return {{}, {}, std::move(upkeep->lease_ends)};
+    return {{}, {}, std::move(upkeep->expired_leases)};
   return {};
 }
 

@@ -80,7 +80,7 @@ bool execution_context::holds(const kv::comparison& condition) {
     return false;
   depend_on(condition.keys);
   // Revisions and versions of what isn't applied depend on the entries between.
-  if (condition.what != kv::compared::value && condition.what != kv::compared::lease
+  if (condition.target != kv::compare_target::value && condition.target != kv::compare_target::lease
       && !mutated(mutant::procedure_guesses_revisions))
     for (auto [next, end] = kv::find_range(unapplied_.known(), condition.keys); next != end; ++next)
       wait_for(next->second.index);

@@ -123,7 +123,7 @@ void queue_state::check_details(const leader_state& leader, txn_builder& batch) 
       return details_.set(name, std::numeric_limits<std::uint64_t>::max());
     if (expires_ms > leader.wall_ms)
       return details_.set(name, expires_ms);
-    removal.when.push_back(unchanged(keys_.failed(name), job->modified));
+    removal.conditions.push_back(unchanged(keys_.failed(name), job->modified));
     removal.then.push_back(erase(keys_.failed(name)));
   }
   batch.add(std::move(removal));

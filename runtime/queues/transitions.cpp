@@ -48,9 +48,9 @@ void dead_letter(kv::txn_block& block, const write_context& context, stored_job 
 
 kv::txn_block if_unclaimed(const queue_keys& keys, std::string_view name, revision modified) {
   kv::txn_block out;
-  out.when.reserve(2);
-  out.when.push_back(unchanged(keys.waiting(name), modified));
-  out.when.push_back(unchanged(keys.claim(name), {}));
+  out.conditions.reserve(2);
+  out.conditions.push_back(unchanged(keys.waiting(name), modified));
+  out.conditions.push_back(unchanged(keys.claim(name), {}));
   return out;
 }
 
@@ -67,7 +67,7 @@ txn_builder unless_paused(const queue_keys& keys) {
 kv::txn_block claim_job(const queue_keys& keys, std::string_view name, revision modified,
                         const std::string& worker, lease_id lease) {
   auto out = if_unclaimed(keys, name, modified);
-  out.then.push_back(put(out.when.back().keys.from, worker, lease));
+  out.then.push_back(put(out.conditions.back().keys.from, worker, lease));
   if (mutated(mutant::job_leaves_when_claimed))
     out.then.push_back(erase(keys.waiting(name)));
   return out;
@@ -78,7 +78,7 @@ kv::txn_block release_job(const queue_keys& keys, const kv::job_claim& claim) {
   const auto key = keys.claim(claim.name);
   kv::txn_block out;
   if (!mutated(mutant::job_recorded_without_claim))
-    out.when.push_back(txns::created_at(key, claim.token));
+    out.conditions.push_back(txns::created_at(key, claim.token));
   out.then.reserve(steps_max);
   out.then.push_back(erase(key));
   return out;
@@ -147,10 +147,10 @@ kv::txn_block add_job(const queue_keys& keys, std::string_view name, const job_r
                       std::uint64_t timeout_ms) {
   auto waiting = keys.waiting(name);
   kv::txn_block out;
-  out.when.reserve(3);
-  out.when.push_back(unchanged(waiting, {}));
-  out.when.push_back(unchanged(keys.done(name), {}));
-  out.when.push_back(unchanged(keys.failed(name), {}));
+  out.conditions.reserve(3);
+  out.conditions.push_back(unchanged(waiting, {}));
+  out.conditions.push_back(unchanged(keys.done(name), {}));
+  out.conditions.push_back(unchanged(keys.failed(name), {}));
   out.then.push_back(put(std::move(waiting), to_text(record)));
   if (timeout_ms != 0) {
     job_details details;

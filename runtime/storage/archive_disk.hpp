@@ -24,10 +24,10 @@ public:
   virtual shared_bytes read(const kv::chunk_name& name) = 0;
   virtual void drop(const kv::chunk_name& name) = 0;
 
-  std::optional<kv::chunk_read> execute(const kv::archive_order& order) {
-    if (order.what == kv::archive_order::verb::read)
+  std::optional<kv::chunk_read> execute(const kv::archive_io_request& order) {
+    if (order.op == kv::archive_io_request::operation::read)
       return kv::chunk_read{order.name, read(order.name)};
-    if (order.what == kv::archive_order::verb::write)
+    if (order.op == kv::archive_io_request::operation::write)
       write(order.name, order.content);
     else
       drop(order.name);

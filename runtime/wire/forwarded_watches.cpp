@@ -9,7 +9,7 @@ namespace quorate::wire {
 
 forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::watch_calls& batch) {
   requests_by_address out;
-  const auto forward = [&](kv::watch_call& request) {
+  const auto forward = [&](kv::watch_request& request) {
     return std::visit(
       [&](auto& content) {
         const auto found = forwarded_.find(content.id);
@@ -19,12 +19,12 @@ forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::wat
         if (std::holds_alternative<kv::watch_end>(request))
           remove(content.id);
         content.id = remote.remote_id;
-        out[remote.address].all.push_back(request);
+        out[remote.address].requests.push_back(request);
         return true;
       },
       request);
   };
-  auto& all = batch.all;
+  auto& all = batch.requests;
   if (!forwarded_.empty())
     all.erase(std::remove_if(all.begin(), all.end(), forward), all.end());
   for (const auto& each : all)
@@ -36,24 +36,24 @@ forwarded_watches::requests_by_address forwarded_watches::take_forwarded(kv::wat
 }
 
 std::optional<forwarded_watches::forwarded_start> forwarded_watches::forward_if_refused(
-  const kv::watch_news& update, kv::watch_id remote_id) {
+  const kv::watch_notification& update, kv::watch_id remote_id) {
   if (const auto* begun = std::get_if<kv::watch_begun>(&update))
     pending_.erase(begun->id);
   const auto* ended = std::get_if<kv::watch_ended>(&update);
   if (ended == nullptr)
     return std::nullopt;
   auto pending = pending_.extract(ended->id);
-  if (!pending || ended->why.code != errc::not_leader || ended->why.leader_address.empty())
+  if (!pending || ended->reason.code != errc::not_leader || ended->reason.leader_address.empty())
     return std::nullopt;
-  forwarded_[ended->id] = {ended->why.leader_address, remote_id};
+  forwarded_[ended->id] = {ended->reason.leader_address, remote_id};
   client_ids_[remote_id] = ended->id;
-  forwarded_start out{ended->why.leader_address, std::move(pending.mapped())};
+  forwarded_start out{ended->reason.leader_address, std::move(pending.mapped())};
   out.request.id = remote_id;
   return out;
 }
 
 /// A mark is about all watches of a connection, and says nothing that has to be known.
-bool forwarded_watches::translate(kv::watch_news& update) {
+bool forwarded_watches::translate(kv::watch_notification& update) {
   return std::visit(
     [&](auto& content) {
       if constexpr (std::is_same_v<std::decay_t<decltype(content)>, kv::watch_mark>) {
@@ -74,7 +74,7 @@ bool forwarded_watches::translate(kv::watch_news& update) {
 forwarded_watches::requests_by_address forwarded_watches::cancel_all() {
   requests_by_address out;
   for (const auto& [id, remote] : std::exchange(forwarded_, {}))
-    out[remote.address].all.emplace_back(kv::watch_end{remote.remote_id});
+    out[remote.address].requests.emplace_back(kv::watch_end{remote.remote_id});
   client_ids_.clear();
   pending_.clear();
   return out;

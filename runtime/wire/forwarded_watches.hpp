@@ -34,11 +34,11 @@ public:
   };
   /// The watch that begins at the leader because this process's node has told this; none: it is for
   /// the other end. `as`: an id that no other watch of this process has.
-  std::optional<forwarded_start> forward_if_refused(const kv::watch_news& update,
+  std::optional<forwarded_start> forward_if_refused(const kv::watch_notification& update,
                                                     kv::watch_id remote_id);
 
   /// Gives what a node elsewhere has told the other end's id. False: that doesn't want to know it.
-  bool translate(kv::watch_news& update);
+  bool translate(kv::watch_notification& update);
 
   /// The other end is gone: ends them all.
   requests_by_address cancel_all();

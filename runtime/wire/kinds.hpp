@@ -69,7 +69,7 @@ inline constexpr introduction in_1_2{2, 4};
       operator_, in_1_1)                                                                           \
   row(54, forward_request, call<forward_request>, own_request, client, in_1_2)                     \
   row(55, forwarded_request, call<forwarded_request>, own_request, node, in_1_2)                   \
-  row(56, calls_opening, calls::opening, message, client, in_1_2)                                  \
+  row(56, calls_opening, calls::open_channel, message, client, in_1_2)                                  \
   row(57, shard_request, call<calls::request>, own_request, client, in_1_2)                        \
   row(58, shard_reply, call<calls::reply>, answer, node, in_1_2)
 // clang-format on

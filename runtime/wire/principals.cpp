@@ -7,12 +7,12 @@
 namespace quorate::wire {
 
 void gather_principals(kv::watch_calls& batch) {
-  batch.by.clear();
-  for (const auto& each : batch.all)
+  batch.principals.clear();
+  for (const auto& each : batch.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      batch.by.push_back(begun->by);
-  if (std::all_of(batch.by.begin(), batch.by.end(), is_trusted))
-    batch.by.clear();
+      batch.principals.push_back(begun->caller);
+  if (std::all_of(batch.principals.begin(), batch.principals.end(), is_trusted))
+    batch.principals.clear();
 }
 
 bool is_anonymous(const request_sender& sender) noexcept {
@@ -44,13 +44,13 @@ void resolve_principals(message& request, const request_sender& sender) {
   auto* watches = std::get_if<kv::watch_calls>(&request);
   if (watches == nullptr)
     return;
-  auto claimed = std::exchange(watches->by, {});
+  auto claimed = std::exchange(watches->principals, {});
   auto next = claimed.begin();
-  for (auto& each : watches->all)
+  for (auto& each : watches->requests)
     if (auto* begun = std::get_if<kv::watch_begin>(&each)) {
       if (next != claimed.end())
-        begun->by = std::move(*next++);
-      resolve(begun->by);
+        begun->caller = std::move(*next++);
+      resolve(begun->caller);
     }
 }
 

@@ -23,7 +23,7 @@ public:
   guarded_store() {
     auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
     release_0_3.feature_level = 4;
-    const membership::founder self{
+    const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(release_0_3)};
     const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
     auto first = next_entry(shared_bytes{base::encode(founding)});
@@ -32,9 +32,9 @@ public:
     state.apply(first);
     session = open({});
     for (const change& each :
-         {change{verb::add_user, "root"}, change{verb::grant_role, "root", "root"},
-          change{verb::add_user, "ann", {}, "hash"}, change{verb::add_role, {}, "shop"},
-          change{verb::grant_role, "ann", "shop"}, change{verb::enable}})
+         {change{operation::add_user, "root"}, change{operation::grant_role, "root", "root"},
+          change{operation::add_user, "ann", {}, "hash"}, change{operation::add_role, {}, "shop"},
+          change{operation::grant_role, "ann", "shop"}, change{operation::enable}})
       apply(each);
   }
 
@@ -46,7 +46,7 @@ public:
     return std::get<kv::change_result>(apply_entry(entry, who)).outcome;
   }
   errc grant_to(const std::string& role, mode allows, kv::key_range keys) {
-    return apply({verb::grant_keys, {}, role, {}, {allows, std::move(keys)}});
+    return apply({operation::grant_keys, {}, role, {}, {allows, std::move(keys)}});
   }
   errc execute(kv::change what, const principal& who = {}) {
     const auto entry = kv::make_change_request({session, ++sequence_, 1, std::move(what)});

@@ -69,7 +69,7 @@ TEST_F(the_judge, takes_a_range_without_an_end_for_what_it_is) { // GHSA-xg4h-6g
 
 TEST_F(the_judge, refuses_a_write_whose_right_an_entry_before_it_has_taken) {
   ASSERT_EQ(write(kv::put{"shop/a", "1", {}}, ann), errc::none);
-  apply({verb::revoke_role, "ann", "shop"});
+  apply({operation::revoke_role, "ann", "shop"});
   EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::not_authorised);
   base::set_mutant(base::mutant::rights_judged_before_the_log_only);
   EXPECT_EQ(write(kv::put{"shop/a", "2", {}}, ann), errc::none)
@@ -89,43 +89,44 @@ TEST_F(the_judge, ends_a_login_with_its_password_and_a_signed_token_with_any_cha
   const principal by_jwt{proof::jwt, "ann", state.auth_registry().revision(), false};
   const kv::store_status_request status;
   EXPECT_EQ(ask(status, by_jwt), errc::none);
-  apply({verb::add_role, {}, "other"});
+  apply({operation::add_role, {}, "other"});
   EXPECT_EQ(ask(status, by_jwt), errc::outdated_token);
   EXPECT_EQ(ask(status, by_password), errc::none);
-  apply({verb::set_password, "ann", {}, "another"});
+  apply({operation::set_password, "ann", {}, "another"});
   EXPECT_EQ(ask(status, by_password), errc::invalid_token);
   EXPECT_EQ(ask(status, {proof::none, {}, 0, false}), errc::no_user);
 }
 
 TEST_F(the_judge, ends_tokens_with_their_time_and_when_rights_are_switched_off) {
-  ASSERT_EQ(apply({verb::keep_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500}),
-            errc::none);
+  ASSERT_EQ(
+    apply({operation::store_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500}),
+    errc::none);
   const auto holder = answer(topic::token, "t", 1'499).holder;
   EXPECT_EQ(holder.user, "ann");
   EXPECT_EQ(answer(topic::token, "t", 1'500).holder.by, proof::invalid);
-  EXPECT_EQ(apply({verb::disable}, ann), errc::not_authorised);
-  apply({verb::disable});
+  EXPECT_EQ(apply({operation::disable}, ann), errc::not_authorised);
+  apply({operation::disable});
   EXPECT_EQ(ask(kv::store_status_request{}, {proof::password, "ann", holder.revision, true}),
             errc::invalid_token);
-  apply({verb::enable});
+  apply({operation::enable});
   EXPECT_EQ(answer(topic::token, "t").holder.by, proof::invalid);
   EXPECT_EQ(ask(kv::store_status_request{}, holder), errc::invalid_token);
 }
 
 TEST_F(the_judge, keeps_root_and_refuses_what_is_beyond_the_limits) {
-  EXPECT_EQ(apply({verb::remove_user, "root"}), errc::root_needed);
-  EXPECT_EQ(apply({verb::revoke_role, "root", "root"}), errc::root_needed);
+  EXPECT_EQ(apply({operation::remove_user, "root"}), errc::root_needed);
+  EXPECT_EQ(apply({operation::revoke_role, "root", "root"}), errc::root_needed);
   for (std::size_t i = 2; i < limits::permissions_per_role_max; ++i)
     ASSERT_EQ(grant_to("shop", mode::read, kv::single_key(std::to_string(i))), errc::none);
   EXPECT_EQ(grant_to("shop", mode::read, kv::single_key("one more")), errc::too_many_rights);
 }
 
 TEST_F(the_judge, has_entries_and_images_as_they_were_written) {
-  apply({verb::keep_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500});
+  apply({operation::store_token, "ann", {}, "t", {}, state.auth_registry().revision(), 500});
   session = open({proof::connection, "ann", 0, false});
   const auto entry = kv::with_principal(
     ann, kv::make_auth_entry(
-           {session, 1, 1, {verb::grant_keys, {}, "shop", {}, {mode::read, {"a", "b"}}}}));
+           {session, 1, 1, {operation::grant_keys, {}, "shop", {}, {mode::read, {"a", "b"}}}}));
   std::string golden_entry;
   std::string golden_image;
   std::ifstream{QUORATE_AUTH_TESTS "/formats.txt"} >> golden_entry >> golden_image;

@@ -21,7 +21,7 @@ const std::vector<std::string> all_keys{{'\0'},      "a", {'a', '\0'}, "aa", {'a
 class drawn_requests : public guarded_store {
 public:
   explicit drawn_requests(std::uint64_t seed) : draw_(seed) {
-    apply({verb::add_role, {}, "other"});
+    apply({operation::add_role, {}, "other"});
   }
 
   void change_rights() {
@@ -29,13 +29,13 @@ public:
     const auto keys = range();
     if (draw_.chance(10)) {
       const bool has = roles_.insert(role).second || roles_.erase(role) == 0;
-      apply({has ? verb::grant_role : verb::revoke_role, "ann", role});
+      apply({has ? operation::grant_role : operation::revoke_role, "ann", role});
     } else if (draw_.chance(50) && !granted_.empty()) {
       const auto [of, from, to] = std::next(granted_.begin(),
                                             static_cast<long>(draw_.below(granted_.size())))
                                     ->first;
       granted_.erase({of, from, to});
-      apply({verb::revoke_keys, {}, of, {}, {mode::read, {from, to}}});
+      apply({operation::revoke_keys, {}, of, {}, {mode::read, {from, to}}});
     } else {
       grant_to(role, granted_[{role, keys.from, keys.to}] = static_cast<mode>(draw_.between(1, 3)),
                keys);
@@ -83,7 +83,7 @@ public:
     default:
       permitted = false;
       return draw_.chance(50) ? execute(kv::compaction{revision{1}}, ann)
-                              : apply({verb::add_role, {}, "own"}, ann);
+                              : apply({operation::add_role, {}, "own"}, ann);
     }
   }
 
@@ -146,8 +146,8 @@ private:
     for (std::uint32_t i = 0; i < out.blocks.size(); ++i) {
       auto& block = out.blocks[i];
       if (draw_.chance(30))
-        block.when.push_back(
-          {need(mode::read, range()), kv::compared::version, kv::relation::equal, 0, {}});
+        block.conditions.push_back(
+          {need(mode::read, range()), kv::compare_target::version, kv::relation::equal, 0, {}});
       if (i == writer || draw_.chance(30))
         (draw_.chance(50) ? block.then : block.otherwise).push_back(step(writes && i == writer));
       if (i + 1 < out.blocks.size())

@@ -22,7 +22,7 @@ namespace names = etcd::names;
 /// All keys as they were at that revision; 0: now.
 std::string keys_at(const kv::store& in, std::uint64_t at = 0) {
   kv::range_query what;
-  what.at = revision{at};
+  what.at_revision = revision{at};
   const auto found = in.range(what);
   return found ? base::encode(found->records) : to_string(found.error());
 }

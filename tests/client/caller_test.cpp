@@ -312,11 +312,11 @@ TEST_F(caller_of_three_nodes, does_not_guess_if_the_session_ended_after_an_earli
 }
 
 /// What a repeated transaction is told whose first answer wasn't kept.
-reply_content forgotten(bool succeeded, kv::step_done step) {
+reply_content forgotten(bool succeeded, kv::txn_step_result step) {
   kv::change_result out;
   out.outcome = errc::answer_forgotten;
-  out.at = revision{9};
-  out.done.blocks.push_back({succeeded, {std::move(step)}});
+  out.at_revision = revision{9};
+  out.results.blocks.push_back({succeeded, {std::move(step)}});
   return kv::store_reply{out};
 }
 

@@ -31,7 +31,7 @@ protected:
   lock_queue_entry::next_step enter(lock_queue_entry& who, const char* value = "") {
     const auto done = store_.execute(who.enqueue(value));
     EXPECT_EQ(done.outcome, errc::none);
-    return until_clear(who, who.on_reply(done.done, done.at));
+    return until_clear(who, who.on_reply(done.results, done.at_revision));
   }
 
   lock_queue_entry::next_step ask(lock_queue_entry& who) {

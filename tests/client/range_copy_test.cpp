@@ -31,7 +31,7 @@ protected:
   std::vector<range_cache::change> read() {
     const auto request = std::get<kv::range_request>(copy_.next_read());
     constexpr std::size_t two_records = 8;
-    auto found = store_.range(request.what, two_records);
+    auto found = store_.range(request.query, two_records);
     if (!found)
       return copy_.on_read(found.error());
     return copy_.on_read(kv::store_reply{kv::range_reply{std::move(*found), store_.current()}});

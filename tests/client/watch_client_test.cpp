@@ -16,8 +16,8 @@ constexpr kv::watch_id first{1};
 
 kv::watch_event event_at(std::uint64_t revision, std::string key) {
   kv::watch_event out;
-  out.now.key = std::move(key);
-  out.now.modified = quorate::revision{revision};
+  out.current.key = std::move(key);
+  out.current.modified = quorate::revision{revision};
   return out;
 }
 
@@ -53,12 +53,12 @@ public:
     if (all.calls.empty())
       return {};
     const auto& [to, calls] = *all.calls.begin();
-    const auto* call = std::get_if<Call>(&calls.all.at(0));
-    EXPECT_TRUE(calls.all.size() == 1 && call != nullptr);
+    const auto* call = std::get_if<Call>(&calls.requests.at(0));
+    EXPECT_TRUE(calls.requests.size() == 1 && call != nullptr);
     return call != nullptr ? std::pair{to, *call} : std::pair<std::string, Call>{};
   }
 
-  void on(kv::watch_news x) {
+  void on(kv::watch_notification x) {
     subject.received(at, std::move(x), now);
   }
   void hear_batch(std::vector<kv::watch_event> events, std::uint64_t next, bool whole = true) {
@@ -72,7 +72,7 @@ public:
     for (const auto& [id, x] : all.notifications)
       if (const auto* batch = std::get_if<kv::watch_batch>(&x))
         for (const auto& each : batch->events)
-          out.push_back(each.now.key);
+          out.push_back(each.current.key);
     return out;
   }
 
@@ -215,7 +215,7 @@ TEST_F(a_watching_client, gives_up_if_no_node_begins_it_in_time) {
     now = *subject.next_due_ms();
     subject.tick(now);
     for (const auto& [to, calls] : subject.take_effects().calls)
-      for (const auto& call : calls.all)
+      for (const auto& call : calls.requests)
         if (std::holds_alternative<kv::watch_begin>(call))
           subject.received(
             to,
@@ -241,7 +241,7 @@ TEST_F(a_watching_client, takes_no_word_on_an_earlier_attempt_for_one_on_the_pre
     now = *subject.next_due_ms();
     subject.tick(now);
     for (const auto& [to, calls] : subject.take_effects().calls)
-      for (const auto& call : calls.all)
+      for (const auto& call : calls.requests)
         if (const auto* again = std::get_if<kv::watch_begin>(&call)) {
           at = to;
           attempt = again->id;

@@ -25,7 +25,7 @@ TEST(audit_trail, limits_the_rate_of_denials_and_counts_the_rest) {
 
 TEST(audit_trail, is_bounded_in_count_size_and_time) {
   auth::session_change change;
-  change.content = {auth::verb::add_user, std::string(1'000, 'u')};
+  change.content = {auth::operation::add_user, std::string(1'000, 'u')};
   const applied_auth_change applied{log_index{1}, 1, kv::make_auth_entry(change)};
   audit_trail trail;
   for (std::size_t i = 0; i <= audit_trail::records_max; ++i)

@@ -107,9 +107,10 @@ TEST_F(compaction, has_come_to_each_member_where_somebody_watches_behind_it) {
     c_.leader(), kv::store_request{kv::make_change_request({session, 1, 1, kv::compaction{at}})});
   ASSERT_TRUE(done);
   ASSERT_EQ(std::get<kv::change_result>(*done).outcome, errc::none);
-  std::optional<kv::watch_news> heard;
+  std::optional<kv::watch_notification> heard;
   const auto who = c_.world.connect(
-    c_.follower(), base::random{1}, [&heard](const kv::watch_news& said) { heard = said; }, [] {});
+    c_.follower(), base::random{1}, [&heard](const kv::watch_notification& said) { heard = said; },
+    [] {});
   kv::watch_begin all;
   all.id = kv::watch_id{1};
   all.from = revision{1};
@@ -117,7 +118,7 @@ TEST_F(compaction, has_come_to_each_member_where_somebody_watches_behind_it) {
   ASSERT_TRUE(c_.comes_true([&] { return heard.has_value(); }));
   const auto* over = std::get_if<kv::watch_ended>(&*heard);
   ASSERT_NE(over, nullptr);
-  EXPECT_EQ(over->why.code, errc::compacted);
+  EXPECT_EQ(over->reason.code, errc::compacted);
 }
 
 } // namespace

@@ -21,7 +21,7 @@ TEST(the_largest_request, is_committed_and_one_more_byte_is_refused) {
     ASSERT_EQ(request.command.size(), limits::request_bytes_max + beyond);
     const auto reply = c.ask<kv::store_reply>(c.leader(), kv::store_request{std::move(request)});
     const auto* refusal = std::get_if<kv::refusal>(&reply.value());
-    EXPECT_EQ(refusal != nullptr ? refusal->why.code : errc::none,
+    EXPECT_EQ(refusal != nullptr ? refusal->reason.code : errc::none,
               beyond != 0 ? errc::value_too_large : errc::none);
   }
   EXPECT_EQ(c.put("small", "write").outcome, errc::none);

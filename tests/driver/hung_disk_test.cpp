@@ -237,9 +237,9 @@ TEST_F(a_hung_disk, lets_nobody_watch_a_node_that_has_just_started) {
   errc heard = errc::none;
   const auto id = c.world.connect(
     late, base::random{1},
-    [&heard](const kv::watch_news& said) {
+    [&heard](const kv::watch_notification& said) {
       if (const auto* over = std::get_if<kv::watch_ended>(&said))
-        heard = over->why.code;
+        heard = over->reason.code;
     },
     [] {});
   kv::watch_begin all;

@@ -22,7 +22,7 @@ kv::store_reply ask_for(cluster& c, std::size_t node, kv::image_id id, std::uint
 
 errc refusal_in(const kv::store_reply& x) {
   const auto* refused = std::get_if<kv::refusal>(&x);
-  return refused != nullptr ? refused->why.code : errc::none;
+  return refused != nullptr ? refused->reason.code : errc::none;
 }
 
 /// The first part of a complete image.
@@ -42,7 +42,7 @@ kv::image_part copied(cluster& c, std::size_t node, kv::image_id id = mine) {
 
 machine::machine state_in(const kv::image_part& x) {
   EXPECT_EQ(x.content.size(), x.image_bytes);
-  auto out = machine::machine::load(x.content.view(), {x.facts->applied, term{1}});
+  auto out = machine::machine::load(x.content.view(), {x.metadata->applied, term{1}});
   EXPECT_TRUE(out) << to_string(out.error());
   return out ? std::move(*out) : machine::machine{};
 }
@@ -55,12 +55,12 @@ TEST(a_copy, of_any_replica_has_all_that_was_acknowledged_before) {
       const auto value = std::to_string(node) + " " + std::to_string(i);
       c.put("k", value);
       const auto part = copied(c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)});
-      ASSERT_TRUE(part.facts);
+      ASSERT_TRUE(part.metadata);
       const auto state = state_in(part);
       EXPECT_EQ(state.store().get("k").value, shared_bytes{value});
-      EXPECT_EQ(state.state_hash(), part.facts->state_hash);
-      EXPECT_EQ(part.facts->keys, state.store().size());
-      EXPECT_EQ(part.facts->store, state.store().current());
+      EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
+      EXPECT_EQ(part.metadata->keys, state.store().size());
+      EXPECT_EQ(part.metadata->store_revision, state.store().current());
       EXPECT_FALSE(part.node.empty());
       // Whoever has all of it says so, and the next may come.
       EXPECT_EQ(
@@ -81,9 +81,9 @@ TEST(a_copy, is_of_one_moment_whatever_is_written_meanwhile) {
   for (int i = 0; i < 30; ++i)
     c.put("key " + std::to_string(i), "after");
   const auto part = copied(c, node);
-  ASSERT_TRUE(part.facts);
+  ASSERT_TRUE(part.metadata);
   const auto state = state_in(part);
-  EXPECT_EQ(state.state_hash(), part.facts->state_hash);
+  EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
   bool after_ends = false;
   for (int i = 0; i < 30; ++i) { // They were written in this order.
     const auto value = state.store().get("key " + std::to_string(i)).value;

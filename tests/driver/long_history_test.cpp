@@ -52,18 +52,18 @@ protected:
     kv::range_request asked{{kv::single_key("config"), at}, kv::consistency::local};
     const auto said = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
     if (const auto* refused = std::get_if<kv::refusal>(&said))
-      return std::string{to_string(refused->why.code)};
+      return std::string{to_string(refused->reason.code)};
     return std::string{std::get<kv::range_reply>(said).found.records.at(0).value.view()};
   }
 
   /// Likewise, of the first event behind that revision.
   std::string watch(std::size_t node, revision at) {
     std::string out;
-    const auto hear = [&out](const kv::watch_news& said) {
+    const auto hear = [&out](const kv::watch_notification& said) {
       if (const auto* batch = std::get_if<kv::watch_batch>(&said))
-        out = batch->events.at(0).now.value.view();
+        out = batch->events.at(0).current.value.view();
       else if (const auto* over = std::get_if<kv::watch_ended>(&said))
-        out = to_string(over->why.code);
+        out = to_string(over->reason.code);
     };
     const auto watcher = c_.world.connect(node, base::random{1}, hear, [] {});
     c_.world.watch(watcher, {kv::watch_begin{kv::watch_id{1}, kv::single_key("config"),
@@ -183,7 +183,7 @@ TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
   kv::txn_block fill;
   for (int i = 0; i < 120; ++i)
     fill.then.emplace_back(kv::put_step{"key" + std::to_string(i), "x"});
-  const auto filled = ask(change_of(kv::txn{{fill}})).at;
+  const auto filled = ask(change_of(kv::txn{{fill}})).at_revision;
   const auto erasure = change_of(kv::txn{{{{}, {kv::erase_step{kv::prefix_range("key")}}, {}}}});
   const auto leader = c_.leader();
   c_.world.ask(leader, erasure, [](const reply_body&) {});
@@ -193,10 +193,10 @@ TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
   const auto seen = std::get<kv::range_reply>(
     c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());
   EXPECT_EQ(seen.found.count, 0U);
-  EXPECT_EQ(seen.store.value, filled.value + 1);
+  EXPECT_EQ(seen.store_revision.value, filled.value + 1);
   const auto again = ask(erasure);
-  EXPECT_EQ(again.at, seen.store);
-  EXPECT_EQ(std::get<kv::erase_done>(again.done.blocks.at(0).steps.at(0)).count, 120U);
+  EXPECT_EQ(again.at_revision, seen.store_revision);
+  EXPECT_EQ(std::get<kv::erase_done>(again.results.blocks.at(0).steps.at(0)).count, 120U);
 }
 
 TEST_F(long_erasure, hands_its_values_to_the_disk_at_a_pace) {

@@ -78,7 +78,7 @@ protected:
       return "nothing";
     if (const auto* plain = std::get_if<kv::reply>(&*of))
       return std::holds_alternative<error>(*plain) ? to_string(std::get<error>(*plain)) : "written";
-    const auto& answer = std::get<kv::procedure_reply>(std::get<kv::store_reply>(*of)).answer;
+    const auto& answer = std::get<kv::procedure_reply>(std::get<kv::store_reply>(*of)).output;
     const std::string text{answer.text.view()};
     return answer.failure == errc::none ? text : to_string(make_error(answer.failure, text));
   }

@@ -14,7 +14,7 @@
 namespace quorate::driver {
 namespace {
 
-using auth::verb;
+using auth::operation;
 
 class a_judging_leader : public testing::Test {
 protected:
@@ -27,12 +27,12 @@ protected:
     leader_ = c_.leader();
     const auto opened = c_.ask<kv::reply>(leader_, kv::request{kv::open_session_request{}});
     session_ = std::get<kv::session_opened>(opened.value()).session;
-    change({verb::add_user, "root"});
-    change({verb::grant_role, "root", "root"});
-    change({verb::add_user, "ann"});
-    change({verb::add_role, {}, "writers"});
-    change({verb::grant_keys, {}, "writers", {}, {auth::mode::write, kv::single_key("k")}});
-    wait_for(change({verb::grant_role, "ann", "writers"}));
+    change({operation::add_user, "root"});
+    change({operation::grant_role, "root", "root"});
+    change({operation::add_user, "ann"});
+    change({operation::add_role, {}, "writers"});
+    change({operation::grant_keys, {}, "writers", {}, {auth::mode::write, kv::single_key("k")}});
+    wait_for(change({operation::grant_role, "ann", "writers"}));
   }
 
   /// Both ask without waiting.
@@ -78,9 +78,9 @@ private:
 };
 
 TEST_F(a_judging_leader, has_nothing_written_behind_the_end_of_a_right) {
-  wait_for(change({verb::enable}));
+  wait_for(change({operation::enable}));
   const auto& before = put_as_ann("k");
-  change({verb::revoke_role, "ann", "writers"});
+  change({operation::revoke_role, "ann", "writers"});
   const auto& behind = put_as_ann("k");
   EXPECT_EQ(outcome_of(before), errc::none);
   EXPECT_EQ(outcome_of(behind), errc::not_authorised);
@@ -89,14 +89,14 @@ TEST_F(a_judging_leader, has_nothing_written_behind_the_end_of_a_right) {
 
 TEST_F(a_judging_leader, has_nothing_written_behind_the_beginning_of_rights) {
   const auto& before = put_as_ann("other");
-  change({verb::enable});
+  change({operation::enable});
   const auto& behind = put_as_ann("other");
   EXPECT_EQ(outcome_of(before), errc::none);
   EXPECT_EQ(outcome_of(behind), errc::not_authorised);
 }
 
 TEST_F(a_judging_leader, names_no_user_where_the_verdict_cannot_change) {
-  wait_for(change({verb::enable}));
+  wait_for(change({operation::enable}));
   EXPECT_EQ(outcome_of(put_as_ann("k")), errc::none);
   EXPECT_EQ(last_user(), "");
   EXPECT_EQ(outcome_of(put_as_ann("other")), errc::not_authorised);

@@ -65,7 +65,7 @@ TEST_F(what_a_node_says_of_itself, has_the_limit_by_which_the_leader_compacts) {
   const auto said = c_.ask<kv::store_reply>(c_.leader(),
                                             kv::store_request{kv::store_status_request{}});
   ASSERT_TRUE(said);
-  EXPECT_EQ(std::get<kv::store_state>(*said).history_bytes_kept, 64 * history_mib);
+  EXPECT_EQ(std::get<kv::store_state>(*said).history_bytes_max, 64 * history_mib);
 }
 
 } // namespace

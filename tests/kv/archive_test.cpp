@@ -78,13 +78,13 @@ struct archived_store {
   range_query any_query() {
     range_query out;
     out.keys = keys();
-    out.at = revision{draw.between(1, brief.readable_from().value - 1)};
+    out.at_revision = revision{draw.between(1, brief.readable_from().value - 1)};
     out.limit = draw.chance(50) ? 0 : draw.between(1, 8);
-    out.by = static_cast<ordering>(draw.chance(60) ? 1 : draw.between(1, 5));
+    out.sort_by = static_cast<ordering>(draw.chance(60) ? 1 : draw.between(1, 5));
     out.descending = draw.chance(40);
     out.keys_only = draw.chance(20);
     out.count_only = draw.chance(10);
-    out.counted = draw.chance(50);
+    out.with_count = draw.chance(50);
     for (auto* bound : {&out.modified_min, &out.modified_max, &out.created_max})
       *bound = revision{draw.chance(15) ? draw.below(whole.current().value) : 0};
     return out;
@@ -101,8 +101,8 @@ struct archived_store {
         all.on_chunk_found(std::make_shared<const chunk>(chunk_at(each).value()));
       for (const auto& news : all.take_updates())
         if (const auto* batch = std::get_if<watch_batch>(&news.update)) {
-          EXPECT_TRUE(!promised || batch->events.at(0).now.modified == promised);
-          promised = batch->whole ? revision{} : batch->next;
+          EXPECT_TRUE(!promised || batch->events.at(0).current.modified == promised);
+          promised = batch->is_complete ? revision{} : batch->next;
           for (const auto& each : batch->events)
             out.push_back(base::encode(each));
           all.acknowledge(watcher_id{1}, what.id);

@@ -31,7 +31,7 @@ put_step step_of(std::string key, std::string value) {
 range_query query_of(key_range keys, std::uint64_t at = 0) {
   range_query out;
   out.keys = std::move(keys);
-  out.at = revision{at};
+  out.at_revision = revision{at};
   return out;
 }
 
@@ -103,7 +103,7 @@ TEST(history, can_be_read_from_the_compacted_revision_on) {
   EXPECT_EQ(s.execute(compaction{revision{3}}).outcome, errc::none);
   const auto again = s.execute(compaction{revision{3}});
   EXPECT_EQ(again.outcome, errc::compacted);
-  EXPECT_EQ(again.at, revision{3});
+  EXPECT_EQ(again.at_revision, revision{3});
   EXPECT_EQ(s.range(query_of(all_keys, 3))->records.at(0).value, "2");
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{3});
 }
@@ -160,8 +160,8 @@ TEST(a_txn, sees_what_it_has_done_and_takes_one_revision) {
   const auto done = s.execute(steps({step_of("a", "1"), query_of(all_keys),
                                      erase_step{single_key("b"), true}, query_of(all_keys)}));
   ASSERT_EQ(done.outcome, errc::none);
-  EXPECT_EQ(done.at, revision{3});
-  const auto& all = done.done.blocks.at(0).steps;
+  EXPECT_EQ(done.at_revision, revision{3});
+  const auto& all = done.results.blocks.at(0).steps;
   EXPECT_EQ(std::get<range_result>(all.at(1)).records.size(), 2u);
   EXPECT_EQ(std::get<range_result>(all.at(1)).records.at(0).modified, revision{3});
   EXPECT_EQ(std::get<erase_done>(all.at(2)).previous.at(0).value, "old");
@@ -170,9 +170,9 @@ TEST(a_txn, sees_what_it_has_done_and_takes_one_revision) {
 
 TEST(a_txn, that_changes_nothing_takes_no_revision) {
   auto s = with_history();
-  EXPECT_EQ(s.execute(steps({erase_step{all_keys, false}})).at, revision{1});
-  EXPECT_EQ(s.execute(steps({})).at, revision{1});
-  EXPECT_TRUE(s.execute(steps({})).done.blocks.at(0).succeeded);
+  EXPECT_EQ(s.execute(steps({erase_step{all_keys, false}})).at_revision, revision{1});
+  EXPECT_EQ(s.execute(steps({})).at_revision, revision{1});
+  EXPECT_TRUE(s.execute(steps({})).results.blocks.at(0).succeeded);
 }
 
 TEST(a_txn, leaves_nothing_behind_if_one_step_cant_be_taken) {
@@ -196,31 +196,32 @@ TEST(a_txn, looks_at_all_comparisons_before_its_first_step) {
   txn what;
   what.blocks.resize(2);
   what.blocks[0].then = {step_of("a", "1"), block_step{1}};
-  what.blocks[1].when = {{single_key("a"), compared::version, relation::equal, 0, {}}};
+  what.blocks[1].conditions = {{single_key("a"), compare_target::version, relation::equal, 0, {}}};
   what.blocks[1].then = {step_of("b", "inner")};
   ASSERT_TRUE(check_txn(what));
   const auto done = s.execute(what);
-  ASSERT_EQ(done.done.blocks.size(), 2u);
-  EXPECT_EQ(std::get<block_step>(done.done.blocks[0].steps.at(1)).block, 1u);
-  EXPECT_TRUE(done.done.blocks[1].succeeded);
+  ASSERT_EQ(done.results.blocks.size(), 2u);
+  EXPECT_EQ(std::get<block_step>(done.results.blocks[0].steps.at(1)).block, 1u);
+  EXPECT_TRUE(done.results.blocks[1].succeeded);
   EXPECT_EQ(s.get("b").at, s.get("a").at);
 }
 
 TEST(a_comparison, of_a_missing_key_counts_as_zero_and_has_no_value) {
   auto s = with_history();
-  const auto holds = [&](compared what, relation how, std::uint64_t number, const char* value) {
+  const auto holds = [&](compare_target what, relation how, std::uint64_t number,
+                         const char* value) {
     txn asked;
     asked.blocks.push_back({{{single_key("none"), what, how, number, value}}, {}, {}});
     return s.read(asked)->blocks.at(0).succeeded;
   };
-  for (const auto what :
-       {compared::version, compared::created, compared::modified, compared::lease}) {
+  for (const auto what : {compare_target::version, compare_target::created,
+                          compare_target::modified, compare_target::lease}) {
     EXPECT_TRUE(holds(what, relation::equal, 0, ""));
     EXPECT_TRUE(holds(what, relation::less, 1, ""));
     EXPECT_FALSE(holds(what, relation::unequal, 0, ""));
   }
-  EXPECT_FALSE(holds(compared::value, relation::equal, 0, ""));
-  EXPECT_FALSE(holds(compared::value, relation::unequal, 0, "x"));
+  EXPECT_FALSE(holds(compare_target::value, relation::equal, 0, ""));
+  EXPECT_FALSE(holds(compare_target::value, relation::unequal, 0, "x"));
 }
 
 TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
@@ -229,7 +230,8 @@ TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
   s.apply(put{"a2", "y", {}});
   const auto holds = [&](const char* value) {
     txn asked;
-    asked.blocks.push_back({{{{"a", "b"}, compared::value, relation::less, 0, value}}, {}, {}});
+    asked.blocks.push_back(
+      {{{{"a", "b"}, compare_target::value, relation::less, 0, value}}, {}, {}});
     return s.read(asked)->blocks.at(0).succeeded;
   };
   EXPECT_TRUE(holds("z"));
@@ -303,7 +305,7 @@ TEST(a_lease, takes_only_what_hangs_on_it) {
   s.apply(erase{"erased", {}});
   put_with("moved", 2);
   const auto before = s.current();
-  EXPECT_EQ(s.execute(lease_revocation{lease_id{1}}).at.value, before.value + 1);
+  EXPECT_EQ(s.execute(lease_revocation{lease_id{1}}).at_revision.value, before.value + 1);
   EXPECT_FALSE(s.get("stays").value);
   EXPECT_TRUE(s.get("moved").value);
   EXPECT_TRUE(s.get("detached").value);
@@ -327,9 +329,9 @@ TEST(an_erasure, of_any_size_is_done_in_steps_unless_the_transaction_does_more) 
     done = s.erase_some(1'000);
     ASSERT_LE(left - s.size(), 1'000U);
   }
-  EXPECT_EQ(done->at.value, before.value + 1);
-  EXPECT_EQ(done->at, s.current());
-  EXPECT_EQ(std::get<erase_done>(done->done.blocks[0].steps[0]).count,
+  EXPECT_EQ(done->at_revision.value, before.value + 1);
+  EXPECT_EQ(done->at_revision, s.current());
+  EXPECT_EQ(std::get<erase_done>(done->results.blocks[0].steps[0]).count,
             limits::keys_per_change_max + 1);
   EXPECT_EQ(s.size(), 0U);
 }

@@ -89,7 +89,7 @@ inline std::vector<record> found_in(const naive_store::table& in_table, const ra
         && (!what.created_max || x.created <= what.created_max))
       out.push_back(x);
   const auto before = [&](const record& a, const record& b) {
-    switch (what.by) {
+    switch (what.sort_by) {
     case ordering::version:
       return a.version < b.version;
     case ordering::created:

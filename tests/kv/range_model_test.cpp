@@ -41,19 +41,20 @@ public:
     for (int i = 0; i < 4; ++i) {
       const auto query = random_query();
       const auto found = fast_.range(query);
-      if (query.at && (query.at < fast_.readable_from() || query.at > fast_.current())) {
+      if (query.at_revision
+          && (query.at_revision < fast_.readable_from() || query.at_revision > fast_.current())) {
         ASSERT_FALSE(found);
         ASSERT_EQ(found.error().at,
-                  query.at > fast_.current() ? fast_.current() : fast_.readable_from());
+                  query.at_revision > fast_.current() ? fast_.current() : fast_.readable_from());
         continue;
       }
       ASSERT_TRUE(found) << to_string(found.error());
-      const auto& then = slow_.at(query.at.value);
-      ASSERT_EQ(found->records, found_in(then, query)) << "at " << query.at.value;
+      const auto& then = slow_.at(query.at_revision.value);
+      ASSERT_EQ(found->records, found_in(then, query)) << "at " << query.at_revision.value;
       auto all = query;
       all.limit = 0;
       ASSERT_EQ(found->more, found->records.size() < found_in(then, all).size());
-      if (query.counted) {
+      if (query.with_count) {
         range_query bare;
         bare.keys = query.keys;
         ASSERT_EQ(found->count, found_in(then, bare).size());
@@ -79,12 +80,12 @@ private:
   range_query random_query() {
     range_query out;
     out.keys = keys();
-    out.at = revision{draw_.chance(50) ? 0 : draw_.below(slow_.current() + 3)};
+    out.at_revision = revision{draw_.chance(50) ? 0 : draw_.below(slow_.current() + 3)};
     out.limit = draw_.chance(50) ? 0 : draw_.below(5);
-    out.by = static_cast<ordering>(draw_.chance(60) ? 1 : draw_.between(1, 5));
+    out.sort_by = static_cast<ordering>(draw_.chance(60) ? 1 : draw_.between(1, 5));
     out.descending = draw_.chance(40);
     out.keys_only = draw_.chance(20);
-    out.counted = draw_.chance(50);
+    out.with_count = draw_.chance(50);
     if (draw_.chance(20))
       out.modified_min = revision{draw_.below(slow_.current() + 1)};
     if (draw_.chance(20))
@@ -110,7 +111,8 @@ private:
     auto& block = what.blocks.emplace_back();
     const auto asked = key();
     const auto version = draw_.below(3);
-    block.when.push_back({single_key(asked), compared::version, relation::equal, version, {}});
+    block.conditions.push_back(
+      {single_key(asked), compare_target::version, relation::equal, version, {}});
     for (auto* branch : {&block.then, &block.otherwise})
       for (std::uint64_t i = draw_.below(4); i > 0; --i)
         branch->push_back(random_step());
@@ -120,10 +122,10 @@ private:
     const auto is = model.now().count(asked) != 0 ? model.now().at(asked).version : 0;
     const auto done = fast_.execute(change{what});
     ASSERT_EQ(done.outcome, errc::none);
-    ASSERT_EQ(done.done.blocks.at(0).succeeded, is == version);
+    ASSERT_EQ(done.results.blocks.at(0).succeeded, is == version);
     const auto& steps = is == version ? block.then : block.otherwise;
     for (std::size_t i = 0; i < steps.size(); ++i)
-      ASSERT_NO_FATAL_FAILURE(repeat(steps[i], done.done.blocks[0].steps.at(i), model));
+      ASSERT_NO_FATAL_FAILURE(repeat(steps[i], done.results.blocks[0].steps.at(i), model));
   }
 
   txn_step random_step() {
@@ -136,7 +138,8 @@ private:
     return put_step{key(), value(), lease_id{lease}, false, false, true};
   }
 
-  static void repeat(const txn_step& what, const step_done& done, naive_store::change& model) {
+  static void repeat(const txn_step& what, const txn_step_result& done,
+                     naive_store::change& model) {
     const auto before = model.now();
     if (const auto* put = std::get_if<put_step>(&what)) {
       model.put(put->key, std::string{put->value.view()}, put->lease.value);

@@ -54,7 +54,7 @@ public:
       if (auto* batch = std::get_if<watch_batch>(&x.update))
         hear(*batch);
       else if (auto* over = std::get_if<watch_ended>(&x.update))
-        ended[over->id.value] = over->why.code;
+        ended[over->id.value] = over->reason.code;
     }
   }
 
@@ -63,8 +63,8 @@ public:
     under_way[x.id.value] = true;
     told[x.id.value] = std::max(told[x.id.value], x.next.value);
     for (const auto& each : x.events)
-      heard[x.id.value].emplace_back(each.now.modified.value, each.now.key,
-                                     each.erased ? "-" : std::string{each.now.value.view()});
+      heard[x.id.value].emplace_back(each.current.modified.value, each.current.key,
+                                     each.erased ? "-" : std::string{each.current.value.view()});
   }
 
   void take(std::uint64_t id) {
@@ -145,10 +145,10 @@ TEST_F(watched_store, says_where_history_begins_to_those_who_are_too_late) {
   const auto news = w.take_updates();
   ASSERT_EQ(news.size(), 1u);
   const auto& over = std::get<watch_ended>(news[0].update);
-  EXPECT_EQ(over.why.code, errc::compacted);
-  EXPECT_EQ(over.at, s.current());
+  EXPECT_EQ(over.reason.code, errc::compacted);
+  EXPECT_EQ(over.at_revision, s.current());
   w.start(me, watch_of(2, single_key("a"), 3), s);
-  w.start(me, watch_of(3, single_key("a"), over.at.value), s);
+  w.start(me, watch_of(3, single_key("a"), over.at_revision.value), s);
   look();
   EXPECT_EQ(ended[2], errc::compacted);
   EXPECT_EQ(heard[3], (std::vector<change>{{4, "a", "3"}}));
@@ -199,7 +199,7 @@ TEST_F(watched_store, marks_how_far_all_have_come_but_those_who_are_late) {
   ASSERT_EQ(news.size(), 1u);
   const auto& mark = std::get<watch_mark>(news[0].update);
   EXPECT_EQ(mark.next.value, s.current().value + 1);
-  EXPECT_EQ(mark.behind, std::vector<watch_id>{watch_id{1}});
+  EXPECT_EQ(mark.lagging, std::vector<watch_id>{watch_id{1}});
   w.notify_progress();
   EXPECT_TRUE(w.take_updates().empty()) << "nothing is new";
 }

@@ -38,7 +38,7 @@ shared_bytes write(std::uint64_t sequence, kv::write what) {
 kv::txn swap() {
   kv::comparison is_there;
   is_there.keys = {"a", {}};
-  is_there.how = kv::relation::greater;
+  is_there.op = kv::relation::greater;
   kv::put_step to_a;
   to_a.key = "a";
   to_a.value = std::string{"2"};
@@ -87,7 +87,7 @@ std::vector<std::pair<std::string, shared_bytes>> procedure_entries() {
 machine state(std::uint16_t level, bool with_procedures = false) {
   auto build = membership::this_build;
   build.feature_level = level;
-  const membership::founder self{
+  const membership::initial_member self{
     "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(build)};
   const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
   machine out;
@@ -193,7 +193,7 @@ TEST(formats, keep_where_the_history_on_disks_begins) {
   EXPECT_TRUE(view_snapshot(image)) << "a snapshot for etcd is made of it";
   const auto chunk = kv::chunk::read(base::from_hexadecimal(golden()["chunk"]));
   ASSERT_TRUE(chunk) << to_string(chunk.error());
-  EXPECT_EQ(chunk->events().front().position.at, revision{3});
+  EXPECT_EQ(chunk->events().front().position.at_revision, revision{3});
 }
 
 TEST(formats, keep_which_entry_of_a_procedure_was_refused) {

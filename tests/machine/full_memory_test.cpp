@@ -42,14 +42,14 @@ kv::txn all_of(std::vector<kv::txn_step> steps) {
 }
 
 kv::comparison is_there(const std::string& key) {
-  return {kv::single_key(key), kv::compared::version, kv::relation::greater, 0, {}};
+  return {kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
 }
 
 /// The machine of a cluster of one node, whose data is above any limit of some bytes.
 class full_memory : public testing::Test {
 public:
   full_memory() {
-    const membership::founder self{
+    const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(membership::this_build)};
     const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
     raft::entry first;

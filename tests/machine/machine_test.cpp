@@ -35,7 +35,7 @@ struct planted {
 class written_log {
 public:
   written_log() {
-    membership::founder self{"n1", "h1", storage_id{7, 1}, {}, {}};
+    membership::initial_member self{"n1", "h1", storage_id{7, 1}, {}, {}};
     change(membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value());
   }
 

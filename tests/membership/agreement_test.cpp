@@ -13,8 +13,8 @@
 namespace quorate::membership {
 namespace {
 
-std::vector<founder> three() {
-  std::vector<founder> out;
+std::vector<initial_member> three() {
+  std::vector<initial_member> out;
   for (std::uint64_t i = 1; i <= 3; ++i)
     out.push_back({"n" + std::to_string(i), "host-" + std::to_string(i), storage_id{i, i},
                    boot_number{i, 7}, this_build});

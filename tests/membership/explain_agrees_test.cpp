@@ -40,7 +40,7 @@ stand_in_driver leader_of(const nodes_config& config, const sight& seen) {
 explanation explanation_of(stand_in_driver& driver, node_id id) {
   auto reply = std::get<ops::explain_reply>(driver.ask(ops::explain_request{id}));
   EXPECT_EQ(reply.refusal.code, errc::none) << to_string(id);
-  return reply.about;
+  return reply.details;
 }
 
 bool names(const std::vector<node_id>& ids, node_id id) {

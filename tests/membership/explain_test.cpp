@@ -225,8 +225,8 @@ TEST(explain, says_what_is_in_flight) {
   auto driver = young_leader(usual());
   driver.ask(park_intent{node_id{6}, false});
   const auto reply = std::get<ops::explain_reply>(driver.ask(ops::explain_request{node_id{7}}));
-  EXPECT_EQ(reply.about.next.front().refusal, errc::transition_in_flight);
-  EXPECT_EQ(guard_of(reply.about, "nothing_in_flight").value, "park is in flight, to version 41");
+  EXPECT_EQ(reply.details.next.front().refusal, errc::transition_in_flight);
+  EXPECT_EQ(guard_of(reply.details, "nothing_in_flight").value, "park is in flight, to version 41");
 }
 
 TEST(explain, is_answered_by_a_leader_only) {

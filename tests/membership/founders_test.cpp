@@ -114,7 +114,7 @@ private:
     auto& x = nodes_[i];
     if (x.process)
       return;
-    charter wants;
+    bootstrap_config wants;
     wants.cluster_name = "home";
     const bool named = std::find(x.list.begin(), x.list.end(), i) != x.list.end();
     for (const auto other : x.list)
@@ -129,8 +129,8 @@ private:
       found.entries = {x.durable.entry->entry()};
     ++x.durable.boots;
     x.process = std::make_unique<bootstrapper>(
-      wants, founder{name(i), name(i), x.durable.storage, {x.durable.boots, 1}, this_build}, found,
-      base::random{draw_.next()}, now_ms_);
+      wants, initial_member{name(i), name(i), x.durable.storage, {x.durable.boots, 1}, this_build},
+      found, base::random{draw_.next()}, now_ms_);
   }
 
   void crash(std::size_t i, bool loses_write) {

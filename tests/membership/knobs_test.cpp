@@ -43,7 +43,7 @@ reconfigure_reply done(stand_in_driver& driver, intent want, op_id op = {}) {
 
 std::string summary_of(stand_in_driver& driver, std::uint32_t node) {
   return std::get<ops::explain_reply>(driver.ask(ops::explain_request{node_id{node}}))
-    .about.summary;
+    .details.summary;
 }
 
 bool contains(const std::string& text, const std::string& part) {

@@ -59,10 +59,10 @@ private:
     auto& read = std::get<kv::store_request>(request.content);
     EXPECT_TRUE(kv::check_request(read));
     if (const auto* range = std::get_if<kv::range_request>(&read))
-      return answer(kv::store_reply{kv::range_reply{leader.store.range(range->what).value(), {}}});
+      return answer(kv::store_reply{kv::range_reply{leader.store.range(range->query).value(), {}}});
     if (const auto* reads = std::get_if<kv::txn_read_request>(&read))
       return answer(
-        kv::store_reply{kv::txn_read_reply{leader.store.read(reads->what).value(), {}}});
+        kv::store_reply{kv::txn_read_reply{leader.store.read(reads->transaction).value(), {}}});
     if (!GetParam())
       return answer(make_error(errc::feature_level_too_low));
     polls_[leader.send(std::get<kv::poll_request>(read))] = id;

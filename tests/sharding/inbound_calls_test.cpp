@@ -33,7 +33,7 @@ protected:
     out.number = 0;
     out.token = revision{70};
     out.round = round;
-    out.at_most_ms = 1'000;
+    out.timeout_ms = 1'000;
     out.key = std::move(key);
     return out;
   }
@@ -242,7 +242,7 @@ TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
   receive(ann, 1, call_for("a"));
   receive(ann, 2, call_for("a"));
   auto patient = call_for("a");
-  patient.at_most_ms = 5'000;
+  patient.timeout_ms = 5'000;
   receive(ann, 3, patient);
   look();
   calls_.handled(only_run(), {}, 1'000);

@@ -68,7 +68,7 @@ TEST_F(a_caller, connects_to_the_holder_and_sends_what_waits_in_order) {
   look();
   EXPECT_EQ(sent(), (ids{first, second}));
   EXPECT_EQ(last_.sent.front().message.content.token, n2_.token);
-  EXPECT_EQ(last_.sent.front().message.content.at_most_ms, 998U);
+  EXPECT_EQ(last_.sent.front().message.content.timeout_ms, 998U);
 }
 
 TEST_F(a_caller, hears_the_answer_once) {

@@ -181,9 +181,9 @@ TEST(a_plan, is_not_made_anew_for_shards_that_are_taken) {
   x.on_change({record(keys.member("p1"), "1 - ", revision{1})}, revision{1}, 10);
   ASSERT_TRUE(x.next_request(10));
   kv::change_result done;
-  done.at = revision{2};
-  done.done.blocks.resize(1);
-  done.done.blocks.front().succeeded = true;
+  done.at_revision = revision{2};
+  done.results.blocks.resize(1);
+  done.results.blocks.front().succeeded = true;
   x.on_reply(kv::store_reply{done}, 11);
   x.on_change(
     {record(keys.step(), "1", revision{2}), record(keys.assigned("p1", 0), "", revision{2})},

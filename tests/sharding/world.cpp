@@ -211,7 +211,7 @@ store_response world::execute_now(const request& what) {
   }
   const auto& asked = std::get<kv::store_request>(what.content);
   if (const auto* range = std::get_if<kv::range_request>(&asked)) {
-    auto found = store_.range(range->what);
+    auto found = store_.range(range->query);
     return found
              ? store_response{kv::store_reply{kv::range_reply{std::move(*found), store_.current()}}}
              : store_response{found.error()};
@@ -230,10 +230,10 @@ void world::end_leases() {
   kv::housekeeping over;
   for (const auto& [id, until_ms] : leases_)
     if (until_ms <= now_ms())
-      over.lease_ends.push_back(id);
-  if (over.lease_ends.empty())
+      over.expired_leases.push_back(id);
+  if (over.expired_leases.empty())
     return;
-  for (const auto id : over.lease_ends)
+  for (const auto id : over.expired_leases)
     leases_.erase(id);
   store_.execute(over);
 }
@@ -255,7 +255,7 @@ void world::send_news() {
         x.world_.watches_.acknowledge(x.watcher_, batch->id);
         x.world_.send_news();
       } else if (const auto* ended = std::get_if<kv::watch_ended>(&what)) {
-        x.work_.on_watch_event(ended->id, ended->why, x.world_.now_ms());
+        x.work_.on_watch_event(ended->id, ended->reason, x.world_.now_ms());
       }
       x.act();
     });

@@ -48,14 +48,14 @@ TEST(many_watches, with_long_keys_are_sent_in_several_frames_and_in_order) {
     kv::watch_begin begin;
     begin.id = kv::watch_id{id};
     begin.keys = kv::single_key(std::string(limits::key_bytes_max, 'k'));
-    calls.all.emplace_back(begin);
+    calls.requests.emplace_back(begin);
   }
   auto ends = greeted(peer_role::operator_);
   std::uint64_t last = 0;
   for (const auto& batch : split_into_frames(calls)) {
     EXPECT_TRUE(ends.dialer.send(batch));
     ends.settle();
-    for (const auto& request : batch.all)
+    for (const auto& request : batch.requests)
       EXPECT_EQ(std::get<kv::watch_begin>(request).id.value, ++last);
   }
   EXPECT_EQ(last, count);

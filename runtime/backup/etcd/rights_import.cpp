@@ -13,7 +13,7 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-using auth::verb;
+using auth::operation;
 
 /// More changes of rights than there have been anywhere.
 constexpr std::uint64_t auth_revision_max = std::uint64_t{1} << 62;
@@ -65,11 +65,11 @@ result<void> add_role(auth::registry& registry, std::string_view record) {
   for (const auto& [allows, keys] : parsed->permissions)
     if (!kv::is_empty(keys))
       allowed[{keys.from, keys.to}] |= static_cast<unsigned>(allows);
-  auto done = apply_auth_change(registry, {verb::add_role, {}, parsed->name});
+  auto done = apply_auth_change(registry, {operation::add_role, {}, parsed->name});
   for (auto next = allowed.begin(); done && next != allowed.end(); ++next) {
     const auth::grant permission{static_cast<auth::mode>(next->second),
                                  {next->first.first, next->first.second}};
-    done = apply_auth_change(registry, {verb::grant_keys, {}, parsed->name, {}, permission});
+    done = apply_auth_change(registry, {operation::grant_keys, {}, parsed->name, {}, permission});
   }
   return done;
 }
@@ -79,10 +79,10 @@ result<void> add_user(auth::registry& registry, std::string_view record) {
   const auto parsed = read_user(record);
   if (!parsed)
     return corrupt_auth_error();
-  auto done = apply_auth_change(registry, {verb::add_user, parsed->name, {}, parsed->hash});
+  auto done = apply_auth_change(registry, {operation::add_user, parsed->name, {}, parsed->hash});
   for (const auto& name : parsed->roles)
     if (done && (name == auth::root || registry.find_role(name) != nullptr))
-      done = apply_auth_change(registry, {verb::grant_role, parsed->name, name});
+      done = apply_auth_change(registry, {operation::grant_role, parsed->name, name});
   return done;
 }
 
@@ -100,7 +100,7 @@ result<auth::registry> import_auth(bolt::reader& from) {
     return read.error();
   if (out.revision() != 0)
     out.raise_revision_to(auth->revision + 1);
-  if (auth->enabled && out.apply({verb::enable}, 0) != errc::none)
+  if (auth->enabled && out.apply({operation::enable}, 0) != errc::none)
     return make_error(
       errc::malformed,
       "Auth is enabled in the snapshot, but it has no user root with the role root. "

@@ -25,8 +25,8 @@ bool is_failure(const kv::attempt_result& attempt) {
 
 kv::store_request read_range(kv::key_range keys, std::uint64_t limit) {
   kv::range_request out;
-  out.what.keys = std::move(keys);
-  out.what.limit = limit;
+  out.query.keys = std::move(keys);
+  out.query.limit = limit;
   return out;
 }
 
@@ -155,7 +155,7 @@ fallback_poller::step fallback_poller::record() {
 }
 
 fallback_poller::step fallback_poller::on_recorded(const kv::change_result& written) {
-  const auto& blocks = written.done.blocks; // The first block contains the others.
+  const auto& blocks = written.results.blocks; // The first block contains the others.
   for (std::size_t i = 0; i + 1 < blocks.size(); ++i) {
     const auto& attempt = poll_.poll.results.at(i);
     const bool lost_output = poll_.is_store_full && !is_failure(attempt) && !attempt.text.empty();
@@ -247,7 +247,7 @@ fallback_poller::step fallback_poller::fetch() {
 
 kv::store_request fallback_poller::read_jobs(const std::vector<kv::job_claim>& claims) const {
   kv::txn_read_request out;
-  auto& steps = out.what.blocks.emplace_back().then;
+  auto& steps = out.transaction.blocks.emplace_back().then;
   for (const auto& each : claims)
     for (const auto& key : {keys_.waiting(each.name), keys_.details(each.name)}) {
       kv::range_query query;

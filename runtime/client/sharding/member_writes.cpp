@@ -32,7 +32,7 @@ kv::txn member_writes::join(const shard_layout& layout, const member_value& memb
   const auto joined = read_keys(kv::single_key(keys_.member(process_)));
   const kv::erase_step no_assignments{kv::prefix_range(keys_.prefix() + "assigned/")};
   const kv::comparison has_no_members{
-    kv::prefix_range(keys_.members()), kv::compared::created, kv::relation::equal, 0, {}};
+    kv::prefix_range(keys_.members()), kv::compare_target::created, kv::relation::equal, 0, {}};
   return txns::first_match({
     {{key_absent(keys_.count())}, {put_layout, put_member(member), erase_successor, joined}, {}},
     {{txns::value_equals(keys_.count(), to_text(layout))},
@@ -59,7 +59,7 @@ kv::txn_block member_writes::drain(revision joined, const member_value& member) 
 
 kv::txn member_writes::leave() const {
   kv::txn_block out;
-  out.when = {attached_to(keys_.member(process_), lease_)};
+  out.conditions = {attached_to(keys_.member(process_), lease_)};
   out.then = {erase(keys_.member(process_))};
   erase_reports(out);
   return in_one_block(std::move(out));
@@ -67,7 +67,7 @@ kv::txn member_writes::leave() const {
 
 kv::txn member_writes::verify() const {
   kv::txn_block out;
-  out.when = {attached_to(keys_.member(process_), lease_)};
+  out.conditions = {attached_to(keys_.member(process_), lease_)};
   out.then = {read_keys(kv::single_key(keys_.member(process_))),
               read_keys(kv::prefix_range(keys_.held()))};
   erase_reports(out);
@@ -79,7 +79,7 @@ kv::txn_block member_writes::claim(std::uint32_t number) const {
   const auto assigned = keys_.assigned(process_, number);
   kv::txn_block out;
   if (!mutated(mutant::held_shard_taken))
-    out.when = {txns::key_exists(assigned), key_absent(held)};
+    out.conditions = {txns::key_exists(assigned), key_absent(held)};
   out.then = {put(held, process_, lease_)};
   out.otherwise = {read_keys(kv::single_key(held)), read_keys(kv::single_key(assigned))};
   return out;
@@ -89,7 +89,7 @@ kv::txn_block member_writes::release(std::uint32_t number, revision token) const
   const auto held = keys_.held(number);
   const auto no_assignment = erase(keys_.assigned(process_, number));
   kv::txn_block out;
-  out.when = {token ? created_at(held, token) : attached_to(held, lease_)};
+  out.conditions = {token ? created_at(held, token) : attached_to(held, lease_)};
   out.then = {erase(held), no_assignment};
   out.otherwise = {no_assignment};
   return out;

@@ -73,7 +73,7 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
   if (waits_for_name_ || (is_registered_ && is_check_due_ && !has_new_value_)) {
     is_check_due_ = false;
     kv::range_request look;
-    look.what.keys = kv::single_key(key_of_process(options_.name));
+    look.query.keys = kv::single_key(key_of_process(options_.name));
     return start_request(step::check_entry, kv::store_request{std::move(look)}, now_ms,
                          now_ms + request_timeout_ms());
   }
@@ -173,9 +173,9 @@ void process_entry::on_registration(store_response reply, std::uint64_t now_ms) 
     has_new_value_ = true;
     return backoff_.failed(now_ms, done.error());
   }
-  const auto& blocks = done->done.blocks;
+  const auto& blocks = done->results.blocks;
   const bool is_own = std::any_of(blocks.begin(), blocks.end(),
-                                  [](const kv::block_done& x) { return x.succeeded; });
+                                  [](const kv::block_result& x) { return x.succeeded; });
   is_registered_ = is_own && lease_ == request_lease_;
   waits_for_name_ = !is_own;
   created_ = {};

@@ -22,11 +22,11 @@ std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) 
     return std::nullopt;
   in_flight_for_ = joined_;
   kv::range_request out;
-  out.what.keys = kv::prefix_range(members_prefix_);
-  out.what.by = kv::ordering::created;
-  out.what.descending = true;
-  out.what.limit = can_own_shards_ ? 4 * watched_max : 1;
-  out.what.created_max = revision{joined_.value - 1};
+  out.query.keys = kv::prefix_range(members_prefix_);
+  out.query.sort_by = kv::ordering::created;
+  out.query.descending = true;
+  out.query.limit = can_own_shards_ ? 4 * watched_max : 1;
+  out.query.created_max = revision{joined_.value - 1};
   return request{kv::store_request{std::move(out)}, never};
 }
 
@@ -44,7 +44,7 @@ void coordinator_election::on_reply(store_response response, std::uint64_t now_m
     return;
   }
   state_ = state::waiting;
-  const revision from{reply->store.value + 1};
+  const revision from{reply->store_revision.value + 1};
   watched_.clear();
   for (const auto& older : reply->found.records)
     if (const auto value = read_member_value(older.value.view());

@@ -184,7 +184,7 @@ private:
   void refuse_layout(std::string_view recorded);
   void on_joined(const kv::change_result& done);
   void on_batch_applied(const kv::change_result& done, std::uint64_t now_ms);
-  void on_claimed(shard& entry, const kv::block_done& done, revision applied_at,
+  void on_claimed(shard& entry, const kv::block_result& done, revision applied_at,
                   std::uint64_t now_ms);
 
   shard_options options_;

@@ -15,7 +15,7 @@ constexpr std::size_t shards_per_batch_max = 100;
 /// Until it is tried again to take a shard that another process still holds.
 constexpr std::uint64_t claim_retry_ms = 50;
 
-const kv::record* first_record_of(const kv::step_done& x) {
+const kv::record* first_record_of(const kv::txn_step_result& x) {
   const auto* range = std::get_if<kv::range_result>(&x);
   return range != nullptr && !range->records.empty() ? &range->records.front() : nullptr;
 }
@@ -146,7 +146,7 @@ void shard_owner::on_reply(store_response reply, std::uint64_t now_ms) {
 /// The process's previous incarnation doesn't count: the only member may change the layout.
 void shard_owner::on_successor_published(const kv::change_result& done) {
   is_successor_ = true;
-  const auto& steps = done.done.blocks.at(0).steps;
+  const auto& steps = done.results.blocks.at(0).steps;
   const auto* layout = first_record_of(steps.at(0));
   if (layout == nullptr || layout->value.view() == to_text(options_.layout()))
     return;
@@ -157,7 +157,7 @@ void shard_owner::on_successor_published(const kv::change_result& done) {
 
 void shard_owner::on_verified(const kv::change_result& done) {
   reports_.rewrite_all();
-  const auto& block = done.done.blocks.at(0);
+  const auto& block = done.results.blocks.at(0);
   const auto* member = block.succeeded ? first_record_of(block.steps.at(0)) : nullptr;
   has_diverged_ = member == nullptr || member->created != joined_;
   if (has_diverged_)
@@ -176,7 +176,7 @@ void shard_owner::on_verified(const kv::change_result& done) {
 }
 
 void shard_owner::on_joined(const kv::change_result& done) {
-  const auto& last = done.done.blocks.back();
+  const auto& last = done.results.blocks.back();
   const auto* found = last.steps.empty() ? nullptr : first_record_of(last.steps.back());
   if (last.succeeded && found != nullptr) {
     joined_ = found->created;
@@ -198,9 +198,9 @@ void shard_owner::refuse_layout(std::string_view recorded) {
 }
 
 void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t now_ms) {
-  const auto& blocks = done.done.blocks;
+  const auto& blocks = done.results.blocks;
   std::size_t index = 0;
-  const auto next_block = [&]() -> const kv::block_done& {
+  const auto next_block = [&]() -> const kv::block_result& {
     return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block);
   };
   for (const auto number : released_) {
@@ -208,18 +208,18 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
     auto& entry = shards_.at(number);
     entry.token = {};
     entry.claim_in_doubt = entry.is_releasing = false;
-    entry.update_assignment(false, done.at);
-    last_release_revision_ = done.at;
+    entry.update_assignment(false, done.at_revision);
+    last_release_revision_ = done.at_revision;
     reconcile(number, entry, now_ms);
   }
   for (const auto number : claimed_) {
     auto& x = shards_.at(number);
-    on_claimed(x, next_block(), done.at, now_ms);
+    on_claimed(x, next_block(), done.at_revision, now_ms);
     reconcile(number, x, now_ms);
   }
 }
 
-void shard_owner::on_claimed(shard& entry, const kv::block_done& done, revision applied_at,
+void shard_owner::on_claimed(shard& entry, const kv::block_result& done, revision applied_at,
                              std::uint64_t now_ms) {
   entry.claim_in_doubt = false;
   entry.update_assignment(done.succeeded || first_record_of(done.steps.at(1)) != nullptr,

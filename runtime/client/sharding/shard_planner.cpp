@@ -244,10 +244,10 @@ void shard_coordinator::on_reply(store_response reply, std::uint64_t now_ms) {
   request_in_flight_ = false;
   due_ms_ = now_ms;
   const auto done = to_change_result(std::move(reply));
-  if (!done || done->done.blocks.empty() || !done->done.blocks.front().succeeded)
+  if (!done || done->results.blocks.empty() || !done->results.blocks.front().succeeded)
     return backoff_.failed(now_ms); // What it knows is outdated, or it isn't the first any more.
   backoff_.succeeded();
-  last_write_revision_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at;
+  last_write_revision_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at_revision;
 }
 
 bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {

@@ -47,31 +47,31 @@ const char* audit_name(request_class request) {
   return "access";
 }
 
-const char* audit_name(auth::verb operation) {
+const char* audit_name(auth::operation operation) {
   switch (operation) {
-  case auth::verb::enable:
+  case auth::operation::enable:
     return "enable_auth";
-  case auth::verb::disable:
+  case auth::operation::disable:
     return "disable_auth";
-  case auth::verb::add_user:
+  case auth::operation::add_user:
     return "add_user";
-  case auth::verb::remove_user:
+  case auth::operation::remove_user:
     return "remove_user";
-  case auth::verb::set_password:
+  case auth::operation::set_password:
     return "set_password";
-  case auth::verb::grant_role:
+  case auth::operation::grant_role:
     return "grant_role";
-  case auth::verb::revoke_role:
+  case auth::operation::revoke_role:
     return "revoke_role";
-  case auth::verb::add_role:
+  case auth::operation::add_role:
     return "add_role";
-  case auth::verb::remove_role:
+  case auth::operation::remove_role:
     return "remove_role";
-  case auth::verb::grant_keys:
+  case auth::operation::grant_keys:
     return "grant_permission";
-  case auth::verb::revoke_keys:
+  case auth::operation::revoke_keys:
     return "revoke_permission";
-  case auth::verb::keep_token:
+  case auth::operation::store_token:
     break;
   }
   return "issue_token";
@@ -98,8 +98,8 @@ request_class class_of(const kv::store_request& request) {
   if (const auto* query = std::get_if<auth::question>(&request)) {
     if (auth::reports_failed_login(*query))
       return request_class::login;
-    const bool is_admission = query->about == auth::topic::any_user
-                              || query->about == auth::topic::root;
+    const bool is_admission = query->subject == auth::topic::any_user
+                              || query->subject == auth::topic::root;
     return is_admission ? request_class::other : request_class::auth;
   }
   return std::visit(
@@ -143,11 +143,11 @@ void audit_trail::observe(const applied_auth_change& applied) {
     return;
   const auto& change = request->content;
   auto& record = append(audit_kind::auth_change);
-  record.operation = audit_name(change.what);
+  record.operation = audit_name(change.op);
   record.requester = audit_text(requester.user);
   record.user = audit_text(change.user);
   record.role = audit_text(change.role);
-  if (change.what == auth::verb::grant_keys)
+  if (change.op == auth::operation::grant_keys)
     record.access = audit_name(change.permission.allows);
   record.key = audit_text(change.permission.keys.from);
   record.range_end = audit_text(change.permission.keys.to);
@@ -162,19 +162,19 @@ void audit_trail::observe(request_class request, const std::string& requester,
     if constexpr (std::is_same_v<type, error>) {
       record_if_denied(request, requester, content);
     } else if constexpr (std::is_same_v<type, kv::refusal>) {
-      record_if_denied(request, requester, content.why);
+      record_if_denied(request, requester, content.reason);
     } else if constexpr (base::is_one_of<type, kv::write_result, kv::change_result>) {
       if (is_denial(content.outcome)) // The permission was revoked while the write was in flight.
         record_if_denied(request, requester, make_error(content.outcome));
     } else if constexpr (std::is_same_v<type, kv::procedure_reply>) {
-      const auto code = content.outcome != errc::none ? content.outcome : content.answer.failure;
+      const auto code = content.outcome != errc::none ? content.outcome : content.output.failure;
       if (is_denial(code))
         record_if_denied(request, requester, make_error(code));
     } else if constexpr (std::is_same_v<type, kv::image_part>) {
-      if (content.facts) {
+      if (content.metadata) {
         auto& record = append(audit_kind::backup);
         record.requester = audit_text(requester);
-        record.revision = content.facts->store.value;
+        record.revision = content.metadata->store_revision.value;
       }
     }
   };
@@ -188,9 +188,9 @@ void audit_trail::observe(request_class request, const std::string& requester,
     record_if_denied(request_class::membership, requester, transfer->refusal);
 }
 
-void audit_trail::observe(const kv::watch_news& update) {
+void audit_trail::observe(const kv::watch_notification& update) {
   if (const auto* ended = std::get_if<kv::watch_ended>(&update))
-    record_if_denied(request_class::watch, {}, ended->why); // The message names the user.
+    record_if_denied(request_class::watch, {}, ended->reason); // The message names the user.
 }
 
 std::vector<audit_record> audit_trail::records() const {

@@ -52,7 +52,7 @@ public:
   /// Records the reply if it is a denial, or the first part of a backup.
   void observe(request_class request, const std::string& requester, const reply_body& body);
   /// Records a watch that was denied, or has lost its permission.
-  void observe(const kv::watch_news& update);
+  void observe(const kv::watch_notification& update);
 
   std::vector<audit_record> records() const;
   /// Includes the suppressed denials.

@@ -29,7 +29,7 @@ void archive::open(archive_contents found) {
   found_on_disk_ = std::move(found.chunks);
 }
 
-std::vector<archive_order> archive::take_disk_requests() {
+std::vector<archive_io_request> archive::take_disk_requests() {
   return std::exchange(disk_requests_, {});
 }
 
@@ -51,7 +51,7 @@ void archive::add(const stored_chunk& next) {
   const auto around = chunks_.lower_bound(name.to);
   const bool is_known = around != chunks_.end() && !(name.from < around->second.name.from);
   if (name.cluster != cluster_ || !(name.from < name.to) || is_known)
-    return disk_requests_.push_back({archive_order::verb::drop, name, {}});
+    return disk_requests_.push_back({archive_io_request::operation::drop, name, {}});
   for (auto other = chunks_.upper_bound(name.from);
        other != chunks_.end() && !(name.to < other->first);)
     other = other->second.name.from < name.from ? std::next(other) : erase(other);
@@ -68,7 +68,7 @@ bool archive::is_chunk_due(const store& source) const {
                        - events.byte_sum_before(next_->number)
                        - count * history::event_overhead_bytes;
   constexpr std::uint64_t numbers_bytes = 16;
-  return next_->position.at <= source.readable_from()
+  return next_->position.at_revision <= source.readable_from()
          || waiting + count * numbers_bytes >= settings_.chunk_bytes;
 }
 
@@ -77,8 +77,9 @@ void archive::advance_cursor(const store& source) {
   auto& [number, position] = *next_;
   const auto rev = events.event_at(number++).rev;
   if (number != source.events_end() && events.event_at(number).rev == rev)
-    position = {
-      rev, rev == position.at && !mutated(mutant::chunk_misnumbers_events) ? position.skip + 1 : 1};
+    position = {rev, rev == position.at_revision && !mutated(mutant::chunk_misnumbers_events)
+                       ? position.skip + 1
+                       : 1};
   else
     position = {revision{rev.value + 1}, 0};
 }
@@ -106,7 +107,7 @@ void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool h
     return;
   auto content = out.finish(name);
   add({name, content.size()});
-  disk_requests_.push_back({archive_order::verb::write, name, std::move(content)});
+  disk_requests_.push_back({archive_io_request::operation::write, name, std::move(content)});
 }
 
 // -- what goes ------------------------------------------------------------------------------------
@@ -119,7 +120,7 @@ revision archive::compaction_target(std::uint64_t log_time_ms) const {
         && left <= bytes_max_ - bytes_max_ / headroom_divisor)
       break;
     left -= each.bytes;
-    out = revision{end.at.value + (end.skip != 0 ? 1 : 0)};
+    out = revision{end.at_revision.value + (end.skip != 0 ? 1 : 0)};
   }
   return out;
 }
@@ -140,7 +141,7 @@ void archive::stop() {
 
 void archive::drop_all() {
   for (const auto& each : std::exchange(found_on_disk_, {}))
-    disk_requests_.push_back({archive_order::verb::drop, each.name, {}});
+    disk_requests_.push_back({archive_io_request::operation::drop, each.name, {}});
   while (!chunks_.empty())
     erase(chunks_.begin());
 }
@@ -152,7 +153,7 @@ void archive::drop(const chunk_name& name) {
 }
 
 archive::chunks::iterator archive::erase(chunks::iterator it) {
-  disk_requests_.push_back({archive_order::verb::drop, it->second.name, {}});
+  disk_requests_.push_back({archive_io_request::operation::drop, it->second.name, {}});
   bytes_ -= it->second.bytes;
   return chunks_.erase(it);
 }
@@ -161,7 +162,8 @@ archive::chunks::iterator archive::erase(chunks::iterator it) {
 
 const chunk_name* archive::find(const history_position& position) const {
   const auto found = chunks_.upper_bound(position);
-  return found != chunks_.end() && found->second.name.has(position) ? &found->second.name : nullptr;
+  return found != chunks_.end() && found->second.name.contains(position) ? &found->second.name
+                                                                         : nullptr;
 }
 
 } // namespace quorate::kv

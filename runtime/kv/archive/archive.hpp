@@ -72,7 +72,7 @@ public:
     return next_ && !(position < next_->position);
   }
   void read(const chunk_name& name) {
-    disk_requests_.push_back({archive_order::verb::read, name, {}});
+    disk_requests_.push_back({archive_io_request::operation::read, name, {}});
   }
 
   std::uint64_t bytes() const noexcept {
@@ -81,7 +81,7 @@ public:
   bool has_disk_requests() const noexcept {
     return !disk_requests_.empty();
   }
-  std::vector<archive_order> take_disk_requests();
+  std::vector<archive_io_request> take_disk_requests();
 
 private:
   /// One event, as the store numbers it and as all replicas do.
@@ -102,7 +102,7 @@ private:
   chunks chunks_;                           ///< By their ends. None lies within another.
   std::vector<stored_chunk> found_on_disk_; ///< Until the cluster is known.
   std::optional<cursor> next_;
-  std::vector<archive_order> disk_requests_;
+  std::vector<archive_io_request> disk_requests_;
 };
 
 } // namespace quorate::kv

@@ -33,11 +33,12 @@ bool read_archived_content(base::decoder& in, archived_content& x) {
 bool assign_positions(const chunk_name& name, std::vector<archived_event>& events) {
   auto next = name.from;
   for (auto& archived : events) {
-    const auto rev = archived.position.at;
-    if (rev < next.at || archived.before.modified > rev || (!archived.before && !archived.after)
+    const auto rev = archived.position.at_revision;
+    if (rev < next.at_revision || archived.before.modified > rev
+        || (!archived.before && !archived.after)
         || (archived.after && archived.after.modified != rev))
       return false;
-    archived.position.skip = rev == next.at ? next.skip : 0;
+    archived.position.skip = rev == next.at_revision ? next.skip : 0;
     next = {rev, archived.position.skip + 1};
   }
   return !events.empty() && !(name.to < next);
@@ -61,7 +62,7 @@ result<chunk> chunk::read(shared_bytes content) {
   if (std::uint16_t format = 0; in.value(format) && format != chunk_format)
     in.fail("a chunk of the unknown format " + std::to_string(format));
   for (archived_event next; in.view(next.key) && !next.key.empty(); next = {})
-    if (in.value(next.position.at) && read_archived_content(in, next.before)
+    if (in.value(next.position.at_revision) && read_archived_content(in, next.before)
         && read_archived_content(in, next.after))
       out.events_.push_back(next);
   if (in.value(out.name_) && !assign_positions(out.name_, out.events_))

@@ -19,9 +19,9 @@ void chunk_search::on(chunk_read from_disk) {
       || !(read->name().to == name.to))
     return local_archive_.drop(name);
   const auto answered = [&](const request& each) {
-    if (name.has(each.from))
+    if (name.contains(each.from))
       results_.to_members.push_back({each.requester, chunk_reply{each.from, from_disk.content}});
-    return name.has(each.from);
+    return name.contains(each.from);
   };
   requests_.erase(std::remove_if(requests_.begin(), requests_.end(), answered), requests_.end());
   complete_searches(std::move(read).value());
@@ -37,7 +37,7 @@ void chunk_search::on(node_id from, chunk_reply message) {
   if (it == searches_.end())
     return;
   auto read = chunk::read(std::move(message.content));
-  if (read && read->name().cluster == cluster_ && read->name().has(message.from)) {
+  if (read && read->name().cluster == cluster_ && read->name().contains(message.from)) {
     preferred_peer_ = from;
     complete_searches(std::move(read).value());
   } else if (it->second.awaited_peer == from) {

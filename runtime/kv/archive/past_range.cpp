@@ -17,27 +17,28 @@ namespace {
 /// Equal ones stay in the order of their keys, also where the others descend.
 bool precedes_in_reply(const range_query& query, const record& a, const record& b) {
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
-  if (query.by == ordering::key)
+  if (query.sort_by == ordering::key)
     return low.key < high.key;
-  return sorts_before(query.by, low, high) || (!sorts_before(query.by, high, low) && a.key < b.key);
+  return sorts_before(query.sort_by, low, high)
+         || (!sorts_before(query.sort_by, high, low) && a.key < b.key);
 }
 
 bool needs_values(const range_query& query) {
-  return !query.keys_only || query.by == ordering::value;
+  return !query.keys_only || query.sort_by == ordering::value;
 }
 
 } // namespace
 
 past_range::past_range(range_query spec, std::size_t bytes_max)
   : query_(std::move(spec)),
-    bytes_max_(query_.by == ordering::key ? bytes_max
-                                          : std::max(bytes_max, limits::txn_reply_bytes_max)),
-    next_{revision{query_.at.value + 1}, 0} {
+    bytes_max_(query_.sort_by == ordering::key ? bytes_max
+                                               : std::max(bytes_max, limits::txn_reply_bytes_max)),
+    next_{revision{query_.at_revision.value + 1}, 0} {
   // nop
 }
 
 void past_range::add_chunk(const chunk& from, const store& source) {
-  QUORATE_CHECK(from.name().has(next_), "at", next_.at.value);
+  QUORATE_CHECK(from.name().contains(next_), "at", next_.at_revision.value);
   const history_position memory{revision{source.readable_from().value + 1}, 0};
   for (auto archived = from.first_at_or_after(next_), end = from.first_at_or_after(memory);
        archived < end; ++archived) {
@@ -47,7 +48,7 @@ void past_range::add_chunk(const chunk& from, const store& source) {
       key_count_delta_ += (archived->before ? 1 : 0) - (archived->after ? 1 : 0);
     const auto& was = archived->before;
     const bool existed = was
-                         && (was.modified <= query_.at
+                         && (was.modified <= query_.at_revision
                              || mutated(mutant::past_range_takes_later_value));
     if (existed && !query_.count_only && passes_filters(query_, was))
       found_.push_back(record_of(archived->key, was, needs_values(query_)));
@@ -72,25 +73,25 @@ bool past_range::truncate_to_page() {
 /// Each of the two lists has a whole answer, or all that there is: so the merged one ends before
 /// anything that either has left out.
 result<range_result> past_range::finish(const store& source) {
-  QUORATE_CHECK(is_complete(source), "at", next_.at.value);
+  QUORATE_CHECK(is_complete(source), "at", next_.at_revision.value);
   auto unchanged = query_;
-  unchanged.at = source.readable_from();
+  unchanged.at_revision = source.readable_from();
   unchanged.keys_only = !needs_values(query_);
-  unchanged.modified_max = query_.modified_max ? std::min(query_.modified_max, query_.at)
-                                               : query_.at;
+  unchanged.modified_max = query_.modified_max ? std::min(query_.modified_max, query_.at_revision)
+                                               : query_.at_revision;
   auto out = source.range(unchanged, bytes_max_);
   if (!out)
     return out;
   std::move(out->records.begin(), out->records.end(), std::back_inserter(found_));
   out->more = truncate_to_page() || has_more_ || out->more;
-  const bool is_sorted = query_.by != ordering::key;
+  const bool is_sorted = query_.sort_by != ordering::key;
   if (is_sorted && out->more && (query_.limit == 0 || found_.size() < query_.limit))
     return sorted_range_too_large_error();
   for (auto& each : found_)
     if (query_.keys_only)
       each.value = {};
   out->records = std::move(found_);
-  const bool is_counted = is_sorted || query_.counted || !out->more;
+  const bool is_counted = is_sorted || query_.with_count || !out->more;
   out->count = is_counted ? out->count + static_cast<std::uint64_t>(key_count_delta_) : 0;
   return out;
 }

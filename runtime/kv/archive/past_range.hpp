@@ -21,7 +21,8 @@ class past_range {
 public:
   /// Whether the store's own `range` lacks what this takes, and the archive hasn't lost it.
   static bool is_needed(const range_query& spec, const store& source) noexcept {
-    return spec.at && spec.at < source.readable_from() && spec.at >= source.retained_from();
+    return spec.at_revision && spec.at_revision < source.readable_from()
+           && spec.at_revision >= source.retained_from();
   }
 
   explicit past_range(range_query spec, std::size_t bytes_max = limits::range_page_bytes);
@@ -37,7 +38,7 @@ public:
   void add_chunk(const chunk& from, const store& source);
   /// Whether it has come to what the store has now.
   bool is_complete(const store& source) const noexcept {
-    return next_.at > source.readable_from();
+    return next_.at_revision > source.readable_from();
   }
   /// As `store::range` would have answered. The last call, when it is complete.
   result<range_result> finish(const store& source);

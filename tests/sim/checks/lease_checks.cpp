@@ -55,7 +55,7 @@ void lease_checks::follow(const process& p, micros now) {
 
 void lease_checks::decided(const process& p, const reign& r, const raft::entry& x, micros now) {
   const auto found = housekeeping_in(x);
-  if (!found || found->lease_ends.empty())
+  if (!found || found->expired_leases.empty())
     return;
   const auto timeout_ms = p.options.tick_ms * p.options.consensus.election_ticks;
   require(p.woke_ms <= r.awake_ms || p.awake_ms >= p.woke_ms + timeout_ms,
@@ -77,7 +77,7 @@ void lease_checks::committed(const process& p, const raft::entry& x, micros now)
   const auto known = decisions_.find({x.index, x.entry_term});
   if (!found || known == decisions_.end())
     return;
-  for (const auto id : found->lease_ends) {
+  for (const auto id : found->expired_leases) {
     // It may have been revoked in between.
     if (ttls_ms_.count(id) == 0)
       continue;
@@ -133,11 +133,11 @@ void lease_checks::answered(const process& p, const asked_at& asked, const kv::s
   if (found == nullptr)
     return;
   for (const auto& x : found->leases) {
-    if (x.left_ms == 0)
+    if (x.remaining_ms == 0)
       continue;
     situations_.hit(situation::lease_kept);
-    lives_on(x.lease, x.left_ms);
-    promised(x.lease, {p.index, reign_of(p), asked, x.left_ms});
+    lives_on(x.lease, x.remaining_ms);
+    promised(x.lease, {p.index, reign_of(p), asked, x.remaining_ms});
   }
 }
 

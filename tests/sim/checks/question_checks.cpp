@@ -71,7 +71,7 @@ struct check_visitor {
                        && twin.config().find(asked.node) == nullptr,
                      "every node that has a row is explained", asked.node.value);
     const auto plan = plan_of(twin);
-    for (const auto& next : said.about.next)
+    for (const auto& next : said.details.next)
       require(!next.possible || (plan.next && plan.next->event == next.event),
               "an explanation and the plan agree on what comes next", asked.node.value,
               to_string(next.event));
@@ -98,8 +98,8 @@ struct check_visitor {
     const auto& said = std::get<ops::dry_run_reply>(reply);
     auto then = twin;
     outputs out;
-    then.handle(membership::intent_received{asker, asked.what}, out);
-    const auto done = consequence_of(out, asked.what.op);
+    then.handle(membership::intent_received{asker, asked.request}, out);
+    const auto done = consequence_of(out, asked.request.op);
     if (done.reply != nullptr && done.reply->refusal.code == errc::overloaded)
       return; // Its queue is full.
     const auto refusal = done.reply != nullptr ? done.reply->refusal.code : errc::none;
@@ -145,12 +145,12 @@ struct check_visitor {
     for (const auto& x : said) {
       require(x.version > last && x.version <= twin.config().version(),
               "a history is in order, and of what is applied", x.version.value);
-      require(!asked.wanted.node
-                || std::count(x.nodes.begin(), x.nodes.end(), asked.wanted.node) != 0,
-              "a history is of the node that was asked for", asked.wanted.node.value);
+      require(!asked.filter.node
+                || std::count(x.nodes.begin(), x.nodes.end(), asked.filter.node) != 0,
+              "a history is of the node that was asked for", asked.filter.node.value);
       last = x.version;
     }
-    require(said.size() <= asked.wanted.count_max, "a history is as long as was asked at most",
+    require(said.size() <= asked.filter.count_max, "a history is as long as was asked at most",
             said.size());
   }
 
@@ -182,7 +182,7 @@ struct check_visitor {
     require(config.members().size() + config.learners().size() + said.parked + said.waiting
               == config.rows().size(),
             "each row is counted once", config.rows().size());
-    if (asked.wanted.parked && asked.wanted.waiting && !asked.wanted.after)
+    if (asked.filter.parked && asked.filter.waiting && !asked.filter.after)
       require(said.nodes.rows.size() == config.rows().size(), "a page has all rows that are wanted",
               said.nodes.rows.size(), "of", config.rows().size());
   }

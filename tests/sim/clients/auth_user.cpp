@@ -37,26 +37,27 @@ std::string auth_user::draw_key() {
 // -- changes and writes: the ledger checks their outcome ------------------------------------------
 
 auth::change auth_user::draw_change() {
-  using auth::verb;
+  using auth::operation;
   const auto& registry = world_.log().state().auth_registry();
   const std::string name = draw_.chance(50) ? "ann" : "bob";
   if (registry.find_user("root") == nullptr)
-    return {verb::add_user, "root"};
+    return {operation::add_user, "root"};
   if (!registry.find_user("root")->is_root)
-    return {verb::grant_role, "root", "root"};
+    return {operation::grant_role, "root", "root"};
   if (registry.find_role(name) == nullptr)
-    return {verb::add_role, {}, name};
+    return {operation::add_role, {}, name};
   if (draw_.chance(registry.enabled() ? 15 : 40))
-    return {registry.enabled() ? verb::disable : verb::enable};
+    return {registry.enabled() ? operation::disable : operation::enable};
   if (registry.find_user(name) == nullptr)
-    return {verb::add_user, name};
+    return {operation::add_user, name};
   if (draw_.chance(30))
-    return {draw_.chance(70) ? verb::grant_role : verb::revoke_role, name, name};
+    return {draw_.chance(70) ? operation::grant_role : operation::revoke_role, name, name};
   if (draw_.chance(10))
-    return {draw_.chance(50) ? verb::remove_user : verb::set_password, name};
+    return {draw_.chance(50) ? operation::remove_user : operation::set_password, name};
   const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)),
                                kv::single_key(draw_key())};
-  return {draw_.chance(70) ? verb::grant_keys : verb::revoke_keys, {}, name, {}, permission};
+  return {
+    draw_.chance(70) ? operation::grant_keys : operation::revoke_keys, {}, name, {}, permission};
 }
 
 void auth_user::administer() {
@@ -101,7 +102,7 @@ void auth_user::read_everywhere() {
     const auto who = draw_user();
     const auto key = draw_key();
     kv::range_request range;
-    range.what.keys = kv::single_key(key);
+    range.query.keys = kv::single_key(key);
     range.level = kv::consistency::local;
     world_.ask(
       node,
@@ -160,18 +161,18 @@ void auth_user::watch() {
   kv::watch_begin request;
   request.id = kv::watch_id{1};
   request.keys = kv::single_key(draw_key());
-  request.by = draw_user();
+  request.caller = draw_user();
   const auto watcher = std::make_shared<kv::watcher_id>();
-  const auto on_news = [this, watcher, request](const kv::watch_news& news) {
+  const auto on_news = [this, watcher, request](const kv::watch_notification& news) {
     const auto* batch = std::get_if<kv::watch_batch>(&news);
     if (batch == nullptr)
       return;
     for (const auto& event : batch->events)
       require(!world_.watched()
-                || world_.log().auth().has_allowed_since(event.now.modified, request.by,
+                || world_.log().auth().has_allowed_since(event.current.modified, request.caller,
                                                          request.keys.from),
-              "a watch gets no event after its permission was lost", "user", request.by.user,
-              request.keys.from, "revision", event.now.modified.value);
+              "a watch gets no event after its permission was lost", "user", request.caller.user,
+              request.keys.from, "revision", event.current.modified.value);
     world_.watch(*watcher, {kv::watch_acknowledge{request.id}});
   };
   *watcher = world_.connect(draw_.below(world_.size()), draw_.fork(sequence_), on_news, [] {});

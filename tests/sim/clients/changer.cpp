@@ -20,7 +20,7 @@ const error* refusal_in(const driver::reply_body& said) {
   if (const auto* plain = std::get_if<kv::reply>(&said))
     return std::get_if<error>(plain);
   const auto* refusal = std::get_if<kv::refusal>(&std::get<kv::store_reply>(said));
-  return refusal != nullptr ? &refusal->why : nullptr;
+  return refusal != nullptr ? &refusal->reason : nullptr;
 }
 
 void changer::change(kv::change what, result_handler then) {
@@ -99,10 +99,11 @@ void changer::done(const kv::change_result& result) {
           "session", session_.value, "sequence", sequence_);
   ++shared_.acknowledged;
   if (result.outcome == errc::none) {
-    require(result.at > at_least_ || (!committed->wrote && result.at >= at_least_),
-            "a change comes after all that was acknowledged before it began", "at", result.at.value,
-            "acknowledged", at_least_.value);
-    shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, result.at);
+    require(result.at_revision > at_least_
+              || (!committed->wrote && result.at_revision >= at_least_),
+            "a change comes after all that was acknowledged before it began", "at",
+            result.at_revision.value, "acknowledged", at_least_.value);
+    shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, result.at_revision);
   }
   finish(&result);
 }

@@ -102,11 +102,11 @@ ops::question draw_question_of_the_past(base::random& draw, const std::vector<op
   if (kind == 1 || ops.empty()) {
     ops::history_request asked;
     if (draw.chance(50) && !nodes.rows().empty())
-      asked.wanted.node = std::next(nodes.rows().begin(),
+      asked.filter.node = std::next(nodes.rows().begin(),
                                     static_cast<std::ptrdiff_t>(draw.below(nodes.rows().size())))
                             ->first;
-    asked.wanted.registrations = draw.chance(50);
-    asked.wanted.count_max = draw.between(1, 256);
+    asked.filter.registrations = draw.chance(50);
+    asked.filter.count_max = draw.between(1, 256);
     return asked;
   }
   return ops::op_request{ops[draw.below(ops.size())]};

@@ -196,12 +196,12 @@ void operator_::ask_question() {
   auto want = kind == 2 ? draw_intent() : std::nullopt;
   if (want) {
     ops::dry_run_request asked;
-    asked.what.op = {draw_.next(), draw_.next() | 1};
-    asked.what.want = std::move(*want);
+    asked.request.op = {draw_.next(), draw_.next() | 1};
+    asked.request.want = std::move(*want);
     // Sometimes a knob instead: about those, too, a dry run and the intent have to agree.
     if (knobs_.chance(20))
-      asked.what.want = draw_knob(knobs_, world_.log().state().nodes());
-    world_.log().membership().forbid(asked.what.op); // It never happens.
+      asked.request.want = draw_knob(knobs_, world_.log().state().nodes());
+    world_.log().membership().forbid(asked.request.op); // It never happens.
     ask(std::move(asked));
   } else if (kind == 1) {
     ask(ops::plan_request{});
@@ -236,7 +236,7 @@ void operator_::told(const ops::question_reply& reply) {
   } else if (const auto* explained = std::get_if<ops::explain_reply>(&reply)) {
     const auto& asked = std::get<ops::explain_request>(question_);
     require(refusal.code == errc::unknown_node
-              || (explained->about.node == asked.node && !explained->about.summary.empty()),
+              || (explained->details.node == asked.node && !explained->details.summary.empty()),
             "an explanation is about the node that was asked for", asked.node.value);
     world_.situations().hit(situation::explained);
   } else if (const auto* planned = std::get_if<ops::plan_reply>(&reply)) {

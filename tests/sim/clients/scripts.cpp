@@ -145,7 +145,7 @@ kv::invocation draw_script(base::random& from, workload& in, const store_model& 
     out.comparisons.push_back(draw_comparison(from, in, store));
   if (from.chance(15)) // Whether that was written after some of the entries that are under way.
     out.comparisons.push_back({kv::single_key(draw_key(from, in)),
-                               kv::compared::modified,
+                               kv::compare_target::modified,
                                kv::relation::greater,
                                store.current().value + from.below(4),
                                {}});
@@ -165,7 +165,7 @@ kv::procedure_reply run_script(const std::string& input, store_model& on) {
   kv::txn writes{{{}}};
   for (const auto& each : turn.steps)
     writes.blocks.front().then.push_back(each.second);
-  return {errc::none, on.execute(writes).at, {errc::none, *said}};
+  return {errc::none, on.execute(writes).at_revision, {errc::none, *said}};
 }
 
 } // namespace quorate::sim

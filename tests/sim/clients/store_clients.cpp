@@ -30,7 +30,7 @@ void store_client::next() {
   if (draw_.chance(45))
     return write();
   kv::range_request asked;
-  asked.what = draw_query(draw_, shared_, world_.log().store());
+  asked.query = draw_query(draw_, shared_, world_.log().store());
   asked.level = draw_.chance(70) ? kv::consistency::linearizable : kv::consistency::local;
   if (asked.level == kv::consistency::local)
     ask_another();
@@ -91,7 +91,8 @@ void store_client::hear(const kv::store_request& asked, const driver::reply_body
     return pause();
   }
   const auto* found = std::get_if<kv::range_reply>(answer);
-  const auto store = found != nullptr ? found->store : std::get<kv::txn_read_reply>(*answer).store;
+  const auto store = found != nullptr ? found->store_revision
+                                      : std::get<kv::txn_read_reply>(*answer).store_revision;
   if (level == kv::consistency::linearizable) {
     require(store >= at_least, "a range sees all that was acknowledged before it began", "store",
             store.value, "acknowledged", at_least.value);
@@ -104,16 +105,16 @@ void store_client::hear(const kv::store_request& asked, const driver::reply_body
 
 /// The next page is of the same revision, whatever has been written since.
 void store_client::next_page(kv::range_request asked, const kv::range_reply& found) {
-  if (asked.what.at && asked.what.at < found.store)
+  if (asked.query.at_revision && asked.query.at_revision < found.store_revision)
     world_.situations().hit(situation::range_of_the_past);
-  const bool goes_on = found.found.more && !asked.what.descending
-                       && asked.what.by == kv::ordering::key;
+  const bool goes_on = found.found.more && !asked.query.descending
+                       && asked.query.sort_by == kv::ordering::key;
   if (!goes_on || stopped_ || draw_.chance(20))
     return pause();
   world_.situations().hit(situation::range_in_pages);
-  asked.what.keys.from = found.found.records.back().key + '\0';
-  if (!asked.what.at)
-    asked.what.at = found.store;
+  asked.query.keys.from = found.found.records.back().key + '\0';
+  if (!asked.query.at_revision)
+    asked.query.at_revision = found.store_revision;
   read(std::move(asked));
 }
 

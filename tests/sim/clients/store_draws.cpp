@@ -43,13 +43,13 @@ kv::range_query draw_query(base::random& from, const workload& in, const store_m
   kv::range_query out;
   out.keys = draw_keys(from, in);
   if (from.chance(50))
-    out.at = draw_revision(from, store);
+    out.at_revision = draw_revision(from, store);
   out.limit = from.chance(60) ? 0 : from.between(1, 4);
-  out.by = static_cast<kv::ordering>(from.chance(80) ? 1 : from.between(1, 5));
+  out.sort_by = static_cast<kv::ordering>(from.chance(80) ? 1 : from.between(1, 5));
   out.descending = from.chance(20);
   out.keys_only = in.large_values || from.chance(10); // An answer isn't cut into pages by bytes.
   out.count_only = from.chance(10);
-  out.counted = from.chance(20);
+  out.with_count = from.chance(20);
   if (from.chance(10))
     out.modified_min = draw_revision(from, store);
   if (from.chance(10))
@@ -74,18 +74,18 @@ kv::comparison draw_comparison(base::random& from, const workload& in, const sto
   kv::comparison out;
   const auto key = draw_key(from, in);
   out.keys = from.chance(80) ? kv::single_key(key) : draw_keys(from, in);
-  out.what = static_cast<kv::compared>(from.between(1, 5));
-  out.how = static_cast<kv::relation>(from.between(1, 4));
+  out.target = static_cast<kv::compare_target>(from.between(1, 5));
+  out.op = static_cast<kv::relation>(from.between(1, 4));
   // What is there now will often be there still.
   const auto known = store.now().find(key);
   if (known == store.now().end())
     return out;
   const auto& has = known->second;
   out.value = has.value;
-  out.number = out.what == kv::compared::version    ? has.version
-               : out.what == kv::compared::created  ? has.created.value
-               : out.what == kv::compared::modified ? has.modified.value
-                                                    : has.lease.value;
+  out.number = out.target == kv::compare_target::version    ? has.version
+               : out.target == kv::compare_target::created  ? has.created.value
+               : out.target == kv::compare_target::modified ? has.modified.value
+                                                            : has.lease.value;
   return out;
 }
 
@@ -111,7 +111,7 @@ kv::txn_step draw_step(base::random& from, workload& in, const store_model& stor
     return kv::erase_step{draw_keys(from, in), !in.large_values && from.chance(50)};
   auto query = draw_query(from, in, store);
   if (from.chance(80))
-    query.at = {}; // Else most would fail.
+    query.at_revision = {}; // Else most would fail.
   return query;
 }
 
@@ -121,7 +121,7 @@ kv::txn draw_any_txn(base::random& from, workload& in, const store_model& store)
   for (std::size_t i = 0; i < out.blocks.size(); ++i) {
     auto& x = out.blocks[i];
     for (auto left = from.below(3); left > 0; --left)
-      x.when.push_back(draw_comparison(from, in, store));
+      x.conditions.push_back(draw_comparison(from, in, store));
     for (auto* branch : {&x.then, &x.otherwise})
       for (auto left = from.below(4); left > 0; --left)
         branch->push_back(draw_step(from, in, store));

@@ -199,10 +199,11 @@ void user::call_finished(const asked& what, const client_side::client_reply& ans
   const auto* done = world_.log().find_call(what.value);
   require(done != nullptr && base::encode(*done) == base::encode(said),
           "a procedure's answer is what the log says", name_, to_string(said.outcome),
-          said.answer.text.view());
-  require(said.at >= what.at_least, "a call comes after all that was acknowledged before it began",
-          name_, "at", said.at.value);
-  shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, said.at);
+          said.output.text.view());
+  require(said.at_revision >= what.at_least,
+          "a call comes after all that was acknowledged before it began", name_, "at",
+          said.at_revision.value);
+  shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, said.at_revision);
 }
 
 /// Of a write that has failed, for a reason that it may have.

@@ -20,7 +20,7 @@ struct connection {
   std::size_t node = 0;
   std::uint64_t life = 0; ///< Of its process.
   base::random draw;
-  std::function<void(const kv::watch_news&)> hears;
+  std::function<void(const kv::watch_notification&)> hears;
   std::function<void()> closed; ///< The process has ended.
   micros there = 0;             ///< When the last call arrives,
   micros back = 0;              ///< and the last news.

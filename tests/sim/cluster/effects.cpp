@@ -121,7 +121,7 @@ void world::write(process& p, storage::write_batch batch) {
   later(p, takes, [this](process& x) { sync(x); });
 }
 
-void world::archive(process& p, const kv::archive_order& order) {
+void world::archive(process& p, const kv::archive_io_request& order) {
   const auto read = p.archive.execute(order);
   if (!read)
     return;

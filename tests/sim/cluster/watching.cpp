@@ -23,7 +23,7 @@ bool is_word_of_a_leader(const node_mail& mail) {
 } // namespace
 
 kv::watcher_id world::connect(std::size_t i, base::random draw,
-                              std::function<void(const kv::watch_news&)> hears,
+                              std::function<void(const kv::watch_notification&)> hears,
                               std::function<void()> closed) {
   auto& p = at(i);
   if (!p.running())
@@ -44,7 +44,7 @@ void world::say(kv::watcher_id who, on_process what) {
            [this, i = c.node, life = c.life, what = std::move(what)] { run_on(i, life, what); });
 }
 
-void world::watch(kv::watcher_id who, std::vector<kv::watch_call> what) {
+void world::watch(kv::watcher_id who, std::vector<kv::watch_request> what) {
   say(who, [this, who, what = std::move(what)](process& p) {
     for (const auto& each : what) {
       lines_.line(now(), p.index, "is asked", "by watcher ", who.value, ' ',

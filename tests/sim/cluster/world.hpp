@@ -117,10 +117,10 @@ public:
 
   /// Zero: it isn't running.
   kv::watcher_id connect(std::size_t i, base::random draw,
-                         std::function<void(const kv::watch_news&)> hears,
+                         std::function<void(const kv::watch_notification&)> hears,
                          std::function<void()> closed);
   /// They arrive together.
-  void watch(kv::watcher_id who, std::vector<kv::watch_call> what);
+  void watch(kv::watcher_id who, std::vector<kv::watch_request> what);
   /// Nothing is heard of that connection any more.
   void hang_up(kv::watcher_id who);
 
@@ -199,7 +199,7 @@ private:
   void perform(process& p, driver::effects& e);
   void write(process& p, storage::write_batch batch);
   void sync(process& p);
-  void archive(process& p, const kv::archive_order& order);
+  void archive(process& p, const kv::archive_io_request& order);
   void receive(std::size_t to, const std::shared_ptr<const node_mail>& mail);
   void answer(process& p, driver::reply said);
   void say(kv::watcher_id who, on_process what);

@@ -27,23 +27,23 @@ bool is_denial(errc code) noexcept {
 }
 
 void auth_model::apply(log_index index, revision store, const auth::change& change) {
-  using auth::verb;
+  using auth::operation;
   auto next = states_.rbegin()->second;
   next.store = store;
   const std::pair permission{change.role, change.permission.keys.from};
-  if (change.what == verb::enable || change.what == verb::disable)
-    next.enabled = change.what == verb::enable;
-  if (change.what == verb::add_user)
+  if (change.op == operation::enable || change.op == operation::disable)
+    next.enabled = change.op == operation::enable;
+  if (change.op == operation::add_user)
     next.users.insert(change.user);
-  if (change.what == verb::remove_user)
+  if (change.op == operation::remove_user)
     next.users.erase(change.user);
-  if (change.what == verb::grant_role)
+  if (change.op == operation::grant_role)
     next.users_with_role.insert(change.user);
-  if (change.what == verb::revoke_role || change.what == verb::remove_user)
+  if (change.op == operation::revoke_role || change.op == operation::remove_user)
     next.users_with_role.erase(change.user);
-  if (change.what == verb::grant_keys)
+  if (change.op == operation::grant_keys)
     next.permissions[permission] = change.permission.allows;
-  if (change.what == verb::revoke_keys)
+  if (change.op == operation::revoke_keys)
     next.permissions.erase(permission);
   states_.emplace(index, std::move(next));
 }

@@ -16,13 +16,13 @@ bool same_in_bytes(const T& a, const T& b) {
 }
 
 void require_refused_rightly(const store_model& store, const kv::refusal& said, revision asked) {
-  const bool gone = said.why.code == errc::compacted;
-  if (!gone && said.why.code != errc::future_revision)
+  const bool gone = said.reason.code == errc::compacted;
+  if (!gone && said.reason.code != errc::future_revision)
     return;
-  require(gone ? asked < said.at && said.at <= store.readable_from()
-               : asked > said.at && said.at <= store.current(),
-          "what can be read is read", to_string(said.why.code), "asked for", asked.value, "said",
-          said.at.value);
+  require(gone ? asked < said.at_revision && said.at_revision <= store.readable_from()
+               : asked > said.at_revision && said.at_revision <= store.current(),
+          "what can be read is read", to_string(said.reason.code), "asked for", asked.value, "said",
+          said.at_revision.value);
 }
 
 } // namespace
@@ -56,10 +56,11 @@ void ledger::changed(const raft::entry& x, const kv::session_change& asked,
   const auto expected = model_.execute(asked.content);
   require(same_in_bytes(result, expected), "a transaction does what it says", "index",
           x.index.value, "outcome", to_string(result.outcome), "expected",
-          to_string(expected.outcome), "at", result.at.value, "expected", expected.at.value);
-  if (result.done.blocks.size() > 1)
+          to_string(expected.outcome), "at", result.at_revision.value, "expected",
+          expected.at_revision.value);
+  if (result.results.blocks.size() > 1)
     situations_.hit(situation::txn_nested);
-  if (!result.done.blocks.empty() && !result.done.blocks.front().succeeded)
+  if (!result.results.blocks.empty() && !result.results.blocks.front().succeeded)
     situations_.hit(situation::txn_otherwise);
 }
 
@@ -67,22 +68,22 @@ void ledger::require_found(const kv::store_request& asked, const kv::store_reply
   const auto* range = std::get_if<kv::range_request>(&asked);
   if (const auto* refusal = std::get_if<kv::refusal>(&said)) {
     if (range != nullptr)
-      require_refused_rightly(model_, *refusal, range->what.at);
+      require_refused_rightly(model_, *refusal, range->query.at_revision);
     return;
   }
   if (const auto* found = std::get_if<kv::range_reply>(&said)) {
-    require(range != nullptr && found->store <= model_.current(), "a range sees what is committed",
-            "store", found->store.value);
-    require(same_in_bytes(found->found, model_.range(range->what, found->store)),
-            "a range is what was there", "from", range->what.keys.from, "to", range->what.keys.to,
-            "at", range->what.at.value, "store", found->store.value, "found",
+    require(range != nullptr && found->store_revision <= model_.current(),
+            "a range sees what is committed", "store", found->store_revision.value);
+    require(same_in_bytes(found->found, model_.range(range->query, found->store_revision)),
+            "a range is what was there", "from", range->query.keys.from, "to", range->query.keys.to,
+            "at", range->query.at_revision.value, "store", found->store_revision.value, "found",
             found->found.records.size());
   } else if (const auto* read = std::get_if<kv::txn_read_reply>(&said)) {
     const auto* txn = std::get_if<kv::txn_read_request>(&asked);
-    require(txn != nullptr && read->store <= model_.current(),
-            "a transaction that reads sees what is committed", "store", read->store.value);
-    require(same_in_bytes(read->found, model_.read(txn->what, read->store)),
-            "a transaction reads one state", "store", read->store.value);
+    require(txn != nullptr && read->store_revision <= model_.current(),
+            "a transaction that reads sees what is committed", "store", read->store_revision.value);
+    require(same_in_bytes(read->found, model_.read(txn->transaction, read->store_revision)),
+            "a transaction reads one state", "store", read->store_revision.value);
   }
 }
 

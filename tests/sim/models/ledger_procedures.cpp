@@ -40,18 +40,19 @@ void ledger::called(const raft::entry& x, const kv::session_procedure& entry,
   }
   require(forbidden_calls_.count(input) == 0, "what failed never happens", "index", index);
   calls_.emplace(input, *reply);
-  if (reply->answer.failure == errc::unknown_procedure)
+  if (reply->output.failure == errc::unknown_procedure)
     return situations_.hit(situation::procedure_unknown);
   situations_.hit(situation::procedure_done);
   const auto expected = run_script(input, model_);
-  const bool is_own_text = expected.answer.failure == errc::none
-                           || expected.answer.failure == errc::procedure_failed;
-  require(reply->at == expected.at && reply->answer.failure == expected.answer.failure
-            && (!is_own_text || reply->answer.text == expected.answer.text),
+  const bool is_own_text = expected.output.failure == errc::none
+                           || expected.output.failure == errc::procedure_failed;
+  require(reply->at_revision == expected.at_revision
+            && reply->output.failure == expected.output.failure
+            && (!is_own_text || reply->output.text == expected.output.text),
           "a procedure does what it would have done alone", "index", index, "said",
-          to_string(reply->answer.failure), reply->answer.text.view(), "at", reply->at.value,
-          "expected", to_string(expected.answer.failure), expected.answer.text.view(), "at",
-          expected.at.value);
+          to_string(reply->output.failure), reply->output.text.view(), "at",
+          reply->at_revision.value, "expected", to_string(expected.output.failure),
+          expected.output.text.view(), "at", expected.at_revision.value);
   for (const auto& [key, has] : model_.now())
     require(has.modified <= before || machine_.store().get(key).value == has.value,
             "a procedure writes what it would have written alone", "index", index, key);

@@ -13,7 +13,7 @@ namespace {
 kv::change_result refused(errc why, revision at) {
   kv::change_result out;
   out.outcome = why;
-  out.at = at;
+  out.at_revision = at;
   return out;
 }
 
@@ -71,20 +71,20 @@ kv::change_result store_model::execute(const kv::change& what) {
     if (const auto [why, at] = todo.refusal(); why != errc::none)
       return refused(why, at);
     auto out = refused(errc::none, {});
-    out.done = todo.run();
+    out.results = todo.run();
     commit({todo.after(), todo.events()});
-    out.at = current_;
+    out.at_revision = current_;
     return out;
   }
   if (const auto* x = std::get_if<kv::compaction>(&what)) {
-    if (x->to > current_)
+    if (x->up_to > current_)
       return refused(errc::future_revision, current_);
-    if (x->to <= kept_from())
+    if (x->up_to <= kept_from())
       return refused(errc::compacted, kept_from());
     if (archived_from_)
-      archived_from_ = x->to;
-    compacted_ = std::max(compacted_, x->to);
-    events_from_ = std::max(events_from_, x->to);
+      archived_from_ = x->up_to;
+    compacted_ = std::max(compacted_, x->up_to);
+    events_from_ = std::max(events_from_, x->up_to);
   } else if (const auto* grant = std::get_if<kv::lease_grant>(&what)) {
     const auto ttl_ms = std::clamp(grant->ttl_ms, limits::lease_ttl_ms_min,
                                    limits::lease_ttl_ms_max);
@@ -103,7 +103,7 @@ kv::change_result store_model::execute(const kv::change& what) {
 }
 
 void store_model::execute(const kv::housekeeping& what) {
-  for (const auto id : what.lease_ends)
+  for (const auto id : what.expired_leases)
     if (leases_.count(id) != 0)
       end_lease(id);
   if (what.compact_to > compacted_ && what.compact_to <= current_) {
@@ -113,7 +113,7 @@ void store_model::execute(const kv::housekeeping& what) {
 }
 
 void store_model::execute(const kv::archiving& what) {
-  if (what.goes_on)
+  if (what.enabled)
     archived_from_ = std::max(kept_from(), std::min(what.compact_to, compacted_));
   else
     archived_from_.reset();
@@ -171,7 +171,7 @@ std::uint64_t store_model::times_put(const std::string& key, const std::string& 
 // -- answers ------------------------------------------------------------------------------------------------------
 
 kv::range_result store_model::range(const kv::range_query& what, revision then) const {
-  return range_of(at(what.at ? what.at : then), what);
+  return range_of(at(what.at_revision ? what.at_revision : then), what);
 }
 
 kv::txn_result store_model::read(const kv::txn& what, revision then) const {

@@ -20,15 +20,15 @@ bool compares(kv::relation how, const T& a, const T& b) {
 
 /// Without a record, numbers are zero and no value is anything.
 bool is_true_of(const kv::comparison& x, const kv::record* has) {
-  if (x.what == kv::compared::value)
-    return has != nullptr && compares(x.how, has->value.view(), x.value.view());
+  if (x.target == kv::compare_target::value)
+    return has != nullptr && compares(x.op, has->value.view(), x.value.view());
   const auto none = kv::record{};
   const auto& is = has != nullptr ? *has : none;
-  const auto number = x.what == kv::compared::version    ? is.version
-                      : x.what == kv::compared::created  ? is.created.value
-                      : x.what == kv::compared::modified ? is.modified.value
-                                                         : is.lease.value;
-  return compares(x.how, number, x.number);
+  const auto number = x.target == kv::compare_target::version    ? is.version
+                      : x.target == kv::compare_target::created  ? is.created.value
+                      : x.target == kv::compare_target::modified ? is.modified.value
+                                                                 : is.lease.value;
+  return compares(x.op, number, x.number);
 }
 
 } // namespace
@@ -43,7 +43,7 @@ kv::range_result range_of(const store_model::table& in, const kv::range_query& w
   all.limit = 0;
   out.records = kv::found_in(in, what);
   out.more = out.records.size() < kv::found_in(in, all).size();
-  if (out.more && !what.counted && what.by == kv::ordering::key)
+  if (out.more && !what.with_count && what.sort_by == kv::ordering::key)
     out.count = 0;
   return out;
 }
@@ -79,7 +79,7 @@ txn_model::txn_model(const store_model& on, const kv::txn& what, revision then)
 
 void txn_model::enter(std::size_t block) {
   const auto& x = what_.blocks[block];
-  const bool succeeded = std::all_of(x.when.begin(), x.when.end(),
+  const bool succeeded = std::all_of(x.conditions.begin(), x.conditions.end(),
                                      [this](const kv::comparison& each) { return holds(each); });
   branches_[block] = {succeeded ? &x.then : &x.otherwise, succeeded};
 }
@@ -98,10 +98,10 @@ bool txn_model::holds(const kv::comparison& x) const {
 // -- whether it can be done ---------------------------------------------------------------------------------------
 
 errc txn_model::refusal_of(const kv::txn_step& x) const {
-  if (const auto* asked = std::get_if<kv::range_query>(&x); asked != nullptr && asked->at)
-    return asked->at < on_.readable_from() ? errc::compacted
-           : asked->at > on_.current()     ? errc::future_revision
-                                           : errc::none;
+  if (const auto* asked = std::get_if<kv::range_query>(&x); asked != nullptr && asked->at_revision)
+    return asked->at_revision < on_.readable_from() ? errc::compacted
+           : asked->at_revision > on_.current()     ? errc::future_revision
+                                                    : errc::none;
   const auto* put = std::get_if<kv::put_step>(&x);
   if (put == nullptr)
     return errc::none;
@@ -117,7 +117,7 @@ std::pair<errc, revision> txn_model::refusal() const {
       for (const auto& step : *each.steps)
         if (const auto why = refusal_of(step); why != errc::none)
           return {why, why != errc::compacted ? on_.current()
-                       : std::get<kv::range_query>(step).at < on_.kept_from()
+                       : std::get<kv::range_query>(step).at_revision < on_.kept_from()
                          ? on_.kept_from()
                          : on_.readable_from()};
   return {errc::none, {}};
@@ -155,9 +155,9 @@ kv::txn_result txn_model::run() {
   return out;
 }
 
-kv::step_done txn_model::take(const kv::txn_step& x) {
+kv::txn_step_result txn_model::take(const kv::txn_step& x) {
   if (const auto* asked = std::get_if<kv::range_query>(&x))
-    return range_of(asked->at ? on_.at(asked->at) : now_, *asked);
+    return range_of(asked->at_revision ? on_.at(asked->at_revision) : now_, *asked);
   if (const auto* erased = std::get_if<kv::erase_step>(&x))
     return erase(*erased);
   const auto& put = std::get<kv::put_step>(x);
@@ -169,7 +169,7 @@ kv::step_done txn_model::take(const kv::txn_step& x) {
   return out;
 }
 
-kv::step_done txn_model::erase(const kv::erase_step& x) {
+kv::txn_step_result txn_model::erase(const kv::erase_step& x) {
   kv::erase_done out;
   for (auto it = now_.begin(); it != now_.end();) {
     if (!kv::in_range(x.keys, it->first)) {

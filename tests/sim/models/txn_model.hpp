@@ -44,8 +44,8 @@ private:
   void enter(std::size_t block);
   bool holds(const kv::comparison& x) const;
   errc refusal_of(const kv::txn_step& x) const;
-  kv::step_done take(const kv::txn_step& x);
-  kv::step_done erase(const kv::erase_step& x);
+  kv::txn_step_result take(const kv::txn_step& x);
+  kv::txn_step_result erase(const kv::erase_step& x);
 
   const store_model& on_;
   const kv::txn& what_;

@@ -64,7 +64,7 @@ struct message_text {
   }
   std::string operator()(const kv::archive_message& m) const {
     if (const auto* asked = std::get_if<kv::chunk_request>(&m.content))
-      return "chunk_request from " + std::to_string(asked->from.at.value);
+      return "chunk_request from " + std::to_string(asked->from.at_revision.value);
     const auto* reply = std::get_if<kv::chunk_reply>(&m.content);
     return reply != nullptr ? "chunk of " + std::to_string(reply->content.size()) + " bytes"
                             : "archive_wish";
@@ -79,8 +79,9 @@ struct message_text {
     return "tls required";
   }
   std::string operator()(const membership::founder_word& m) const {
-    return (m.asks ? "founder asks" : "founder") + std::string{m.accepted ? " has accepted" : ""}
-           + (m.cluster ? " has a cluster" : "") + " attempt " + std::to_string(m.attempt.value);
+    return (m.wants_reply ? "founder asks" : "founder")
+           + std::string{m.accepted ? " has accepted" : ""} + (m.cluster ? " has a cluster" : "")
+           + " attempt " + std::to_string(m.attempt.value);
   }
   std::string operator()(const membership::first_entry& m) const {
     return (m.decided ? "founded by attempt " : "proposes attempt ")
@@ -139,7 +140,7 @@ struct question_text {
     if (const auto* asked = std::get_if<ops::explain_request>(&x))
       return "explain " + to_string(asked->node);
     if (const auto* asked = std::get_if<ops::dry_run_request>(&x))
-      return "dry run: " + std::visit(intent_text{}, asked->what.want);
+      return "dry run: " + std::visit(intent_text{}, asked->request.want);
     if (std::holds_alternative<ops::plan_request>(x))
       return "plan?";
     if (std::holds_alternative<ops::health_request>(x))
@@ -183,7 +184,7 @@ struct kv_reply_text {
 
 struct question_reply_text {
   std::string operator()(const ops::explain_reply& x) const {
-    return text(x.refusal) + ' ' + x.about.summary;
+    return text(x.refusal) + ' ' + x.details.summary;
   }
   std::string operator()(const ops::plan_reply& x) const {
     return text(x.refusal) + ' ' + x.plan.summary;

@@ -21,7 +21,7 @@ std::string describe(const membership::controller_output& what);
 std::string describe(const membership::delta& change);
 std::string describe(const kv::store_request& what);
 std::string describe(const kv::store_reply& what);
-std::string describe(const kv::watch_call& what);
-std::string describe(const kv::watch_news& what);
+std::string describe(const kv::watch_request& what);
+std::string describe(const kv::watch_notification& what);
 
 } // namespace quorate::sim

@@ -23,7 +23,7 @@ struct change_text {
     return "txn of " + std::to_string(x.blocks.size());
   }
   std::string operator()(const kv::compaction& x) const {
-    return "compact" + revision_text(x.to);
+    return "compact" + revision_text(x.up_to);
   }
   std::string operator()(const kv::history_limit& x) const {
     return "keep " + std::to_string(x.bytes) + " bytes of history";
@@ -38,7 +38,7 @@ struct change_text {
 
 struct store_request_text {
   std::string operator()(const kv::range_request& x) const {
-    return "range " + range_text(x.what.keys) + revision_text(x.what.at);
+    return "range " + range_text(x.query.keys) + revision_text(x.query.at_revision);
   }
   std::string operator()(const kv::txn_read_request&) const {
     return "txn that reads";
@@ -63,7 +63,7 @@ struct store_request_text {
     return "image " + std::to_string(x.id.value) + " from " + std::to_string(x.offset);
   }
   std::string operator()(const auth::session_change& x) const {
-    return "change " + std::to_string(static_cast<int>(x.content.what)) + " of rights";
+    return "change " + std::to_string(static_cast<int>(x.content.op)) + " of rights";
   }
   std::string operator()(const kv::poll_request& x) const {
     return "poll " + std::to_string(x.sequence) + " of " + x.worker + " slots "
@@ -73,7 +73,7 @@ struct store_request_text {
     return "queues?";
   }
   std::string operator()(const auth::question& x) const {
-    return "question " + std::to_string(static_cast<int>(x.about)) + " of rights";
+    return "question " + std::to_string(static_cast<int>(x.subject)) + " of rights";
   }
   std::string operator()(const kv::procedure_request& x) const {
     return "session " + std::to_string(x.session.value) + '/' + std::to_string(x.sequence)
@@ -83,25 +83,25 @@ struct store_request_text {
 
 struct store_reply_text {
   std::string operator()(const kv::refusal& x) const {
-    return std::string{to_string(x.why.code)} + revision_text(x.at);
+    return std::string{to_string(x.reason.code)} + revision_text(x.at_revision);
   }
   std::string operator()(const kv::range_reply& x) const {
-    return "found " + std::to_string(x.found.records.size()) + revision_text(x.store);
+    return "found " + std::to_string(x.found.records.size()) + revision_text(x.store_revision);
   }
   std::string operator()(const kv::txn_read_reply& x) const {
-    return "read" + revision_text(x.store);
+    return "read" + revision_text(x.store_revision);
   }
   std::string operator()(const kv::change_result& x) const {
-    return "changed " + std::string{to_string(x.outcome)} + revision_text(x.at);
+    return "changed " + std::string{to_string(x.outcome)} + revision_text(x.at_revision);
   }
   std::string operator()(const kv::lease_reply& x) const {
     std::string out = "leases";
     for (const auto& each : x.leases)
-      out += ' ' + std::to_string(each.lease.value) + ':' + std::to_string(each.left_ms);
+      out += ' ' + std::to_string(each.lease.value) + ':' + std::to_string(each.remaining_ms);
     return out;
   }
   std::string operator()(const kv::store_state& x) const {
-    return "store" + revision_text(x.current) + " from" + revision_text(x.readable);
+    return "store" + revision_text(x.current) + " from" + revision_text(x.first_readable);
   }
   std::string operator()(const kv::image_part& x) const {
     return std::to_string(x.content.size()) + " of " + std::to_string(x.image_bytes) + " bytes";
@@ -116,8 +116,8 @@ struct store_reply_text {
     return "rights of revision " + std::to_string(x.revision);
   }
   std::string operator()(const kv::procedure_reply& x) const {
-    return "called " + std::string{to_string(x.outcome)} + revision_text(x.at) + ' '
-           + std::string{to_string(x.answer.failure)} + ' ' + std::string{x.answer.text.view()};
+    return "called " + std::string{to_string(x.outcome)} + revision_text(x.at_revision) + ' '
+           + std::string{to_string(x.output.failure)} + ' ' + std::string{x.output.text.view()};
   }
 };
 
@@ -142,13 +142,13 @@ struct watch_news_text {
   }
   std::string operator()(const kv::watch_batch& x) const {
     return std::to_string(x.events.size()) + " events, next" + revision_text(x.next)
-           + (x.whole ? "" : " in part");
+           + (x.is_complete ? "" : " in part");
   }
   std::string operator()(const kv::watch_mark& x) const {
     return "mark" + revision_text(x.next);
   }
   std::string operator()(const kv::watch_ended& x) const {
-    return "over: " + std::string{to_string(x.why.code)} + revision_text(x.at);
+    return "over: " + std::string{to_string(x.reason.code)} + revision_text(x.at_revision);
   }
 };
 
@@ -162,11 +162,11 @@ std::string describe(const kv::store_reply& what) {
   return std::visit(store_reply_text{}, what);
 }
 
-std::string describe(const kv::watch_call& what) {
+std::string describe(const kv::watch_request& what) {
   return std::visit(watch_call_text{}, what);
 }
 
-std::string describe(const kv::watch_news& what) {
+std::string describe(const kv::watch_notification& what) {
   return std::visit(watch_news_text{}, what);
 }
 

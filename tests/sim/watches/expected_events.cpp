@@ -24,17 +24,17 @@ std::size_t expected_events::next_wanted(const store_model& store) const {
 
 void expected_events::take(const kv::watch_event& said, const store_model& store) {
   seen_ = next_wanted(store);
-  require(seen_ < store.events().size(), "a watch sees what is committed", said.now.key, "at",
-          said.now.modified.value);
+  require(seen_ < store.events().size(), "a watch sees what is committed", said.current.key, "at",
+          said.current.modified.value);
   const auto& expected = store.events()[seen_++];
-  require(said.now.key == expected.key && said.now.modified == expected.at
+  require(said.current.key == expected.key && said.current.modified == expected.at
             && said.erased == expected.erased,
           "a watch sees each event once and in order", "expected", expected.key, "at",
-          expected.at.value, "got", said.now.key, "at", said.now.modified.value);
+          expected.at.value, "got", said.current.key, "at", said.current.modified.value);
   of_last_ = expected.at == last_ ? of_last_ + 1 : 1;
   last_ = expected.at;
   const auto has = expected.written ? expected.written : store.find(expected.key, expected.at);
-  require(said.erased || (has && base::encode(*has) == base::encode(said.now)),
+  require(said.erased || (has && base::encode(*has) == base::encode(said.current)),
           "an event says what the key has", expected.key, "at", expected.at.value);
   if (!what_.previous)
     return;
@@ -46,7 +46,8 @@ void expected_events::take(const kv::watch_event& said, const store_model& store
   if (earlier != store.events().rend() && earlier->at == expected.at)
     before = earlier->written;
   const bool may_lack = !before || expected.at <= store.kept_from();
-  require(said.before ? before && base::encode(*before) == base::encode(*said.before) : may_lack,
+  require(said.previous ? before && base::encode(*before) == base::encode(*said.previous)
+                        : may_lack,
           "an event says what the key had", expected.key, "at", expected.at.value);
 }
 

@@ -19,15 +19,15 @@ key_value public_record(const kv::record& x) {
 void add_updates(std::vector<watch_update>& to, const kv::watch_batch& batch) {
   revision last{};
   for (const auto& each : batch.events) {
-    if (std::exchange(last, each.now.modified) != each.now.modified)
+    if (std::exchange(last, each.current.modified) != each.current.modified)
       to.push_back({last});
     auto& event = to.back().events.emplace_back();
     event.erased = each.erased;
-    event.now = public_record(each.now);
-    if (each.before)
-      event.before = public_record(*each.before);
+    event.now = public_record(each.current);
+    if (each.previous)
+      event.before = public_record(*each.previous);
   }
-  to.back().complete = batch.whole;
+  to.back().complete = batch.is_complete;
 }
 
 /// Takes all up to the first event of a revision that has more, as if that were a large write.

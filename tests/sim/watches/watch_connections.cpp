@@ -70,7 +70,7 @@ void watch_connections::wake() {
 }
 
 void watch_connections::send(const std::string& to, const kv::watch_calls& calls) {
-  for (const auto& each : calls.all)
+  for (const auto& each : calls.requests)
     if (const auto* ended = std::get_if<kv::watch_end>(&each);
         ended != nullptr && begins_ && ended->id == begins_)
       world_.situations().hit(situation::watch_begun_in_vain);
@@ -79,10 +79,10 @@ void watch_connections::send(const std::string& to, const kv::watch_calls& calls
   const auto found = connections_.find(to);
   if (found == connections_.end())
     return refuse(to, calls);
-  for (const auto& each : calls.all)
+  for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       found->second.attempts.push_back(begun->id);
-  world_.watch(found->second.id, calls.all);
+  world_.watch(found->second.id, calls.requests);
 }
 
 void watch_connections::connect(const std::string& to) {
@@ -92,7 +92,7 @@ void watch_connections::connect(const std::string& to) {
   const auto mine = ++last_connection_;
   const auto made = world_.connect(
     node, draw_.fork(draw_.next()),
-    [this, to](const kv::watch_news& said) {
+    [this, to](const kv::watch_notification& said) {
       const auto* begun = std::get_if<kv::watch_begun>(&said);
       begins_ = begun != nullptr ? begun->id : kv::watch_id{};
       watching_.received(to, said, now_ms());
@@ -111,7 +111,7 @@ void watch_connections::connect(const std::string& to) {
 
 /// As a link does that finds nobody.
 void watch_connections::refuse(const std::string& from, const kv::watch_calls& calls) {
-  for (const auto& each : calls.all)
+  for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       later(ms(5), [this, from, id = begun->id] {
         watching_.received(from, kv::watch_ended{id, make_error(errc::unreachable), {}}, now_ms());

@@ -78,7 +78,7 @@ void watch_user::on(kv::watch_id id, const kv::watch_batch& said) {
   require(x.begun, "a watch is told nothing before it has begun", id.value);
   for (const auto& event : said.events)
     x.events.take(event, world_.log().store());
-  if (said.whole)
+  if (said.is_complete)
     x.events.require_complete(said.next, world_.log().store());
   const auto taken = [this, id] {
     lines_.client().acknowledge(id);

@@ -28,7 +28,7 @@ void watcher::connect() {
   const auto mine = ++connections_;
   const auto node = draw_.below(world_.size()); // Compilers differ in what they draw first.
   connection_ = world_.connect(
-    node, draw_.fork(draw_.next()), [this](const kv::watch_news& said) { hear(said); },
+    node, draw_.fork(draw_.next()), [this](const kv::watch_notification& said) { hear(said); },
     [this, mine] {
       if (mine != connections_)
         return; // It has left it before.
@@ -91,7 +91,7 @@ void watcher::ask(watch& x) {
 
 // -- what it is told ------------------------------------------------------------------------------------------------
 
-void watcher::hear(const kv::watch_news& said) {
+void watcher::hear(const kv::watch_notification& said) {
   if (!world_.watched())
     return; // The log of what is committed ends there.
   std::visit([this](const auto& x) { on(x); }, said);
@@ -127,17 +127,17 @@ void watcher::on(const kv::watch_batch& said) {
   if (x == nullptr)
     return;
   for (const auto& event : said.events)
-    if (x->repeated > 0 && event.now.modified == x->next)
+    if (x->repeated > 0 && event.current.modified == x->next)
       --x->repeated;
     else
       x->events.take(event, world_.log().store());
-  if (said.whole) {
+  if (said.is_complete) {
     x->repeated = 0;
     x->events.require_complete(said.next, world_.log().store());
   } else {
     world_.situations().hit(situation::watch_batch_in_part);
   }
-  x->had = said.whole ? 0 : x->events.told_of(said.next);
+  x->had = said.is_complete ? 0 : x->events.told_of(said.next);
   x->next = said.next;
   const auto taken = [this, id = said.id, on = connection_] {
     if (connection_ == on)
@@ -151,7 +151,8 @@ void watcher::on(const kv::watch_batch& said) {
 
 void watcher::on(const kv::watch_mark& said) {
   for (auto& [id, x] : all_) {
-    const bool behind = std::find(said.behind.begin(), said.behind.end(), id) != said.behind.end();
+    const bool behind = std::find(said.lagging.begin(), said.lagging.end(), id)
+                        != said.lagging.end();
     if (behind)
       world_.situations().hit(situation::watch_behind);
     if (behind || !x.begun || said.next <= x.next)
@@ -168,20 +169,20 @@ void watcher::on(const kv::watch_ended& said) {
   if (found == all_.end())
     return;
   auto& x = found->second;
-  require(said.why.code != errc::invalid_argument, "a watch whose id is free isn't refused",
-          said.why.message);
-  if (said.why.code != errc::compacted)
+  require(said.reason.code != errc::invalid_argument, "a watch whose id is free isn't refused",
+          said.reason.message);
+  if (said.reason.code != errc::compacted)
     return leave();
-  if (x.asked_twice && x.next == said.at)
+  if (x.asked_twice && x.next == said.at_revision)
     return; // It was told so twice.
   const auto& store = world_.log().store();
-  require(x.next < said.at && said.at <= store.events_from(),
-          "a watch misses only what was compacted", "from", x.next.value, "said", said.at.value,
-          "history begins with", store.events_from().value);
+  require(x.next < said.at_revision && said.at_revision <= store.events_from(),
+          "a watch misses only what was compacted", "from", x.next.value, "said",
+          said.at_revision.value, "history begins with", store.events_from().value);
   world_.situations().hit(situation::watch_compacted);
-  x.next = said.at;
+  x.next = said.at_revision;
   x.had = 0;
-  x.events.begin_at(said.at, store);
+  x.events.begin_at(said.at_revision, store);
   ask(x);
 }
 

@@ -53,7 +53,7 @@ private:
   void add_watch();
   void ask(watch& x);
 
-  void hear(const kv::watch_news& said);
+  void hear(const kv::watch_notification& said);
   void on(const kv::watch_begun& said);
   void on(const kv::watch_batch& said);
   void on(const kv::watch_mark& said);

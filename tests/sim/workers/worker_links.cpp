@@ -17,7 +17,7 @@ std::uint64_t worker::connect(const std::string& to) {
   const auto mine = ++last_connection_;
   const auto made = world_.connect(
     node, draw_.fork(draw_.next()),
-    [this, to](const kv::watch_news& said) {
+    [this, to](const kv::watch_notification& said) {
       arrive([this, to, said] { watching_.received(to, said, now_ms()); });
     },
     [this, to, mine] { arrive([this, to, mine] { lose(to, mine); }); });
@@ -124,8 +124,8 @@ void worker::ask(std::size_t node, const client_side::request_content& what, con
 
 void worker::watch(const std::string& at, const kv::watch_calls& calls) {
   if (connect(at) != 0)
-    return world_.watch(connections_.at(at).id, calls.all);
-  for (const auto& each : calls.all)
+    return world_.watch(connections_.at(at).id, calls.requests);
+  for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
       world_.time().after(ms(5), [this, at, id = begun->id] {
         arrive([this, at, id] {

@@ -55,7 +55,7 @@ void inbound_calls::fail(const queued_call& queued, error reason) {
 
 void inbound_calls::received(caller_id caller, wire::call_id id, request content,
                              std::uint64_t now_ms) {
-  const auto deadline_ms = now_ms + std::min(content.at_most_ms, never - now_ms);
+  const auto deadline_ms = now_ms + std::min(content.timeout_ms, never - now_ms);
   queued_call queued{id, {{}, caller, std::move(content), deadline_ms}};
   const auto& call = queued.call.content;
   if (!owns(call, now_ms))

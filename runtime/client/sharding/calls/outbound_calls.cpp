@@ -261,7 +261,7 @@ void outbound_calls::send(std::uint32_t number, shard_queue& queue, std::uint64_
   out.count = options_.count;
   out.token = queue.owner->token;
   out.round = queue.round;
-  out.at_most_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
+  out.timeout_ms = call.content.deadline_ms - std::min(call.content.deadline_ms, now_ms);
   out.key = call.content.key;
   out.input = call.content.input;
   effects_.sent.push_back({call.sent_to, {id, std::move(out)}});
