@@ -37,8 +37,8 @@ protected:
 private:
   void accepted(int socket) override;
   void exhausted() override;
-  void connection_ended(caf::actor_id who);
-  void dismiss_all();
+  void on_connection_closed(caf::actor_id connection_actor_id);
+  void close_all();
   void pause_or_resume();
   void evict_surplus();
 
@@ -46,12 +46,12 @@ private:
   actors::process process_;
   std::shared_ptr<const network_settings> network_;
   caf::actor node_;
-  int unheld_; ///< The socket until `socket_` has it; then -1.
+  int initial_fd_; ///< The socket until `socket_` has it; then -1.
   listening_socket* socket_ = nullptr;
   const std::shared_ptr<inbound_limits> limits_;
-  bool resumes_soon_ = false; ///< An alarm is set, because there are too many handshakes.
-  bool evicts_soon_ = false;
-  bool exhausted_ = false; ///< The process can't open more files at present.
+  bool resume_scheduled_ = false; ///< An alarm is set, because there are too many handshakes.
+  bool eviction_scheduled_ = false;
+  bool out_of_files_ = false; ///< The process can't open more files at present.
   std::unordered_map<caf::actor_id, caf::actor> connections_;
 };
 

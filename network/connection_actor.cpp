@@ -42,11 +42,11 @@ error connection_actor::admit(const wire::hello&) {
   return {};
 }
 
-void connection_actor::on_messages_end() {
+void connection_actor::on_batch_end() {
   // nop
 }
 
-void connection_actor::on_room() {
+void connection_actor::on_send_capacity() {
   // nop
 }
 
@@ -67,7 +67,7 @@ void connection_actor::take_socket(int socket, bool connecting) {
   socket_->start();
 }
 
-void connection_actor::greet(bool dialed) {
+void connection_actor::start_handshake(bool dialed) {
   wire::link_options options;
   options.dialed = dialed;
   options.self = network_->self->get();
@@ -76,7 +76,7 @@ void connection_actor::greet(bool dialed) {
   options.timeout_ms = network_->timeout_ms;
   if (network_->tls != nullptr)
     options.credentials = network_->tls->current();
-  options.admit = [this](const wire::hello& theirs) { return admit(theirs); };
+  options.admit = [this](const wire::hello& peer_hello) { return admit(peer_hello); };
   link_.emplace(std::move(options), now_ms());
   was_open_ = false;
   flush_now();
@@ -103,16 +103,16 @@ std::optional<connection_actor::released_connection> connection_actor::release()
 }
 
 void connection_actor::flush_soon() {
-  if (!std::exchange(flushes_soon_, true))
+  if (!std::exchange(flush_scheduled_, true))
     send(this, actors::flush{});
 }
 
 void connection_actor::handle(actors::flush) {
-  flushes_soon_ = false;
-  if (has_room())
-    on_room();
+  flush_scheduled_ = false;
+  if (has_send_capacity())
+    on_send_capacity();
   flush_now();
-  handle_end();
+  handle_close();
 }
 
 void connection_actor::flush_now() {
@@ -126,11 +126,11 @@ void connection_actor::flush_now() {
 }
 
 /// Ends the connection in the actor's own turn, because it can't quit in a callback of the socket.
-void connection_actor::handle_end() {
+void connection_actor::handle_close() {
   if (failure_.code != errc::none) {
     const auto reason = std::exchange(failure_, error{});
     drop();
-    return on_end(wire::close_cause::connection_lost, reason);
+    return on_closed(wire::close_cause::connection_lost, reason);
   }
   if (!link_ || link_->phase() != wire::link_phase::ended)
     return;
@@ -143,7 +143,7 @@ void connection_actor::handle_end() {
   const auto end = link_->cause_of_close();
   const auto reason = link_->close_reason();
   drop();
-  on_end(end, reason);
+  on_closed(end, reason);
 }
 
 /// Closes the socket a little later: at once, the system might throw away the reason before the
@@ -175,7 +175,7 @@ void connection_actor::handle_messages() {
   }
   for (auto& message : link_->take_messages())
     on_message(message);
-  on_messages_end();
+  on_batch_end();
   if (link_->phase() == wire::link_phase::ended)
     flush_soon();
   else
@@ -185,11 +185,11 @@ void connection_actor::handle_messages() {
 void connection_actor::written(std::size_t bytes) {
   if (!link_)
     return;
-  const bool was_full = !has_room();
+  const bool was_full = !has_send_capacity();
   link_->written(bytes);
   if (unread_bytes() <= unread_bytes_max / 2)
     socket_->resume();
-  if (was_full && has_room())
+  if (was_full && has_send_capacity())
     flush_soon();
 }
 
@@ -216,7 +216,7 @@ void connection_actor::handle(actors::alarm x) {
   if (link_) {
     link_->tick(now);
     flush_now();
-    handle_end();
+    handle_close();
   }
   if (wake_ms_ <= now) {
     wake_ms_ = actors::never;

@@ -35,27 +35,27 @@ protected:
 
   virtual void on_connected();
   /// Decides whether a peer with this greeting may stay: `none`, or why not.
-  virtual error admit(const wire::hello& theirs);
+  virtual error admit(const wire::hello& peer_hello);
   virtual void on_open() = 0;
   /// Takes one message that the peer is allowed to send. Called outside of the actor's turn: must
   /// not quit.
   virtual void on_message(wire::message& x) = 0;
   /// Called after all messages that came together, also if there were none.
-  virtual void on_messages_end();
+  virtual void on_batch_end();
   /// Called when `has_room` is true again.
-  virtual void on_room();
+  virtual void on_send_capacity();
   /// Bytes that the derived class keeps until then.
   virtual std::size_t queued_bytes() const noexcept;
   /// The link has ended, or the attempt to connect has. Called within the actor's turn, when the
   /// socket is closed.
-  virtual void on_end(wire::close_cause end, const error& why) = 0;
+  virtual void on_closed(wire::close_cause end, const error& reason) = 0;
 
   // -- for the derived class ----------------------------------------------------------------------
 
   /// Takes over the socket.
   void take_socket(int socket, bool connecting);
   /// Starts the link. The socket has to be connected.
-  void greet(bool dialed);
+  void start_handshake(bool dialed);
   bool has_socket() const noexcept {
     return socket_ != nullptr;
   }
@@ -69,8 +69,8 @@ protected:
   /// Whether large messages may be sent now. Else they should wait for `on_room`: a message that
   /// was sent can't be taken back when its caller gives up, and small urgent ones have to wait
   /// behind it.
-  bool has_room() const noexcept {
-    return is_open() && link_->unwritten_bytes() < sent_ahead_max;
+  bool has_send_capacity() const noexcept {
+    return is_open() && link_->unwritten_bytes() < send_buffer_bytes_max;
   }
   /// Writes the link's output, behind all that waits in the mailbox.
   void flush_soon();
@@ -101,7 +101,7 @@ protected:
 
   /// Bytes that may be sent before the system has taken them: enough to keep a fast network busy
   /// until the actor's next turn.
-  static constexpr std::size_t sent_ahead_max = std::size_t{1} << 20;
+  static constexpr std::size_t send_buffer_bytes_max = std::size_t{1} << 20;
 
 private:
   // -- of the socket ------------------------------------------------------------------------------
@@ -114,14 +114,14 @@ private:
     return link_->unwritten_bytes() + queued_bytes();
   }
   void handle_messages();
-  void handle_end();
+  void handle_close();
   void linger();
   void set_alarm();
 
   stream_socket* socket_ = nullptr; ///< Deletes itself when it is closed.
   std::optional<wire::link> link_;
   bool was_open_ = false;
-  bool flushes_soon_ = false;
+  bool flush_scheduled_ = false;
   error failure_;                 ///< Why the attempt to connect has failed.
   std::uint64_t linger_until_ms_; ///< How long the peer may take to read the last message.
   std::uint64_t wake_ms_;

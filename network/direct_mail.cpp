@@ -19,15 +19,15 @@ namespace {
 /// One message on its own connection: handshake, message, close.
 class direct_delivery {
 public:
-  direct_delivery(platform::descriptor socket, wire::link_options options, const node_mail& mail)
+  direct_delivery(platform::descriptor socket, wire::link_options options, const node_mail& message)
     : socket_(std::move(socket)),
       link_(std::move(options), 0),
-      mail_(mail),
+      message_(message),
       output_(link_.take_output()) {
     // nop
   }
 
-  pollfd awaited() const {
+  pollfd poll_entry() const {
     return {socket_.get(), static_cast<short>(output_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
   }
 
@@ -41,7 +41,7 @@ public:
     if (received > 0)
       link_.received({buffer.data(), static_cast<std::size_t>(received)}, 0);
     if (link_.phase() == wire::link_phase::open) {
-      static_cast<void>(link_.send(mail_)); // An older build doesn't get the message.
+      static_cast<void>(link_.send(message_)); // An older build doesn't get the message.
       link_.close({});
     }
     output_ += link_.take_output();
@@ -57,25 +57,25 @@ public:
 private:
   platform::descriptor socket_;
   wire::link link_;
-  const node_mail& mail_;
+  const node_mail& message_;
   std::string output_;
 };
 
 std::list<direct_delivery> start_deliveries(const network_settings& network,
-                                            const std::vector<node_mail>& all) {
+                                            const std::vector<node_mail>& messages) {
   wire::link_options options;
   options.dialed = true;
   options.self = network.self->get();
   if (network.tls != nullptr)
     options.credentials = network.tls->current();
   std::list<direct_delivery> out;
-  for (const auto& mail : all) {
-    const auto addresses = platform::resolve_address(mail.to);
+  for (const auto& message : messages) {
+    const auto addresses = platform::resolve_address(message.to);
     if (!addresses)
       continue;
     for (const auto& address : *addresses)
       if (auto socket = platform::begin_connect(address))
-        out.emplace_back(std::move(*socket), options, mail);
+        out.emplace_back(std::move(*socket), options, message);
   }
   return out;
 }
@@ -96,7 +96,7 @@ void send_directly(const network_settings& network, const std::vector<node_mail>
     std::vector<pollfd> sockets;
     sockets.reserve(deliveries.size());
     for (const auto& delivery : deliveries)
-      sockets.push_back(delivery.awaited());
+      sockets.push_back(delivery.poll_entry());
     ::poll(sockets.data(), sockets.size(), static_cast<int>(left.count()));
     auto delivery = deliveries.begin();
     for (const auto& socket : sockets)

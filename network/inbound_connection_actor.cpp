@@ -18,7 +18,7 @@ namespace quorate::network {
 namespace {
 
 template <class T>
-constexpr bool is_client_call = base::is_one_of<
+constexpr bool is_client_request = base::is_one_of<
   T, wire::call<kv::request>, wire::call<kv::store_request>,
   wire::call<membership::reconfigure_request>, wire::call<ops::question>,
   wire::call<ops::nodes_request>, wire::call<ops::transfer_request>>;
@@ -47,18 +47,18 @@ std::size_t bytes_of(const kv::txn_result& x) {
   return out;
 }
 
-std::size_t bytes_of(const kv::store_reply& x) {
-  if (const auto* range = std::get_if<kv::range_reply>(&x))
+std::size_t bytes_of(const kv::store_reply& reply) {
+  if (const auto* range = std::get_if<kv::range_reply>(&reply))
     return bytes_of(range->found.records);
-  if (const auto* read = std::get_if<kv::txn_read_reply>(&x))
+  if (const auto* read = std::get_if<kv::txn_read_reply>(&reply))
     return bytes_of(read->found);
-  if (const auto* image = std::get_if<kv::image_part>(&x))
+  if (const auto* image = std::get_if<kv::image_part>(&reply))
     return image->content.size();
-  if (const auto* polled = std::get_if<kv::poll_reply>(&x))
+  if (const auto* polled = std::get_if<kv::poll_reply>(&reply))
     return std::accumulate(
       polled->jobs.begin(), polled->jobs.end(), std::size_t{0},
       [](std::size_t sum, const kv::assigned_job& job) { return sum + job.value.size(); });
-  const auto* changed = std::get_if<kv::change_result>(&x);
+  const auto* changed = std::get_if<kv::change_result>(&reply);
   return changed != nullptr ? bytes_of(changed->results) : 0;
 }
 
@@ -111,14 +111,14 @@ const char* inbound_connection_actor::name() const {
 }
 
 caf::behavior inbound_connection_actor::make_behavior() {
-  own_address_ = network_->self->get().address;
+  local_address_ = network_->self->get().address;
   take_socket(std::exchange(socket_, -1), false);
-  greet(false);
+  start_handshake(false);
   return {
     [this](actors::client_replies& replies) { handle(replies); },
     [this](actors::watch_replies& x) { handle(x); },
     [this](actors::evict_client) {
-      if (end_calls())
+      if (close_shard_calls())
         return;
       if (link() != nullptr)
         link()->close(
@@ -128,7 +128,7 @@ caf::behavior inbound_connection_actor::make_behavior() {
     // -- the acceptor
     [this](actors::dismissed) {
       node_ = nullptr;
-      if (end_calls())
+      if (close_shard_calls())
         return quit();
       if (link() != nullptr)
         link()->close(make_error(errc::shutting_down));
@@ -136,33 +136,33 @@ caf::behavior inbound_connection_actor::make_behavior() {
     },
     // -- itself
     [this](actors::flush x) {
-      if (calls_of_)
-        hand_over_calls();
+      if (shard_caller_)
+        hand_off_to_call_network();
       handle(x);
     },
     [this](actors::alarm x) { handle(x); },
   };
 }
 
-error inbound_connection_actor::admit(const wire::hello& theirs) {
-  return limits_->quota.admit(wire::connection_id{id()}, theirs.role);
+error inbound_connection_actor::admit(const wire::hello& peer_hello) {
+  return limits_->quota.admit(wire::connection_id{id()}, peer_hello.role);
 }
 
 void inbound_connection_actor::on_open() {
   send(acceptor_, actors::peer_identified{});
 }
 
-void inbound_connection_actor::on_end(wire::close_cause end, const error& why) {
-  if (end == wire::close_cause::closed_locally && why.code != errc::shutting_down)
-    network_->refused->add(why.code);
-  network_->foreign_clusters->add({}, why);
+void inbound_connection_actor::on_closed(wire::close_cause end, const error& reason) {
+  if (end == wire::close_cause::closed_locally && reason.code != errc::shutting_down)
+    network_->refused->add(reason.code);
+  network_->foreign_clusters->add({}, reason);
   quit();
 }
 
 // -- from the other end ---------------------------------------------------------------------------
 
 void inbound_connection_actor::on_message(wire::message& received) {
-  if (!node_ || refused_ || is_for_calls(received) || !unwrap_or_forward(received))
+  if (!node_ || refused_ || intercept_shard_call(received) || !unwrap_or_forward(received))
     return;
   const auto& peer = link()->peer();
   wire::resolve_principals(
@@ -170,38 +170,38 @@ void inbound_connection_actor::on_message(wire::message& received) {
   std::visit(
     [this](auto& message) {
       using type = std::decay_t<decltype(message)>;
-      if constexpr (std::is_same_v<
-                      type,
-                      node_mail> || std::is_same_v<type, kv::watch_calls> || is_client_call<type>)
-        pass_on(message);
+      if constexpr (
+        std::is_same_v<
+          type, node_mail> || std::is_same_v<type, kv::watch_calls> || is_client_request<type>)
+        pass_to_node(message);
       else if constexpr (std::is_same_v<type, wire::call<ops::status_request>>)
-        request_of_node<node_status>(message);
+        request_from_node<node_status>(message);
       else if constexpr (base::is_one_of<type, wire::call<membership::provision_request>,
                                          wire::call<membership::forced_provision_request>>)
-        request_of_node<ops::provision_reply>(message);
+        request_from_node<ops::provision_reply>(message);
       else if constexpr (std::is_same_v<type, wire::call<ops::joined_request>>)
-        request_of_node<ops::joined_reply>(message);
+        request_from_node<ops::joined_reply>(message);
     },
     received);
 }
 
 // -- calls to the holders of shards ---------------------------------------------------------------
 
-bool inbound_connection_actor::is_for_calls(wire::message& x) {
-  if (calls_of_) {
-    first_calls_.push_back(std::move(x));
+bool inbound_connection_actor::intercept_shard_call(wire::message& received) {
+  if (shard_caller_) {
+    early_shard_calls_.push_back(std::move(received));
     return true;
   }
-  const auto* opening = std::get_if<calls::open_channel>(&x);
+  const auto* opening = std::get_if<calls::open_channel>(&received);
   if (opening == nullptr)
     return false;
-  calls_of_ = opening->caller;
+  shard_caller_ = opening->caller;
   flush_soon();
   return true;
 }
 
-void inbound_connection_actor::hand_over_calls() {
-  if (calls_unwanted_ != nullptr)
+void inbound_connection_actor::hand_off_to_call_network() {
+  if (close_requested_ != nullptr)
     return;
   const auto now = now_ms();
   auto released = network_->calls != nullptr ? release() : std::nullopt;
@@ -210,27 +210,27 @@ void inbound_connection_actor::hand_over_calls() {
       link()->close(make_error(errc::overloaded, "There is no free connection slot for calls."));
     return;
   }
-  calls_unwanted_ = std::make_shared<std::atomic<bool>>(false);
-  network_->calls->adopt({std::move(released->socket), std::move(released->link), now, *calls_of_,
-                          std::exchange(first_calls_, {}), calls_unwanted_,
+  close_requested_ = std::make_shared<std::atomic<bool>>(false);
+  network_->calls->adopt({std::move(released->socket), std::move(released->link), now,
+                          *shard_caller_, std::exchange(early_shard_calls_, {}), close_requested_,
                           [self = caf::actor_cast<caf::actor>(this)] {
                             caf::anon_send_exit(self, caf::exit_reason::user_shutdown);
                           }});
 }
 
 /// False: the connection isn't for calls, or still this actor's.
-bool inbound_connection_actor::end_calls() {
-  if (calls_unwanted_ != nullptr)
-    *calls_unwanted_ = true;
-  return calls_unwanted_ != nullptr;
+bool inbound_connection_actor::close_shard_calls() {
+  if (close_requested_ != nullptr)
+    *close_requested_ = true;
+  return close_requested_ != nullptr;
 }
 
 // -- requests -------------------------------------------------------------------------------------
 
 /// The peer may know this node by another address than the node itself.
-void inbound_connection_actor::pass_on(node_mail& mail) {
-  mail.to = own_address_;
-  send(node_, std::move(mail));
+void inbound_connection_actor::pass_to_node(node_mail& message) {
+  message.to = local_address_;
+  send(node_, std::move(message));
 }
 
 /// A peer for which there is no room gets the reason and is closed: another node may have room for
@@ -249,36 +249,36 @@ bool inbound_connection_actor::may_use_store(std::optional<wire::call_id> id) {
   return false;
 }
 
-void inbound_connection_actor::pass_on(kv::watch_calls& x) {
+void inbound_connection_actor::pass_to_node(kv::watch_calls& batch) {
   if (!may_use_store({}))
     return;
-  watch_elsewhere(elsewhere_.take_forwarded(x));
-  if (!x.requests.empty())
-    send(node_, actors::watch_requests{own_address_, std::move(x)});
+  forward_watches(forwarded_watches_.take_forwarded(batch));
+  if (!batch.requests.empty())
+    send(node_, actors::watch_requests{local_address_, std::move(batch)});
 }
 
 template <class Content>
-void inbound_connection_actor::pass_on(wire::call<Content>& x) {
-  constexpr bool of_store = base::is_one_of<Content, kv::request, kv::store_request>;
-  if (of_store && !may_use_store(x.id))
+void inbound_connection_actor::pass_to_node(wire::call<Content>& incoming) {
+  constexpr bool is_for_store = base::is_one_of<Content, kv::request, kv::store_request>;
+  if (is_for_store && !may_use_store(incoming.id))
     return;
-  if (has_room_for_call(x.id))
-    requests_.all.push_back(
-      {actors::client_id{}, x.id.value, std::move(x.content), 0, 0, std::move(x.by)});
+  if (reserve_request_slot(incoming.id))
+    requests_.all.push_back({actors::client_id{}, incoming.id.value, std::move(incoming.content), 0,
+                             0, std::move(incoming.by)});
 }
 
 /// Counts the call if there is room for it.
-bool inbound_connection_actor::has_room_for_call(wire::call_id id) {
-  if (calls_ < calls_max) {
-    ++calls_;
+bool inbound_connection_actor::reserve_request_slot(wire::call_id id) {
+  if (requests_in_flight_ < requests_max) {
+    ++requests_in_flight_;
     return true;
   }
   static_cast<void>(link()->send(wire::call_refused{id, make_error(errc::overloaded)}));
   return false;
 }
 
-void inbound_connection_actor::on_messages_end() {
-  if (!std::exchange(greeting_begun_, true))
+void inbound_connection_actor::on_batch_end() {
+  if (!std::exchange(handshake_started_, true))
     limits_->handshakes.handshake_started(wire::connection_id{id()});
   if (link()->phase() == wire::link_phase::ended)
     limits_->handshakes.refused(wire::connection_id{id()}, now_ms());
@@ -293,13 +293,14 @@ void inbound_connection_actor::on_messages_end() {
 }
 
 template <class Reply, class Content>
-void inbound_connection_actor::request_of_node(wire::call<Content>& x) {
-  if (!has_room_for_call(x.id))
+void inbound_connection_actor::request_from_node(wire::call<Content>& incoming) {
+  if (!reserve_request_slot(incoming.id))
     return;
-  request(node_, caf::infinite, std::move(x.content))
-    .then(
-      [this, id = x.id](Reply& reply) { send_answer(id, std::move(reply)); },
-      [this, id = x.id](const caf::error&) { send_answer(id, make_error(errc::shutting_down)); });
+  request(node_, caf::infinite, std::move(incoming.content))
+    .then([this, id = incoming.id](Reply& reply) { send_reply(id, std::move(reply)); },
+          [this, id = incoming.id](const caf::error&) {
+            send_reply(id, make_error(errc::shutting_down));
+          });
 }
 
 // -- to the other end -----------------------------------------------------------------------------
@@ -308,14 +309,15 @@ void inbound_connection_actor::handle(actors::client_replies& replies) {
   for (auto& reply : replies.all) {
     const wire::call_id id{reply.attempt};
     const auto bytes = value_bytes(reply.content);
-    if (bytes < small_value_bytes || !is_open() || (has_room() && answers_.empty())) {
-      std::visit([&](auto& content) { send_answer(id, std::move(content)); }, reply.content);
+    if (bytes < small_value_bytes || !is_open()
+        || (has_send_capacity() && queued_replies_.empty())) {
+      std::visit([&](auto& content) { send_reply(id, std::move(content)); }, reply.content);
     } else if (waiting_bytes_ + bytes > waiting_bytes_max) {
-      send_answer(
-        id, make_error(errc::overloaded, "The client hasn't read the earlier responses yet."));
+      send_reply(id,
+                 make_error(errc::overloaded, "The client hasn't read the earlier responses yet."));
     } else {
       waiting_bytes_ += bytes;
-      answers_.push_back({id, std::move(reply.content)});
+      queued_replies_.push_back({id, std::move(reply.content)});
     }
   }
 }
@@ -324,26 +326,26 @@ std::size_t inbound_connection_actor::queued_bytes() const noexcept {
   return waiting_bytes_;
 }
 
-void inbound_connection_actor::on_room() {
-  while (!answers_.empty() && has_room()) {
-    auto x = std::move(answers_.front());
-    answers_.pop_front();
+void inbound_connection_actor::on_send_capacity() {
+  while (!queued_replies_.empty() && has_send_capacity()) {
+    auto x = std::move(queued_replies_.front());
+    queued_replies_.pop_front();
     waiting_bytes_ -= value_bytes(x.content);
-    std::visit([&](auto& content) { send_answer(x.id, std::move(content)); }, x.content);
+    std::visit([&](auto& content) { send_reply(x.id, std::move(content)); }, x.content);
   }
-  send_watch_news();
+  send_watch_updates();
 }
 
 /// Sends events in frames that are small enough for other messages to come between.
-void inbound_connection_actor::send_watch_news() {
-  if (!watch_news_.empty() && has_room())
+void inbound_connection_actor::send_watch_updates() {
+  if (!watch_updates_.empty() && has_send_capacity())
     flush_soon();
-  while (!watch_news_.empty() && has_room()) {
+  while (!watch_updates_.empty() && has_send_capacity()) {
     kv::watch_report out;
-    for (std::size_t bytes = 0; !watch_news_.empty() && bytes < sent_ahead_max;) {
-      bytes += bytes_of(watch_news_.front());
-      out.updates.push_back(std::move(watch_news_.front()));
-      watch_news_.pop_front();
+    for (std::size_t bytes = 0; !watch_updates_.empty() && bytes < send_buffer_bytes_max;) {
+      bytes += bytes_of(watch_updates_.front());
+      out.updates.push_back(std::move(watch_updates_.front()));
+      watch_updates_.pop_front();
     }
     if (auto sent = link()->send(out); !sent)
       link()->close(sent.error()); // Clients then continue their watches at another node.
@@ -354,8 +356,8 @@ void inbound_connection_actor::send_watch_news() {
 /// an answer can't be sent for another reason, its caller would wait for ever, so the connection is
 /// closed.
 template <class Content>
-void inbound_connection_actor::send_answer(wire::call_id id, Content content) {
-  --calls_;
+void inbound_connection_actor::send_reply(wire::call_id id, Content content) {
+  --requests_in_flight_;
   if (!is_open())
     return;
   result<void> sent;
@@ -371,16 +373,16 @@ void inbound_connection_actor::send_answer(wire::call_id id, Content content) {
 }
 
 template <class Content>
-void inbound_connection_actor::send_answer(wire::call_id id, base::boxed<Content> content) {
-  send_answer(id, std::move(*content));
+void inbound_connection_actor::send_reply(wire::call_id id, base::boxed<Content> content) {
+  send_reply(id, std::move(*content));
 }
 
 void inbound_connection_actor::on_exit() {
-  end_watches_elsewhere();
+  cancel_forwarded_watches();
   node_ = nullptr;
   acceptor_ = nullptr;
-  answers_.clear();
-  watch_news_.clear();
+  queued_replies_.clear();
+  watch_updates_.clear();
   connection_actor::on_exit();
 }
 

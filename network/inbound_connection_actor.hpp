@@ -42,54 +42,54 @@ public:
 
   const char* name() const override;
 
-  static constexpr std::size_t calls_max = 4'096;
+  static constexpr std::size_t requests_max = 4'096;
   /// Bytes of values in answers that wait: they take memory beside the store if it changes
   /// meanwhile. Requests beyond that are refused, and may be repeated.
   static constexpr std::size_t waiting_bytes_max = std::size_t{64} << 20;
 
 protected:
   caf::behavior make_behavior() override;
-  error admit(const wire::hello& theirs) override;
+  error admit(const wire::hello& peer_hello) override;
   void on_open() override;
   void on_message(wire::message& received) override;
-  void on_messages_end() override;
-  void on_room() override;
+  void on_batch_end() override;
+  void on_send_capacity() override;
   std::size_t queued_bytes() const noexcept override;
-  void on_end(wire::close_cause end, const error& reason) override;
+  void on_closed(wire::close_cause end, const error& reason) override;
   void on_exit() override;
 
 private:
   using connection_actor::handle;
 
-  void pass_on(node_mail& mail);
+  void pass_to_node(node_mail& message);
   template <class Content>
-  void pass_on(wire::call<Content>& x);
+  void pass_to_node(wire::call<Content>& incoming);
   template <class Reply, class Content>
-  void request_of_node(wire::call<Content>& x);
+  void request_from_node(wire::call<Content>& incoming);
   void handle(actors::client_replies& replies);
   template <class Content>
-  void send_answer(wire::call_id id, Content content);
+  void send_reply(wire::call_id id, Content content);
   template <class Content>
-  void send_answer(wire::call_id id, base::boxed<Content> content);
+  void send_reply(wire::call_id id, base::boxed<Content> content);
   bool may_use_store(std::optional<wire::call_id> id);
-  bool has_room_for_call(wire::call_id id);
+  bool reserve_request_slot(wire::call_id id);
 
   // -- requests to other nodes (forwarding/inbound.cpp)
   bool unwrap_or_forward(wire::message& x);
   void forward(wire::call<wire::forward_request>& x);
-  void forward(wire::call_id id, const std::string& to, wire::forwarded_request what);
+  void forward(wire::call_id id, const std::string& address, wire::forwarded_request content);
   void handle(actors::watch_replies& x);
-  void watch_elsewhere(wire::forwarded_watches::requests_by_address calls);
-  void end_watches_elsewhere();
-  void pass_on(kv::watch_calls& x);
-  void send_watch_news();
+  void forward_watches(wire::forwarded_watches::requests_by_address calls);
+  void cancel_forwarded_watches();
+  void pass_to_node(kv::watch_calls& batch);
+  void send_watch_updates();
 
   // -- calls to the holders of shards
-  bool is_for_calls(wire::message& x);
-  void hand_over_calls();
-  bool end_calls();
+  bool intercept_shard_call(wire::message& received);
+  void hand_off_to_call_network();
+  bool close_shard_calls();
 
-  struct waiting_answer {
+  struct queued_reply {
     wire::call_id id{};
     client_side::reply_content content;
   };
@@ -98,21 +98,23 @@ private:
   caf::actor acceptor_;
   const std::shared_ptr<inbound_limits> limits_;
   int socket_; ///< The socket until the base class has it; then -1.
-  std::string own_address_;
-  actors::client_requests requests_;              ///< Requests of one read, for the node.
-  std::deque<waiting_answer> answers_;            ///< Large answers that wait for room.
-  std::size_t waiting_bytes_ = 0;                 ///< Bytes of values in `answers_`.
-  std::deque<kv::watch_notification> watch_news_; ///< Events that wait for room. They are few,
-                                                  ///< because the node waits for acknowledgements.
-  wire::forwarded_watches elsewhere_;
-  std::map<std::string, caf::actor> servers_; ///< The nodes that serve those watches, by address.
-  std::optional<std::uint64_t> calls_of_;     ///< The connection is for the calls of that process.
-  std::vector<wire::message> first_calls_;    ///< Until another thread has the connection.
-  std::shared_ptr<std::atomic<bool>> calls_unwanted_; ///< Null: it hasn't.
-  bool greeting_begun_ = false;
+  std::string local_address_;
+  actors::client_requests requests_;                 ///< Requests of one read, for the node.
+  std::deque<queued_reply> queued_replies_;          ///< Large answers that wait for room.
+  std::size_t waiting_bytes_ = 0;                    ///< Bytes of values in `answers_`.
+  std::deque<kv::watch_notification> watch_updates_; ///< Events that wait for room. They are few,
+                                                     ///< because the node waits for
+                                                     ///< acknowledgements.
+  wire::forwarded_watches forwarded_watches_;
+  std::map<std::string, caf::actor> watch_servers_; ///< The nodes that serve those watches, by
+                                                    ///< address.
+  std::optional<std::uint64_t> shard_caller_; ///< The connection is for the calls of that process.
+  std::vector<wire::message> early_shard_calls_;       ///< Until another thread has the connection.
+  std::shared_ptr<std::atomic<bool>> close_requested_; ///< Null: it hasn't.
+  bool handshake_started_ = false;
   bool uses_store_ = false;
   bool refused_ = false; ///< The peer was refused for want of room: its other requests are ignored.
-  std::size_t calls_ = 0;
+  std::size_t requests_in_flight_ = 0;
   std::uint64_t unauthorised_ = 0; ///< As last added to the process's count.
 };
 

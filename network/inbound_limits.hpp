@@ -16,11 +16,11 @@ namespace quorate::network {
 /// Thread safety: none; all of them run in the multiplexer's thread.
 struct inbound_limits {
   explicit inbound_limits(std::size_t connections_max)
-    : places(port_use::cluster),
-      sizes(wire::connection_limits_for(connections_max, places.own())),
+    : slots(port_use::cluster),
+      sizes(wire::connection_limits_for(connections_max, slots.own())),
       handshakes(sizes.handshakes),
       quota(sizes, [this](std::size_t count) {
-        if (!places.take_shared(count + handshakes_shared))
+        if (!slots.take_shared(count + handshakes_shared))
           return false;
         clients_shared = count;
         return true;
@@ -37,13 +37,13 @@ struct inbound_limits {
       return all - std::min(all, sizes.handshakes);
     };
     const auto next = handshakes.size() + 1;
-    const bool may = next <= limits::handshake_slots
-                     && places.take_shared(clients_shared + shared_of(next));
-    handshakes_shared = shared_of(may ? next : handshakes.size());
-    handshakes.resize(may ? next : handshakes.size());
+    const bool can_grow = next <= limits::handshake_slots
+                          && slots.take_shared(clients_shared + shared_of(next));
+    handshakes_shared = shared_of(can_grow ? next : handshakes.size());
+    handshakes.resize(can_grow ? next : handshakes.size());
   }
 
-  port_places places;
+  port_places slots;
   const wire::connection_limits sizes;
   /// Places that handshakes and clients have of those that all ports of the process share.
   std::size_t handshakes_shared = 0;

@@ -7,7 +7,7 @@ namespace quorate::network {
 namespace {
 
 /// Connections that are taken in one turn: others want theirs, too.
-constexpr int accepts_in_turn_max = 16;
+constexpr int accepts_per_event_max = 16;
 
 } // namespace
 
@@ -20,7 +20,7 @@ listening_socket::listening_socket(caf::io::network::default_multiplexer& loop, 
 void listening_socket::handle_event(operation op) {
   if (op != operation::read)
     return;
-  for (int i = 0; i < accepts_in_turn_max && owner() != nullptr && reads(); ++i) {
+  for (int i = 0; i < accepts_per_event_max && owner() != nullptr && reads(); ++i) {
     auto socket = platform::accept_connection(fd());
     if (!socket) {
       pause();

@@ -20,17 +20,17 @@ void outbound_connection_actor::on_message(wire::message& received) {
     [this](auto& message) {
       using type = std::decay_t<decltype(message)>;
       if constexpr (std::is_same_v<type, wire::call_refused>) {
-        answer(message.id, client_side::reply_content{std::move(message.why)});
+        deliver_reply(message.id, client_side::reply_content{std::move(message.why)});
       } else if constexpr (base::is_one_of<type, wire::call<kv::reply>, wire::call<kv::store_reply>,
                                            wire::call<membership::reconfigure_reply>,
                                            wire::call<ops::question_reply>,
                                            wire::call<ops::nodes_reply>,
                                            wire::call<ops::transfer_reply>>) {
-        answer(message.id, client_side::reply_content{std::move(message.content)});
+        deliver_reply(message.id, client_side::reply_content{std::move(message.content)});
       } else if constexpr (base::is_one_of<type, wire::call<node_status>,
                                            wire::call<ops::provision_reply>,
                                            wire::call<ops::joined_reply>>) {
-        answer(message.id, actors::node_call_reply{std::move(message.content)});
+        deliver_reply(message.id, actors::node_call_reply{std::move(message.content)});
       } else if constexpr (std::is_same_v<type, kv::watch_report>) {
         handle(message);
       }
@@ -38,13 +38,15 @@ void outbound_connection_actor::on_message(wire::message& received) {
     received);
 }
 
-outbound_connection_actor::pending_call* outbound_connection_actor::find_call(wire::call_id id) {
-  const auto found = calls_.find(id);
-  return found != calls_.end() ? &found->second : nullptr;
+outbound_connection_actor::pending_request* outbound_connection_actor::find_pending(
+  wire::call_id id) {
+  const auto found = pending_requests_.find(id);
+  return found != pending_requests_.end() ? &found->second : nullptr;
 }
 
-void outbound_connection_actor::answer(wire::call_id id, client_side::reply_content content) {
-  auto* call = find_call(id);
+void outbound_connection_actor::deliver_reply(wire::call_id id,
+                                              client_side::reply_content content) {
+  auto* call = find_pending(id);
   if (call == nullptr)
     return;
   if (call->reply_to) {
@@ -55,11 +57,11 @@ void outbound_connection_actor::answer(wire::call_id id, client_side::reply_cont
       refusal != nullptr ? std::move(*refusal)
                          : make_error(errc::malformed, "The node sent an unexpected response.")});
   }
-  calls_.erase(id);
+  pending_requests_.erase(id);
 }
 
-void outbound_connection_actor::answer(wire::call_id id, actors::node_call_reply content) {
-  auto* call = find_call(id);
+void outbound_connection_actor::deliver_reply(wire::call_id id, actors::node_call_reply content) {
+  auto* call = find_pending(id);
   if (call == nullptr)
     return;
   if (auto* status = std::get_if<node_status>(&content.answer); call->reply_to && status != nullptr)
@@ -70,27 +72,28 @@ void outbound_connection_actor::answer(wire::call_id id, actors::node_call_reply
                   make_error(errc::malformed, "The node sent an unexpected response.")});
   else
     call->promise.deliver(std::move(content));
-  calls_.erase(id);
+  pending_requests_.erase(id);
 }
 
-void outbound_connection_actor::on_messages_end() {
+void outbound_connection_actor::on_batch_end() {
   replies_.send_all(*this);
 }
 
 // -- watches --------------------------------------------------------------------------------------
 
-actors::watch_replies refusal_of(std::string from, const kv::watch_calls& what, const error& why) {
+actors::watch_replies make_watch_refusals(std::string from, const kv::watch_calls& batch,
+                                          const error& reason) {
   actors::watch_replies out{std::move(from), {}};
-  for (const auto& each : what.requests)
+  for (const auto& each : batch.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      out.report.updates.emplace_back(kv::watch_ended{begun->id, why, {}});
+      out.report.updates.emplace_back(kv::watch_ended{begun->id, reason, {}});
   return out;
 }
 
 void outbound_connection_actor::handle(actors::watch_requests& x) {
   for (auto& calls : wire::split_into_frames(std::move(x.calls))) {
     wire::gather_principals(calls);
-    if (!is_open() && can_wait())
+    if (!is_open() && dial_and_can_queue())
       waiting_.emplace_back(waiting_watches{current_sender(), std::move(calls)});
     else
       send_watch_calls(current_sender(), calls);
@@ -101,7 +104,7 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
                                                  const kv::watch_calls& calls) {
   if (!is_open())
     return refuse(reply_to, calls, last_failure_);
-  used_ms_ = now_ms();
+  last_used_ms_ = now_ms();
   if (auto sent = link()->send(calls); !sent) {
     if (sent.error().code != errc::feature_level_too_low)
       link()->close(sent.error()); // If a request is lost, a watch would wait for ever.
@@ -116,15 +119,15 @@ void outbound_connection_actor::send_watch_calls(const caf::strong_actor_ptr& re
 }
 
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
-                                       const kv::watch_calls& what, const error& why) {
-  auto out = refusal_of(address_, what, why);
+                                       const kv::watch_calls& batch, const error& reason) {
+  auto out = make_watch_refusals(address_, batch, reason);
   if (!out.report.updates.empty())
     send(caf::actor_cast<caf::actor>(reply_to), std::move(out));
 }
 
 /// The connection has ended. Owners hear that from here, because a mark of the next connection
 /// could overtake the hub's word, and move their watches past events that they haven't got.
-void outbound_connection_actor::end_watches() {
+void outbound_connection_actor::cancel_watches() {
   std::map<caf::strong_actor_ptr, actors::watch_replies> ended;
   for (const auto& [id, reply_to] : std::exchange(watches_, {}))
     ended[reply_to].report.updates.emplace_back(
@@ -141,31 +144,31 @@ void outbound_connection_actor::end_watches() {
 void outbound_connection_actor::handle(kv::watch_report& report) {
   std::map<caf::strong_actor_ptr, actors::watch_replies> out;
   kv::watch_calls ended;
-  const auto pass_on = [&](kv::watch_id id, kv::watch_notification& each) {
+  const auto route = [&](kv::watch_id id, kv::watch_notification& update) {
     const auto found = watches_.find(id);
     if (found == watches_.end()) {
-      if (!std::holds_alternative<kv::watch_ended>(each))
+      if (!std::holds_alternative<kv::watch_ended>(update))
         ended.requests.emplace_back(kv::watch_end{id});
       return;
     }
     const auto reply_to = found->second;
-    if (std::holds_alternative<kv::watch_ended>(each))
+    if (std::holds_alternative<kv::watch_ended>(update))
       watches_.erase(found);
-    out[reply_to].report.updates.push_back(std::move(each));
+    out[reply_to].report.updates.push_back(std::move(update));
   };
-  for (auto& each : report.updates) {
-    if (const auto* mark = std::get_if<kv::watch_mark>(&each)) {
+  for (auto& update : report.updates) {
+    if (const auto* mark = std::get_if<kv::watch_mark>(&update)) {
       std::set<caf::strong_actor_ptr> all;
       for (const auto& [id, reply_to] : watches_)
         all.insert(reply_to);
       for (const auto& reply_to : all)
         out[reply_to].report.updates.emplace_back(*mark);
-    } else if (const auto* begun = std::get_if<kv::watch_begun>(&each)) {
-      pass_on(begun->id, each);
-    } else if (const auto* batch = std::get_if<kv::watch_batch>(&each)) {
-      pass_on(batch->id, each);
+    } else if (const auto* begun = std::get_if<kv::watch_begun>(&update)) {
+      route(begun->id, update);
+    } else if (const auto* batch = std::get_if<kv::watch_batch>(&update)) {
+      route(batch->id, update);
     } else {
-      pass_on(std::get<kv::watch_ended>(each).id, each);
+      route(std::get<kv::watch_ended>(update).id, update);
     }
   }
   for (auto& [reply_to, replies] : out) {

@@ -21,10 +21,10 @@ constexpr std::size_t small_request_bytes = std::size_t{4} << 10;
 std::size_t bytes_of(const actors::client_request& request) {
   if (const auto* other = std::get_if<wire::forward_request>(&request.content))
     return other->request.payload.size();
-  if (const auto* others = std::get_if<wire::forwarded_request>(&request.content))
-    return others->request.payload.size();
-  if (const auto* asked = std::get_if<kv::store_request>(&request.content)) {
-    const auto* change = std::get_if<kv::change_request>(asked);
+  if (const auto* forwarded = std::get_if<wire::forwarded_request>(&request.content))
+    return forwarded->request.payload.size();
+  if (const auto* store = std::get_if<kv::store_request>(&request.content)) {
+    const auto* change = std::get_if<kv::change_request>(store);
     return change != nullptr ? change->command.size() : 0;
   }
   const auto* simple = std::get_if<kv::request>(&request.content);
@@ -50,24 +50,24 @@ const char* outbound_connection_actor::name() const {
 }
 
 caf::behavior outbound_connection_actor::make_behavior() {
-  used_ms_ = now_ms();
-  leave_if_unneeded(); // Sets the first alarm.
+  last_used_ms_ = now_ms();
+  request_stop_if_unused(); // Sets the first alarm.
   return {
     // -- what is to be sent there
-    [this](node_mail& mail) {
+    [this](node_mail& message) {
       if (is_open())
-        return send_mail(mail);
-      if (!can_wait() || mail_waiting_ == mail_waiting_max)
+        return send_message(message);
+      if (!dial_and_can_queue() || queued_messages_ == queued_messages_max)
         return;
-      ++mail_waiting_;
-      waiting_.emplace_back(std::move(mail));
+      ++queued_messages_;
+      waiting_.emplace_back(std::move(message));
     },
     [this](actors::client_requests& requests) { handle(requests); },
     [this](actors::node_call& request) { return handle(request); },
     [this](actors::watch_requests& x) { handle(x); },
     // -- the way there
-    [this](resolved_address& found) { resolved(found); },
-    [this](actors::dismissed) { leave(); },
+    [this](resolved_address& found) { on_resolved(found); },
+    [this](actors::dismissed) { shut_down(); },
     // -- itself
     [this](actors::flush x) { handle(x); },
     [this](actors::alarm x) { handle(x); },
@@ -77,14 +77,14 @@ caf::behavior outbound_connection_actor::make_behavior() {
 // -- what is to be sent there ---------------------------------------------------------------------
 
 /// Mail that doesn't fit is lost: consensus finds out, and repeats it.
-void outbound_connection_actor::send_mail(const node_mail& mail) {
-  used_ms_ = now_ms();
-  static_cast<void>(link()->send(mail));
+void outbound_connection_actor::send_message(const node_mail& message) {
+  last_used_ms_ = now_ms();
+  static_cast<void>(link()->send(message));
   flush_soon();
 }
 
 void outbound_connection_actor::handle(actors::client_requests& requests) {
-  if (!is_open() && can_wait()) {
+  if (!is_open() && dial_and_can_queue()) {
     note_connect_deadline(requests);
     waiting_.emplace_back(waiting_requests{current_sender(), std::move(requests)});
     return;
@@ -99,19 +99,19 @@ void outbound_connection_actor::handle(actors::client_requests& requests) {
 }
 
 void outbound_connection_actor::send_or_queue(const caf::strong_actor_ptr& reply_to,
-                                              actors::client_request& x) {
-  const auto bytes = bytes_of(x);
-  if (bytes < small_request_bytes || (has_room() && unsent_requests_.empty()))
-    return send_request(reply_to, x);
+                                              actors::client_request& outgoing) {
+  const auto bytes = bytes_of(outgoing);
+  if (bytes < small_request_bytes || (has_send_capacity() && unsent_requests_.empty()))
+    return send_request(reply_to, outgoing);
   if (unsent_bytes_ + bytes > unsent_bytes_max)
-    return refuse(reply_to, x,
+    return refuse(reply_to, outgoing,
                   make_error(errc::overloaded, address_ + ": the send queue is full."));
   unsent_bytes_ += bytes;
-  unsent_requests_.push_back({reply_to, std::move(x)});
+  unsent_requests_.push_back({reply_to, std::move(outgoing)});
 }
 
-void outbound_connection_actor::on_room() {
-  while (!unsent_requests_.empty() && has_room()) {
+void outbound_connection_actor::on_send_capacity() {
+  while (!unsent_requests_.empty() && has_send_capacity()) {
     auto unsent = std::move(unsent_requests_.front());
     unsent_requests_.pop_front();
     unsent_bytes_ -= bytes_of(unsent.request);
@@ -126,10 +126,10 @@ void outbound_connection_actor::on_room() {
 
 void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_to,
                                              actors::client_request& request) {
-  if (calls_.size() >= calls_max)
+  if (pending_requests_.size() >= requests_max)
     return refuse(reply_to, request, make_error(errc::overloaded));
-  used_ms_ = now_ms();
-  const wire::call_id id{next_call_++};
+  last_used_ms_ = now_ms();
+  const wire::call_id id{next_request_id_++};
   const bool forwarded = std::holds_alternative<wire::forwarded_request>(request.content);
   const auto sent = std::visit(
     [&](auto& content) {
@@ -138,7 +138,8 @@ void outbound_connection_actor::send_request(const caf::strong_actor_ptr& reply_
     },
     request.content);
   if (sent)
-    calls_.emplace(id, pending_call{reply_to, request.client, request.attempt, {}, forwarded});
+    pending_requests_.emplace(
+      id, pending_request{reply_to, request.client, request.attempt, {}, forwarded});
   else
     refuse(reply_to, request, sent.error());
 }
@@ -148,7 +149,7 @@ caf::response_promise outbound_connection_actor::handle(actors::node_call& reque
   if (is_open()) {
     send_call(promise, request);
     flush_soon();
-  } else if (can_wait()) {
+  } else if (dial_and_can_queue()) {
     const auto until_ms = request.connect_ms_max != 0 ? now_ms() + request.connect_ms_max : 0;
     waiting_.emplace_back(waiting_call{promise, std::move(request), until_ms});
     note_connect_deadline(until_ms);
@@ -160,16 +161,16 @@ caf::response_promise outbound_connection_actor::handle(actors::node_call& reque
 
 void outbound_connection_actor::send_call(const caf::response_promise& promise,
                                           const actors::node_call& request) {
-  used_ms_ = now_ms();
-  const wire::call_id id{next_call_++};
+  last_used_ms_ = now_ms();
+  const wire::call_id id{next_request_id_++};
   const auto sent = std::visit(
     [&](const auto& content) {
       return link()->send(wire::call<std::decay_t<decltype(content)>>{id, content});
     },
     request.request);
-  pending_call call{nullptr, {}, 0, promise, false};
-  if (sent && calls_.size() < calls_max)
-    calls_.emplace(id, std::move(call));
+  pending_request call{nullptr, {}, 0, promise, false};
+  if (sent && pending_requests_.size() < requests_max)
+    pending_requests_.emplace(id, std::move(call));
   else
     call.promise.deliver(
       actors::node_call_reply{sent ? make_error(errc::overloaded) : sent.error()});
@@ -177,23 +178,23 @@ void outbound_connection_actor::send_call(const caf::response_promise& promise,
 
 /// Returns whether a connection is being made, begins one if need be, and whether another message
 /// may wait for it.
-bool outbound_connection_actor::can_wait() {
-  used_ms_ = now_ms();
+bool outbound_connection_actor::dial_and_can_queue() {
+  last_used_ms_ = now_ms();
   dial();
   return dialing_ && waiting_.size() < waiting_max;
 }
 
 void outbound_connection_actor::refuse(const caf::strong_actor_ptr& reply_to,
-                                       const actors::client_request& x, const error& why) {
-  replies_.add(reply_to, {x.client, x.attempt, why});
+                                       const actors::client_request& x, const error& reason) {
+  replies_.add(reply_to, {x.client, x.attempt, reason});
 }
 
 void outbound_connection_actor::refuse_waiting(const error& reason) {
-  mail_waiting_ = 0;
+  queued_messages_ = 0;
   for (auto& waiter : std::exchange(waiting_, {})) {
     if (auto* requests = std::get_if<waiting_requests>(&waiter))
-      for (const auto& one : requests->all.all)
-        refuse(requests->reply_to, one, reason);
+      for (const auto& queued : requests->batch.all)
+        refuse(requests->reply_to, queued, reason);
     else if (auto* call = std::get_if<waiting_call>(&waiter))
       call->promise.deliver(actors::node_call_reply{reason});
     else if (auto* watches = std::get_if<waiting_watches>(&waiter))
@@ -207,35 +208,35 @@ void outbound_connection_actor::refuse_waiting(const error& reason) {
 /// A link outlives its lost socket until `on_end`, which would take its end for that of the new
 /// attempt, and tell nobody who has used it.
 void outbound_connection_actor::dial() {
-  if (dialing_ || has_socket() || link() != nullptr || now_ms() < not_before_ms_)
+  if (dialing_ || has_socket() || link() != nullptr || now_ms() < next_dial_ms_)
     return;
   if (!network_->self->has_identity())
     return; // Callers repeat requests that come so early.
   dialing_ = true;
   connect_until_ms_ = first_connect_deadline_ms_ = actors::never;
-  wake_while_dialing();
-  looks_up_ = resolve(address_, caf::actor_cast<caf::actor>(this));
+  set_dial_alarm();
+  lookup_ = resolve(address_, caf::actor_cast<caf::actor>(this));
 }
 
-void outbound_connection_actor::resolved(resolved_address& found) {
+void outbound_connection_actor::on_resolved(resolved_address& found) {
   if (!dialing_ || has_socket())
     return;
-  if (!found.found)
-    return connect_failed(make_error(errc::unreachable, found.found.error().message));
-  candidates_ = std::move(*found.found);
+  if (!found.addresses)
+    return connect_failed(make_error(errc::unreachable, found.addresses.error().message));
+  candidates_ = std::move(*found.addresses);
   std::reverse(candidates_.begin(), candidates_.end());
   connect_to_next();
 }
 
 void outbound_connection_actor::connect_to_next() {
   while (!candidates_.empty()) {
-    const auto at = candidates_.back();
+    const auto candidate = candidates_.back();
     candidates_.pop_back();
-    auto socket = platform::begin_connect(at);
+    auto socket = platform::begin_connect(candidate);
     if (socket) {
       take_socket(socket->release(), true);
       connect_until_ms_ = now_ms() + network_->handshake_ms;
-      return wake_while_dialing();
+      return set_dial_alarm();
     }
     last_failure_ = socket.error();
   }
@@ -243,22 +244,22 @@ void outbound_connection_actor::connect_to_next() {
 }
 
 void outbound_connection_actor::on_connected() {
-  greet(true);
+  start_handshake(true);
 }
 
 void outbound_connection_actor::on_open() {
   network_->links->set(address_, {});
   dialing_ = false;
   candidates_.clear();
-  used_ms_ = now_ms();
-  wake_at(used_ms_ + idle_ms);
-  mail_waiting_ = 0;
+  last_used_ms_ = now_ms();
+  wake_at(last_used_ms_ + idle_ms);
+  queued_messages_ = 0;
   for (auto& waiter : std::exchange(waiting_, {})) {
-    if (auto* mail = std::get_if<node_mail>(&waiter))
-      send_mail(*mail);
+    if (auto* message = std::get_if<node_mail>(&waiter))
+      send_message(*message);
     else if (auto* requests = std::get_if<waiting_requests>(&waiter))
-      for (auto& one : requests->all.all)
-        send_or_queue(requests->reply_to, one);
+      for (auto& queued : requests->batch.all)
+        send_or_queue(requests->reply_to, queued);
     else if (auto* call = std::get_if<waiting_call>(&waiter))
       send_call(call->promise, call->request);
     else if (auto* watches = std::get_if<waiting_watches>(&waiter))
@@ -266,7 +267,7 @@ void outbound_connection_actor::on_open() {
   }
 }
 
-void outbound_connection_actor::on_end(wire::close_cause end, const error& reason) {
+void outbound_connection_actor::on_closed(wire::close_cause end, const error& reason) {
   if (dialing_ && !candidates_.empty() && end == wire::close_cause::connection_lost) {
     last_failure_ = reason;
     return connect_to_next();
@@ -275,11 +276,11 @@ void outbound_connection_actor::on_end(wire::close_cause end, const error& reaso
     return connect_failed(reason);
   refuse_forwarded();
   // The hub tells all other clients, which repeat their requests.
-  for (auto& [id, call] : std::exchange(calls_, {}))
+  for (auto& [id, call] : std::exchange(pending_requests_, {}))
     if (call.promise.pending())
       call.promise.deliver(actors::node_call_reply{make_error(
         errc::outcome_unknown, address_ + ": the connection closed before the response arrived.")});
-  end_watches();
+  cancel_watches();
   unsent_requests_.clear();
   unsent_bytes_ = 0;
   if (reason.code == errc::overloaded)
@@ -294,37 +295,38 @@ void outbound_connection_actor::on_end(wire::close_cause end, const error& reaso
                                                               : make_error(errc::unreachable));
   if (reason.code != errc::none) // Else the connection was closed because nobody used it.
     network_->links->set(address_, last_failure_);
-  leave_if_unneeded();
+  request_stop_if_unused();
 }
 
 /// Names the address, and makes `overloaded` `unreachable`: a node that had no room has passed
 /// nothing on, and other nodes may have room.
-error outbound_connection_actor::error_for_callers(error why) const {
-  if (why.code == errc::overloaded)
-    why.code = errc::unreachable;
-  if (why.message.rfind(address_, 0) != 0) // Failed look-ups name the address already.
-    why.message = address_ + ": " + why.message;
-  return why;
+error outbound_connection_actor::error_for_callers(error reason) const {
+  if (reason.code == errc::overloaded)
+    reason.code = errc::unreachable;
+  if (reason.message.rfind(address_, 0) != 0) // Failed look-ups name the address already.
+    reason.message = address_ + ": " + reason.message;
+  return reason;
 }
 
-void outbound_connection_actor::connect_failed(const error& why) {
+void outbound_connection_actor::connect_failed(const error& reason) {
   dialing_ = false;
   candidates_.clear();
   drop();
-  back_off(why);
-  last_failure_ = error_for_callers(why);
+  back_off(reason);
+  last_failure_ = error_for_callers(reason);
   network_->links->set(address_, last_failure_);
   network_->foreign_clusters->add(address_, last_failure_);
   refuse_waiting(last_failure_);
-  leave_if_unneeded();
+  request_stop_if_unused();
 }
 
 /// Sets when the next attempt may be made. It is made when somebody needs it.
-void outbound_connection_actor::back_off(const error& why) {
-  const bool crowded = why.code == errc::overloaded
-                       && network_->self->get().role != wire::peer_role::node;
-  not_before_ms_ = now_ms() + backoff_ms_ / 2 + rng_.below(backoff_ms_ / 2 + 1);
-  backoff_ms_ = base::backoff{0, crowded ? crowded_ms_max : backoff_ms_max}.next(backoff_ms_);
+void outbound_connection_actor::back_off(const error& reason) {
+  const bool is_overloaded = reason.code == errc::overloaded
+                             && network_->self->get().role != wire::peer_role::node;
+  next_dial_ms_ = now_ms() + backoff_ms_ / 2 + rng_.below(backoff_ms_ / 2 + 1);
+  backoff_ms_ = base::backoff{0, is_overloaded ? overloaded_backoff_ms_max : backoff_ms_max}.next(
+    backoff_ms_);
 }
 
 void outbound_connection_actor::on_alarm() {
@@ -335,13 +337,13 @@ void outbound_connection_actor::on_alarm() {
     return refuse_overdue();
   }
   if (!has_socket())
-    return leave_if_unneeded();
+    return request_stop_if_unused();
   if (!is_open())
     return;
-  if (!calls_.empty() || !unsent_requests_.empty() || !watches_.empty())
-    used_ms_ = now_ms();
-  if (now_ms() < used_ms_ + idle_ms)
-    return wake_at(used_ms_ + idle_ms);
+  if (!pending_requests_.empty() || !unsent_requests_.empty() || !watches_.empty())
+    last_used_ms_ = now_ms();
+  if (now_ms() < last_used_ms_ + idle_ms)
+    return wake_at(last_used_ms_ + idle_ms);
   link()->close(error{});
   flush_soon();
 }
@@ -350,23 +352,23 @@ void outbound_connection_actor::on_alarm() {
 
 /// Called without a connection. Offers the hub to end, which knows whether somebody is about to use
 /// this actor.
-void outbound_connection_actor::leave_if_unneeded() {
-  const auto unneeded_from_ms = std::max(used_ms_ + unneeded_ms, not_before_ms_);
+void outbound_connection_actor::request_stop_if_unused() {
+  const auto unneeded_from_ms = std::max(last_used_ms_ + unused_timeout_ms, next_dial_ms_);
   if (now_ms() >= unneeded_from_ms)
     send(process_.hub, actors::link_unneeded{address_});
-  wake_at(std::max(unneeded_from_ms, now_ms() + unneeded_ms));
+  wake_at(std::max(unneeded_from_ms, now_ms() + unused_timeout_ms));
 }
 
 /// The hub has told all who had the handle, and they repeat what was lost.
-void outbound_connection_actor::leave() {
+void outbound_connection_actor::shut_down() {
   refuse_waiting(last_failure_);
   quit();
 }
 
 void outbound_connection_actor::on_exit() {
-  if (looks_up_)
-    looks_up_->forget();
-  calls_.clear();
+  if (lookup_)
+    lookup_->cancel();
+  pending_requests_.clear();
   waiting_.clear();
   unsent_requests_.clear();
   watches_.clear();

@@ -22,7 +22,8 @@
 namespace quorate::network {
 
 /// Refuses all watches that `what` begins at the node `from`.
-actors::watch_replies refusal_of(std::string from, const kv::watch_calls& what, const error& why);
+actors::watch_replies make_watch_refusals(std::string from, const kv::watch_calls& batch,
+                                          const error& reason);
 
 /// Stands for the node at one address: takes its mail and requests, as the node itself would if it
 /// were in this process. Connects when there is something to send, with longer and longer pauses
@@ -53,9 +54,9 @@ public:
   /// batch of requests.
   static constexpr std::size_t waiting_max = 1'024;
   /// Mail among them. It is less, because an append has up to 4 MiB.
-  static constexpr std::size_t mail_waiting_max = 16;
+  static constexpr std::size_t queued_messages_max = 16;
   /// Requests that aren't answered yet.
-  static constexpr std::size_t calls_max = 65'536;
+  static constexpr std::size_t requests_max = 65'536;
   /// Bytes of values in requests that wait for room. The callers keep a copy of their own.
   static constexpr std::size_t unsent_bytes_max = std::size_t{32} << 20;
   /// The pause between attempts to connect is doubled up to the maximum, with jitter.
@@ -63,20 +64,20 @@ public:
   static constexpr std::uint64_t backoff_ms_max = 2'000;
   /// The maximum for a client that a node has refused for want of room: thousands may want to come
   /// back, and each attempt costs the node a handshake.
-  static constexpr std::uint64_t crowded_ms_max = 16'000;
+  static constexpr std::uint64_t overloaded_backoff_ms_max = 16'000;
   static constexpr std::uint64_t idle_ms = 60'000;
   /// How long the actor stays without a connection. Short, because a leader calls thousands of
   /// nodes that are down now and then. The pause between attempts is kept all the same.
-  static constexpr std::uint64_t unneeded_ms = 500;
+  static constexpr std::uint64_t unused_timeout_ms = 500;
 
 protected:
   caf::behavior make_behavior() override;
   void on_connected() override;
   void on_open() override;
   void on_message(wire::message& received) override;
-  void on_messages_end() override;
-  void on_room() override;
-  void on_end(wire::close_cause end, const error& reason) override;
+  void on_batch_end() override;
+  void on_send_capacity() override;
+  void on_closed(wire::close_cause end, const error& reason) override;
   void on_alarm() override;
   void on_exit() override;
 
@@ -84,7 +85,7 @@ private:
   using connection_actor::handle;
 
   /// Where an answer goes: to a client of the sender, or to whoever waits for a response.
-  struct pending_call {
+  struct pending_request {
     caf::strong_actor_ptr reply_to;
     actors::client_id client{};
     std::uint64_t attempt = 0;
@@ -94,7 +95,7 @@ private:
   };
   struct waiting_requests {
     caf::strong_actor_ptr reply_to;
-    actors::client_requests all;
+    actors::client_requests batch;
   };
   struct waiting_call {
     caf::response_promise promise;
@@ -109,46 +110,47 @@ private:
     caf::strong_actor_ptr reply_to;
     kv::watch_calls calls;
   };
-  using waiting = std::variant<node_mail, waiting_requests, waiting_call, waiting_watches>;
+  using queued_item = std::variant<node_mail, waiting_requests, waiting_call, waiting_watches>;
 
-  void send_mail(const node_mail& mail);
+  void send_message(const node_mail& message);
   void handle(actors::client_requests& requests);
-  void send_or_queue(const caf::strong_actor_ptr& reply_to, actors::client_request& x);
+  void send_or_queue(const caf::strong_actor_ptr& reply_to, actors::client_request& outgoing);
   void send_request(const caf::strong_actor_ptr& reply_to, actors::client_request& x);
   caf::response_promise handle(actors::node_call& request);
   void send_call(const caf::response_promise& promise, const actors::node_call& request);
-  bool can_wait();
+  bool dial_and_can_queue();
   void refuse_waiting(const error& reason);
   void refuse(const caf::strong_actor_ptr& reply_to, const actors::client_request& x,
-              const error& why);
+              const error& reason);
 
   // -- requests that are forwarded, or might be (forwarding/outbound.cpp)
   void note_connect_deadline(const actors::client_requests& requests);
   void note_connect_deadline(std::uint64_t until_ms);
-  void wake_while_dialing();
+  void set_dial_alarm();
   void refuse_overdue();
   void refuse_forwarded();
 
   // -- watches (outbound_answers.cpp)
   void handle(actors::watch_requests& x);
-  void send_watch_calls(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& what);
-  void end_watches();
-  void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& what, const error& why);
+  void send_watch_calls(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& batch);
+  void cancel_watches();
+  void refuse(const caf::strong_actor_ptr& reply_to, const kv::watch_calls& batch,
+              const error& reason);
   void handle(kv::watch_report& report);
 
   void dial();
-  void resolved(resolved_address& found);
+  void on_resolved(resolved_address& found);
   void connect_to_next();
-  void connect_failed(const error& why);
-  void back_off(const error& why);
-  void leave_if_unneeded();
-  void leave();
-  error error_for_callers(error why) const;
+  void connect_failed(const error& reason);
+  void back_off(const error& reason);
+  void request_stop_if_unused();
+  void shut_down();
+  error error_for_callers(error reason) const;
 
   // -- answers (outbound_answers.cpp)
-  void answer(wire::call_id id, client_side::reply_content content);
-  void answer(wire::call_id id, actors::node_call_reply content);
-  pending_call* find_call(wire::call_id id);
+  void deliver_reply(wire::call_id id, client_side::reply_content content);
+  void deliver_reply(wire::call_id id, actors::node_call_reply content);
+  pending_request* find_pending(wire::call_id id);
 
   const std::string address_;
   base::random rng_;
@@ -156,19 +158,19 @@ private:
   std::uint64_t connect_until_ms_ = actors::never; ///< When to give up the present attempt.
   std::uint64_t first_connect_deadline_ms_ = actors::never; ///< The earliest `connect_until_ms` of
                                                             ///< all requests that wait.
-  std::shared_ptr<look_up_slot> looks_up_;                  ///< The last look-up of the address.
+  std::shared_ptr<pending_lookup> lookup_;                  ///< The last look-up of the address.
   std::vector<platform::socket_address> candidates_; ///< Addresses to try; the next one is the
                                                      ///< last.
   std::uint64_t backoff_ms_ = backoff_ms_min;
-  std::uint64_t not_before_ms_ = 0;
+  std::uint64_t next_dial_ms_ = 0;
   error last_failure_;
-  std::uint64_t used_ms_ = 0; ///< When somebody last used this actor.
-  std::deque<waiting> waiting_;
-  std::size_t mail_waiting_ = 0;
+  std::uint64_t last_used_ms_ = 0; ///< When somebody last used this actor.
+  std::deque<queued_item> waiting_;
+  std::size_t queued_messages_ = 0;
   std::deque<unsent_request> unsent_requests_; ///< Large requests that wait for room.
   std::size_t unsent_bytes_ = 0;               ///< Bytes of values in `unsent_requests_`.
-  std::uint64_t next_call_ = 1;
-  std::unordered_map<wire::call_id, pending_call> calls_;
+  std::uint64_t next_request_id_ = 1;
+  std::unordered_map<wire::call_id, pending_request> pending_requests_;
   std::map<kv::watch_id, caf::strong_actor_ptr> watches_; ///< Watches at that node, and their
                                                           ///< owners.
   actors::reply_batches replies_;

@@ -40,16 +40,17 @@ public:
   // -- of connections that this process has made --------------------------------------------------
   virtual void on_open(const std::string& address) = 0;
   /// It has ended, or couldn't be made.
-  virtual void on_closed(const std::string& address, const error& why) = 0;
-  using answer = std::variant<wire::call<calls::reply>, wire::call_refused>;
-  virtual void on_replies(std::vector<answer> all) = 0;
+  virtual void on_closed(const std::string& address, const error& reason) = 0;
+  using reply_or_refusal = std::variant<wire::call<calls::reply>, wire::call_refused>;
+  virtual void on_replies(std::vector<reply_or_refusal> all) = 0;
 
   // -- of those that others have made -------------------------------------------------------------
   /// `name`: as that process has proven it. `is_client`: it has a client's certificate.
-  virtual void on_caller_connected(calls::caller_id by, const std::string& name, bool is_client,
+  virtual void on_caller_connected(calls::caller_id caller, const std::string& name, bool is_client,
                                    std::shared_ptr<call_connection> back) = 0;
-  virtual void on_requests(calls::caller_id by, std::vector<wire::call<calls::request>> all) = 0;
-  virtual void on_caller_disconnected(calls::caller_id by) = 0;
+  virtual void on_requests(calls::caller_id caller,
+                           std::vector<wire::call<calls::request>> all) = 0;
+  virtual void on_caller_disconnected(calls::caller_id caller) = 0;
 };
 
 /// Makes connections to other processes.

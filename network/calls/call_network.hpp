@@ -32,24 +32,24 @@ struct call_network_options {
 struct accepted_caller {
   platform::descriptor socket;
   wire::link link;
-  std::uint64_t now_ms = 0;                       ///< By the clock that `link` was given so far.
-  std::uint64_t caller = 0;                       ///< As in `calls::opening`.
-  std::vector<wire::message> messages;            ///< That came behind that one.
-  std::shared_ptr<std::atomic<bool>> is_unwanted; ///< It is to end soon.
-  std::function<void()> on_end;                   ///< Called once, on any thread.
+  std::uint64_t now_ms = 0;            ///< By the clock that `link` was given so far.
+  std::uint64_t caller = 0;            ///< As in `calls::opening`.
+  std::vector<wire::message> messages; ///< That came behind that one.
+  std::shared_ptr<std::atomic<bool>> close_requested; ///< It is to end soon.
+  std::function<void()> on_closed;                    ///< Called once, on any thread.
 };
 
 /// Thread safety: all methods may be called from any thread.
 class call_network final : public call_transport {
 public:
-  explicit call_network(call_network_options how);
+  explicit call_network(call_network_options settings);
   call_network(const call_network&) = delete;
   call_network& operator=(const call_network&) = delete;
   /// Stops.
   ~call_network() override;
 
   /// Who hears of connections from now on.
-  void report_to(std::weak_ptr<call_events> events);
+  void set_listener(std::weak_ptr<call_events> events);
 
   void connect(const std::string& address, const std::string& node) override;
   std::shared_ptr<call_connection> find(const std::string& address) const override;

@@ -17,16 +17,16 @@ namespace quorate::network {
 namespace {
 
 /// What is said before it can leave is kept in the form of its message, which shares its bytes.
-constexpr std::size_t said_ahead_max = std::size_t{1} << 20;
+constexpr std::size_t encoded_bytes_max = std::size_t{1} << 20;
 /// How much may wait for a peer that doesn't read. Beyond that nothing more is read from it, so it
 /// can't ask for more.
-constexpr std::size_t unread_calls_max = std::size_t{16} << 20;
+constexpr std::size_t call_backlog_bytes_max = std::size_t{16} << 20;
 
 /// What is encrypted, written or read at once. Behind a whole piece, which is part of something
 /// long, whoever waits for the processor has it first: it may be consensus.
 constexpr std::size_t call_piece_bytes = std::size_t{64} << 10;
 /// More than TLS adds to a piece.
-constexpr std::size_t seals_bytes = 256;
+constexpr std::size_t tls_overhead_bytes = 256;
 /// Reads, and writes, in one turn: other connections want theirs, too, and so does whatever has
 /// come meanwhile.
 constexpr int call_reads_max = 4;
@@ -48,23 +48,23 @@ std::size_t size_of(const T&) {
 
 /// What the loop's thread has to write when it has delivered all that came together. Null: it
 /// writes at once.
-thread_local std::vector<std::shared_ptr<call_socket>>* writes_behind = nullptr;
+thread_local std::vector<std::shared_ptr<call_socket>>* deferred_flushes = nullptr;
 
-class write_scope {
+class deferred_flush_scope {
 public:
-  write_scope() noexcept {
-    writes_behind = &all_;
+  deferred_flush_scope() noexcept {
+    deferred_flushes = &sockets_;
   }
-  write_scope(const write_scope&) = delete;
-  write_scope& operator=(const write_scope&) = delete;
-  ~write_scope() {
-    writes_behind = nullptr;
-    for (const auto& each : all_)
+  deferred_flush_scope(const deferred_flush_scope&) = delete;
+  deferred_flush_scope& operator=(const deferred_flush_scope&) = delete;
+  ~deferred_flush_scope() {
+    deferred_flushes = nullptr;
+    for (const auto& each : sockets_)
       each->flush();
   }
 
 private:
-  std::vector<std::shared_ptr<call_socket>> all_;
+  std::vector<std::shared_ptr<call_socket>> sockets_;
 };
 
 } // namespace
@@ -78,9 +78,9 @@ call_socket::call_socket(std::shared_ptr<boost::asio::io_context> loop, platform
   // nop
 }
 
-void call_socket::begin(callbacks owner, std::uint64_t now_ms) {
+void call_socket::start(callbacks owner, std::uint64_t now_ms) {
   owner_ = std::move(owner);
-  now_ms_ = used_ms_ = alive_ms_ = now_ms;
+  now_ms_ = last_used_ms_ = peer_alive_ms_ = now_ms;
   {
     const std::lock_guard guard{mutex_};
     was_open_ = link_.was_open();
@@ -102,35 +102,36 @@ wire::hello call_socket::peer() const {
 // -- what is said ---------------------------------------------------------------------------------
 
 bool call_socket::send(const wire::call<calls::request>& x) {
-  return say(x);
+  return enqueue(x);
 }
 bool call_socket::send(const wire::call<calls::reply>& x) {
-  return say(x);
+  return enqueue(x);
 }
 bool call_socket::send(const wire::call_refused& x) {
-  return say(x);
+  return enqueue(x);
 }
 bool call_socket::send(const calls::open_channel& x) {
-  return say(x);
+  return enqueue(x);
 }
 
 template <class T>
-bool call_socket::say(const T& x) {
+bool call_socket::enqueue(const T& message) {
   const std::lock_guard guard{mutex_};
   if (link_.phase() != wire::link_phase::open)
     return false;
   if constexpr (std::is_same_v<T, wire::call<calls::request>>)
-    ++unanswered_;
-  const bool is_long = size_of(x) >= call_piece_bytes; // It isn't copied here.
-  if (!is_long && waiting_.empty() && link_.unwritten_bytes() < said_ahead_max && link_.send(x))
+    ++calls_in_flight_;
+  const bool is_long = size_of(message) >= call_piece_bytes; // It isn't copied here.
+  if (!is_long && waiting_.empty() && link_.unwritten_bytes() < encoded_bytes_max
+      && link_.send(message))
     return true;
-  waiting_bytes_ += size_of(x);
-  waiting_.emplace_back(x);
+  waiting_bytes_ += size_of(message);
+  waiting_.emplace_back(message);
   return true;
 }
 
 void call_socket::fill_link() {
-  while (!waiting_.empty() && link_.unwritten_bytes() < said_ahead_max) {
+  while (!waiting_.empty() && link_.unwritten_bytes() < encoded_bytes_max) {
     const auto next = std::move(waiting_.front());
     waiting_.pop_front();
     std::visit(
@@ -144,59 +145,59 @@ void call_socket::fill_link() {
 }
 
 void call_socket::flush() {
-  if (writes_behind != nullptr)
-    write_behind();
-  else if (is_long_waiting())
+  if (deferred_flushes != nullptr)
+    defer_flush();
+  else if (has_large_backlog())
     write_in_loop();
   else
     write_all();
 }
 
 void call_socket::flush_soon() {
-  if (writes_behind != nullptr)
-    write_behind();
+  if (deferred_flushes != nullptr)
+    defer_flush();
   else
     write_in_loop();
 }
 
-void call_socket::write_behind() {
-  auto& all = *writes_behind;
+void call_socket::defer_flush() {
+  auto& all = *deferred_flushes;
   if (std::find(all.begin(), all.end(), shared_from_this()) == all.end())
     all.push_back(shared_from_this());
 }
 
 /// The loop's thread writes what is long: one at a time, however many callers there are.
-bool call_socket::is_long_waiting() const {
+bool call_socket::has_large_backlog() const {
   const std::lock_guard guard{mutex_};
   return waiting_bytes_ >= call_piece_bytes;
 }
 
 void call_socket::write_in_loop() {
   const std::lock_guard guard{mutex_};
-  if (is_over_ || writes_ || std::exchange(writes_soon_, true))
+  if (is_dropped_ || is_writing_ || std::exchange(write_scheduled_, true))
     return;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
 }
 
 void call_socket::write_all() {
   std::unique_lock lock{mutex_};
-  writes_soon_ = false;
-  if (writes_ || is_full_)
+  write_scheduled_ = false;
+  if (is_writing_ || send_buffer_full_)
     return;
-  writes_ = true;
+  is_writing_ = true;
   int pieces = 0;
   while (pieces < call_writes_max && write_front(lock))
     ++pieces;
-  writes_ = false;
-  if (is_over_)
+  is_writing_ = false;
+  if (is_dropped_)
     return;
-  if (pieces == call_writes_max && !std::exchange(writes_soon_, true))
+  if (pieces == call_writes_max && !std::exchange(write_scheduled_, true))
     boost::asio::post(*loop_, [self = shared_from_this()] { self->write_all(); });
-  if (is_full_)
+  if (send_buffer_full_)
     boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_write(); });
-  if (reads_ || waiting_bytes_ + link_.unwritten_bytes() > unread_calls_max / 2)
+  if (is_reading_ || waiting_bytes_ + link_.unwritten_bytes() > call_backlog_bytes_max / 2)
     return;
-  reads_ = true;
+  is_reading_ = true;
   boost::asio::post(*loop_, [self = shared_from_this()] { self->wait_to_read(); });
 }
 
@@ -204,7 +205,7 @@ void call_socket::write_all() {
 bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   if (written_ == output_.size()) {
     fill_link();
-    output_ = link_.take_output(call_piece_bytes - seals_bytes);
+    output_ = link_.take_output(call_piece_bytes - tls_overhead_bytes);
     written_ = 0;
     if (output_.empty())
       return false;
@@ -214,16 +215,16 @@ bool call_socket::write_front(std::unique_lock<std::mutex>& lock) {
   lock.unlock();
   const auto sent = ::send(socket_.get(), from, size, MSG_NOSIGNAL | MSG_DONTWAIT);
   const auto problem = sent < 0 ? errno : 0;
-  if (sent >= static_cast<ssize_t>(call_piece_bytes - seals_bytes))
+  if (sent >= static_cast<ssize_t>(call_piece_bytes - tls_overhead_bytes))
     std::this_thread::yield();
   lock.lock();
   if (sent >= 0) {
     written_ += static_cast<std::size_t>(sent);
-    is_taken_ = is_taken_ || !reads_;
+    wrote_while_paused_ = wrote_while_paused_ || !is_reading_;
     link_.written(static_cast<std::size_t>(sent));
     return true;
   }
-  is_full_ = problem == EAGAIN || problem == EWOULDBLOCK;
+  send_buffer_full_ = problem == EAGAIN || problem == EWOULDBLOCK;
   return problem == EINTR; // A peer that is gone is seen by the next read.
 }
 
@@ -231,41 +232,41 @@ void call_socket::wait_to_write() {
   socket_.when_writable([self = shared_from_this()] {
     {
       const std::lock_guard guard{self->mutex_};
-      self->is_full_ = false;
+      self->send_buffer_full_ = false;
     }
     self->flush();
-    self->end_if_over();
+    self->finish_if_closed();
   });
 }
 
 // -- what is heard --------------------------------------------------------------------------------
 
 void call_socket::wait_to_read() {
-  if (!has_ended_)
+  if (!is_closed_)
     socket_.when_readable([self = shared_from_this()] { self->read_some(); });
 }
 
 void call_socket::read_some() {
   static thread_local std::array<char, call_piece_bytes> buffer;
   bool is_lost = false;
-  for (int i = 0; i < call_reads_max && !has_ended_; ++i) {
+  for (int i = 0; i < call_reads_max && !is_closed_; ++i) {
     const auto got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
     const bool waits = got < 0 && platform::is_temporary(errno);
     is_lost = got <= 0 && !waits;
     if (got <= 0)
       break;
-    std::vector<wire::message> all;
+    std::vector<wire::message> messages;
     {
       const std::lock_guard guard{mutex_};
       link_.received({buffer.data(), static_cast<std::size_t>(got)}, link_ms());
-      all = link_.take_messages();
-      unanswered_ -= std::min(unanswered_, all.size());
+      messages = link_.take_messages();
+      calls_in_flight_ -= std::min(calls_in_flight_, messages.size());
     }
     {
-      const write_scope together;
-      deliver(std::move(all));
+      const deferred_flush_scope together;
+      deliver(std::move(messages));
     }
-    if (static_cast<std::size_t>(got) < buffer.size() - seals_bytes)
+    if (static_cast<std::size_t>(got) < buffer.size() - tls_overhead_bytes)
       break;
     std::this_thread::yield();
   }
@@ -274,19 +275,20 @@ void call_socket::read_some() {
     const std::lock_guard guard{mutex_};
     link_.lost();
   }
-  end_if_over();
+  finish_if_closed();
   {
     const std::lock_guard guard{mutex_};
     // Whoever has asked reads the answers, however much it still has to say: else both ends might
     // wait for each other to read.
-    reads_ = unanswered_ > 0 || waiting_bytes_ + link_.unwritten_bytes() <= unread_calls_max;
-    if (!reads_)
+    is_reading_ = calls_in_flight_ > 0
+                  || waiting_bytes_ + link_.unwritten_bytes() <= call_backlog_bytes_max;
+    if (!is_reading_)
       return;
   }
   wait_to_read();
 }
 
-void call_socket::deliver(std::vector<wire::message> all) {
+void call_socket::deliver(std::vector<wire::message> messages) {
   if (!was_open_) {
     {
       const std::lock_guard guard{mutex_};
@@ -295,11 +297,11 @@ void call_socket::deliver(std::vector<wire::message> all) {
     if (was_open_ && owner_.on_open)
       owner_.on_open();
   }
-  if (all.empty())
+  if (messages.empty())
     return;
-  used_ms_ = now_ms_;
+  last_used_ms_ = now_ms_;
   if (owner_.on_messages)
-    owner_.on_messages(std::move(all));
+    owner_.on_messages(std::move(messages));
 }
 
 void call_socket::tick(std::uint64_t now_ms) {
@@ -307,64 +309,64 @@ void call_socket::tick(std::uint64_t now_ms) {
   {
     const std::lock_guard guard{mutex_};
     // Nothing is heard of an end that has to read first. That it does shows as well that it lives.
-    const bool is_taken = std::exchange(is_taken_, false);
-    if (is_taken)
-      unheard_ms_ += now_ms - alive_ms_;
-    if (is_taken || reads_)
-      alive_ms_ = now_ms;
+    const bool wrote_while_paused = std::exchange(wrote_while_paused_, false);
+    if (wrote_while_paused)
+      read_paused_ms_ += now_ms - peer_alive_ms_;
+    if (wrote_while_paused || is_reading_)
+      peer_alive_ms_ = now_ms;
     link_.tick(link_ms());
   }
   flush();
-  end_if_over();
+  finish_if_closed();
 }
 
 // -- its end --------------------------------------------------------------------------------------
 
-void call_socket::close(error why) {
+void call_socket::close(error reason) {
   {
     const std::lock_guard guard{mutex_};
-    link_.close(std::move(why));
+    link_.close(std::move(reason));
   }
   flush();
-  end_if_over();
+  finish_if_closed();
 }
 
 void call_socket::close_if_idle(std::uint64_t for_ms) {
   {
     const std::lock_guard guard{mutex_};
-    const bool is_idle = unanswered_ == 0 && now_ms_ >= used_ms_ + for_ms;
+    const bool is_idle = calls_in_flight_ == 0 && now_ms_ >= last_used_ms_ + for_ms;
     if (!is_idle || link_.phase() != wire::link_phase::open)
       return;
     link_.close({});
   }
   flush();
-  end_if_over();
+  finish_if_closed();
 }
 
 void call_socket::drop() {
-  has_ended_ = true;
+  is_closed_ = true;
   const auto unused = std::exchange(owner_, {});
   {
     const std::lock_guard guard{mutex_};
-    is_over_ = true;
+    is_dropped_ = true;
   }
   ::shutdown(socket_.get(), SHUT_RDWR); // The file stays until no thread writes to it.
 }
 
-void call_socket::end_if_over() {
-  if (has_ended_)
+void call_socket::finish_if_closed() {
+  if (is_closed_)
     return;
-  error why;
+  error reason;
   {
     const std::lock_guard guard{mutex_};
     if (link_.phase() != wire::link_phase::ended)
       return;
-    why = link_.close_reason();
+    reason = link_.close_reason();
   }
   const auto owner = std::exchange(owner_, {});
   drop();
-  if (owner.on_end)
-    owner.on_end(why);
+  if (owner.on_closed)
+    owner.on_closed(reason);
 }
 
 } // namespace quorate::network

@@ -32,17 +32,17 @@ public:
     /// All that has come together.
     std::function<void(std::vector<wire::message>)> on_messages;
     /// The last call.
-    std::function<void(const error& why)> on_end;
+    std::function<void(const error& reason)> on_closed;
   };
 
   /// `clock_ahead_ms`: by how much the clock that `link` knows is ahead of the loop's.
   call_socket(std::shared_ptr<boost::asio::io_context> loop, platform::descriptor socket,
               wire::link link, std::uint64_t clock_ahead_ms);
 
-  void begin(callbacks owner, std::uint64_t now_ms);
+  void start(callbacks owner, std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
   /// Says why, and ends. `none`: it isn't needed any more.
-  void close(error why);
+  void close(error reason);
   /// Ends it if nobody has used it for so long, and no call is under way.
   void close_if_idle(std::uint64_t for_ms);
   /// Nothing is heard of it any more.
@@ -64,9 +64,9 @@ private:
                                 wire::call_refused, calls::open_channel>;
 
   template <class T>
-  bool say(const T& x);
-  bool is_long_waiting() const;
-  void write_behind();
+  bool enqueue(const T& message);
+  bool has_large_backlog() const;
+  void defer_flush();
   void write_in_loop();
   void write_all();
   void fill_link();
@@ -74,37 +74,38 @@ private:
   void wait_to_read();
   void wait_to_write();
   void read_some();
-  void deliver(std::vector<wire::message> all);
-  void end_if_over();
+  void deliver(std::vector<wire::message> messages);
+  void finish_if_closed();
   /// The time that the link knows.
   std::uint64_t link_ms() const noexcept {
-    return now_ms_ + clock_ahead_ms_ - unheard_ms_;
+    return now_ms_ + clock_ahead_ms_ - read_paused_ms_;
   }
 
   const std::shared_ptr<boost::asio::io_context> loop_;
   const std::uint64_t clock_ahead_ms_;
   platform::watched_socket socket_;
   callbacks owner_;
-  std::uint64_t now_ms_ = 0;   ///< The loop's, as of the last event.
-  std::uint64_t alive_ms_ = 0; ///< When the other end was last known to live, while it has to read.
-  std::uint64_t unheard_ms_ = 0; ///< So long nothing was read of it, although it lived.
-  std::uint64_t used_ms_ = 0;    ///< When something was last heard, upkeep apart.
+  std::uint64_t now_ms_ = 0;         ///< The loop's, as of the last event.
+  std::uint64_t peer_alive_ms_ = 0;  ///< When the other end was last known to live, while it has to
+                                     ///< read.
+  std::uint64_t read_paused_ms_ = 0; ///< So long nothing was read of it, although it lived.
+  std::uint64_t last_used_ms_ = 0;   ///< When something was last heard, upkeep apart.
   bool was_open_ = false;
-  bool has_ended_ = false;
+  bool is_closed_ = false;
 
   mutable std::mutex mutex_; ///< Guards what follows.
   wire::link link_;
   std::deque<outgoing> waiting_; ///< Until there is room in the link.
   std::size_t waiting_bytes_ = 0;
-  std::size_t unanswered_ = 0; ///< Calls that were sent.
-  std::string output_;         ///< Is being written, from `written_` on.
+  std::size_t calls_in_flight_ = 0; ///< Calls that were sent.
+  std::string output_;              ///< Is being written, from `written_` on.
   std::size_t written_ = 0;
-  bool writes_ = false;      ///< A thread does.
-  bool is_full_ = false;     ///< The system takes no more for now.
-  bool reads_ = true;        ///< Else the other end has to read first.
-  bool is_taken_ = false;    ///< Something was written while nothing was read.
-  bool writes_soon_ = false; ///< The loop's thread is to.
-  bool is_over_ = false;     ///< The loop may have ended.
+  bool is_writing_ = false;         ///< A thread does.
+  bool send_buffer_full_ = false;   ///< The system takes no more for now.
+  bool is_reading_ = true;          ///< Else the other end has to read first.
+  bool wrote_while_paused_ = false; ///< Something was written while nothing was read.
+  bool write_scheduled_ = false;    ///< The loop's thread is to.
+  bool is_dropped_ = false;         ///< The loop may have ended.
 };
 
 } // namespace quorate::network

@@ -18,9 +18,9 @@ constexpr std::uint64_t forwarded_ms_max = 60'000;
 /// Short, because the peer may know another node that can be reached.
 constexpr std::uint64_t connect_ms_max = 1'000;
 
-bool is_of_store(const wire::enclosed_request& x) {
-  const auto what = static_cast<wire::kind>(x.kind);
-  return what == wire::kind::kv_request || what == wire::kind::store_request;
+bool is_store_request(const wire::enclosed_request& x) {
+  const auto request_kind = static_cast<wire::kind>(x.kind);
+  return request_kind == wire::kind::kv_request || request_kind == wire::kind::store_request;
 }
 
 } // namespace
@@ -28,17 +28,18 @@ bool is_of_store(const wire::enclosed_request& x) {
 /// Returns whether the message is for this node. A caller may know the node by another address, and
 /// ask it to forward to itself; then `message` becomes the request inside.
 bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
-  auto* asked = std::get_if<wire::call<wire::forward_request>>(&message);
-  if (asked == nullptr)
+  auto* wrapper = std::get_if<wire::call<wire::forward_request>>(&message);
+  if (wrapper == nullptr)
     return true;
-  if (asked->content.to != own_address_) {
-    forward(*asked);
+  if (wrapper->content.to != local_address_) {
+    forward(*wrapper);
     return false;
   }
-  const auto id = asked->id;
+  const auto id = wrapper->id;
   const auto& caller = link()->peer();
   auto inside = wire::unwrap_request(
-    {id, {caller.role, caller.name, std::move(asked->content.request)}}, network_->tls != nullptr);
+    {id, {caller.role, caller.name, std::move(wrapper->content.request)}},
+    network_->tls != nullptr);
   if (inside)
     message = std::move(*inside);
   else
@@ -48,9 +49,9 @@ bool inbound_connection_actor::unwrap_or_forward(wire::message& message) {
 
 /// Forwards with the role and name that the peer has proven here.
 void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) {
-  if (is_of_store(call.content.request) && !may_use_store(call.id))
+  if (is_store_request(call.content.request) && !may_use_store(call.id))
     return;
-  if (!has_room_for_call(call.id))
+  if (!reserve_request_slot(call.id))
     return;
   const auto& caller = link()->peer();
   auto waiting = std::make_shared<wire::forwarded_request>(
@@ -60,36 +61,34 @@ void inbound_connection_actor::forward(wire::call<wire::forward_request>& call) 
       [this, id = call.id, to = call.content.to,
        waiting](const actors::forwarding_decision& decision) {
         if (decision.refusal.code != errc::none)
-          return send_answer(id, decision.refusal);
+          return send_reply(id, decision.refusal);
         forward(id, to, std::move(*waiting));
       },
-      [this, id = call.id](const caf::error&) {
-        send_answer(id, make_error(errc::shutting_down));
-      });
+      [this, id = call.id](const caf::error&) { send_reply(id, make_error(errc::shutting_down)); });
 }
 
 /// The answer comes back as `client_replies`, like those of this process's node.
-void inbound_connection_actor::forward(wire::call_id id, const std::string& to,
+void inbound_connection_actor::forward(wire::call_id id, const std::string& address,
                                        wire::forwarded_request content) {
   auto out = std::make_shared<actors::client_requests>();
   out->all.push_back({actors::client_id{}, id.value, std::move(content),
                       now_ms() + forwarded_ms_max, now_ms() + connect_ms_max});
-  request(process_.hub, caf::infinite, actors::find_peer{to})
+  request(process_.hub, caf::infinite, actors::find_peer{address})
     .then(
       [this, id, out](const caf::actor& node) {
         if (node)
           send(node, std::move(*out));
         else
-          send_answer(id, make_error(errc::unreachable));
+          send_reply(id, make_error(errc::unreachable));
       },
-      [this, id](const caf::error&) { send_answer(id, make_error(errc::shutting_down)); });
+      [this, id](const caf::error&) { send_reply(id, make_error(errc::shutting_down)); });
 }
 
 // -- watches, where this process's node has no log ------------------------------------------------
 
 namespace {
 
-kv::watch_id next_id_elsewhere() {
+kv::watch_id next_forwarded_watch_id() {
   static std::atomic<std::uint64_t> last{wire::first_forwarded_watch.value};
   return kv::watch_id{++last};
 }
@@ -98,31 +97,32 @@ kv::watch_id next_id_elsewhere() {
 
 void inbound_connection_actor::handle(actors::watch_replies& replies) {
   wire::forwarded_watches::requests_by_address begun;
-  for (auto& each : replies.report.updates) {
-    if (replies.from != own_address_) {
-      if (!elsewhere_.translate(each))
+  for (auto& update : replies.report.updates) {
+    if (replies.from != local_address_) {
+      if (!forwarded_watches_.translate(update))
         continue;
-    } else if (auto next = elsewhere_.forward_if_refused(each, next_id_elsewhere())) {
+    } else if (auto next = forwarded_watches_.forward_if_refused(update,
+                                                                 next_forwarded_watch_id())) {
       begun[next->address].requests.emplace_back(std::move(next->request));
       continue;
     }
-    watch_news_.push_back(std::move(each));
+    watch_updates_.push_back(std::move(update));
   }
-  watch_elsewhere(std::move(begun));
-  send_watch_news();
+  forward_watches(std::move(begun));
+  send_watch_updates();
 }
 
-void inbound_connection_actor::watch_elsewhere(wire::forwarded_watches::requests_by_address calls) {
-  for (auto& [address, of_address] : calls) {
+void inbound_connection_actor::forward_watches(wire::forwarded_watches::requests_by_address calls) {
+  for (auto& [address, batch] : calls) {
     auto out = std::make_shared<actors::watch_requests>(
-      actors::watch_requests{address, std::move(of_address)});
+      actors::watch_requests{address, std::move(batch)});
     // Look the peer up each time, because a connection that isn't used ends.
     request(process_.hub, caf::infinite, actors::find_peer{address})
       .then(
         [this, out](const caf::actor& node) {
           if (!node)
             return;
-          servers_[out->to] = node;
+          watch_servers_[out->to] = node;
           send(node, std::move(*out));
         },
         [](const caf::error&) {});
@@ -130,11 +130,11 @@ void inbound_connection_actor::watch_elsewhere(wire::forwarded_watches::requests
 }
 
 /// Ends the watches at other nodes, which don't know this peer.
-void inbound_connection_actor::end_watches_elsewhere() {
-  for (auto& [address, what] : elsewhere_.cancel_all())
-    if (const auto known = servers_.find(address); known != servers_.end())
-      send(known->second, actors::watch_requests{address, std::move(what)});
-  servers_.clear();
+void inbound_connection_actor::cancel_forwarded_watches() {
+  for (auto& [address, cancellations] : forwarded_watches_.cancel_all())
+    if (const auto known = watch_servers_.find(address); known != watch_servers_.end())
+      send(known->second, actors::watch_requests{address, std::move(cancellations)});
+  watch_servers_.clear();
 }
 
 } // namespace quorate::network

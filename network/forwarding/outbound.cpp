@@ -17,7 +17,7 @@ void outbound_connection_actor::note_connect_deadline(std::uint64_t until_ms) {
   if (until_ms == 0 || until_ms >= first_connect_deadline_ms_)
     return;
   first_connect_deadline_ms_ = until_ms;
-  wake_while_dialing();
+  set_dial_alarm();
 }
 
 void outbound_connection_actor::note_connect_deadline(const actors::client_requests& requests) {
@@ -25,7 +25,7 @@ void outbound_connection_actor::note_connect_deadline(const actors::client_reque
     note_connect_deadline(x.connect_until_ms);
 }
 
-void outbound_connection_actor::wake_while_dialing() {
+void outbound_connection_actor::set_dial_alarm() {
   wake_at(
     std::min(first_connect_deadline_ms_, link() == nullptr ? connect_until_ms_ : actors::never));
 }
@@ -39,13 +39,14 @@ void outbound_connection_actor::refuse_overdue() {
   first_connect_deadline_ms_ = actors::never;
   for (auto& waiter : std::exchange(waiting_, {})) {
     if (auto* requests = std::get_if<waiting_requests>(&waiter)) {
-      auto& all = requests->all.all;
-      const auto late = std::stable_partition(
-        all.begin(), all.end(), [&](const auto& one) { return !is_late(one.connect_until_ms); });
-      for (auto one = late; one != all.end(); ++one)
+      auto& queued = requests->batch.all;
+      const auto late = std::stable_partition(queued.begin(), queued.end(), [&](const auto& one) {
+        return !is_late(one.connect_until_ms);
+      });
+      for (auto one = late; one != queued.end(); ++one)
         refuse(requests->reply_to, *one, reason);
-      all.erase(late, all.end());
-      note_connect_deadline(requests->all);
+      queued.erase(late, queued.end());
+      note_connect_deadline(requests->batch);
     } else if (auto* call = std::get_if<waiting_call>(&waiter)) {
       if (is_late(call->connect_until_ms)) {
         call->promise.deliver(actors::node_call_reply{reason});
@@ -55,7 +56,7 @@ void outbound_connection_actor::refuse_overdue() {
     }
     waiting_.push_back(std::move(waiter));
   }
-  wake_while_dialing();
+  set_dial_alarm();
   replies_.send_all(*this);
 }
 
@@ -64,7 +65,7 @@ void outbound_connection_actor::refuse_overdue() {
 void outbound_connection_actor::refuse_forwarded() {
   const auto unknown = make_error(
     errc::outcome_unknown, address_ + ": the connection closed before the response arrived.");
-  for (const auto& [id, call] : calls_)
+  for (const auto& [id, call] : pending_requests_)
     if (call.forwarded)
       replies_.add(call.reply_to, {call.client, call.attempt, unknown});
   for (const auto& unsent : unsent_requests_)

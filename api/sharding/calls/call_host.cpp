@@ -157,13 +157,13 @@ void call_host::on_closed(const std::string& address, const error& reason) {
 }
 
 /// Most are for one set.
-void call_host::on_replies(std::vector<answer> batch) {
-  const auto id_of = [](const answer& x) {
+void call_host::on_replies(std::vector<reply_or_refusal> batch) {
+  const auto id_of = [](const reply_or_refusal& x) {
     return std::visit([](const auto& each) { return each.id; }, x);
   };
   for (auto from = batch.begin(); from != batch.end();) {
     const auto set = id_of(*from).value >> call_sequence_bits;
-    const auto run_end = std::find_if(from, batch.end(), [&](const answer& x) {
+    const auto run_end = std::find_if(from, batch.end(), [&](const reply_or_refusal& x) {
       return id_of(x).value >> call_sequence_bits != set;
     });
     if (const auto known = set_of(id_of(*from)))

@@ -112,7 +112,7 @@ public:
 
   void on_open(const std::string& address) override;
   void on_closed(const std::string& address, const error& reason) override;
-  void on_replies(std::vector<answer> batch) override;
+  void on_replies(std::vector<reply_or_refusal> batch) override;
   void on_caller_connected(calls::caller_id sender, const std::string& name, bool is_client,
                            std::shared_ptr<network::call_connection> connection) override;
   void on_requests(calls::caller_id sender, std::vector<wire::call<calls::request>> all) override;
