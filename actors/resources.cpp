@@ -31,7 +31,7 @@ result<void> probe_threads(std::size_t count) {
   created.reserve(count);
   std::string reason;
   try {
-    const platform::held_signals held;
+    const platform::signal_blocker held;
     while (created.size() < count)
       created.emplace_back([wait] { wait.wait(); });
   } catch (const std::system_error& failure) {

@@ -37,7 +37,7 @@ std::shared_ptr<caf::actor_system> make_actor_system() {
   actors::set_scheduler(made->config, actors::scheduling::threads,
                         std::max(workers_min, std::thread::hardware_concurrency()),
                         disable_wakeup_preemption);
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   const actors::logger_scope scope;
   return {made, &made->system.emplace(made->config)};
 }

@@ -110,7 +110,7 @@ void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept {
   try {
     std::promise<void> promise;
     const auto destroyed = std::make_shared<std::shared_future<void>>(promise.get_future());
-    const platform::held_signals held;
+    const platform::signal_blocker held;
     std::thread{[destroy, object, destroyed, promise = std::move(promise)]() mutable {
       const actors::process_exit at_exit{[destroyed] {
         if (!within_callback()) // `end` may wait for the very callback that has called `exit`.

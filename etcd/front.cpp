@@ -239,7 +239,7 @@ private:
 result<front> front::start(node& local_node, front_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   auto made = std::make_unique<state>(local_node, std::move(options));
   if (auto opened = made->open(); !opened)
     return opened.error();

@@ -7,18 +7,18 @@ namespace quorate::platform {
 
 namespace {
 
-rlimit limit_before{};
+rlimit original_limit{};
 
 void restore_limit() {
-  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit_before));
+  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &original_limit));
 }
 
 } // namespace
 
 void raise_file_limit() {
-  if (::getrlimit(RLIMIT_NOFILE, &limit_before) != 0)
+  if (::getrlimit(RLIMIT_NOFILE, &original_limit) != 0)
     return;
-  auto raised = limit_before;
+  auto raised = original_limit;
   raised.rlim_cur = raised.rlim_max;
   if (::setrlimit(RLIMIT_NOFILE, &raised) == 0)
     static_cast<void>(::pthread_atfork(nullptr, nullptr, restore_limit));

@@ -4,16 +4,16 @@
 
 namespace quorate::platform {
 
-held_signals::held_signals() {
-  sigset_t held;
-  sigfillset(&held);
-  for (const auto own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF})
-    sigdelset(&held, own);
-  pthread_sigmask(SIG_BLOCK, &held, &before_);
+signal_blocker::signal_blocker() {
+  sigset_t blocked;
+  sigfillset(&blocked);
+  for (const auto exempt : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF})
+    sigdelset(&blocked, exempt);
+  pthread_sigmask(SIG_BLOCK, &blocked, &previous_mask_);
 }
 
-held_signals::~held_signals() {
-  pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+signal_blocker::~signal_blocker() {
+  pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
 }
 
 } // namespace quorate::platform

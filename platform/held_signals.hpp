@@ -13,15 +13,15 @@ namespace quorate::platform {
 /// service's handler. So does the one that profilers use.
 ///
 /// Thread safety: none; it lives and dies on one thread.
-class held_signals {
+class signal_blocker {
 public:
-  held_signals();
-  held_signals(const held_signals&) = delete;
-  held_signals& operator=(const held_signals&) = delete;
-  ~held_signals();
+  signal_blocker();
+  signal_blocker(const signal_blocker&) = delete;
+  signal_blocker& operator=(const signal_blocker&) = delete;
+  ~signal_blocker();
 
 private:
-  sigset_t before_{};
+  sigset_t previous_mask_{};
 };
 
 } // namespace quorate::platform

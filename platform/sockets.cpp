@@ -20,9 +20,9 @@ namespace {
 using socket_addresses = std::vector<socket_address>;
 
 /// How long a peer may be silent before its connection counts as lost.
-constexpr int silence_ms_max = 30'000;
+constexpr int dead_peer_timeout_ms = 30'000;
 
-const sockaddr* generic(const socket_address& address) {
+const sockaddr* as_sockaddr(const socket_address& address) {
   return reinterpret_cast<const sockaddr*>(&address.storage);
 }
 
@@ -31,15 +31,15 @@ struct look_up_result {
   int failure = 0; ///< As `getaddrinfo` returns it.
 };
 
-look_up_result look_up(const endpoint& at, int flags) {
+look_up_result look_up(const endpoint& target, int flags) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags | AI_NUMERICSERV;
   addrinfo* found = nullptr;
   look_up_result out;
-  out.failure = ::getaddrinfo(at.host.empty() ? nullptr : at.host.c_str(),
-                              std::to_string(at.port).c_str(), &hints, &found);
+  out.failure = ::getaddrinfo(target.host.empty() ? nullptr : target.host.c_str(),
+                              std::to_string(target.port).c_str(), &hints, &found);
   if (out.failure != 0)
     return out;
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
@@ -84,14 +84,14 @@ descriptor open_socket(const socket_address& address) {
 
 /// In the order in which to try. Without a host, all addresses of the machine: of both families by
 /// one socket, or where the system has no IPv6, those of IPv4.
-look_up_result addresses_to_listen_on(const endpoint& at) {
-  if (at.host.empty()) {
-    auto all = look_up({"::", at.port}, AI_PASSIVE | AI_NUMERICHOST);
-    const auto ipv4 = look_up({"0.0.0.0", at.port}, AI_PASSIVE | AI_NUMERICHOST);
+look_up_result addresses_to_listen_on(const endpoint& target) {
+  if (target.host.empty()) {
+    auto all = look_up({"::", target.port}, AI_PASSIVE | AI_NUMERICHOST);
+    const auto ipv4 = look_up({"0.0.0.0", target.port}, AI_PASSIVE | AI_NUMERICHOST);
     all.addresses.insert(all.addresses.end(), ipv4.addresses.begin(), ipv4.addresses.end());
     return all;
   }
-  auto found = look_up(at, AI_PASSIVE);
+  auto found = look_up(target, AI_PASSIVE);
   // `localhost` stands for two addresses. Clients try both, but people write 127.0.0.1.
   if (are_loopback(found.addresses))
     std::stable_partition(found.addresses.begin(), found.addresses.end(),
@@ -101,14 +101,14 @@ look_up_result addresses_to_listen_on(const endpoint& at) {
 
 /// Whether another address of the same host may do. A port that is taken isn't such a case: the
 /// next address would only hide that.
-bool is_missing_address(int error_number) {
+bool is_address_unavailable(int error_number) {
   return error_number == EAFNOSUPPORT || error_number == EADDRNOTAVAIL;
 }
 
 /// In numbers; empty if the system doesn't say.
 std::string host_of(const socket_address& address) {
   char host[NI_MAXHOST] = {};
-  return ::getnameinfo(generic(address), address.size, host, sizeof host, nullptr, 0,
+  return ::getnameinfo(as_sockaddr(address), address.size, host, sizeof host, nullptr, 0,
                        NI_NUMERICHOST)
              == 0
            ? host
@@ -116,11 +116,11 @@ std::string host_of(const socket_address& address) {
 }
 
 /// An errno, or 0.
-int try_listen(int socket, const socket_address& at) {
+int try_listen(int socket, const socket_address& address) {
   // A process that starts again needn't wait until connections of its earlier life are forgotten.
   if (socket < 0 || !set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1)
-      || (is_ipv6(at) && !set_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0))
-      || ::bind(socket, generic(at), at.size) != 0
+      || (is_ipv6(address) && !set_option(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0))
+      || ::bind(socket, as_sockaddr(address), address.size) != 0
       || ::listen(socket, waiting_connections_max) != 0)
     return errno;
   return 0;
@@ -130,7 +130,7 @@ error cannot_listen(const std::string& address, const std::string& reason) {
   return make_error(errc::address_unusable, "Can't listen on " + address + ": " + reason + '.');
 }
 
-bool is_exhaustion(int error_number) {
+bool is_resource_exhaustion(int error_number) {
   return error_number == EMFILE || error_number == ENFILE || error_number == ENOBUFS
          || error_number == ENOMEM;
 }
@@ -145,15 +145,15 @@ result<socket_addresses> parse_address(const std::string& address) {
 }
 
 result<socket_addresses> resolve_address(const std::string& address) {
-  const auto at = parse_endpoint(address);
-  if (!at)
-    return at.error();
-  auto found = look_up(*at, AI_ADDRCONFIG);
+  const auto target = parse_endpoint(address);
+  if (!target)
+    return target.error();
+  auto found = look_up(*target, AI_ADDRCONFIG);
   // Where the loopback interface alone has IPv6, that leaves ::1 out, and somebody may listen
   // there.
-  const bool may_lack_some = found.failure != 0 ? found.failure != EAI_AGAIN
-                                                : are_loopback(found.addresses);
-  return addresses_or_error(address, may_lack_some ? look_up(*at, 0) : std::move(found));
+  const bool may_be_incomplete = found.failure != 0 ? found.failure != EAI_AGAIN
+                                                    : are_loopback(found.addresses);
+  return addresses_or_error(address, may_be_incomplete ? look_up(*target, 0) : std::move(found));
 }
 
 bool is_local_address(const std::string& address) {
@@ -164,7 +164,7 @@ bool is_local_address(const std::string& address) {
   const auto found = look_up(*at, AI_PASSIVE);
   return std::any_of(found.addresses.begin(), found.addresses.end(), [](const auto& candidate) {
     const auto socket = open_socket(candidate);
-    return !socket.is_open() || ::bind(socket.get(), generic(candidate), candidate.size) == 0
+    return !socket.is_open() || ::bind(socket.get(), as_sockaddr(candidate), candidate.size) == 0
            || errno != EADDRNOTAVAIL;
   });
 }
@@ -182,7 +182,7 @@ result<descriptor> listen_on(const std::string& address) {
     problem = try_listen(socket.get(), candidate);
     if (problem == 0)
       return socket;
-    if (!is_missing_address(problem))
+    if (!is_address_unavailable(problem))
       break;
   }
   return cannot_listen(address, message_of(problem));
@@ -196,7 +196,7 @@ result<descriptor> accept_connection(int listener) {
       return socket;
     }
     const auto problem = errno;
-    if (is_exhaustion(problem))
+    if (is_resource_exhaustion(problem))
       return make_error(errc::overloaded,
                         "The process can't open more files: " + message_of(problem) + '.');
     // This client has gone while it waited; there may be a next one.
@@ -205,22 +205,22 @@ result<descriptor> accept_connection(int listener) {
   }
 }
 
-void close_when_peer_vanishes(int socket) noexcept {
+void enable_dead_peer_detection(int socket) noexcept {
   // Probes find out while nothing is on its way to the peer, the timeout while something is. Where
   // the system refuses an option, a connection that is lost stays longer.
   set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
   set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, 15);
   set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, 5);
   set_option(socket, IPPROTO_TCP, TCP_KEEPCNT, 3);
-  set_option(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, silence_ms_max);
+  set_option(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, dead_peer_timeout_ms);
 }
 
-result<descriptor> begin_connect(const socket_address& to) {
-  auto socket = open_socket(to);
+result<descriptor> begin_connect(const socket_address& address) {
+  auto socket = open_socket(address);
   if (!socket.is_open())
     return make_error(errc::unreachable, "Can't open a socket: " + message_of(errno) + '.');
   set_option(socket.get(), IPPROTO_TCP, TCP_NODELAY, 1);
-  if (::connect(socket.get(), generic(to), to.size) == 0 || errno == EINPROGRESS)
+  if (::connect(socket.get(), as_sockaddr(address), address.size) == 0 || errno == EINPROGRESS)
     return socket;
   return make_error(errc::unreachable, message_of(errno) + '.');
 }
@@ -236,20 +236,20 @@ bool is_temporary(int error_number) noexcept {
 }
 
 endpoint local_endpoint(int socket) {
-  socket_address at;
-  at.size = sizeof at.storage;
-  if (::getsockname(socket, reinterpret_cast<sockaddr*>(&at.storage), &at.size) != 0)
+  socket_address address;
+  address.size = sizeof address.storage;
+  if (::getsockname(socket, reinterpret_cast<sockaddr*>(&address.storage), &address.size) != 0)
     return {};
-  return {host_of(at),
-          ntohs(is_ipv6(at) ? reinterpret_cast<const sockaddr_in6&>(at.storage).sin6_port
-                            : reinterpret_cast<const sockaddr_in&>(at.storage).sin_port)};
+  return {host_of(address),
+          ntohs(is_ipv6(address) ? reinterpret_cast<const sockaddr_in6&>(address.storage).sin6_port
+                                 : reinterpret_cast<const sockaddr_in&>(address.storage).sin_port)};
 }
 
 std::string peer_host(int socket) {
-  socket_address at;
-  at.size = sizeof at.storage;
-  return ::getpeername(socket, reinterpret_cast<sockaddr*>(&at.storage), &at.size) == 0
-           ? host_of(at)
+  socket_address address;
+  address.size = sizeof address.storage;
+  return ::getpeername(socket, reinterpret_cast<sockaddr*>(&address.storage), &address.size) == 0
+           ? host_of(address)
            : std::string{};
 }
 

@@ -45,11 +45,11 @@ result<descriptor> accept_connection(int listener);
 
 /// Closes the connection after half a minute in which the other end has acknowledged nothing, or
 /// has taken nothing of what was sent. A peer that has lost its power or its network never says so.
-void close_when_peer_vanishes(int socket) noexcept;
+void enable_dead_peer_detection(int socket) noexcept;
 
 /// Begins to connect, without blocking. The socket is writable when that has ended, one way or the
 /// other. Errors: `unreachable`.
-result<descriptor> begin_connect(const socket_address& to);
+result<descriptor> begin_connect(const socket_address& address);
 
 /// How a connect that was begun has ended: an errno, or 0.
 int connect_failure(int socket);

@@ -6,30 +6,30 @@
 
 namespace quorate::platform {
 
-void task_thread::run_in(std::chrono::milliseconds delay, task next) {
+void task_thread::run_after(std::chrono::milliseconds delay, task next) {
   const std::lock_guard guard{mutex_};
   if (stopped_)
     return;
-  waiting_.emplace(clock::now() + delay, std::move(next));
+  pending_.emplace(clock::now() + delay, std::move(next));
   changed_.notify_one();
   if (thread_.joinable())
     return;
-  const held_signals held;
+  const signal_blocker held;
   thread_ = std::thread{[this] { run_tasks(); }};
 }
 
 void task_thread::run_tasks() {
   std::unique_lock lock{mutex_};
   while (!stopped_) {
-    if (waiting_.empty()) {
+    if (pending_.empty()) {
       changed_.wait(lock);
       continue;
     }
-    if (const auto due = waiting_.begin()->first; due > clock::now()) {
+    if (const auto due = pending_.begin()->first; due > clock::now()) {
       changed_.wait_until(lock, due);
       continue;
     }
-    auto next = waiting_.extract(waiting_.begin());
+    auto next = pending_.extract(pending_.begin());
     lock.unlock();
     next.mapped()();
     next = {}; // Destroyed without the lock, because what it owns may add tasks.
@@ -39,16 +39,16 @@ void task_thread::run_tasks() {
 
 void task_thread::stop() {
   std::multimap<clock::time_point, task> dropped; // Destroyed last, without the lock.
-  std::thread ended;
+  std::thread worker;
   {
     const std::lock_guard guard{mutex_};
     stopped_ = true;
-    dropped.swap(waiting_);
-    ended.swap(thread_);
+    dropped.swap(pending_);
+    worker.swap(thread_);
   }
   changed_.notify_all();
-  if (ended.joinable())
-    ended.join();
+  if (worker.joinable())
+    worker.join();
 }
 
 } // namespace quorate::platform

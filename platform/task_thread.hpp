@@ -30,9 +30,9 @@ public:
 
   /// Behind all tasks that are due already.
   void run(task next) {
-    run_in(std::chrono::milliseconds{0}, std::move(next));
+    run_after(std::chrono::milliseconds{0}, std::move(next));
   }
-  void run_in(std::chrono::milliseconds delay, task next);
+  void run_after(std::chrono::milliseconds delay, task next);
 
   /// Returns when the task that runs has returned. All others are dropped, and so are later ones.
   /// Not to be called by a task. Idempotent.
@@ -45,7 +45,7 @@ private:
 
   std::mutex mutex_; ///< Of what follows.
   std::condition_variable changed_;
-  std::multimap<clock::time_point, task> waiting_; ///< By the time when they are due.
+  std::multimap<clock::time_point, task> pending_; ///< By the time when they are due.
   std::thread thread_;
   bool stopped_ = false;
 };

@@ -260,7 +260,7 @@ private:
 result<service_log> service_log::make(log_options options) {
   if (auto valid = options.validate(); !valid)
     return valid.error();
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   return service_log{std::make_unique<state>(std::move(options))};
 }
 

@@ -349,7 +349,7 @@ result<monitor> monitor::start(const monitor_options& options, service_sources s
     return make_error(errc::invalid_argument, "service_sources.status is required.");
   if (auto valid = options.validate(); !valid)
     return valid.error();
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   auto made = std::make_unique<state>(options, std::move(sources), log);
   if (auto listens = made->listen(); !listens)
     return listens.error();

@@ -134,7 +134,7 @@ private:
         if (!accepted->is_open())
           break;
         source.next = std::move(*accepted);
-        platform::close_when_peer_vanishes(source.next.get());
+        platform::enable_dead_peer_detection(source.next.get());
         ++context_.accepted;
       }
       if (const auto pause = make_room_for_next(source); pause.count() > 0)
@@ -232,7 +232,7 @@ result<server> server::start(server_options options) {
       return listening.error();
     sockets.push_back(std::move(*listening));
   }
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   return server{std::make_unique<state>(std::move(options), std::move(sockets), std::move(tls))};
 }
 

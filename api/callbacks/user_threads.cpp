@@ -52,7 +52,7 @@ void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
 }
 
 std::thread thread_pool::make_thread(void (thread_pool::*body)()) {
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   if (is_persistent_)
     return std::thread{body, this};
   std::thread{[self = shared_from_this(), body] { (self.get()->*body)(); }}.detach();

@@ -37,7 +37,7 @@ public:
       interval_(
         std::max(election_timeout / checks_per_election_timeout, std::chrono::milliseconds{1})) {
     sem_init(&wakeup_, 0, 0);
-    const platform::held_signals held;
+    const platform::signal_blocker held;
     thread_ = std::thread{[this] { watch(); }};
   }
   procedure_watchdog(const procedure_watchdog&) = delete;

@@ -134,7 +134,7 @@ result<std::shared_ptr<storage::rocksdb_threads>> engine_threads() {
   const std::lock_guard guard{mutex};
   if (auto there = shared.lock())
     return there;
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   auto made = storage::make_threads();
   if (made)
     shared = *made;

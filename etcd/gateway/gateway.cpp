@@ -144,7 +144,7 @@ void gateway::add_unary(const char*, const char* path) {
     call_limits client;
     client.abandoned = {kept, &kept->is_abandoned};
     exchange->on_disconnect([this, call = std::weak_ptr{kept}] {
-      tasks_.run_in(half_closed_grace, [call] {
+      tasks_.run_after(half_closed_grace, [call] {
         if (const auto waiting = call.lock())
           waiting->is_abandoned = true;
       });

@@ -54,8 +54,8 @@ void rpc_context::refresh_status() {
     close_streams(refusal(status_code::unavailable, texts::no_leader), false);
   const bool is_spare = headers.member() != 0 && now - started_ > join_time_max;
   const bool is_settled = has_leader && (headers.is_complete() || is_spare);
-  timers.run_in(is_settled ? refresh_interval : first_refresh_interval,
-                [this] { refresh_status(); });
+  timers.run_after(is_settled ? refresh_interval : first_refresh_interval,
+                   [this] { refresh_status(); });
 }
 
 void rpc_context::add_stream(const std::shared_ptr<closable>& stream, bool needs_leader) {

@@ -107,7 +107,7 @@ private:
                || found.error().code == errc::shutting_down)
         responses_.finish(std::move(failure));
       else if (!is_disconnected())
-        return context_->timers.run_in(
+        return context_->timers.run_after(
           rpc_context::retry_delay, [self = shared_from_this(), leases] { self->renew(leases); });
     } else {
       has_renewed_ = true;

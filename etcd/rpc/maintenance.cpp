@@ -97,7 +97,7 @@ void rpc_service::handle(const pb::AlarmRequest& request, pb::AlarmResponse& res
     if (raises || *changed)
       add_alarm(response, member);
     // By then the other members have looked at their data.
-    context.timers.run_in(3 * rpc_context::refresh_interval, [self, on_done] { on_done({}); });
+    context.timers.run_after(3 * rpc_context::refresh_interval, [self, on_done] { on_done({}); });
   });
 }
 

@@ -84,7 +84,7 @@ public:
   template <class Task>
   void run_when_possible(Task task) {
     if (!run(task))
-      resolver_.run_in(loop_retry_delay, [weak = weak_from_this(), task] {
+      resolver_.run_after(loop_retry_delay, [weak = weak_from_this(), task] {
         if (const auto self = weak.lock())
           self->run_when_possible(task);
       });
@@ -194,7 +194,7 @@ private:
       auto loop = std::make_shared<boost::asio::io_context>(1);
       timer_.emplace(*loop);
       work_guard_.emplace(loop->get_executor());
-      const platform::held_signals held;
+      const platform::signal_blocker held;
       thread_ = std::thread{[loop] { loop->run(); }};
       loop_ = std::move(loop);
       return true;

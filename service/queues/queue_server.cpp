@@ -110,7 +110,7 @@ private:
 
 result<queue_server> queue_server::start(const std::string& address, const tls_options& tls,
                                          client store) {
-  const platform::held_signals held;
+  const platform::signal_blocker held;
   auto started = std::make_unique<state>(std::move(store));
   if (auto listening = started->listen(address, tls); !listening)
     return listening.error();

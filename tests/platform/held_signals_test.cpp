@@ -20,7 +20,7 @@ TEST(held_signals, stay_away_from_threads_that_are_started_meanwhile) {
   bool terminate = false;
   std::thread thread;
   {
-    const held_signals held;
+    const signal_blocker held;
     thread = std::thread{[&] {
       interrupt = is_blocked(SIGINT);
       terminate = is_blocked(SIGTERM);
@@ -32,12 +32,12 @@ TEST(held_signals, stay_away_from_threads_that_are_started_meanwhile) {
 }
 
 TEST(held_signals, reach_this_thread_again_afterwards) {
-  { const held_signals held; }
+  { const signal_blocker held; }
   EXPECT_FALSE(is_blocked(SIGTERM));
 }
 
 TEST(held_signals, leave_out_a_threads_own_faults_and_profilers) {
-  const held_signals held;
+  const signal_blocker held;
   EXPECT_FALSE(is_blocked(SIGSEGV));
   EXPECT_FALSE(is_blocked(SIGABRT));
   EXPECT_FALSE(is_blocked(SIGPROF));

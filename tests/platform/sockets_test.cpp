@@ -105,7 +105,7 @@ TEST(accepted_sockets, give_up_on_a_client_that_is_silent_for_half_a_minute) {
   const auto listener = listening();
   const auto client = connecting(listener);
   const auto socket = accepted_by(listener);
-  close_when_peer_vanishes(socket.get());
+  enable_dead_peer_detection(socket.get());
   const auto option = [&](int name) {
     int value = 0;
     socklen_t size = sizeof value;

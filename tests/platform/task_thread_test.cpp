@@ -38,8 +38,8 @@ TEST(task_thread, runs_a_delayed_task_when_it_is_due) {
   task_thread subject;
   std::promise<std::chrono::steady_clock::time_point> ran;
   const auto begin = std::chrono::steady_clock::now();
-  subject.run_in(std::chrono::hours{1}, [] { ADD_FAILURE() << "an hour early"; });
-  subject.run_in(milliseconds{20}, [&] { ran.set_value(std::chrono::steady_clock::now()); });
+  subject.run_after(std::chrono::hours{1}, [] { ADD_FAILURE() << "an hour early"; });
+  subject.run_after(milliseconds{20}, [&] { ran.set_value(std::chrono::steady_clock::now()); });
   wait_for_tasks_of(subject); // Others don't wait for it.
   EXPECT_GE(ran.get_future().get() - begin, milliseconds{20});
 }

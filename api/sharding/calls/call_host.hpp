@@ -74,7 +74,7 @@ public:
   }
   void run_after(std::chrono::milliseconds delay, std::function<void()> task) {
     if (const auto timer = settings_.timer.lock())
-      timer->run_in(delay, std::move(task));
+      timer->run_after(delay, std::move(task));
   }
   call_counts& counts() noexcept {
     return counts_;

@@ -213,8 +213,8 @@ private:
   }
 
   void perform(const start_timer& action, const source_ptr&) {
-    context_->timers.run_in(action.delay,
-                            handler([action](open_state& x) { x.watches.on_timer(action.timer); }));
+    context_->timers.run_after(
+      action.delay, handler([action](open_state& x) { x.watches.on_timer(action.timer); }));
   }
 
   const std::shared_ptr<rpc_context> context_;
