@@ -19,18 +19,18 @@ namespace {
 
 constexpr int exit_wrong_options = 2;
 /// A node may wait for the others of its cluster as long as that takes.
-constexpr std::chrono::seconds join_attempt{1};
+constexpr std::chrono::seconds join_attempt_timeout{1};
 
 /// Returns false if the process has to exit first.
-bool wait_until_joined(quorate::node& node, process_end& end) {
+bool wait_until_joined(quorate::node& node, shutdown_request& shutdown) {
   for (;;) {
-    const auto next_attempt = std::chrono::steady_clock::now() + join_attempt;
-    if (node.wait_until_joined(join_attempt))
+    const auto next_attempt = std::chrono::steady_clock::now() + join_attempt_timeout;
+    if (node.wait_until_joined(join_attempt_timeout))
       return true;
     // A halted node fails the attempt immediately.
     const auto backoff = std::chrono::ceil<std::chrono::milliseconds>(
       next_attempt - std::chrono::steady_clock::now());
-    if (end.wait_for(std::max(backoff, std::chrono::milliseconds{0})))
+    if (shutdown.wait_for(std::max(backoff, std::chrono::milliseconds{0})))
       return false;
   }
 }
@@ -39,30 +39,30 @@ bool wait_until_joined(quorate::node& node, process_end& end) {
 
 class application::state {
 public:
-  state(quorate::node& node, node_service& beside, process_end& end,
-        const std::map<std::string, std::string>& own)
+  state(quorate::node& node, node_service& services, shutdown_request& shutdown,
+        const std::map<std::string, std::string>& custom_options)
     : node_(node),
-      beside_(beside),
-      end_(end),
-      own_(own) {
+      services_(services),
+      shutdown_(shutdown),
+      custom_options_(custom_options) {
     // nop
   }
   ~state() {
-    if (waits_.joinable())
-      waits_.join();
+    if (shutdown_waiter_.joinable())
+      shutdown_waiter_.join();
   }
 
   quorate::node& node() noexcept {
     return node_;
   }
   service_log& log() noexcept {
-    return beside_.log();
+    return services_.log();
   }
   const std::string& option(const std::string& name) const {
-    return own_.at(name);
+    return custom_options_.at(name);
   }
-  process_end& end() noexcept {
-    return end_;
+  shutdown_request& shutdown_state() noexcept {
+    return shutdown_;
   }
 
   caf::actor_system& actor_system() {
@@ -71,12 +71,12 @@ public:
   }
 
   void on_end(std::function<void()> stop) {
-    waits_ = std::thread{[this, stop = std::move(stop)] {
+    shutdown_waiter_ = std::thread{[this, stop = std::move(stop)] {
       std::unique_lock lock{mutex_};
-      while (!is_over_) {
+      while (!has_finished_) {
         lock.unlock();
-        const bool ends = end_.wait_for(std::chrono::milliseconds{100}).has_value();
-        if (ends)
+        const bool is_requested = shutdown_.wait_for(std::chrono::milliseconds{100}).has_value();
+        if (is_requested)
           return stop();
         lock.lock();
       }
@@ -85,17 +85,17 @@ public:
   /// The service's function has returned.
   void finish() {
     const std::lock_guard guard{mutex_};
-    is_over_ = true;
+    has_finished_ = true;
   }
 
 private:
   quorate::node& node_;
-  node_service& beside_;
-  process_end& end_;
-  const std::map<std::string, std::string>& own_;
+  node_service& services_;
+  shutdown_request& shutdown_;
+  const std::map<std::string, std::string>& custom_options_;
   std::mutex mutex_; ///< Guards `is_over_`.
-  bool is_over_ = false;
-  std::thread waits_;
+  bool has_finished_ = false;
+  std::thread shutdown_waiter_;
   std::once_flag actors_started_;
   std::shared_ptr<caf::actor_system> actors_;
 };
@@ -121,57 +121,59 @@ const std::string& application::option(const std::string& name) const {
 }
 
 void application::wait_for_end() {
-  state_.end().wait();
+  state_.shutdown_state().wait();
 }
 
 bool application::is_to_end() {
-  return state_.end().wait_for(std::chrono::milliseconds{0}).has_value();
+  return state_.shutdown_state().wait_for(std::chrono::milliseconds{0}).has_value();
 }
 
 void application::on_end(std::function<void()> stop) {
   state_.on_end(std::move(stop));
 }
 
-int run_application(int argc, const char* const* argv, const std::vector<application_option>& own,
-                    const std::function<result<void>(application&)>& work,
+int run_application(int argc, const char* const* argv,
+                    const std::vector<application_option>& custom_options,
+                    const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures) {
   const std::string path = argc > 0 ? argv[0] : "service";
   const auto program = path.substr(path.rfind('/') + 1);
-  const auto fail = [&program](const error& why, int code) {
-    std::cerr << program << ": " << why.message << '\n';
+  const auto fail = [&program](const error& failure, int code) {
+    std::cerr << program << ": " << failure.message << '\n';
     return code;
   };
-  const std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
-  const auto settings = read_application_options(words, own);
+  const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
+  const auto settings = read_application_options(args, custom_options);
   if (!settings)
     return fail(settings.error(), exit_wrong_options);
   if (settings->shows_help) {
     std::cout << "usage: " << program << " --name NAME [OPTIONS]\n\n"
-              << describe_application_options(own);
+              << describe_application_options(custom_options);
     return EXIT_SUCCESS;
   }
-  process_end end; // Before there are other threads, which inherit what it does to signals.
-  node_process what;
-  what.node = settings->node;
-  what.node.procedures = procedures;
-  what.process = settings->process;
-  what.version = program;
-  what.work = [&](quorate::node& node, node_service& beside) -> result<void> {
-    if (!wait_until_joined(node, end))
+  shutdown_request shutdown; // Before there are other threads, which inherit what it does to
+                             // signals.
+  node_process process;
+  process.node = settings->node;
+  process.node.procedures = procedures;
+  process.process = settings->process;
+  process.version = program;
+  process.main_function = [&](quorate::node& node, node_service& services) -> result<void> {
+    if (!wait_until_joined(node, shutdown))
       return {};
-    application::state of{node, beside, end, settings->own};
-    application self{of};
-    auto done = work(self);
-    of.finish();
+    application::state impl{node, services, shutdown, settings->custom};
+    application self{impl};
+    auto done = service_main(self);
+    impl.finish();
     return done;
   };
-  const auto outcome = run(what, end);
-  if (outcome.what == node_process_outcome::kind::done)
+  const auto outcome = run(process, shutdown);
+  if (outcome.status == node_process_outcome::kind::done)
     return EXIT_SUCCESS;
-  return fail(outcome.why, outcome.why.code == errc::invalid_argument
-                               && outcome.what == node_process_outcome::kind::not_started
-                             ? exit_wrong_options
-                             : EXIT_FAILURE);
+  return fail(outcome.failure, outcome.failure.code == errc::invalid_argument
+                                   && outcome.status == node_process_outcome::kind::start_failed
+                                 ? exit_wrong_options
+                                 : EXIT_FAILURE);
 }
 
 } // namespace quorate::service

@@ -45,7 +45,7 @@ struct application_option {
 class application {
 public:
   class state;
-  explicit application(state& of) noexcept : state_(of) {
+  explicit application(state& impl) noexcept : state_(impl) {
     // nop
   }
   application(const application&) = delete;
@@ -73,8 +73,9 @@ private:
 
 /// Returns the exit code: 0, 1 if something has failed, 2 if the options can't be used. The node
 /// has `procedures` from its start.
-int run_application(int argc, const char* const* argv, const std::vector<application_option>& own,
-                    const std::function<result<void>(application&)>& work,
+int run_application(int argc, const char* const* argv,
+                    const std::vector<application_option>& custom_options,
+                    const std::function<result<void>(application&)>& service_main,
                     const procedure_table& procedures = {});
 
 } // namespace quorate::service

@@ -13,7 +13,7 @@ namespace quorate::service {
 
 namespace {
 
-constexpr std::size_t column_of_help = 30;
+constexpr std::size_t help_column = 30;
 
 struct given_value {
   std::string name; ///< Without dashes.
@@ -35,9 +35,10 @@ std::optional<option_info> find_option(const std::string& name) {
   return std::nullopt;
 }
 
-error unknown_option(const std::string& name, const std::vector<application_option>& own) {
+error unknown_option(const std::string& name,
+                     const std::vector<application_option>& custom_options) {
   std::vector<std::string> names{"config", "help"};
-  for (const auto& each : own)
+  for (const auto& each : custom_options)
     names.push_back(each.name);
   for (const auto* all : {&option_list<node_options>::all(), &option_list<process_options>::all()})
     for (const auto& each : *all)
@@ -49,26 +50,26 @@ error unknown_option(const std::string& name, const std::vector<application_opti
 }
 
 /// `--name value`, `--name=value`, and `--flag`.
-result<std::vector<given_value>> parse_words(const std::vector<std::string>& words) {
+result<std::vector<given_value>> parse_args(const std::vector<std::string>& args) {
   std::vector<given_value> out;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const auto& word = words[i];
-    const auto dashes = std::min(word.find_first_not_of('-'), word.size());
-    if (dashes == 0 || dashes > 2 || dashes == word.size())
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    const auto& arg = args[i];
+    const auto dashes = std::min(arg.find_first_not_of('-'), arg.size());
+    if (dashes == 0 || dashes > 2 || dashes == arg.size())
       return make_error(errc::invalid_argument,
-                        "'" + word
+                        "'" + arg
                           + "' isn't an option; a value must follow the name of its option.");
-    const auto equals = word.find('=');
-    given_value next{word.substr(dashes, equals == std::string::npos ? equals : equals - dashes),
+    const auto equals = arg.find('=');
+    given_value next{arg.substr(dashes, equals == std::string::npos ? equals : equals - dashes),
                      std::nullopt};
     const auto known = find_option(next.name);
     const bool is_flag = next.name == "help" || (known && known->kind == option_kind::flag);
     if (equals != std::string::npos)
-      next.value = word.substr(equals + 1);
-    else if (!is_flag && i + 1 == words.size())
-      return make_error(errc::invalid_argument, "'" + word + "' needs a value.");
+      next.value = arg.substr(equals + 1);
+    else if (!is_flag && i + 1 == args.size())
+      return make_error(errc::invalid_argument, "'" + arg + "' needs a value.");
     else
-      next.value = is_flag ? "true" : words[++i];
+      next.value = is_flag ? "true" : args[++i];
     out.push_back(std::move(next));
   }
   return out;
@@ -107,8 +108,8 @@ std::string trimmed(std::string_view text) {
 }
 
 /// Takes the service's own options out of a file, whose other lines keep their numbers.
-std::map<std::string, std::string> take_own(std::string& text,
-                                            const std::vector<application_option>& own) {
+std::map<std::string, std::string> extract_custom_options(
+  std::string& text, const std::vector<application_option>& custom_options) {
   std::map<std::string, std::string> out;
   std::string rest;
   for (std::size_t from = 0; from < text.size();) {
@@ -116,12 +117,12 @@ std::map<std::string, std::string> take_own(std::string& text,
     const auto line = text.substr(from, end - from);
     const auto equals = line.find('=');
     const auto name = trimmed(std::string_view{line}.substr(0, equals));
-    const bool is_own = equals != std::string::npos
-                        && std::any_of(own.begin(), own.end(),
-                                       [&](const auto& x) { return x.name == name; });
-    if (is_own)
+    const bool is_custom = equals != std::string::npos
+                           && std::any_of(custom_options.begin(), custom_options.end(),
+                                          [&](const auto& x) { return x.name == name; });
+    if (is_custom)
       out[name] = trimmed(std::string_view{line}.substr(equals + 1));
-    rest += (is_own ? std::string{} : line) + '\n';
+    rest += (is_custom ? std::string{} : line) + '\n';
     from = end + 1;
   }
   text = std::move(rest);
@@ -130,25 +131,25 @@ std::map<std::string, std::string> take_own(std::string& text,
 
 } // namespace
 
-result<application_settings> read_application_options(const std::vector<std::string>& words,
-                                                      const std::vector<application_option>& own,
-                                                      const environment_lookup& lookup) {
+result<application_settings> read_application_options(
+  const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
+  const environment_lookup& lookup) {
   application_settings out;
-  const auto given = parse_words(words);
+  const auto given = parse_args(args);
   if (!given)
     return given.error();
   std::string file = lookup("QUORATE_CONFIG").value_or("");
   std::map<std::string, std::string> on_line;
-  for (const auto& each : *given) {
-    if (each.name == "help")
+  for (const auto& option : *given) {
+    if (option.name == "help")
       out.shows_help = true;
-    else if (each.name == "config")
-      file = *each.value;
-    else if (std::any_of(own.begin(), own.end(),
-                         [&](const auto& x) { return x.name == each.name; }))
-      on_line[each.name] = *each.value;
-    else if (!find_option(each.name))
-      return unknown_option(each.name, own);
+    else if (option.name == "config")
+      file = *option.value;
+    else if (std::any_of(custom_options.begin(), custom_options.end(),
+                         [&](const auto& x) { return x.name == option.name; }))
+      on_line[option.name] = *option.value;
+    else if (!find_option(option.name))
+      return unknown_option(option.name, custom_options);
   }
   if (out.shows_help)
     return out;
@@ -159,17 +160,18 @@ result<application_settings> read_application_options(const std::vector<std::str
       return make_error(errc::invalid_argument, "The file " + file + " can't be read.");
     text.assign(std::istreambuf_iterator<char>{from}, std::istreambuf_iterator<char>{});
   }
-  const auto in_file = take_own(text, own);
-  for (const auto& each : own) {
-    const auto said = on_line.find(each.name);
-    const auto variable = lookup(variable_of(each.name)).value_or("");
-    const auto written = in_file.find(each.name);
-    out.own[each.name] = said != on_line.end()      ? said->second
-                         : !variable.empty()        ? variable
-                         : written != in_file.end() ? written->second
-                                                    : each.preset;
-    if (out.own[each.name].empty())
-      return make_error(errc::invalid_argument, "--" + each.name + " is required: " + each.help);
+  const auto in_file = extract_custom_options(text, custom_options);
+  for (const auto& option : custom_options) {
+    const auto argument = on_line.find(option.name);
+    const auto variable = lookup(variable_of(option.name)).value_or("");
+    const auto written = in_file.find(option.name);
+    out.custom[option.name] = argument != on_line.end()  ? argument->second
+                              : !variable.empty()        ? variable
+                              : written != in_file.end() ? written->second
+                                                         : option.preset;
+    if (out.custom[option.name].empty())
+      return make_error(errc::invalid_argument,
+                        "--" + option.name + " is required: " + option.help);
   }
   auto node = read_list<node_options>(*given, text, file, {}, lookup);
   if (!node)
@@ -184,14 +186,14 @@ result<application_settings> read_application_options(const std::vector<std::str
   return out;
 }
 
-std::string describe_application_options(const std::vector<application_option>& own) {
+std::string describe_application_options(const std::vector<application_option>& custom_options) {
   std::string out;
   const auto add = [&out](const std::string& name, const std::string& help) {
     const auto first = "  --" + name;
-    out += first + std::string(column_of_help - std::min(column_of_help - 1, first.size()), ' ')
-           + help + '\n';
+    out += first + std::string(help_column - std::min(help_column - 1, first.size()), ' ') + help
+           + '\n';
   };
-  for (const auto& each : own)
+  for (const auto& each : custom_options)
     add(each.name, each.help
                      + (each.preset.empty() ? " Required." : " Default: " + each.preset + '.')
                      + " [" + variable_of(each.name) + ']');

@@ -16,17 +16,17 @@ namespace quorate::service {
 struct application_settings {
   node_options node;
   process_options process;
-  std::map<std::string, std::string> own;
+  std::map<std::string, std::string> custom;
   bool shows_help = false;
 };
 
 /// The command line wins over variables, and those over the file that `--config` or
 /// `QUORATE_CONFIG` names. Errors: `invalid_argument`.
 result<application_settings> read_application_options(
-  const std::vector<std::string>& words, const std::vector<application_option>& own,
+  const std::vector<std::string>& args, const std::vector<application_option>& custom_options,
   const environment_lookup& lookup = process_environment);
 
 /// All of them, for people.
-std::string describe_application_options(const std::vector<application_option>& own);
+std::string describe_application_options(const std::vector<application_option>& custom_options);
 
 } // namespace quorate::service

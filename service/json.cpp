@@ -27,10 +27,10 @@ json error_or_null(const error& x) {
 
 json policy_object(const membership_policy& policy) {
   auto out = json::object();
-  for (const auto& knob : knobs_of(policy)) {
-    out[text_of(knob.member)] = knob.kind == option_kind::flag ? json(knob.value != 0)
-                                                               : json(knob.value);
-    if (knob.member == "min_members")
+  for (const auto& setting : knobs_of(policy)) {
+    out[text_of(setting.member)] = setting.kind == option_kind::flag ? json(setting.value != 0)
+                                                                     : json(setting.value);
+    if (setting.member == "min_members")
       out["effective_min_members"] = policy.effective_min_members();
   }
   return out;

@@ -11,32 +11,32 @@ namespace quorate::service {
 /// a trouble of many days gets few lines.
 ///
 /// Thread safety: none.
-class line_spacing {
+class log_backoff {
 public:
   using clock = std::chrono::steady_clock;
 
-  line_spacing(clock::duration shortest, clock::duration longest)
+  log_backoff(clock::duration shortest, clock::duration longest)
     : shortest_(shortest),
       longest_(longest),
-      pause_(shortest) {
+      interval_(shortest) {
     // nop
   }
 
   bool may_write(clock::time_point now) const {
-    return !last_ || now - *last_ >= pause_;
+    return !last_write_ || now - *last_write_ >= interval_;
   }
 
-  void wrote(clock::time_point now) {
-    const bool is_same_trouble = last_ && now - *last_ < 2 * pause_;
-    pause_ = is_same_trouble ? std::min(2 * pause_, longest_) : shortest_;
-    last_ = now;
+  void record_write(clock::time_point now) {
+    const bool is_same_problem = last_write_ && now - *last_write_ < 2 * interval_;
+    interval_ = is_same_problem ? std::min(2 * interval_, longest_) : shortest_;
+    last_write_ = now;
   }
 
 private:
   const clock::duration shortest_;
   const clock::duration longest_;
-  clock::duration pause_;
-  std::optional<clock::time_point> last_;
+  clock::duration interval_;
+  std::optional<clock::time_point> last_write_;
 };
 
 } // namespace quorate::service

@@ -109,7 +109,7 @@ public:
     const bool crowded = memory_taken(status) >= memory_taken_alarm;
     bool hung_before = false;
     bool crowded_before = false;
-    std::vector<shard_lines::line> shard_changes;
+    std::vector<shard_log_filter::line> shard_changes;
     {
       std::lock_guard<std::mutex> guard{mutex_};
       hung_before = std::exchange(disk_hangs_, hangs);
@@ -120,7 +120,7 @@ public:
       status_->counters.clear();
     }
     for (const auto& line : shard_changes)
-      write(level::info, {{"event", "shards"}, {"shards", line.shards}, {"held", line.held}});
+      write(level::info, {{"event", "shards"}, {"shards", line.shards}, {"held", line.owned}});
     if (status.leader && (!before || before->leader != status.leader)) {
       json fields{{"event", "leader"}, {"leader", to_string(status.leader)}};
       if (auto name = name_of(status.leader))
@@ -173,7 +173,7 @@ public:
   }
 
   std::uint64_t lost() const {
-    return lines_.lost();
+    return lines_.dropped_count();
   }
 
 private:
@@ -247,11 +247,11 @@ private:
   mutable std::mutex mutex_; ///< Guards what follows.
   std::map<node_id, std::string> names_;
   std::optional<node_status> status_; ///< The latest one.
-  shard_lines shard_lines_;
+  shard_log_filter shard_lines_;
   bool disk_hangs_ = false;
   bool memory_crowded_ = false;
   std::string certificate_failure_;
-  trouble_lines trouble_lines_;
+  diagnostics_log trouble_lines_;
   clock::time_point refusal_second_;
   std::uint32_t refusals_in_second_ = 0;
   std::uint64_t skipped_refusals_ = 0;

@@ -21,7 +21,8 @@ namespace {
 /// Passes lines to the function of `log_options`.
 class function_sink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
 public:
-  explicit function_sink(std::function<void(std::string_view)> to) : to_(std::move(to)) {
+  explicit function_sink(std::function<void(std::string_view)> callback)
+    : callback_(std::move(callback)) {
     // nop
   }
 
@@ -29,13 +30,13 @@ private:
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t line;
     formatter_->format(message, line);
-    to_(std::string_view{line.data(), line.size()});
+    callback_(std::string_view{line.data(), line.size()});
   }
   void flush_() override {
     // nop
   }
 
-  std::function<void(std::string_view)> to_;
+  std::function<void(std::string_view)> callback_;
 };
 
 std::shared_ptr<spdlog::sinks::sink> sink_of(const log_options& options) {
@@ -65,57 +66,58 @@ spdlog::level::level_enum level_of(log_level level) {
 
 } // namespace
 
-class log_writer::parts {
+class log_writer::impl {
 public:
-  explicit parts(const log_options& options)
-    : waiting(options.waiting_max),
-      to_("quorate", sink_of(options)) {
-    to_.set_formatter(formatter_of(options));
+  explicit impl(const log_options& options)
+    : pending_lines(options.waiting_max),
+      logger_("quorate", sink_of(options)) {
+    logger_.set_formatter(formatter_of(options));
     // Standard error may be a file with a buffer of its own.
-    to_.flush_on(spdlog::level::info);
+    logger_.flush_on(spdlog::level::info);
     thread_ = std::thread{[this] { run(); }};
   }
-  ~parts() {
-    waiting.enqueue({});
+  ~impl() {
+    pending_lines.enqueue({});
     thread_.join();
   }
 
   /// spdlog's own queue would allocate the text of all lines at the start: 1.8 MB.
   struct line {
-    spdlog::log_clock::time_point at;
+    spdlog::log_clock::time_point time;
     spdlog::level::level_enum level = spdlog::level::off; ///< `off` ends the thread.
     std::string text;
   };
-  spdlog::details::mpmc_blocking_queue<line> waiting;
+  spdlog::details::mpmc_blocking_queue<line> pending_lines;
 
 private:
   void run() {
     constexpr std::chrono::hours wait_time{1}; // Then it waits again.
     for (line next;;) {
-      if (!waiting.dequeue_for(next, wait_time))
+      if (!pending_lines.dequeue_for(next, wait_time))
         continue;
       if (next.level == spdlog::level::off)
         return;
-      to_.log(next.at, {}, next.level, spdlog::string_view_t{next.text.data(), next.text.size()});
+      logger_.log(next.time, {}, next.level,
+                  spdlog::string_view_t{next.text.data(), next.text.size()});
     }
   }
 
-  spdlog::logger to_;
+  spdlog::logger logger_;
   std::thread thread_;
 };
 
-log_writer::log_writer(const log_options& options) : parts_(std::make_unique<parts>(options)) {
+log_writer::log_writer(const log_options& options) : impl_(std::make_unique<impl>(options)) {
   // nop
 }
 
 log_writer::~log_writer() = default;
 
 void log_writer::write(log_level level, std::string text) {
-  parts_->waiting.enqueue_nowait({spdlog::log_clock::now(), level_of(level), std::move(text)});
+  impl_->pending_lines.enqueue_nowait({spdlog::log_clock::now(), level_of(level), std::move(text)});
 }
 
-std::uint64_t log_writer::lost() const {
-  return parts_->waiting.overrun_counter();
+std::uint64_t log_writer::dropped_count() const {
+  return impl_->pending_lines.overrun_counter();
 }
 
 } // namespace quorate::service

@@ -24,11 +24,11 @@ public:
   void write(log_level level, std::string text);
 
   /// How many lines were dropped because too many waited. The oldest are dropped first.
-  std::uint64_t lost() const;
+  std::uint64_t dropped_count() const;
 
 private:
-  class parts;
-  std::unique_ptr<parts> parts_;
+  class impl;
+  std::unique_ptr<impl> impl_;
 };
 
 } // namespace quorate::service

@@ -257,7 +257,7 @@ private:
     out.version = sources_.version;
     out.waits_for = [this] { return waits_for(); };
     out.certificate_expires_s = sources_.certificate_expires_s;
-    out.http_of = sources_.http_of;
+    out.http_address_of = sources_.http_of;
     return out;
   }
 

@@ -32,32 +32,32 @@ log_options log_options_of(const process_options& from) {
   return out;
 }
 
-service_options options_of_service(const node_process& with, process_end& end) {
+service_options options_of_service(const node_process& config, shutdown_request& shutdown) {
   service_options out;
-  if (with.process.http != "off")
-    out.monitor.http = with.process.http;
+  if (config.process.http != "off")
+    out.monitor.http = config.process.http;
   else
     out.monitor.http.clear();
   out.monitor.waits_for_address = true;
-  out.monitor.metrics_without_auth = with.process.metrics_without_auth;
-  if (with.process.exit_on_halt)
-    out.monitor.on_halt = [&end](const error& why) { end.halted(why); };
-  out.log = log_options_of(with.process);
-  out.facts.version = with.version;
-  out.facts.cluster_name = with.node.cluster_name;
-  out.facts.data_dir = with.node.data_dir;
-  out.parked = with.node.parked;
+  out.monitor.metrics_without_auth = config.process.metrics_without_auth;
+  if (config.process.exit_on_halt)
+    out.monitor.on_halt = [&shutdown](const error& cause) { shutdown.notify_halted(cause); };
+  out.log = log_options_of(config.process);
+  out.facts.version = config.version;
+  out.facts.cluster_name = config.node.cluster_name;
+  out.facts.data_dir = config.node.data_dir;
+  out.parked = config.node.parked;
   return out;
 }
 
 /// The network comes up late, or the address moves with a service; or the clock isn't set yet, and
 /// the certificate seems to be of the future.
-bool comes_later(const error& what, const node_options& of) {
-  if (what.code == errc::address_unusable)
-    return !platform::is_local_address(of.listen_address());
-  if (what.code != errc::tls_unusable)
+bool is_transient_start_error(const error& failure, const node_options& options) {
+  if (failure.code == errc::address_unusable)
+    return !platform::is_local_address(options.listen_address());
+  if (failure.code != errc::tls_unusable)
     return false;
-  std::ifstream file{of.tls.certificate_file};
+  std::ifstream file{options.tls.certificate_file};
   const auto facts = describe_certificate(
     std::string{std::istreambuf_iterator<char>{file}, std::istreambuf_iterator<char>{}});
   return facts && facts->not_before_s > static_cast<std::int64_t>(std::time(nullptr));
@@ -65,45 +65,47 @@ bool comes_later(const error& what, const node_options& of) {
 
 /// Ends the process in order if it is to end while the main thread waits for a name server: to know
 /// where to listen, it asks the system, which may take half a minute.
-class deputy {
+class startup_signal_guard {
 public:
   /// Without a node, there is only a line to be written.
-  deputy(process_end& end, const node_process& with, node* of) : end_(end) {
-    end_.when_unnoticed([how = log_options_of(with.process), exit_code = with.exit_code,
-                         of](const process_end::reason& why) {
-      auto log = service_log::make(how);
+  startup_signal_guard(shutdown_request& shutdown, const node_process& config, node* self)
+    : shutdown_(shutdown) {
+    shutdown_.set_fallback_handler([log_config = log_options_of(config.process),
+                                    exit_code = config.exit_code,
+                                    self](const shutdown_request::reason& cause) {
+      auto log = service_log::make(log_config);
       if (log)
-        log->stopping(why.what);
-      const auto ended = of != nullptr ? of->stop() : result<void>{};
+        log->stopping(cause.name);
+      const auto stopped = self != nullptr ? self->stop() : result<void>{};
       if (log)
-        log->stopped(ended);
-      if (ended)
+        log->stopped(stopped);
+      if (stopped)
         return EXIT_SUCCESS;
-      return exit_code ? exit_code(ended.error().code) : EXIT_FAILURE;
+      return exit_code ? exit_code(stopped.error().code) : EXIT_FAILURE;
     });
   }
-  deputy(const deputy&) = delete;
-  deputy& operator=(const deputy&) = delete;
-  ~deputy() {
-    end_.when_unnoticed({});
+  startup_signal_guard(const startup_signal_guard&) = delete;
+  startup_signal_guard& operator=(const startup_signal_guard&) = delete;
+  ~startup_signal_guard() {
+    shutdown_.set_fallback_handler({});
   }
 
 private:
-  process_end& end_;
+  shutdown_request& shutdown_;
 };
 
 /// Waits for what comes later. None: the process is to end.
-std::optional<result<node>> start(const node_process& with, process_end& end) {
-  const deputy ends{end, with, nullptr};
+std::optional<result<node>> start(const node_process& config, shutdown_request& shutdown) {
+  const startup_signal_guard signal_guard{shutdown, config, nullptr};
   std::optional<service_log> log;
   for (;;) {
-    auto wanted = with.node;
+    auto wanted = config.node;
     wanted.on_notice = [](const notice&) {}; // The log has it.
     auto started = node::start(std::move(wanted));
-    if (started || !comes_later(started.error(), with.node))
+    if (started || !is_transient_start_error(started.error(), config.node))
       return started;
     if (!log) {
-      auto options = log_options_of(with.process);
+      auto options = log_options_of(config.process);
       options.waits_before = std::chrono::milliseconds{0};
       auto made = service_log::make(std::move(options));
       if (!made)
@@ -114,8 +116,8 @@ std::optional<result<node>> start(const node_process& with, process_end& end) {
     now.waits_for = make_error(started.error().code,
                                started.error().message + " Retrying every second.");
     log->looked(now);
-    if (const auto cause = end.wait_for(std::chrono::seconds{1})) {
-      log->stopping(cause->what);
+    if (const auto cause = shutdown.wait_for(std::chrono::seconds{1})) {
+      log->stopping(cause->name);
       return std::nullopt;
     }
   }
@@ -125,92 +127,96 @@ std::optional<result<node>> start(const node_process& with, process_end& end) {
 /// to end.
 template <class Start>
 result<std::shared_ptr<void>> start_server(const char* name, const std::string& address,
-                                           service_log& log, process_end& end, Start start_once) {
-  for (bool told = false;; told = true) {
+                                           service_log& log, shutdown_request& shutdown,
+                                           Start start_once) {
+  for (bool is_logged = false;; is_logged = true) {
     result<std::shared_ptr<void>> made = start_once();
     if (made || made.error().code != errc::address_unusable || platform::is_local_address(address))
       return made;
-    if (!told)
+    if (!is_logged)
       log.failed(name,
                  make_error(made.error().code, made.error().message + " Retrying every second."));
-    if (end.wait_for(std::chrono::seconds{1}))
+    if (shutdown.wait_for(std::chrono::seconds{1}))
       return std::shared_ptr<void>{};
   }
 }
 
 /// Null: the server isn't wanted, or the process is to end.
-result<std::shared_ptr<void>> start_others(const node_process& with, node& of, node_service& beside,
-                                           process_end& end) {
-  if (!with.start_beside)
+result<std::shared_ptr<void>> start_optional_server(const node_process& config, node& self,
+                                                    node_service& services,
+                                                    shutdown_request& shutdown) {
+  if (!config.start_extra_server)
     return std::shared_ptr<void>{};
-  return start_server("etcd", with.process.etcd, beside.log(), end,
-                      [&] { return with.start_beside(of, beside); });
+  return start_server("etcd", config.process.etcd, services.log(), shutdown,
+                      [&] { return config.start_extra_server(self, services); });
 }
 
 /// Null as for `start_others`.
-result<std::shared_ptr<void>> start_queue_server(const node_process& with, node& of,
-                                                 service_log& log, process_end& end) {
-  const auto& address = with.process.queue_http;
+result<std::shared_ptr<void>> start_queue_server(const node_process& config, node& self,
+                                                 service_log& log, shutdown_request& shutdown) {
+  const auto& address = config.process.queue_http;
   if (address == "off")
     return std::shared_ptr<void>{};
-  if (const auto listen = parse_endpoint(address);
-      listen && !is_loopback(*listen) && !with.node.tls_secret_file.empty() && !with.node.insecure)
+  if (const auto listen = parse_endpoint(address); listen && !is_loopback(*listen)
+                                                   && !config.node.tls_secret_file.empty()
+                                                   && !config.node.insecure)
     return make_error(errc::invalid_argument,
                       "--queue-http is '" + address
                         + "', and --tls-secret doesn't secure that port; use certificates, "
                           "or listen on 127.0.0.1, or add --insecure.");
-  return start_server("queue_http", address, log, end, [&]() -> result<std::shared_ptr<void>> {
-    auto started = queue_server::start(address, with.node.tls, of.client());
+  return start_server("queue_http", address, log, shutdown, [&]() -> result<std::shared_ptr<void>> {
+    auto started = queue_server::start(address, config.node.tls, self.client());
     if (!started)
       return started.error();
-    log.serves_queues((with.node.tls.wanted() ? "https://" : "http://") + started->address());
+    log.serves_queues((config.node.tls.wanted() ? "https://" : "http://") + started->address());
     return std::shared_ptr<void>{std::make_shared<queue_server>(std::move(*started))};
   });
 }
 
 } // namespace
 
-node_process_outcome run(const node_process& what, process_end& end) {
+node_process_outcome run(const node_process& config, shutdown_request& shutdown) {
   using kind = node_process_outcome::kind;
   platform::raise_file_limit();
-  auto found = start(what, end);
+  auto found = start(config, shutdown);
   if (!found)
     return {};
   if (!*found)
-    return {kind::not_started, found->error()};
+    return {kind::start_failed, found->error()};
   auto& self = **found;
-  std::optional<deputy> ends{std::in_place, end, what, &self};
-  auto beside = node_service::start(self, options_of_service(what, end));
-  if (!beside)
-    return {kind::not_started, beside.error()};
-  auto others = start_others(what, self, *beside, end);
-  if (!others)
-    return {kind::not_started, others.error()};
-  auto queues = start_queue_server(what, self, beside->log(), end);
+  std::optional<startup_signal_guard> signal_guard{std::in_place, shutdown, config, &self};
+  auto services = node_service::start(self, options_of_service(config, shutdown));
+  if (!services)
+    return {kind::start_failed, services.error()};
+  auto extra_server = start_optional_server(config, self, *services, shutdown);
+  if (!extra_server)
+    return {kind::start_failed, extra_server.error()};
+  auto queues = start_queue_server(config, self, services->log(), shutdown);
   if (!queues)
-    return {kind::not_started, queues.error()};
-  ends.reset();
-  end.on_other_signal([&](const char* signal) { beside->log().signalled(signal); });
-  process_end::reason cause{"done", errc::none};
-  result<void> worked;
-  if (what.work) {
-    worked = what.work(self, *beside);
-    cause = end.wait_for(std::chrono::milliseconds{0}).value_or(std::move(cause));
+    return {kind::start_failed, queues.error()};
+  signal_guard.reset();
+  shutdown.on_reload_signal([&](const char* signal) { services->log().signalled(signal); });
+  shutdown_request::reason cause{"done", errc::none};
+  result<void> main_result;
+  if (config.main_function) {
+    main_result = config.main_function(self, *services);
+    cause = shutdown.wait_for(std::chrono::milliseconds{0}).value_or(std::move(cause));
   } else {
-    cause = end.wait();
+    cause = shutdown.wait();
   }
-  end.on_other_signal({});
-  beside->log().stopping(cause.what);
+  shutdown.on_reload_signal({});
+  services->log().stopping(cause.name);
   queues->reset();
-  others->reset();
-  beside->sample_now();
-  const auto ended = self.stop();
-  beside->log().stopped(ended);
-  if (!worked)
-    return {kind::work_failed, worked.error()};
+  extra_server->reset();
+  services->sample_now();
+  const auto stopped = self.stop();
+  services->log().stopped(stopped);
+  if (!main_result)
+    return {kind::main_failed, main_result.error()};
   if (cause.halted != errc::none)
     return {kind::halted, make_error(cause.halted)};
-  return ended ? node_process_outcome{} : node_process_outcome{kind::not_stopped, ended.error()};
+  return stopped ? node_process_outcome{}
+                 : node_process_outcome{kind::stop_failed, stopped.error()};
 }
 
 } // namespace quorate::service

@@ -9,53 +9,53 @@
 
 namespace quorate::service {
 
-struct process_end::state {
+struct shutdown_request::state {
   std::mutex mutex;
   std::condition_variable changed;
-  std::optional<reason> why;
-  bool noticed = false; ///< By whoever ends the node in order.
-  std::function<void(const char*)> on_other;
+  std::optional<reason> cause;
+  bool is_acknowledged = false; ///< By whoever ends the node in order.
+  std::function<void(const char*)> reload_handler;
 
-  std::mutex ending; ///< Of the next one; whoever ends the process never gives it back.
-  std::function<int(const reason&)> on_unnoticed;
+  std::mutex fallback_mutex; ///< Of the next one; whoever ends the process never gives it back.
+  std::function<int(const reason&)> fallback_handler;
 
-  std::optional<reason> notice() {
-    noticed = why.has_value();
+  std::optional<reason> acknowledge() {
+    is_acknowledged = cause.has_value();
     changed.notify_all();
-    return why;
+    return cause;
   }
 
-  bool is_noticed_within(std::chrono::milliseconds at_most) {
+  bool is_acknowledged_within(std::chrono::milliseconds timeout) {
     std::unique_lock guard{mutex};
-    return changed.wait_for(guard, at_most, [this] { return noticed; });
+    return changed.wait_for(guard, timeout, [this] { return is_acknowledged; });
   }
 
-  void ends(reason x) {
+  void request(reason x) {
     const std::lock_guard guard{mutex};
-    if (!why)
-      why = std::move(x);
+    if (!cause)
+      cause = std::move(x);
     changed.notify_all();
   }
 
-  void end_unnoticed() {
-    const std::lock_guard taken{ending};
-    std::_Exit(on_unnoticed ? on_unnoticed(*why) : EXIT_SUCCESS);
+  void run_fallback_and_exit() {
+    const std::lock_guard taken{fallback_mutex};
+    std::_Exit(fallback_handler ? fallback_handler(*cause) : EXIT_SUCCESS);
   }
 
-  void heard(const char* what) {
+  void notify_reload(const char* signal_name) {
     const std::lock_guard guard{mutex};
-    if (on_other)
-      on_other(what);
+    if (reload_handler)
+      reload_handler(signal_name);
   }
 };
 
 namespace {
 
 /// Who doesn't notice a signal for so long waits for a name server that is silent.
-constexpr std::chrono::seconds time_to_notice{2};
+constexpr std::chrono::seconds acknowledge_timeout{2};
 
-const char* name_of(int which) {
-  switch (which) {
+const char* name_of(int number) {
+  switch (number) {
   case SIGINT:
     return "SIGINT";
   case SIGHUP:
@@ -71,55 +71,57 @@ const char* name_of(int which) {
 
 } // namespace
 
-process_end::process_end() : state_(std::make_shared<state>()) {
+shutdown_request::shutdown_request() : state_(std::make_shared<state>()) {
   sigset_t taken;
   sigemptyset(&taken);
   for (const auto each : {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2})
     sigaddset(&taken, each);
   pthread_sigmask(SIG_BLOCK, &taken, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
-  std::thread{[taken, to = state_] {
-    for (bool ends = false;;) {
+  std::thread{[taken, shared = state_] {
+    for (bool is_stopping = false;;) {
       int signal = 0;
       if (sigwait(&taken, &signal) != 0)
         continue;
       if (signal != SIGTERM && signal != SIGINT) {
-        to->heard(name_of(signal));
+        shared->notify_reload(name_of(signal));
         continue;
       }
-      if (std::exchange(ends, true))
+      if (std::exchange(is_stopping, true))
         std::_Exit(128 + signal);
-      to->ends({name_of(signal), errc::none});
-      if (!to->is_noticed_within(time_to_notice))
-        std::thread{[to] { to->end_unnoticed(); }}.detach(); // The next signal is waited for here.
+      shared->request({name_of(signal), errc::none});
+      if (!shared->is_acknowledged_within(acknowledge_timeout))
+        std::thread{[shared] { shared->run_fallback_and_exit(); }}.detach(); // The next signal is
+                                                                             // waited for here.
     }
   }}.detach();
 }
 
-process_end::reason process_end::wait() {
+shutdown_request::reason shutdown_request::wait() {
   std::unique_lock guard{state_->mutex};
-  state_->changed.wait(guard, [this] { return state_->why.has_value(); });
-  return *state_->notice();
+  state_->changed.wait(guard, [this] { return state_->cause.has_value(); });
+  return *state_->acknowledge();
 }
 
-std::optional<process_end::reason> process_end::wait_for(std::chrono::milliseconds at_most) {
+std::optional<shutdown_request::reason> shutdown_request::wait_for(
+  std::chrono::milliseconds timeout) {
   std::unique_lock guard{state_->mutex};
-  state_->changed.wait_for(guard, at_most, [this] { return state_->why.has_value(); });
-  return state_->notice();
+  state_->changed.wait_for(guard, timeout, [this] { return state_->cause.has_value(); });
+  return state_->acknowledge();
 }
 
-void process_end::halted(const error& why) {
-  state_->ends({"halted", why.code});
+void shutdown_request::notify_halted(const error& trigger) {
+  state_->request({"halted", trigger.code});
 }
 
-void process_end::when_unnoticed(std::function<int(const reason& why)> f) {
-  const std::lock_guard guard{state_->ending};
-  state_->on_unnoticed = std::move(f);
+void shutdown_request::set_fallback_handler(std::function<int(const reason& trigger)> f) {
+  const std::lock_guard guard{state_->fallback_mutex};
+  state_->fallback_handler = std::move(f);
 }
 
-void process_end::on_other_signal(std::function<void(const char* what)> f) {
+void shutdown_request::on_reload_signal(std::function<void(const char* signal_name)> f) {
   const std::lock_guard guard{state_->mutex};
-  state_->on_other = std::move(f);
+  state_->reload_handler = std::move(f);
 }
 
 } // namespace quorate::service

@@ -19,28 +19,28 @@ namespace quorate::service {
 /// without a word, and are handed on instead.
 ///
 /// One for a process, which it outlives. Thread safety: all methods may be called from any thread.
-class process_end {
+class shutdown_request {
 public:
-  process_end();
+  shutdown_request();
 
   struct reason {
-    std::string what; ///< `SIGTERM`, `SIGINT` or `halted`.
+    std::string name; ///< `SIGTERM`, `SIGINT` or `halted`.
     errc halted = errc::none;
   };
 
   reason wait();
   /// None: it is to go on.
-  std::optional<reason> wait_for(std::chrono::milliseconds at_most);
+  std::optional<reason> wait_for(std::chrono::milliseconds timeout);
 
-  void halted(const error& why);
+  void notify_halted(const error& trigger);
 
   /// From now on, `f` is called where nobody notices a signal, on a thread of its own, and the
   /// process ends with the exit code that it returns. Empty: with 0, at once. If `f` has been
   /// called, this doesn't return: what it uses has to stay.
-  void when_unnoticed(std::function<int(const reason& why)> f);
+  void set_fallback_handler(std::function<int(const reason& trigger)> f);
 
   /// Calls `f` with the name of each other signal from now on, on a thread of its own.
-  void on_other_signal(std::function<void(const char* what)> f);
+  void on_reload_signal(std::function<void(const char* signal_name)> f);
 
 private:
   struct state;

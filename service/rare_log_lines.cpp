@@ -7,7 +7,8 @@
 
 namespace quorate::service {
 
-std::optional<wait_lines::line> wait_lines::update(const error& reason, clock::time_point now) {
+std::optional<wait_log_filter::line> wait_log_filter::update(const error& reason,
+                                                             clock::time_point now) {
   if (reason.code == errc::none) {
     const auto began = std::exchange(since_, std::nullopt);
     if (std::exchange(logged_, error{}).code == errc::none)
@@ -17,54 +18,55 @@ std::optional<wait_lines::line> wait_lines::update(const error& reason, clock::t
   if (!since_)
     since_ = now;
   const bool is_logged = logged_.code == reason.code && logged_.message == reason.message;
-  if (is_logged || now - *since_ < patience_ || !spacing_.may_write(now))
+  if (is_logged || now - *since_ < threshold_ || !backoff_.may_write(now))
     return std::nullopt;
-  spacing_.wrote(now);
+  backoff_.record_write(now);
   logged_ = reason;
   return line{reason, std::chrono::duration_cast<std::chrono::seconds>(now - *since_)};
 }
 
-std::optional<slow_lines::line> slow_lines::update(const node_troubles& troubles,
-                                                   clock::time_point now) {
-  if (troubles.slow_total < logged_total_)
+std::optional<slow_request_log_filter::line> slow_request_log_filter::update(
+  const node_troubles& diagnostics, clock::time_point now) {
+  if (diagnostics.slow_total < logged_total_)
     logged_total_ = 0; // The node has started again.
-  if (troubles.slow_total == logged_total_ || !spacing_.may_write(now))
+  if (diagnostics.slow_total == logged_total_ || !backoff_.may_write(now))
     return std::nullopt;
   line out;
-  for (const auto& request : troubles.slow)
+  for (const auto& request : diagnostics.slow)
     if (request.number > logged_total_ && request.took_ms >= out.slowest.took_ms)
       out.slowest = request;
-  out.others = troubles.slow_total - logged_total_ - (out.slowest.number != 0 ? 1 : 0);
-  logged_total_ = troubles.slow_total;
-  spacing_.wrote(now);
+  out.other_count = diagnostics.slow_total - logged_total_ - (out.slowest.number != 0 ? 1 : 0);
+  logged_total_ = diagnostics.slow_total;
+  backoff_.record_write(now);
   return out;
 }
 
-std::vector<slow_procedure> procedure_lines::update(const node_troubles& troubles,
-                                                    clock::time_point now) {
+std::vector<slow_procedure> procedure_log_filter::update(const node_troubles& diagnostics,
+                                                         clock::time_point now) {
   std::vector<slow_procedure> out;
-  if (!spacing_.may_write(now))
+  if (!backoff_.may_write(now))
     return out;
-  for (const auto& each : troubles.slow_procedures)
+  for (const auto& each : diagnostics.slow_procedures)
     if (std::exchange(logged_runs_[each.name], each.slow_runs) != each.slow_runs)
       out.push_back(each);
   if (!out.empty())
-    spacing_.wrote(now);
+    backoff_.record_write(now);
   return out;
 }
 
-std::vector<faulty_procedure> procedure_lines::new_faults(const node_troubles& troubles) {
+std::vector<faulty_procedure> procedure_log_filter::new_faults(const node_troubles& diagnostics) {
   std::vector<faulty_procedure> out;
-  for (const auto& procedure : troubles.faulty_procedures)
+  for (const auto& procedure : diagnostics.faulty_procedures)
     if (std::exchange(logged_faults_[procedure.name], procedure.calls) != procedure.calls)
       out.push_back(procedure);
   return out;
 }
 
-std::vector<shard_lines::line> shard_lines::update(const node_status& status) {
+std::vector<shard_log_filter::line> shard_log_filter::update(const node_status& status) {
   std::vector<line> out;
   for (const auto& each : status.counters)
-    if (each.name == "shards_held" && std::exchange(held_[each.label], each.value) != each.value)
+    if (each.name == "shards_held"
+        && std::exchange(owned_counts_[each.label], each.value) != each.value)
       out.push_back({each.label, each.value});
   return out;
 }

@@ -11,7 +11,7 @@ namespace quorate::service {
 
 namespace {
 
-json fields_of(const slow_lines::line& line) {
+json fields_of(const slow_request_log_filter::line& line) {
   json out{{"event", "slow"}};
   if (const auto& request = line.slowest; request.number != 0) {
     out["what"] = request.what;
@@ -25,7 +25,7 @@ json fields_of(const slow_lines::line& line) {
     if (request.outcome != errc::none)
       out["code"] = text_of(to_string(request.outcome));
   }
-  out["others"] = line.others;
+  out["others"] = line.other_count;
   return out;
 }
 
@@ -59,30 +59,31 @@ json fields_of(const audit_record& record) {
 
 } // namespace
 
-std::vector<trouble_lines::line> trouble_lines::update(const node_troubles& troubles,
-                                                       clock::time_point now) {
-  if (troubles.founders != std::exchange(founders_, troubles.founders) && troubles.founders > 1)
+std::vector<diagnostics_log::line> diagnostics_log::update(const node_troubles& diagnostics,
+                                                           clock::time_point now) {
+  if (diagnostics.founders != std::exchange(bootstrap_node_count_, diagnostics.founders)
+      && diagnostics.founders > 1)
     write(
       log_level::warn,
       {{"event", "table"},
        {"version", 1},
-       {"nodes", troubles.founders},
+       {"nodes", diagnostics.founders},
        {"why", "These nodes have just bootstrapped a new cluster, because their disks were empty. "
                "If a cluster existed before, stop them and check their volumes."}});
-  update_members(troubles, now);
-  update_delays(troubles, now);
-  update_conditions(troubles);
-  update_audit(troubles.audit);
+  update_members(diagnostics, now);
+  update_delays(diagnostics, now);
+  update_conditions(diagnostics);
+  update_audit(diagnostics.audit);
   return std::exchange(pending_, {});
 }
 
-void trouble_lines::write(log_level level, json fields) {
+void diagnostics_log::write(log_level level, json fields) {
   pending_.push_back({level, std::move(fields)});
 }
 
-void trouble_lines::update_members(const node_troubles& troubles, clock::time_point now) {
+void diagnostics_log::update_members(const node_troubles& diagnostics, clock::time_point now) {
   const auto before = std::exchange(unreachable_since_, {});
-  for (const auto& member : troubles.members) {
+  for (const auto& member : diagnostics.members) {
     const auto write_member = [&](log_level level, const char* event, clock::time_point since) {
       write(level,
             {{"event", event},
@@ -101,28 +102,28 @@ void trouble_lines::update_members(const node_troubles& troubles, clock::time_po
       }
     } else if (member.reachable == true) {
       write_member(log_level::info, "member_reachable", logged->second);
-    } else if (member.reachable == false || troubles.waits_for.code != errc::none) {
+    } else if (member.reachable == false || diagnostics.waits_for.code != errc::none) {
       unreachable_since_.insert(*logged); // Otherwise a new leader reports this member from now on.
     }
   }
 }
 
-void trouble_lines::update_delays(const node_troubles& troubles, clock::time_point now) {
-  const auto wait = waits_.update(troubles.waits_for, now);
+void diagnostics_log::update_delays(const node_troubles& diagnostics, clock::time_point now) {
+  const auto wait = waits_.update(diagnostics.waits_for, now);
   if (wait && wait->reason.code == errc::none)
     write(log_level::info, {{"event", "goes_on"}, {"waited_s", wait->waited.count()}});
   else if (wait)
     write(log_level::warn, {{"event", "waiting"},
                             {"code", text_of(to_string(wait->reason.code))},
                             {"why", wait->reason.message}});
-  if (const auto slow = slow_.update(troubles, now))
+  if (const auto slow = slow_.update(diagnostics, now))
     write(log_level::warn, fields_of(*slow));
-  for (const auto& procedure : procedures_.update(troubles, now))
+  for (const auto& procedure : procedures_.update(diagnostics, now))
     write(log_level::warn, {{"event", "slow_procedure"},
                             {"procedure", procedure.name},
                             {"slow_runs", procedure.slow_runs},
                             {"longest_ms", procedure.longest_ms}});
-  for (const auto& procedure : procedures_.new_faults(troubles))
+  for (const auto& procedure : procedures_.new_faults(diagnostics))
     write(log_level::err, {{"event", "faulty_procedure"},
                            {"procedure", procedure.name},
                            {"node", procedure.node},
@@ -130,24 +131,24 @@ void trouble_lines::update_delays(const node_troubles& troubles, clock::time_poi
                            {"calls", procedure.calls}});
 }
 
-void trouble_lines::update_conditions(const node_troubles& troubles) {
-  if (troubles.other_cluster.message
-        != std::exchange(other_cluster_, troubles.other_cluster.message)
-      && troubles.other_cluster.code != errc::none)
+void diagnostics_log::update_conditions(const node_troubles& diagnostics) {
+  if (diagnostics.other_cluster.message
+        != std::exchange(other_cluster_, diagnostics.other_cluster.message)
+      && diagnostics.other_cluster.code != errc::none)
     write(log_level::err, {{"event", "other_cluster"},
-                           {"code", text_of(to_string(troubles.other_cluster.code))},
-                           {"why", troubles.other_cluster.message}});
-  if (troubles.hanging_shards != std::exchange(hanging_shards_, troubles.hanging_shards))
-    write(troubles.hanging_shards.empty() ? log_level::info : log_level::warn,
-          {{"event", "shards"}, {"hanging", log_list(troubles.hanging_shards)}});
-  if (troubles.hanging_calls != std::exchange(hanging_calls_, troubles.hanging_calls))
-    write(troubles.hanging_calls.empty() ? log_level::info : log_level::warn,
-          {{"event", "calls"}, {"hanging", log_list(troubles.hanging_calls)}});
-  if (troubles.few_files.code != errc::none && !std::exchange(few_files_logged_, true))
-    write(log_level::warn, {{"event", "few_files"}, {"why", troubles.few_files.message}});
+                           {"code", text_of(to_string(diagnostics.other_cluster.code))},
+                           {"why", diagnostics.other_cluster.message}});
+  if (diagnostics.hanging_shards != std::exchange(stuck_shards_, diagnostics.hanging_shards))
+    write(diagnostics.hanging_shards.empty() ? log_level::info : log_level::warn,
+          {{"event", "shards"}, {"hanging", log_list(diagnostics.hanging_shards)}});
+  if (diagnostics.hanging_calls != std::exchange(stuck_calls_, diagnostics.hanging_calls))
+    write(diagnostics.hanging_calls.empty() ? log_level::info : log_level::warn,
+          {{"event", "calls"}, {"hanging", log_list(diagnostics.hanging_calls)}});
+  if (diagnostics.few_files.code != errc::none && !std::exchange(low_file_limit_logged_, true))
+    write(log_level::warn, {{"event", "few_files"}, {"why", diagnostics.few_files.message}});
 }
 
-void trouble_lines::update_audit(const std::vector<audit_record>& records) {
+void diagnostics_log::update_audit(const std::vector<audit_record>& records) {
   for (const auto& record : records) {
     if (record.number <= audit_number_)
       continue;

@@ -15,9 +15,9 @@
 namespace quorate::service {
 
 /// Thread safety: none. The caller passes the time, which must not decrease.
-class trouble_lines {
+class diagnostics_log {
 public:
-  using clock = line_spacing::clock;
+  using clock = log_backoff::clock;
 
   struct line {
     log_level level = log_level::info;
@@ -25,32 +25,32 @@ public:
   };
 
   /// A wait gets a line once it has lasted for `wait_threshold`.
-  explicit trouble_lines(clock::duration wait_threshold) : waits_(wait_threshold) {
+  explicit diagnostics_log(clock::duration wait_threshold) : waits_(wait_threshold) {
     // nop
   }
 
   /// Returns the lines for the changes since the previous sample.
-  std::vector<line> update(const node_troubles& troubles, clock::time_point now);
+  std::vector<line> update(const node_troubles& diagnostics, clock::time_point now);
 
 private:
   void write(log_level level, json fields);
-  void update_members(const node_troubles& troubles, clock::time_point now);
-  void update_delays(const node_troubles& troubles, clock::time_point now);
-  void update_conditions(const node_troubles& troubles);
+  void update_members(const node_troubles& diagnostics, clock::time_point now);
+  void update_delays(const node_troubles& diagnostics, clock::time_point now);
+  void update_conditions(const node_troubles& diagnostics);
   void update_audit(const std::vector<audit_record>& records);
 
   std::vector<line> pending_;
-  wait_lines waits_;
-  slow_lines slow_;
-  procedure_lines procedures_;
+  wait_log_filter waits_;
+  slow_request_log_filter slow_;
+  procedure_log_filter procedures_;
   // The state that was logged last.
   std::map<node_id, clock::time_point> unreachable_since_;
   std::uint64_t audit_number_ = 0;
   std::string other_cluster_;
-  std::uint64_t founders_ = 0;
-  bool few_files_logged_ = false;
-  std::vector<std::string> hanging_shards_;
-  std::vector<std::string> hanging_calls_;
+  std::uint64_t bootstrap_node_count_ = 0;
+  bool low_file_limit_logged_ = false;
+  std::vector<std::string> stuck_shards_;
+  std::vector<std::string> stuck_calls_;
 };
 
 } // namespace quorate::service

@@ -85,7 +85,7 @@ std::vector<setting_note> setting_warnings(const node_options& node) {
 
 /// Tells systemd when the node has joined and knows a leader, unless the process stops first.
 void notify_when_ready(const std::string& socket_name, node& self, service::service_log& log,
-                       service::process_end& shutdown) {
+                       service::shutdown_request& shutdown) {
   while (!shutdown.wait_for(std::chrono::milliseconds{50})) {
     if (const auto status = self.status(); !status || !status->leader)
       continue;
@@ -132,21 +132,21 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 
 int run_node(const std::string& subcommand, const serve_options& options,
              const etcd_starter& etcd) {
-  service::process_end shutdown; // Before there are other threads, which inherit what it does to
-                                 // signals.
+  service::shutdown_request shutdown; // Before there are other threads, which inherit what it does
+                                      // to signals.
   service::node_process process;
   process.node = options.node;
   process.process = options.process;
   process.version = QUORATE_VERSION;
   process.exit_code = exit_code_of;
   if (auto socket_name = process_environment("NOTIFY_SOCKET").value_or(""); !socket_name.empty())
-    process.work = [socket_name, &shutdown](node& self, service::node_service& services) {
+    process.main_function = [socket_name, &shutdown](node& self, service::node_service& services) {
       notify_when_ready(socket_name, self, services.log(), shutdown);
       shutdown.wait();
       return result<void>{};
     };
   auto notes = options.notes;
-  process.start_beside = [&](node& self, service::node_service& services) {
+  process.start_extra_server = [&](node& self, service::node_service& services) {
     for (const auto& note : std::exchange(notes, {})) // This function may be retried.
       services.log().setting(note.name, note.message);
     result<std::shared_ptr<void>> front = std::shared_ptr<void>{};
@@ -159,9 +159,9 @@ int run_node(const std::string& subcommand, const serve_options& options,
   };
   const auto outcome = service::run(process, shutdown);
   using kind = service::node_process_outcome::kind;
-  if (outcome.what == kind::not_started)
-    return report_start_failure(subcommand, outcome.why);
-  return outcome.what == kind::done ? exit_ok : exit_code_of(outcome.why.code);
+  if (outcome.status == kind::start_failed)
+    return report_start_failure(subcommand, outcome.failure);
+  return outcome.status == kind::done ? exit_ok : exit_code_of(outcome.failure.code);
 }
 
 int serve(int argc, const char* const* argv, const etcd_starter& etcd) {

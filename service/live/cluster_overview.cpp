@@ -9,18 +9,18 @@ namespace quorate::service {
 
 namespace {
 
-constexpr std::size_t history_shown = 30;
+constexpr std::size_t transitions_shown_max = 30;
 /// How many nodes are explained. Nobody reads more than that.
-constexpr std::size_t explained_max = 24;
+constexpr std::size_t explained_nodes_max = 24;
 /// A member that hasn't written after so long is shown as silent.
-constexpr std::chrono::milliseconds patience{400};
+constexpr std::chrono::milliseconds health_probe_timeout{400};
 
-result<std::uint64_t> time_a_read(client& store) {
-  const auto begun = std::chrono::steady_clock::now();
+result<std::uint64_t> measure_read_latency(client& store) {
+  const auto started = std::chrono::steady_clock::now();
   const auto read = store.status(read_level::linearizable);
   if (!read)
     return read.error();
-  const auto took = std::chrono::steady_clock::now() - begun;
+  const auto took = std::chrono::steady_clock::now() - started;
   return static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::microseconds>(took).count());
 }
@@ -28,13 +28,13 @@ result<std::uint64_t> time_a_read(client& store) {
 /// Sends all requests before it waits for the first answer.
 std::map<node_id, explanation> explain(membership_client& members,
                                        const std::vector<node_row>& rows) {
-  std::vector<std::future<result<explanation>>> answers;
+  std::vector<std::future<result<explanation>>> replies;
   for (const auto& row : rows)
-    if (answers.size() < explained_max)
-      answers.push_back(members.async_explain(row.record.id));
+    if (replies.size() < explained_nodes_max)
+      replies.push_back(members.async_explain(row.record.id));
   std::map<node_id, explanation> out;
-  for (auto& answer : answers)
-    if (auto explained = answer.get())
+  for (auto& reply : replies)
+    if (auto explained = reply.get())
       out.emplace(explained->node, std::move(*explained));
   return out;
 }
@@ -53,7 +53,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
     return page.error();
   out.page = std::move(*page);
   history_filter newest;
-  newest.count_max = history_shown;
+  newest.count_max = transitions_shown_max;
   auto history = members.history(newest);
   if (!history)
     return history.error();
@@ -63,7 +63,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
     return plan.error();
   out.plan = std::move(*plan);
   out.explanations = explain(members, out.page.nodes.rows);
-  if (const auto took = time_a_read(store))
+  if (const auto took = measure_read_latency(store))
     out.read_us = *took;
   const auto take = [&out](auto& target, const auto& listed, const std::string& subject) {
     if (listed)
@@ -74,7 +74,7 @@ result<cluster_overview> fetch_overview(membership_client& members, client& stor
   take(out.shards, shards.fetch(store), "Shards");
   take(out.queues, list_queues(store), "Queues");
   // Members of 0.1.0 don't know the request. Then the page doesn't say who is silent.
-  if (auto health = members.check_health(patience))
+  if (auto health = members.check_health(health_probe_timeout))
     out.health = std::move(*health);
   else if (health.error().code != errc::feature_level_too_low)
     return health.error();

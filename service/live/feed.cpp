@@ -12,18 +12,18 @@ namespace {
 using std::chrono::steady_clock;
 
 /// A member that dies is shown as silent within a second, after two periods.
-constexpr std::chrono::milliseconds period{500};
+constexpr std::chrono::milliseconds update_interval{500};
 /// How old the leader's answer may be before it is asked again.
 constexpr std::chrono::milliseconds cluster_age_max{250};
 /// How long to wait for the leader. After that, its latest answer is shown.
-constexpr std::chrono::milliseconds cluster_patience{450};
+constexpr std::chrono::milliseconds overview_timeout{450};
 /// How long snapshots are made in advance after a request, so that the next request is answered at
 /// once.
-constexpr std::chrono::seconds snapshots_continue_for{15};
+constexpr std::chrono::seconds snapshot_prefetch_duration{15};
 /// An older snapshot isn't sent.
 constexpr std::chrono::milliseconds snapshot_age_max{1'500};
 /// How long the first request may take, for which the node and its leader are asked.
-constexpr std::chrono::milliseconds snapshot_patience{2'000};
+constexpr std::chrono::milliseconds snapshot_timeout{2'000};
 
 std::string event(const char* name, const json& data) {
   return std::string{"event: "} + name + "\ndata: " + written(data) + "\n\n";
@@ -38,10 +38,12 @@ std::uint64_t lag_of(const cluster_overview& cluster) {
 
 } // namespace
 
-live_feed::live_feed(feed_sources from) : sources_(std::move(from)), pages_(sources_.http_of) {
+live_feed::live_feed(feed_sources from)
+  : sources_(std::move(from)),
+    pages_(sources_.http_address_of) {
   if (sources_.cluster)
     cluster_.emplace(sources_.cluster,
-                     sampler_options{std::chrono::milliseconds{0}, cluster_patience});
+                     sampler_options{std::chrono::milliseconds{0}, overview_timeout});
   thread_ = std::thread{[this] { run(); }};
 }
 
@@ -52,8 +54,8 @@ live_feed::~live_feed() {
 void live_feed::stop() {
   {
     const std::lock_guard guard{mutex_};
-    ended_ = true;
-    watchers_changed_.notify_all();
+    stopped_ = true;
+    viewers_changed_.notify_all();
     snapshot_changed_.notify_all();
   }
   if (thread_.joinable())
@@ -61,13 +63,13 @@ void live_feed::stop() {
 }
 
 void live_feed::open(const web::exchange_ptr& exchange) {
-  auto added = std::make_shared<watcher>();
+  auto added = std::make_shared<viewer>();
   added->exchange = exchange;
   {
     const std::lock_guard guard{mutex_};
-    if (watchers_.size() < watchers_max && !ended_) {
-      watchers_.push_back(added);
-      watchers_changed_.notify_all();
+    if (viewers_.size() < viewers_max && !stopped_) {
+      viewers_.push_back(added);
+      viewers_changed_.notify_all();
     } else {
       added.reset();
     }
@@ -81,10 +83,10 @@ void live_feed::open(const web::exchange_ptr& exchange) {
                    "text/event-stream",
                    "retry: 1000\n\n",
                    {{"Cache-Control", "no-store, no-transform"}, {"X-Accel-Buffering", "no"}}});
-  exchange->on_disconnect([weak = std::weak_ptr<watcher>{added}, this] {
+  exchange->on_disconnect([weak = std::weak_ptr<viewer>{added}, this] {
     if (const auto alive = weak.lock()) {
       const std::lock_guard guard{mutex_};
-      alive->gone = true;
+      alive->is_disconnected = true;
     }
   });
 }
@@ -92,18 +94,18 @@ void live_feed::open(const web::exchange_ptr& exchange) {
 std::string live_feed::snapshot() {
   std::unique_lock lock{mutex_};
   snapshot_requested_at_ = steady_clock::now();
-  watchers_changed_.notify_all();
-  const bool made = snapshot_changed_.wait_for(lock, snapshot_patience,
-                                               [this] { return ended_ || has_new_snapshot(); });
-  return made && !ended_ ? snapshot_ : std::string{};
+  viewers_changed_.notify_all();
+  const bool made = snapshot_changed_.wait_for(lock, snapshot_timeout,
+                                               [this] { return stopped_ || has_fresh_snapshot(); });
+  return made && !stopped_ ? snapshot_ : std::string{};
 }
 
 bool live_feed::needs_snapshots() const {
   return snapshot_requested_at_
-         && steady_clock::now() - *snapshot_requested_at_ < snapshots_continue_for;
+         && steady_clock::now() - *snapshot_requested_at_ < snapshot_prefetch_duration;
 }
 
-bool live_feed::has_new_snapshot() const {
+bool live_feed::has_fresh_snapshot() const {
   return snapshot_made_at_ && steady_clock::now() - *snapshot_made_at_ <= snapshot_age_max;
 }
 
@@ -118,17 +120,17 @@ void live_feed::add_sample(const node_status& status) {
 
 void live_feed::run() {
   std::unique_lock lock{mutex_};
-  while (!ended_) {
-    if (watchers_.empty() && !needs_snapshots()) {
-      watchers_changed_.wait(lock,
-                             [this] { return ended_ || !watchers_.empty() || needs_snapshots(); });
+  while (!stopped_) {
+    if (viewers_.empty() && !needs_snapshots()) {
+      viewers_changed_.wait(lock,
+                            [this] { return stopped_ || !viewers_.empty() || needs_snapshots(); });
       continue;
     }
-    const auto next = steady_clock::now() + period;
+    const auto next = steady_clock::now() + update_interval;
     lock.unlock();
     send_events();
     lock.lock();
-    watchers_changed_.wait_until(lock, next, [this] { return ended_; });
+    viewers_changed_.wait_until(lock, next, [this] { return stopped_; });
   }
 }
 
@@ -145,16 +147,16 @@ json live_feed::current_state() {
   const auto status = sources_.status();
   if (!status || !*status)
     return nullptr;
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &**status;
   facts.leader_age = leader_age((*status)->leader);
   facts.waits_for = sources_.waits_for ? sources_.waits_for() : error{};
   if (sources_.certificate_expires_s)
     if (const auto when = sources_.certificate_expires_s())
-      facts.certificate_s = *when
-                            - std::chrono::duration_cast<std::chrono::seconds>(
-                                std::chrono::system_clock::now().time_since_epoch())
-                                .count();
+      facts.certificate_remaining_s = *when
+                                      - std::chrono::duration_cast<std::chrono::seconds>(
+                                          std::chrono::system_clock::now().time_since_epoch())
+                                          .count();
   facts.members = sources_.members();
   facts.version = sources_.version;
   if (cluster_) {
@@ -177,13 +179,13 @@ json live_feed::current_state() {
 void live_feed::send_events() {
   auto state = current_state();
   const auto state_event = state.is_null() ? std::string{} : event("now", state);
-  std::vector<std::pair<std::shared_ptr<watcher>, std::string>> sends;
+  std::vector<std::pair<std::shared_ptr<viewer>, std::string>> sends;
   {
     const std::lock_guard guard{mutex_};
-    watchers_.erase(std::remove_if(watchers_.begin(), watchers_.end(),
-                                   [](const auto& watcher) { return watcher->gone; }),
-                    watchers_.end());
-    for (const auto& watcher : watchers_) {
+    viewers_.erase(std::remove_if(viewers_.begin(), viewers_.end(),
+                                  [](const auto& watcher) { return watcher->is_disconnected; }),
+                   viewers_.end());
+    for (const auto& watcher : viewers_) {
       if (watcher->busy) {
         watcher->needs_all_samples = true;
         continue;
@@ -206,7 +208,7 @@ void live_feed::send_events() {
     watcher->exchange->send(samples + state_event, [watcher = watcher, this](bool sent) {
       const std::lock_guard guard{mutex_};
       watcher->busy = false;
-      watcher->gone |= !sent;
+      watcher->is_disconnected |= !sent;
     });
 }
 

@@ -31,8 +31,8 @@ struct feed_sources {
   /// Asks the leader, and may block until it answers. May be empty.
   std::function<result<cluster_overview>()> cluster;
   std::function<error()> waits_for;
-  std::function<std::optional<std::int64_t>()> certificate_expires_s; ///< May be empty.
-  std::function<result<std::string>(const node_record&)> http_of;     ///< May be empty.
+  std::function<std::optional<std::int64_t>()> certificate_expires_s;     ///< May be empty.
+  std::function<result<std::string>(const node_record&)> http_address_of; ///< May be empty.
   std::function<std::vector<member_contact>()> members;
   std::string version;
 };
@@ -43,7 +43,7 @@ struct feed_sources {
 class live_feed {
 public:
   /// More than the people who watch one node at a time.
-  static constexpr std::size_t watchers_max = 32;
+  static constexpr std::size_t viewers_max = 32;
 
   explicit live_feed(feed_sources from);
   live_feed(const live_feed&) = delete;
@@ -64,18 +64,18 @@ public:
   void add_sample(const node_status& status);
 
 private:
-  struct watcher {
+  struct viewer {
     web::exchange_ptr exchange;
     bool busy = false;             ///< The last event isn't sent yet.
     bool needs_all_samples = true; ///< It is new, or has missed some.
-    bool gone = false;
+    bool is_disconnected = false;
   };
 
   void run();
   void send_events();
   json current_state();
   bool needs_snapshots() const;
-  bool has_new_snapshot() const;
+  bool has_fresh_snapshot() const;
   std::chrono::milliseconds leader_age(node_id leader);
 
   const feed_sources sources_;
@@ -87,14 +87,14 @@ private:
   std::chrono::steady_clock::time_point leader_since_;
 
   std::mutex mutex_; ///< Guards what follows.
-  std::condition_variable watchers_changed_;
-  std::vector<std::shared_ptr<watcher>> watchers_;
+  std::condition_variable viewers_changed_;
+  std::vector<std::shared_ptr<viewer>> viewers_;
   std::string sample_event_; ///< The newest sample; empty once it is sent.
   std::optional<std::chrono::steady_clock::time_point> snapshot_requested_at_;
   std::optional<std::chrono::steady_clock::time_point> snapshot_made_at_;
   std::string snapshot_;
   std::condition_variable snapshot_changed_;
-  bool ended_ = false;
+  bool stopped_ = false;
   std::thread thread_; ///< Last: it uses all of the above.
 };
 

@@ -16,13 +16,13 @@ namespace {
 
 /// How many waiting nodes are shown, and how many parked ones. The page has a number for the
 /// others.
-constexpr std::size_t idle_shown = 24;
-constexpr std::size_t steps_shown = 2;
+constexpr std::size_t idle_nodes_shown_max = 24;
+constexpr std::size_t steps_shown_max = 2;
 /// Of work that processes share. `quorate shards` has all of it.
-constexpr std::size_t sets_shown = 16;
-constexpr std::size_t processes_shown = 64;
+constexpr std::size_t sets_shown_max = 16;
+constexpr std::size_t processes_shown_max = 64;
 /// `quorate queue ls` shows all queues.
-constexpr std::size_t queues_shown = 64;
+constexpr std::size_t queues_shown_max = 64;
 /// The report is renewed twice a second.
 constexpr std::chrono::seconds stale_after{3};
 
@@ -36,7 +36,7 @@ json guards_json(const std::vector<guard_report>& guards) {
 json steps_json(const explanation& explained) {
   auto out = json::array();
   for (const auto& step : explained.next)
-    if (out.size() < steps_shown)
+    if (out.size() < steps_shown_max)
       out.push_back({{"event", text_of(to_string(step.event))},
                      {"to", step.to},
                      {"guards", guards_json(step.guards)}});
@@ -50,34 +50,34 @@ const member_health* health_of(const cluster_overview& cluster, node_id node) {
 }
 
 /// A node whose health is unknown.
-json plain_node_json(const live_facts& facts, const node_row& row) {
+json plain_node_json(const dashboard_inputs& inputs, const node_row& row) {
   const auto& record = row.record;
-  const auto page = facts.pages.find(record.id);
+  const auto page = inputs.pages.find(record.id);
   return {{"id", to_string(record.id)},
           {"name", record.name},
           {"address", record.address},
           {"state", text_of(to_string(record.state))},
           {"role", text_of(to_string(row.role))},
-          {"leads", record.id == facts.node->leader},
+          {"leads", record.id == inputs.node->leader},
           {"lost", record.lost},
           {"answers", nullptr},
           {"silent_ms", nullptr},
           {"lacks", nullptr},
-          {"page", page != facts.pages.end() ? json(page->second) : json(nullptr)},
+          {"page", page != inputs.pages.end() ? json(page->second) : json(nullptr)},
           {"why", ""},
           {"next", json::array()}};
 }
 
-json node_json(const live_facts& facts, const node_row& row) {
-  auto out = plain_node_json(facts, row);
-  if (is_stale(facts))
+json node_json(const dashboard_inputs& inputs, const node_row& row) {
+  auto out = plain_node_json(inputs, row);
+  if (is_stale(inputs))
     return out;
-  const auto& explanations = facts.cluster->explanations;
+  const auto& explanations = inputs.cluster->explanations;
   if (const auto explained = explanations.find(row.record.id); explained != explanations.end()) {
     out["why"] = explained->second.summary;
     out["next"] = steps_json(explained->second);
   }
-  if (const auto* health = health_of(*facts.cluster, row.record.id)) {
+  if (const auto* health = health_of(*inputs.cluster, row.record.id)) {
     // The health check doesn't wait for learners, so their heartbeats count.
     constexpr std::uint64_t learner_silence_ms_max = 500;
     out["answers"] = health->written
@@ -88,14 +88,14 @@ json node_json(const live_facts& facts, const node_row& row) {
   return out;
 }
 
-json node_json(const live_facts& facts, const member_contact& member) {
+json node_json(const dashboard_inputs& inputs, const member_contact& member) {
   node_row row;
   row.record.id = member.id;
   row.record.name = member.name;
   row.record.address = member.address;
   row.record.state = member.voter ? node_state::member : node_state::auto_join;
   row.role = member.voter ? node_role::voter : node_role::learner;
-  auto out = plain_node_json(facts, row);
+  auto out = plain_node_json(inputs, row);
   if (member.reachable) {
     out["answers"] = *member.reachable;
     out["silent_ms"] = member.silent_ms;
@@ -104,11 +104,11 @@ json node_json(const live_facts& facts, const member_contact& member) {
 }
 
 /// Replaces the voters and learners in `state` by those of the node's local view.
-void use_local_members(json& state, const live_facts& facts) {
+void use_local_members(json& state, const dashboard_inputs& inputs) {
   auto nodes = json::array();
   std::size_t voters = 0;
-  for (const auto& member : facts.members) {
-    nodes.push_back(node_json(facts, member));
+  for (const auto& member : inputs.members) {
+    nodes.push_back(node_json(inputs, member));
     voters += member.voter ? 1 : 0;
   }
   for (const auto& reported : state["nodes"]) {
@@ -125,8 +125,8 @@ bool is_idle(const node_row& x) {
   return x.record.state != node_state::member && x.role == node_role::outsider;
 }
 
-json nodes_json(const live_facts& facts, std::size_t& parked, std::size_t& waiting) {
-  const auto& cluster = *facts.cluster;
+json nodes_json(const dashboard_inputs& inputs, std::size_t& parked, std::size_t& waiting) {
+  const auto& cluster = *inputs.cluster;
   auto out = json::array();
   parked = cluster.page.parked;
   waiting = cluster.page.waiting;
@@ -137,17 +137,17 @@ json nodes_json(const live_facts& facts, std::size_t& parked, std::size_t& waiti
       const bool is_parked = row.record.state == node_state::standby;
       auto& shown = is_parked ? parked_shown : waiting_shown;
       auto& hidden = is_parked ? parked : waiting;
-      if (shown == idle_shown)
+      if (shown == idle_nodes_shown_max)
         continue;
       ++shown;
       hidden -= hidden != 0 ? 1 : 0;
     }
-    out.push_back(node_json(facts, row));
+    out.push_back(node_json(inputs, row));
   }
   return out;
 }
 
-std::string name_in(const cluster_overview& cluster, node_id node) {
+std::string node_name_in(const cluster_overview& cluster, node_id node) {
   for (const auto& row : cluster.page.nodes.rows)
     if (row.record.id == node)
       return row.record.name;
@@ -160,7 +160,7 @@ json history_json(const cluster_overview& cluster, std::chrono::milliseconds age
   for (auto i = cluster.history.rbegin(); i != cluster.history.rend(); ++i)
     out.push_back({{"version", i->version.value},
                    {"event", text_of(to_string(i->event))},
-                   {"node", name_in(cluster, i->node)},
+                   {"node", node_name_in(cluster, i->node)},
                    {"from", i->from},
                    {"to", i->to},
                    {"by", text_of(to_string(i->by))},
@@ -169,34 +169,34 @@ json history_json(const cluster_overview& cluster, std::chrono::milliseconds age
   return out;
 }
 
-json cluster_json(const live_facts& facts) {
-  const auto& nodes = facts.cluster->page.nodes;
+json cluster_json(const dashboard_inputs& inputs) {
+  const auto& nodes = inputs.cluster->page.nodes;
   // Members of 0.1.0 don't report it, and then it isn't known which of them are silent.
-  const auto* health = facts.cluster->health.leader ? &facts.cluster->health : nullptr;
+  const auto* health = inputs.cluster->health.leader ? &inputs.cluster->health : nullptr;
   std::size_t voters = 0;
   for (const auto& row : nodes.rows)
     voters += row.role == node_role::voter ? 1 : 0;
   return {{"name", nodes.cluster_name},
-          {"leader", id_json(facts.node->leader)},
-          {"leads_ms", facts.leader_age.count()},
+          {"leader", id_json(inputs.node->leader)},
+          {"leads_ms", inputs.leader_age.count()},
           {"target", nodes.policy.target_members},
           {"members", voters},
-          {"tolerance", is_stale(facts) ? 0 : failure_tolerance(nodes, health)}};
+          {"tolerance", is_stale(inputs) ? 0 : failure_tolerance(nodes, health)}};
 }
 
 json shards_json(const std::vector<shard_summary>& all) {
   auto out = json::array();
-  for (const auto& each : all) {
-    if (out.size() == sets_shown)
+  for (const auto& set : all) {
+    if (out.size() == sets_shown_max)
       break;
     auto processes = json::array();
-    for (const auto& [name, held] : each.holders)
-      if (processes.size() < processes_shown)
+    for (const auto& [name, held] : set.owners)
+      if (processes.size() < processes_shown_max)
         processes.push_back({{"name", name}, {"held", held}});
-    out.push_back({{"name", each.name},
-                   {"count", each.count},
-                   {"moving", each.moving},
-                   {"waiting", each.waiting},
+    out.push_back({{"name", set.name},
+                   {"count", set.count},
+                   {"moving", set.moving},
+                   {"waiting", set.waiting},
                    {"processes", std::move(processes)}});
   }
   return out;
@@ -204,18 +204,18 @@ json shards_json(const std::vector<shard_summary>& all) {
 
 json queues_json(const std::vector<queue_info>& all) {
   auto out = json::array();
-  for (const auto& each : all)
-    if (out.size() < queues_shown)
-      out.push_back({{"name", each.name},
-                     {"ready", each.ready},
-                     {"delayed", each.delayed},
-                     {"running", each.running},
-                     {"failed", each.failed},
-                     {"schedules", each.schedules},
-                     {"workers", each.workers},
-                     {"oldest_ready_ms", each.oldest_ready.count()},
-                     {"paused", each.paused},
-                     {"problem", each.problem}});
+  for (const auto& info : all)
+    if (out.size() < queues_shown_max)
+      out.push_back({{"name", info.name},
+                     {"ready", info.ready},
+                     {"delayed", info.delayed},
+                     {"running", info.running},
+                     {"failed", info.failed},
+                     {"schedules", info.schedules},
+                     {"workers", info.workers},
+                     {"oldest_ready_ms", info.oldest_ready.count()},
+                     {"paused", info.paused},
+                     {"problem", info.problem}});
   return out;
 }
 
@@ -237,7 +237,7 @@ json entities_json(const node_status& status) {
   auto out = json::array();
   for (auto& [name, values] : sets) {
     values["name"] = name;
-    if (out.size() < sets_shown)
+    if (out.size() < sets_shown_max)
       out.push_back(std::move(values));
   }
   return out;
@@ -250,41 +250,42 @@ json counter_or_null(const node_status& status, const char* name) {
   return nullptr;
 }
 
-std::string trouble_of(const live_facts& facts) {
-  if (facts.node->halted.code != errc::none)
-    return "This node has halted: " + facts.node->halted.message;
-  if (disk_hangs(*facts.node))
+std::string problem_message(const dashboard_inputs& inputs) {
+  if (inputs.node->halted.code != errc::none)
+    return "This node has halted: " + inputs.node->halted.message;
+  if (disk_hangs(*inputs.node))
     return "This node's disk is stuck.";
-  return facts.waits_for.code != errc::none ? facts.waits_for.message : std::string{};
+  return inputs.waits_for.code != errc::none ? inputs.waits_for.message : std::string{};
 }
 
-json self_json(const live_facts& facts) {
-  const auto taken = memory_taken(*facts.node);
-  return {{"name", facts.node->name},
-          {"address", facts.node->address},
-          {"position", facts.node->position},
-          {"room", text_of(to_string(facts.node->room))},
+json self_json(const dashboard_inputs& inputs) {
+  const auto taken = memory_taken(*inputs.node);
+  return {{"name", inputs.node->name},
+          {"address", inputs.node->address},
+          {"position", inputs.node->position},
+          {"room", text_of(to_string(inputs.node->room))},
           {"free_memory", taken > 0 ? json(std::max(0.0, 1 - taken)) : json(nullptr)},
-          {"certificate_s", facts.certificate_s ? json(*facts.certificate_s) : json(nullptr)},
-          {"trouble", trouble_of(facts)},
-          {"cluster", facts.node->cluster_name},
-          {"has_leader", static_cast<bool>(facts.node->leader)},
-          {"version", facts.version},
-          {"keys", facts.node->has_log ? json(facts.node->keys) : json(nullptr)},
-          {"data_bytes", counter_or_null(*facts.node, "kv_bytes")}};
+          {"certificate_s",
+           inputs.certificate_remaining_s ? json(*inputs.certificate_remaining_s) : json(nullptr)},
+          {"trouble", problem_message(inputs)},
+          {"cluster", inputs.node->cluster_name},
+          {"has_leader", static_cast<bool>(inputs.node->leader)},
+          {"version", inputs.version},
+          {"keys", inputs.node->has_log ? json(inputs.node->keys) : json(nullptr)},
+          {"data_bytes", counter_or_null(*inputs.node, "kv_bytes")}};
 }
 
 } // namespace
 
-bool is_stale(const live_facts& facts) {
-  return facts.cluster == nullptr || !facts.node->leader || facts.cluster_age > stale_after;
+bool is_stale(const dashboard_inputs& inputs) {
+  return inputs.cluster == nullptr || !inputs.node->leader || inputs.cluster_age > stale_after;
 }
 
-json live_json(const live_facts& facts) {
+json live_json(const dashboard_inputs& inputs) {
   std::size_t parked = 0;
   std::size_t waiting = 0;
   json out{{"schema", schema_name("live")},
-           {"self", self_json(facts)},
+           {"self", self_json(inputs)},
            {"cluster", nullptr},
            {"plan", ""},
            {"nodes", json::array()},
@@ -293,24 +294,24 @@ json live_json(const live_facts& facts) {
            {"history", json::array()},
            {"shards", json::array()},
            {"queues", json::array()},
-           {"entities", entities_json(*facts.node)},
-           {"stale", is_stale(facts)},
+           {"entities", entities_json(*inputs.node)},
+           {"stale", is_stale(inputs)},
            {"age_ms", nullptr},
            {"omissions", json::array()}};
-  if (facts.cluster != nullptr) {
-    out["age_ms"] = facts.cluster_age.count();
-    out["omissions"] = facts.cluster->omissions;
-    out["cluster"] = cluster_json(facts);
-    out["plan"] = is_stale(facts) ? "" : facts.cluster->plan.summary;
-    out["nodes"] = nodes_json(facts, parked, waiting);
+  if (inputs.cluster != nullptr) {
+    out["age_ms"] = inputs.cluster_age.count();
+    out["omissions"] = inputs.cluster->omissions;
+    out["cluster"] = cluster_json(inputs);
+    out["plan"] = is_stale(inputs) ? "" : inputs.cluster->plan.summary;
+    out["nodes"] = nodes_json(inputs, parked, waiting);
     out["parked"] = parked;
     out["waiting"] = waiting;
-    out["history"] = history_json(*facts.cluster, facts.cluster_age);
-    out["shards"] = shards_json(facts.cluster->shards);
-    out["queues"] = queues_json(facts.cluster->queues);
+    out["history"] = history_json(*inputs.cluster, inputs.cluster_age);
+    out["shards"] = shards_json(inputs.cluster->shards);
+    out["queues"] = queues_json(inputs.cluster->queues);
   }
-  if (is_stale(facts) && !facts.members.empty())
-    use_local_members(out, facts);
+  if (is_stale(inputs) && !inputs.members.empty())
+    use_local_members(out, inputs);
   return out;
 }
 

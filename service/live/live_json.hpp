@@ -17,13 +17,13 @@
 
 namespace quorate::service {
 
-struct live_facts {
+struct dashboard_inputs {
   const node_status* node = nullptr;         ///< Required.
   const cluster_overview* cluster = nullptr; ///< Null until the leader has answered.
   error waits_for;
-  std::chrono::milliseconds leader_age{0};   ///< How long this node has known the leader.
-  std::optional<std::int64_t> certificate_s; ///< Seconds until it expires.
-  std::map<node_id, std::string> pages;      ///< Addresses of other nodes' pages, as far as known.
+  std::chrono::milliseconds leader_age{0};             ///< How long this node has known the leader.
+  std::optional<std::int64_t> certificate_remaining_s; ///< Seconds until it expires.
+  std::map<node_id, std::string> pages; ///< Addresses of other nodes' pages, as far as known.
   std::chrono::milliseconds cluster_age{0};
   std::vector<member_contact> members; ///< The node's local view, which needs no leader.
   std::string version;
@@ -31,9 +31,9 @@ struct live_facts {
 
 /// Returns whether the leader's report is missing or outdated. Its health data is then replaced by
 /// the node's local view.
-bool is_stale(const live_facts& facts);
+bool is_stale(const dashboard_inputs& inputs);
 
 /// Nodes' names aren't escaped: the page shows them as text.
-json live_json(const live_facts& facts);
+json live_json(const dashboard_inputs& inputs);
 
 } // namespace quorate::service

@@ -16,15 +16,15 @@ constexpr std::size_t entries_max = 32;
 
 } // namespace
 
-page_addresses::page_addresses(std::function<result<std::string>(const node_record&)> http_of)
-  : http_of_(std::move(http_of)) {
+page_addresses::page_addresses(std::function<result<std::string>(const node_record&)> lookup)
+  : lookup_(std::move(lookup)) {
   // nop
 }
 
 std::map<node_id, std::string> page_addresses::find(const std::vector<node_row>& rows, node_id self,
                                                     std::chrono::steady_clock::time_point now) {
   std::map<node_id, std::string> out;
-  if (!http_of_)
+  if (!lookup_)
     return out;
   for (const auto& row : rows) {
     if (row.record.id == self || row.role == node_role::outsider)
@@ -42,17 +42,17 @@ void page_addresses::request(const node_record& node, std::chrono::steady_clock:
   if (is_new && entries_.size() >= entries_max)
     return;
   auto& entry = entries_[node.id];
-  if (entry.answer.valid()) {
-    if (entry.answer.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
+  if (entry.reply.valid()) {
+    if (entry.reply.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
       return;
     // The page turns it into a link, so it has to be an address and nothing else.
-    if (auto answer = entry.answer.get(); answer && (answer->empty() || parse_endpoint(*answer)))
-      entry.address = std::move(*answer);
+    if (auto reply = entry.reply.get(); reply && (reply->empty() || parse_endpoint(*reply)))
+      entry.address = std::move(*reply);
   }
   if (!is_new && now - entry.requested < request_period)
     return;
   entry.requested = now;
-  entry.answer = std::async(std::launch::async, http_of_, node);
+  entry.reply = std::async(std::launch::async, lookup_, node);
 }
 
 } // namespace quorate::service

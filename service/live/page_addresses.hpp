@@ -18,7 +18,7 @@ namespace quorate::service {
 class page_addresses {
 public:
   /// `http_of` returns where a node answers HTTP. It may block for a second or two, and be empty.
-  explicit page_addresses(std::function<result<std::string>(const node_record&)> http_of);
+  explicit page_addresses(std::function<result<std::string>(const node_record&)> lookup);
 
   /// `host:port` of all members and learners but `self`, as far as it is known by now. Requests the
   /// others without waiting for them.
@@ -29,12 +29,12 @@ private:
   struct entry {
     std::string address; ///< The latest answer, also if the node is silent now.
     std::chrono::steady_clock::time_point requested;
-    std::future<result<std::string>> answer;
+    std::future<result<std::string>> reply;
   };
 
   void request(const node_record& node, std::chrono::steady_clock::time_point now);
 
-  const std::function<result<std::string>(const node_record&)> http_of_;
+  const std::function<result<std::string>(const node_record&)> lookup_;
   std::map<node_id, entry> entries_;
 };
 

@@ -62,7 +62,7 @@ void sample_history::set_cluster_values(std::optional<std::uint64_t> read_us, st
 
 bool sample_history::is_due(std::chrono::steady_clock::time_point now) const {
   const std::lock_guard guard{mutex_};
-  return !before_ || second_of(now) != second_of(before_->at);
+  return !previous_counts_ || second_of(now) != second_of(previous_counts_->time);
 }
 
 live_sample sample_history::add(const node_status& status,
@@ -77,18 +77,22 @@ live_sample sample_history::add(const node_status& status,
   }
   const std::lock_guard guard{mutex_};
   auto sample = std::exchange(next_, {});
-  const auto seconds = before_ ? std::chrono::duration<double>(now - before_->at).count() : 0.0;
+  const auto seconds = previous_counts_
+                         ? std::chrono::duration<double>(now - previous_counts_->time).count()
+                         : 0.0;
   // After a new start the counts begin at zero, and there is nothing to compare them with.
-  if (seconds > 0 && current.revision >= before_->revision && current.reads >= before_->reads) {
-    sample.writes = static_cast<double>(current.revision - before_->revision) / seconds;
-    sample.reads = static_cast<double>(current.reads - before_->reads) / seconds;
-    sample.sync_us = median_us(status, before_->syncs, current.syncs);
-    if (current.writes > before_->writes)
-      sample.write_us = (current.write_us - before_->write_us) / (current.writes - before_->writes);
+  if (seconds > 0 && current.revision >= previous_counts_->revision
+      && current.reads >= previous_counts_->reads) {
+    sample.writes = static_cast<double>(current.revision - previous_counts_->revision) / seconds;
+    sample.reads = static_cast<double>(current.reads - previous_counts_->reads) / seconds;
+    sample.sync_us = median_us(status, previous_counts_->syncs, current.syncs);
+    if (current.writes > previous_counts_->writes)
+      sample.write_us = (current.write_us - previous_counts_->write_us)
+                        / (current.writes - previous_counts_->writes);
   }
   if (seconds >= 2)
     samples_.resize(samples_.size() + std::min(static_cast<std::size_t>(seconds) - 1, samples_max));
-  before_ = std::move(current);
+  previous_counts_ = std::move(current);
   samples_.push_back(sample);
   while (samples_.size() > samples_max)
     samples_.pop_front();

@@ -44,7 +44,7 @@ public:
 
 private:
   struct counts {
-    std::chrono::steady_clock::time_point at;
+    std::chrono::steady_clock::time_point time;
     std::uint64_t revision = 0;
     std::uint64_t reads = 0;
     std::vector<std::uint64_t> syncs; ///< For each bucket of the histogram.
@@ -53,7 +53,7 @@ private:
   };
 
   mutable std::mutex mutex_;
-  std::optional<counts> before_;
+  std::optional<counts> previous_counts_;
   live_sample next_;
   std::deque<live_sample> samples_;
 };

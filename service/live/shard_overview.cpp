@@ -6,7 +6,7 @@ namespace quorate::service {
 
 namespace {
 
-constexpr std::chrono::seconds pause_between_reads{2};
+constexpr std::chrono::seconds shard_refresh_interval{2};
 
 } // namespace
 
@@ -21,13 +21,13 @@ shard_summary summarize(const shard_set& from) {
     ++held[each.holder];
   }
   for (const auto& member : from.members)
-    out.holders.emplace_back(member.process, held[member.process]);
+    out.owners.emplace_back(member.process, held[member.process]);
   return out;
 }
 
 const result<std::vector<shard_summary>>& shard_overview::fetch(const client& from) {
   const auto now = std::chrono::steady_clock::now();
-  if (read_at_ && now - *read_at_ < pause_between_reads)
+  if (read_at_ && now - *read_at_ < shard_refresh_interval)
     return newest_;
   read_at_ = now;
   const auto all = list_shards(from);

@@ -16,10 +16,10 @@ namespace quorate::service {
 struct shard_summary {
   std::string name;
   std::size_t count = 0;
-  std::size_t moving = 0;                                   ///< Their holder is to give them back.
-  std::size_t waiting = 0;                                  ///< Nobody has them.
-  std::vector<std::pair<std::string, std::size_t>> holders; ///< How many each process has, in the
-                                                            ///< order in which they joined.
+  std::size_t moving = 0;                                  ///< Their holder is to give them back.
+  std::size_t waiting = 0;                                 ///< Nobody has them.
+  std::vector<std::pair<std::string, std::size_t>> owners; ///< How many each process has, in the
+                                                           ///< order in which they joined.
 };
 
 shard_summary summarize(const shard_set& from);

@@ -46,16 +46,17 @@ public:
       fail("The body must be a JSON object in UTF-8.");
   }
 
-  std::string text(const std::string& name, const std::optional<std::string>& preset = {}) {
+  std::string text(const std::string& name, const std::optional<std::string>& fallback = {}) {
     const auto* found = take(name);
-    if (found != nullptr ? !found->is_string() : !preset)
+    if (found != nullptr ? !found->is_string() : !fallback)
       fail("The field '" + name + "' must be a string.");
-    return found != nullptr && found->is_string() ? found->get<std::string>() : preset.value_or("");
+    return found != nullptr && found->is_string() ? found->get<std::string>()
+                                                  : fallback.value_or("");
   }
 
   /// A string, or base64 if the field `NAME_encoding` says so.
-  std::string bytes(const std::string& name, const std::optional<std::string>& preset = {}) {
-    auto typed = text(name, preset);
+  std::string bytes(const std::string& name, const std::optional<std::string>& fallback = {}) {
+    auto typed = text(name, fallback);
     const auto encoding = text(name + "_encoding", "utf-8");
     if (encoding == "utf-8")
       return typed;
@@ -65,22 +66,23 @@ public:
     return decoded;
   }
 
-  std::int64_t number(const std::string& name, std::int64_t preset, std::int64_t lowest,
+  std::int64_t number(const std::string& name, std::int64_t fallback, std::int64_t lowest,
                       std::int64_t highest) {
     const auto* found = take(name);
     if (found == nullptr)
-      return preset;
+      return fallback;
     if (found->is_number_integer() && found->get<double>() >= static_cast<double>(lowest)
         && found->get<double>() <= static_cast<double>(highest))
       return found->get<std::int64_t>();
     fail("The field '" + name + "' must be an integer from " + std::to_string(lowest) + " to "
          + std::to_string(highest) + '.');
-    return preset;
+    return fallback;
   }
 
-  std::chrono::milliseconds duration(const std::string& name, std::chrono::milliseconds preset = {},
+  std::chrono::milliseconds duration(const std::string& name,
+                                     std::chrono::milliseconds fallback = {},
                                      std::int64_t highest_ms = duration_ms_max) {
-    return std::chrono::milliseconds{number(name, preset.count(), 0, highest_ms)};
+    return std::chrono::milliseconds{number(name, fallback.count(), 0, highest_ms)};
   }
 
   bool flag(const std::string& name) {
@@ -91,28 +93,28 @@ public:
   }
 
   void fail(std::string message) {
-    if (mistake_.empty())
-      mistake_ = std::move(message);
+    if (first_error_.empty())
+      first_error_ = std::move(message);
   }
 
   result<void> finish() {
     if (object_.is_object())
       for (const auto& field : object_.items())
-        if (read_.count(field.key()) == 0)
+        if (read_fields_.count(field.key()) == 0)
           fail("The request has no field '" + field.key().substr(0, 100) + "'.");
-    return mistake_.empty() ? result<void>{} : make_error(errc::invalid_argument, mistake_);
+    return first_error_.empty() ? result<void>{} : make_error(errc::invalid_argument, first_error_);
   }
 
 private:
   const nlohmann::json* take(const std::string& name) {
-    read_.insert(name);
+    read_fields_.insert(name);
     const auto found = object_.find(name);
     return found != object_.end() && !found->is_null() ? &*found : nullptr;
   }
 
   nlohmann::json object_;
-  std::set<std::string> read_;
-  std::string mistake_;
+  std::set<std::string> read_fields_;
+  std::string first_error_;
 };
 
 void put_encoded(json& object, const std::string& name, const std::string& bytes) {
@@ -236,8 +238,8 @@ web::response claim_request(const client& store, field_reader& fields,
   return json_response({{"job", std::move(out)}});
 }
 
-web::response request_about_claim(const client& store, const std::string& path,
-                                  field_reader& fields) {
+web::response update_claim_request(const client& store, const std::string& path,
+                                   field_reader& fields) {
   const auto claim = read_claim(fields);
   const auto options = read_retry_policy(fields);
   result<std::string> outcome = std::string{};
@@ -259,7 +261,7 @@ web::response request_about_claim(const client& store, const std::string& path,
 
 } // namespace
 
-web::response answer_queue_request(const client& store, const std::string& path,
+web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
                                    const std::function<bool()>& is_awaited) {
   field_reader fields{body};
@@ -268,7 +270,7 @@ web::response answer_queue_request(const client& store, const std::string& path,
   if (path == "/v1/claim")
     return claim_request(store, fields, is_awaited);
   if (path == "/v1/heartbeat" || path == "/v1/complete" || path == "/v1/fail")
-    return request_about_claim(store, path, fields);
+    return update_claim_request(store, path, fields);
   return {404,
           "application/json",
           error_json(404, "The paths are /v1/enqueue, /v1/claim, /v1/heartbeat, /v1/complete and "

@@ -14,7 +14,7 @@ namespace quorate::service {
 
 /// Executes one request with the client's permissions. A claim waits for a job only while
 /// `is_awaited` returns true.
-web::response answer_queue_request(const client& store, const std::string& path,
+web::response handle_queue_request(const client& store, const std::string& path,
                                    const std::string& body,
                                    const std::function<bool()>& is_awaited);
 

@@ -24,7 +24,7 @@ constexpr std::size_t waiting_claims_max = 768;
 /// A value of 1 MiB in which JSON escapes every byte.
 constexpr std::size_t queue_body_bytes_max = std::size_t{7} << 20;
 
-web::response refusal_with(int status, const std::string& message) {
+web::response json_error_response(int status, const std::string& message) {
   return {status, "application/json", error_json(status, message), {}};
 }
 
@@ -50,7 +50,7 @@ public:
     options.limits.connections_max = 2 * queue_requests_max;
     options.limits.body_bytes_max = queue_body_bytes_max;
     options.limits.request_timeout = std::chrono::seconds{30};
-    options.make_error_response = refusal_with;
+    options.make_error_response = json_error_response;
     options.on_request = [this](const web::exchange_ptr& exchange) { accept(exchange); };
     auto started = web::server::start(std::move(options));
     if (!started)
@@ -68,37 +68,38 @@ private:
   void accept(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
     if (request.method != "POST") {
-      auto refusal = refusal_with(405, "Only POST is supported.");
+      auto refusal = json_error_response(405, "Only POST is supported.");
       refusal.fields.emplace_back("Allow", "POST");
       return exchange->answer(std::move(refusal));
     }
     // A web page of another origin can't send this content type.
     constexpr std::string_view json_type = "application/json";
     if (request.field("Content-Type").substr(0, json_type.size()) != json_type)
-      return exchange->answer(refusal_with(415, "Send Content-Type: application/json."));
+      return exchange->answer(json_error_response(415, "Send Content-Type: application/json."));
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
     });
     if (requests_.size() >= (request.path == "/v1/claim" ? waiting_claims_max : queue_requests_max))
-      return exchange->answer(refusal_with(503, "Too many requests are in progress at this node."));
+      return exchange->answer(
+        json_error_response(503, "Too many requests are in progress at this node."));
     try {
       requests_.push_back(std::async(std::launch::async, [this, held = exchange]() mutable {
-        answer(std::exchange(held, {}));
+        handle(std::exchange(held, {}));
       }));
     } catch (const std::system_error&) {
-      exchange->answer(refusal_with(503, "The node can't start a thread for the request."));
+      exchange->answer(json_error_response(503, "The node can't start a thread for the request."));
     }
   }
 
-  void answer(const web::exchange_ptr& exchange) {
+  void handle(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
     if (auto refusal = guard_.refusal(request, clearance::any_user))
       return exchange->answer(std::move(*refusal));
-    const auto is_gone = std::make_shared<std::atomic<bool>>(false);
-    exchange->on_disconnect([is_gone] { *is_gone = true; });
-    exchange->answer(answer_queue_request(store_.on_behalf_of(guard_.identify(request)),
+    const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
+    exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
+    exchange->answer(handle_queue_request(store_.on_behalf_of(guard_.identify(request)),
                                           request.path, request.body,
-                                          [&] { return !*is_gone && !is_stopping_; }));
+                                          [&] { return !*is_disconnected && !is_stopping_; }));
   }
 
   const client store_;

@@ -41,8 +41,8 @@ TEST_F(application_options, stand_beside_those_of_the_node) {
   EXPECT_EQ(x->node.name, "n1");
   EXPECT_EQ(x->node.work_lease, std::chrono::seconds{3});
   EXPECT_TRUE(x->node.insecure);
-  EXPECT_EQ(x->own.at("web"), ":80");
-  EXPECT_EQ(x->own.at("team-name"), "a");
+  EXPECT_EQ(x->custom.at("web"), ":80");
+  EXPECT_EQ(x->custom.at("team-name"), "a");
 }
 
 TEST_F(application_options, are_taken_from_the_line_before_variables_and_files) {
@@ -52,9 +52,9 @@ TEST_F(application_options, are_taken_from_the_line_before_variables_and_files) 
   ASSERT_TRUE(x) << to_string(x.error());
   EXPECT_EQ(x->node.name, "n1");
   EXPECT_EQ(x->process.http, "127.0.0.1:1");
-  EXPECT_EQ(x->own.at("web"), "variable");
-  EXPECT_EQ(x->own.at("team-name"), "in file");
-  EXPECT_EQ(read({"--web", "line"})->own.at("web"), "line");
+  EXPECT_EQ(x->custom.at("web"), "variable");
+  EXPECT_EQ(x->custom.at("team-name"), "in file");
+  EXPECT_EQ(read({"--web", "line"})->custom.at("web"), "line");
 }
 
 TEST_F(application_options, that_are_wrong_are_named) {

@@ -40,7 +40,7 @@ cluster_overview overview_of_table() {
 
 TEST(the_live_page, shows_a_node_without_a_cluster) {
   const auto status = good_status();
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.waits_for = make_error(errc::no_leader, "No seed answers.");
   const auto sent = valid(live_json(facts));
@@ -53,7 +53,7 @@ TEST(the_live_page, shows_who_is_silent_and_who_leads) {
   auto overview = overview_of_table();
   overview.health.nodes.back().written = false;
   overview.health.nodes.back().silent_ms = 700;
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   const auto sent = valid(live_json(facts));
@@ -73,7 +73,7 @@ TEST(the_live_page, counts_failures_as_the_metrics_do) {
   for (auto& row : overview.page.nodes.rows)
     row.record.lost = false;
   overview.health.leader = status.id;
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   EXPECT_EQ(valid(live_json(facts))["cluster"]["tolerance"], 1);
@@ -87,7 +87,7 @@ TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
   const auto status = good_status();
   auto overview = overview_of_table();
   overview.health.nodes.back().written = false;
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   const auto learner = valid(live_json(facts))["nodes"].at(3);
@@ -98,7 +98,7 @@ TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
 TEST(the_live_page, takes_no_health_from_a_stale_report) {
   const auto status = good_status();
   const auto overview = overview_of_table();
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   facts.cluster_age = std::chrono::seconds{20};
@@ -113,7 +113,7 @@ TEST(the_live_page, takes_no_health_from_a_stale_report) {
 TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
   auto status = good_status();
   status.leader = {};
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.members = {{node_id{2}, "db2", "db2:1", true, false, 900}};
   const auto node = valid(live_json(facts))["nodes"].at(0);
@@ -123,7 +123,7 @@ TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
 
 TEST(the_live_page, shows_the_entity_counters_that_the_node_has) {
   auto status = good_status();
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   EXPECT_EQ(valid(live_json(facts))["entities"].size(), 0U);
   status.counters.push_back({"entities_active", "carts", 7});
@@ -171,7 +171,7 @@ TEST(the_live_page, shows_the_first_of_many_who_wait_and_counts_the_others) {
     overview.page.nodes.rows.push_back(row);
   }
   overview.page.waiting = 5'000;
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
   const auto sent = valid(live_json(facts));
@@ -187,7 +187,7 @@ TEST(the_live_page, shows_who_has_how_many_shards) {
   node_status status;
   cluster_overview cluster;
   cluster.shards = {summarize(feeds)};
-  live_facts facts;
+  dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &cluster;
   const auto sent = valid(live_json(facts))["shards"][0];

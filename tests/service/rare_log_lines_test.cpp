@@ -16,8 +16,8 @@ const error no_seed = make_error(errc::unreachable, "n2:7400: Connection refused
 const error no_leader = make_error(errc::no_leader, "Nobody leads.");
 
 struct a_node_that_waits : testing::Test {
-  wait_lines lines{seconds{2}};
-  wait_lines::clock::time_point now;
+  wait_log_filter lines{seconds{2}};
+  wait_log_filter::clock::time_point now;
 
   /// Looks once a second; how many lines that makes.
   int waits(const error& why, std::chrono::seconds time) {
@@ -67,8 +67,8 @@ TEST_F(a_node_that_waits, again_and_again_writes_few_lines) {
 }
 
 struct a_node_that_is_slow : testing::Test {
-  slow_lines lines;
-  slow_lines::clock::time_point now;
+  slow_request_log_filter lines;
+  slow_request_log_filter::clock::time_point now;
   node_troubles x;
 
   void adds(std::uint64_t took_ms) {
@@ -88,7 +88,7 @@ TEST_F(a_node_that_is_slow, names_the_slowest_and_counts_the_others) {
   const auto found = lines.update(x, now);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->slowest.took_ms, 1'900u);
-  EXPECT_EQ(found->others, 2u);
+  EXPECT_EQ(found->other_count, 2u);
   EXPECT_FALSE(lines.update(x, now + hours{1}));
 }
 
@@ -101,7 +101,7 @@ TEST_F(a_node_that_is_slow, writes_few_lines_whatever_the_load) {
     x.slow.erase(x.slow.begin(), x.slow.end() - 10);
     if (const auto found = lines.update(x, now)) {
       ++count;
-      logged += 1 + found->others;
+      logged += 1 + found->other_count;
     }
   }
   EXPECT_LE(count, 12) << "in an hour";

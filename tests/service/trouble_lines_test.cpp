@@ -17,8 +17,8 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 struct sampled_troubles : testing::Test {
-  trouble_lines lines{std::chrono::hours{1}};
-  trouble_lines::clock::time_point now;
+  diagnostics_log lines{std::chrono::hours{1}};
+  diagnostics_log::clock::time_point now;
   node_troubles troubles;
 
   std::vector<std::string> next_second() {
