@@ -24,27 +24,27 @@ rocksdb::IOStatus rocksdb_engine::parts::try_writing(std::uint64_t bytes) {
   rocksdb::IOStatus written;
   while (bytes > 0 && written.ok()) {
     const auto count = std::min<std::uint64_t>(bytes, zeros.size());
-    written = made->Append({zeros.data(), count}, plain, nullptr);
+    written = made->Append({zeros.data(), count}, default_io, nullptr);
     bytes -= count;
     if (bytes == 0 && written.ok()) // Some say only then that there was no room.
-      written = made->Sync(plain, nullptr);
+      written = made->Sync(default_io, nullptr);
   }
   made.reset();
-  auto removed = files->DeleteFile(path(probe), plain, nullptr);
+  auto removed = files->DeleteFile(path(probe), default_io, nullptr);
   return written.ok() ? removed : written;
 }
 
-result<void> rocksdb_engine::parts::sync_names(const std::string& in) {
+result<void> rocksdb_engine::parts::sync_directory_at(const std::string& directory_path) {
   std::unique_ptr<rocksdb::FSDirectory> opened;
-  if (auto s = files->NewDirectory(in, plain, &opened, nullptr); !s.ok())
-    return failed("opening " + in, s);
-  if (auto s = opened->Fsync(plain, nullptr); !s.ok())
-    return failed("syncing " + in, s);
+  if (auto s = files->NewDirectory(directory_path, default_io, &opened, nullptr); !s.ok())
+    return write_failure("opening " + directory_path, s);
+  if (auto s = opened->Fsync(default_io, nullptr); !s.ok())
+    return write_failure("syncing " + directory_path, s);
   return {};
 }
 
 result<void> rocksdb_engine::parts::open_mark() {
-  const auto table_there = exists(std::string{table_name} + "/CURRENT");
+  const auto table_there = exists(std::string{database_directory} + "/CURRENT");
   if (!table_there)
     return table_there.error();
   const auto mark_there = exists(mark_name);
@@ -60,65 +60,66 @@ result<void> rocksdb_engine::parts::open_mark() {
   std::unique_ptr<rocksdb::FSWritableFile> made;
   if (!*mark_there)
     if (auto s = files->NewWritableFile(path(mark_name), {}, &made, nullptr); !s.ok())
-      return failed("making the durable mark", s);
+      return write_failure("making the durable mark", s);
   made.reset();
   if (auto s = files->NewRandomRWFile(path(mark_name), {}, &mark, nullptr); !s.ok())
-    return unreadable("the durable mark of " + directory, s);
+    return read_failure("the durable mark of " + directory, s);
   if (!fresh)
     return {};
-  if (auto s = mark->Fsync(plain, nullptr); !s.ok())
-    return failed("syncing the durable mark", s);
+  if (auto s = mark->Fsync(default_io, nullptr); !s.ok())
+    return write_failure("syncing the durable mark", s);
   // Nothing is durable whose directory isn't: the table's, which is made here for that, and the
   // data directory in what it lies in. (That may be closed to this process, which hasn't made the
   // data directory then.)
-  if (auto s = files->CreateDirIfMissing(path(table_name), plain, nullptr); !s.ok())
-    return failed("making " + path(table_name), s);
-  static_cast<void>(sync_names(path("..")));
+  if (auto s = files->CreateDirIfMissing(path(database_directory), default_io, nullptr); !s.ok())
+    return write_failure("making " + path(database_directory), s);
+  static_cast<void>(sync_directory_at(path("..")));
   return sync_directory();
 }
 
 // -- plain files ----------------------------------------------------------------------------------
 
 result<void> rocksdb_engine::make_file(const std::string& name) {
-  const auto s = parts_->files->NewWritableFile(parts_->path(name), {}, &parts_->writing, nullptr);
+  const auto s = parts_->files->NewWritableFile(parts_->path(name), {}, &parts_->current_file,
+                                                nullptr);
   if (!s.ok())
-    return failed("making " + parts_->path(name), s);
+    return write_failure("making " + parts_->path(name), s);
   return {};
 }
 
 result<void> rocksdb_engine::reuse_file(const std::string& name, const std::string& old) {
   const auto s = parts_->files->ReuseWritableFile(parts_->path(name), parts_->path(old), {},
-                                                  &parts_->writing, nullptr);
+                                                  &parts_->current_file, nullptr);
   if (!s.ok())
-    return failed("making " + parts_->path(name), s);
+    return write_failure("making " + parts_->path(name), s);
   return {};
 }
 
 result<void> rocksdb_engine::append_file(std::string_view bytes) {
-  QUORATE_CHECK(parts_->writing != nullptr);
-  if (auto s = parts_->writing->Append(slice(bytes), plain, nullptr); !s.ok())
-    return failed("writing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->current_file != nullptr);
+  if (auto s = parts_->current_file->Append(slice(bytes), default_io, nullptr); !s.ok())
+    return write_failure("writing a file in " + parts_->directory, s);
   return {};
 }
 
 result<void> rocksdb_engine::sync_file() {
-  QUORATE_CHECK(parts_->writing != nullptr);
-  if (auto s = parts_->writing->Sync(plain, nullptr); !s.ok())
-    return failed("syncing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->current_file != nullptr);
+  if (auto s = parts_->current_file->Sync(default_io, nullptr); !s.ok())
+    return write_failure("syncing a file in " + parts_->directory, s);
   return {};
 }
 
 result<void> rocksdb_engine::finish_file() {
-  QUORATE_CHECK(parts_->writing != nullptr);
-  if (auto s = parts_->writing->Fsync(plain, nullptr); !s.ok())
-    return failed("syncing a file in " + parts_->directory, s);
-  if (auto s = std::exchange(parts_->writing, nullptr)->Close(plain, nullptr); !s.ok())
-    return failed("closing a file in " + parts_->directory, s);
+  QUORATE_CHECK(parts_->current_file != nullptr);
+  if (auto s = parts_->current_file->Fsync(default_io, nullptr); !s.ok())
+    return write_failure("syncing a file in " + parts_->directory, s);
+  if (auto s = std::exchange(parts_->current_file, nullptr)->Close(default_io, nullptr); !s.ok())
+    return write_failure("closing a file in " + parts_->directory, s);
   return parts_->sync_directory();
 }
 
 void rocksdb_engine::drop_file() {
-  parts_->writing.reset();
+  parts_->current_file.reset();
 }
 
 result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& name) const {
@@ -129,37 +130,37 @@ result<std::optional<std::string>> rocksdb_engine::read_file(const std::string& 
   if (s.IsPathNotFound())
     return std::optional<std::string>{};
   if (s.ok())
-    s = parts_->files->GetFileSize(path, plain, &size, nullptr);
+    s = parts_->files->GetFileSize(path, default_io, &size, nullptr);
   std::string out; // At once: RocksDB's own function has it grow by 8 KiB at a time.
   base::reserve_in_large_pages(out, size);
   out.resize(size);
   std::size_t done = 0;
   for (rocksdb::Slice read{"?"}; s.ok() && !read.empty() && done < size; done += read.size()) {
-    s = file->Read(size - done, plain, &read, out.data() + done, nullptr);
+    s = file->Read(size - done, default_io, &read, out.data() + done, nullptr);
     if (s.ok() && read.data() != out.data() + done) // It may be in memory already.
       std::copy_n(read.data(), read.size(), out.data() + done);
   }
   if (!s.ok())
-    return unreadable(path, s);
+    return read_failure(path, s);
   out.resize(done);
   return std::optional{std::move(out)};
 }
 
 result<std::vector<std::string>> rocksdb_engine::list_files() const {
   std::vector<std::string> out;
-  if (auto s = parts_->files->GetChildren(parts_->directory, plain, &out, nullptr); !s.ok())
-    return unreadable(parts_->directory, s);
+  if (auto s = parts_->files->GetChildren(parts_->directory, default_io, &out, nullptr); !s.ok())
+    return read_failure(parts_->directory, s);
   return out;
 }
 
 std::uint64_t rocksdb_engine::file_bytes(const std::string& name) const {
   std::uint64_t out = 0;
-  parts_->files->GetFileSize(parts_->path(name), plain, &out, nullptr).PermitUncheckedError();
+  parts_->files->GetFileSize(parts_->path(name), default_io, &out, nullptr).PermitUncheckedError();
   return out;
 }
 
 void rocksdb_engine::remove_file(const std::string& name) {
-  parts_->files->DeleteFile(parts_->path(name), plain, nullptr).PermitUncheckedError();
+  parts_->files->DeleteFile(parts_->path(name), default_io, nullptr).PermitUncheckedError();
 }
 
 // -- the durable mark -----------------------------------------------------------------------------
@@ -168,18 +169,18 @@ result<std::string> rocksdb_engine::read_mark() const {
   constexpr std::size_t bytes_max = 8'192; // Two slots, and more would be a mistake.
   std::string out(bytes_max, '\0');
   rocksdb::Slice found;
-  if (auto s = parts_->mark->Read(0, out.size(), plain, &found, out.data(), nullptr); !s.ok())
-    return unreadable("the durable mark", s);
+  if (auto s = parts_->mark->Read(0, out.size(), default_io, &found, out.data(), nullptr); !s.ok())
+    return read_failure("the durable mark", s);
   return std::string{view(found)};
 }
 
 result<void> rocksdb_engine::write_mark(std::uint64_t offset, std::string_view bytes, bool synced) {
-  if (auto s = parts_->mark->Write(offset, slice(bytes), plain, nullptr); !s.ok())
-    return failed("writing the durable mark", s);
+  if (auto s = parts_->mark->Write(offset, slice(bytes), default_io, nullptr); !s.ok())
+    return write_failure("writing the durable mark", s);
   if (!synced)
     return {};
-  if (auto s = parts_->mark->Sync(plain, nullptr); !s.ok())
-    return failed("syncing the durable mark", s);
+  if (auto s = parts_->mark->Sync(default_io, nullptr); !s.ok())
+    return write_failure("syncing the durable mark", s);
   return {};
 }
 

@@ -23,8 +23,8 @@
 
 namespace quorate::storage {
 
-inline constexpr auto table_name = "table";
-inline const rocksdb::IOOptions plain;
+inline constexpr auto database_directory = "table";
+inline const rocksdb::IOOptions default_io;
 
 inline rocksdb::Slice slice(std::string_view x) {
   return {x.data(), x.size()};
@@ -37,55 +37,56 @@ inline std::string_view view(const rocksdb::Slice& x) {
 /// The disk is full, or a quota is used up. RocksDB has no code for a quota, and hides that of a
 /// full disk behind another one while it tries to recover. The texts are reliable.
 template <class Status>
-bool lacks_room(const Status& why) {
+bool is_out_of_space(const Status& status) {
   static const auto over_quota = std::generic_category().message(EDQUOT);
-  const auto words = why.ToString();
-  return why.IsNoSpace() || words.find("No space left") != std::string::npos
-         || words.find(over_quota) != std::string::npos;
+  const auto message = status.ToString();
+  return status.IsNoSpace() || message.find("No space left") != std::string::npos
+         || message.find(over_quota) != std::string::npos;
 }
 
 /// The process, or the whole system, can't open another file. RocksDB has no codes for that.
 template <class Status>
-bool lacks_files(const Status& why) {
-  static const std::array words{std::generic_category().message(EMFILE),
-                                std::generic_category().message(ENFILE),
-                                std::generic_category().message(ENOMEM)};
-  const auto said = why.ToString();
-  return std::any_of(words.begin(), words.end(),
-                     [&](const auto& x) { return said.find(x) != std::string::npos; });
+bool is_out_of_descriptors(const Status& status) {
+  static const std::array patterns{std::generic_category().message(EMFILE),
+                                   std::generic_category().message(ENFILE),
+                                   std::generic_category().message(ENOMEM)};
+  const auto message = status.ToString();
+  return std::any_of(patterns.begin(), patterns.end(),
+                     [&](const auto& x) { return message.find(x) != std::string::npos; });
 }
 
 template <class Status>
-error without_files(const std::string& what, const Status& why) {
+error descriptor_limit_error(const std::string& subject, const Status& status) {
   return make_error(errc::overloaded,
-                    what + " can't open another file (ulimit -n): " + why.ToString()
+                    subject + " can't open another file (ulimit -n): " + status.ToString()
                       + ". The node resumes automatically when a file can be opened.");
 }
 
 template <class Status>
-error unreadable(const std::string& what, const Status& why) {
-  if (lacks_files(why))
-    return without_files(what, why);
-  if (lacks_room(why))
+error read_failure(const std::string& subject, const Status& status) {
+  if (is_out_of_descriptors(status))
+    return descriptor_limit_error(subject, status);
+  if (is_out_of_space(status))
     return make_error(errc::storage_unreadable,
-                      what + " can't be opened without free disk space: " + why.ToString()
+                      subject + " can't be opened without free disk space: " + status.ToString()
                         + ". Free some space: the node then resumes automatically.");
-  if (is_newer_format(why.ToString()))
+  if (is_newer_format(status.ToString()))
     return make_error(errc::storage_format_newer,
-                      what
-                        + " was written by a newer RocksDB than this build has: " + why.ToString()
+                      subject + " was written by a newer RocksDB than this build has: "
+                        + status.ToString()
                         + ". Keep the data, and start the node with the build that ran last.");
-  return make_error(why.IsCorruption() ? errc::storage_corrupt : errc::storage_unreadable,
-                    what + " can't be read: " + why.ToString());
+  return make_error(status.IsCorruption() ? errc::storage_corrupt : errc::storage_unreadable,
+                    subject + " can't be read: " + status.ToString());
 }
 
 template <class Status>
-error failed(const std::string& what, const Status& why) {
-  if (lacks_files(why))
-    return without_files(what, why);
-  if (lacks_room(why))
-    return make_error(errc::storage_full, what + " ran out of disk space: " + why.ToString() + '.');
-  return make_error(errc::storage_failed, what + " failed: " + why.ToString()
+error write_failure(const std::string& subject, const Status& status) {
+  if (is_out_of_descriptors(status))
+    return descriptor_limit_error(subject, status);
+  if (is_out_of_space(status))
+    return make_error(errc::storage_full,
+                      subject + " ran out of disk space: " + status.ToString() + '.');
+  return make_error(errc::storage_failed, subject + " failed: " + status.ToString()
                                             + ". The node has halted, and doesn't retry.");
 }
 
@@ -96,8 +97,8 @@ class rocksdb_engine::parts {
 public:
   parts(settings from, std::shared_ptr<rocksdb::FileSystem> on,
         std::shared_ptr<rocksdb_threads> with)
-    : how(std::move(from)),
-      directory(how.directory),
+    : config(std::move(from)),
+      directory(config.directory),
       threads(std::move(with)),
       files(std::move(on)) {
     // nop
@@ -105,11 +106,11 @@ public:
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts() {
-    writing.reset();
+    current_file.reset();
     mark.reset();
-    table.reset();
+    db.reset();
     if (lock != nullptr)
-      files->UnlockFile(lock, plain, nullptr).PermitUncheckedError();
+      files->UnlockFile(lock, default_io, nullptr).PermitUncheckedError();
   }
 
   std::string path(const std::string& name) const {
@@ -119,31 +120,31 @@ public:
   /// Errors: `storage_unreadable`.
   result<bool> exists(const std::string& name) const;
   /// Makes it if it isn't there, and locks it.
-  result<void> take_directory();
+  result<void> lock_directory();
   /// Writes so many bytes to a file of no meaning, and removes it.
   rocksdb::IOStatus try_writing(std::uint64_t bytes = 0);
   result<void> sync_directory() {
-    return sync_names(directory);
+    return sync_directory_at(directory);
   }
 
-  result<void> sync_names(const std::string& in);
+  result<void> sync_directory_at(const std::string& directory_path);
   /// To be called before `open_table`. The mark is durable before there is a table, so a table
   /// without one has lost it. A mark without a table is left of a start that didn't get further.
   result<void> open_mark();
-  rocksdb::Status open_table();
+  rocksdb::Status open_database();
 
-  const settings how;
+  const settings config;
   const std::string directory;
   const std::shared_ptr<rocksdb_threads> threads;
   std::shared_ptr<rocksdb::FileSystem> files;
   std::unique_ptr<rocksdb::Env> env;
   rocksdb::FileLock* lock = nullptr;
-  std::unique_ptr<rocksdb::DB> table;
+  std::unique_ptr<rocksdb::DB> db;
   std::unique_ptr<rocksdb::FSRandomRWFile> mark;
-  std::unique_ptr<rocksdb::FSWritableFile> writing;
+  std::unique_ptr<rocksdb::FSWritableFile> current_file;
   rocksdb::WriteBatch batch;
-  flush_rate pace;
-  const std::shared_ptr<rocksdb::RateLimiter> tables = std::make_shared<rate_limiter>(
+  flush_rate rate;
+  const std::shared_ptr<rocksdb::RateLimiter> flush_limiter = std::make_shared<rate_limiter>(
     flush_rate::bytes_per_second_min, refill_us);
 };
 

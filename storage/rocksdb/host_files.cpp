@@ -18,42 +18,42 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-IOStatus system_said(const std::string& path, int why) {
+IOStatus errno_status(const std::string& path, int why) {
   return IOStatus::IOError(path, std::generic_category().message(why));
 }
 
 /// A descriptor, closed with its owner.
-class open_file {
+class scoped_fd {
 public:
-  open_file(const std::string& path, int how)
-    : number_(::open(path.c_str(), how | O_CLOEXEC, S_IRUSR | S_IWUSR)) {
+  scoped_fd(const std::string& path, int options)
+    : fd_(::open(path.c_str(), options | O_CLOEXEC, S_IRUSR | S_IWUSR)) {
     // nop
   }
-  open_file(open_file&& other) noexcept : number_(std::exchange(other.number_, -1)) {
+  scoped_fd(scoped_fd&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {
     // nop
   }
-  open_file(const open_file&) = delete;
-  open_file& operator=(const open_file&) = delete;
-  ~open_file() {
-    if (number_ >= 0)
-      ::close(number_);
+  scoped_fd(const scoped_fd&) = delete;
+  scoped_fd& operator=(const scoped_fd&) = delete;
+  ~scoped_fd() {
+    if (fd_ >= 0)
+      ::close(fd_);
   }
-  int number() const noexcept {
-    return number_;
+  int fd() const noexcept {
+    return fd_;
   }
 
 private:
-  int number_;
+  int fd_;
 };
 
 class held_lock final : public rocksdb::FileLock {
 public:
-  explicit held_lock(open_file on) : on_(std::move(on)) {
+  explicit held_lock(scoped_fd on) : file_(std::move(on)) {
     // nop
   }
 
 private:
-  open_file on_;
+  scoped_fd file_;
 };
 
 /// Whose files are in a directory, if that is somebody else than this process.
@@ -74,20 +74,20 @@ mode_t private_mode(mode_t mode) {
 }
 
 /// Best effort: files of others are theirs.
-void close_to_others(const std::string& directory) {
+void remove_world_access(const std::string& directory) {
   std::error_code problem;
   std::filesystem::directory_iterator at{directory, problem};
   for (; !problem && at != std::filesystem::directory_iterator{}; at.increment(problem)) {
-    const open_file file{at->path().string(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK};
+    const scoped_fd file{at->path().string(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK};
     struct stat found {};
-    if (file.number() >= 0 && ::fstat(file.number(), &found) == 0 && S_ISREG(found.st_mode)
+    if (file.fd() >= 0 && ::fstat(file.fd(), &found) == 0 && S_ISREG(found.st_mode)
         && (found.st_mode & S_IRWXO) != 0)
-      static_cast<void>(::fchmod(file.number(), private_mode(found.st_mode)));
+      static_cast<void>(::fchmod(file.fd(), private_mode(found.st_mode)));
   }
 }
 
 /// A new directory is for whom the one is in which it is made.
-std::string made_in(const std::string& directory) {
+std::string parent_directory(const std::string& directory) {
   const auto end = directory.find_last_not_of('/');
   const auto parent = std::filesystem::path{directory.substr(0, end + 1)}.parent_path().string();
   return parent.empty() ? "." : parent;
@@ -95,11 +95,11 @@ std::string made_in(const std::string& directory) {
 
 /// The mark is the first file that a node makes, and is never replaced; so it tells whose the data
 /// is where the directory itself belongs to whoever has mounted it.
-std::optional<owner> other_owner(const std::string& directory) {
+std::optional<owner> foreign_owner(const std::string& directory) {
   struct stat top {};
   struct stat mark {};
   const bool is_there = ::stat(directory.c_str(), &top) == 0;
-  if (!is_there && ::stat(made_in(directory).c_str(), &top) != 0)
+  if (!is_there && ::stat(parent_directory(directory).c_str(), &top) != 0)
     return std::nullopt;
   const auto self = ::geteuid();
   if (::stat((directory + "/durable_mark").c_str(), &mark) == 0)
@@ -115,7 +115,7 @@ class host_file_system final : public rocksdb::FileSystemWrapper {
 public:
   explicit host_file_system(const std::string& directory)
     : FileSystemWrapper(rocksdb::FileSystem::Default()),
-      owner_(other_owner(directory)) {
+      owner_(foreign_owner(directory)) {
     // nop
   }
 
@@ -127,18 +127,18 @@ public:
 
   IOStatus LockFile(const std::string& path, const IOOptions&, rocksdb::FileLock** out,
                     IODebugContext*) override {
-    hand_over(path, O_WRONLY | O_CREAT);
-    open_file file{path, O_RDWR | O_CREAT};
-    if (file.number() < 0)
-      return system_said(path, errno);
+    give_to_owner(path, O_WRONLY | O_CREAT);
+    scoped_fd file{path, O_RDWR | O_CREAT};
+    if (file.fd() < 0)
+      return errno_status(path, errno);
     struct flock whole {};
     whole.l_type = F_WRLCK;
     whole.l_whence = SEEK_SET;
-    if (::fcntl(file.number(), F_OFD_SETLK, &whole) != 0)
-      return system_said(path, errno);
+    if (::fcntl(file.fd(), F_OFD_SETLK, &whole) != 0)
+      return errno_status(path, errno);
     *out = new held_lock{std::move(file)};
     // Version 0.1.0 let everybody read them.
-    close_to_others(path.substr(0, path.rfind('/')));
+    remove_world_access(path.substr(0, path.rfind('/')));
     return IOStatus::OK();
   }
   IOStatus UnlockFile(rocksdb::FileLock* lock, const IOOptions&, IODebugContext*) override {
@@ -153,13 +153,13 @@ public:
     if (::stat(path.c_str(), &found) == 0)
       return IOStatus::OK();
     return errno == ENOENT || errno == ENOTDIR ? IOStatus::NotFound(path)
-                                               : system_said(path, errno);
+                                               : errno_status(path, errno);
   }
   IOStatus GetFreeSpace(const std::string& path, const IOOptions&, std::uint64_t* out,
                         IODebugContext*) override {
     struct statvfs found {};
     if (::statvfs(path.c_str(), &found) != 0)
-      return system_said(path, errno);
+      return errno_status(path, errno);
     const auto free = free_bytes_of(found);
     if (!free)
       return IOStatus::NotSupported(path);
@@ -169,56 +169,56 @@ public:
 
   // -- what is made ---------------------------------------------------------------------------------
 
-  IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& how,
+  IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                            std::unique_ptr<rocksdb::FSWritableFile>* out,
                            IODebugContext* debug) override {
-    hand_over(path, O_WRONLY | O_CREAT);
+    give_to_owner(path, O_WRONLY | O_CREAT);
     // One that is there keeps its mode; RocksDB would let everybody read a new one.
-    const open_file made{path, O_WRONLY | O_CREAT};
-    if (made.number() < 0)
-      return system_said(path, errno);
-    return target()->NewWritableFile(path, how, out, debug);
+    const scoped_fd made{path, O_WRONLY | O_CREAT};
+    if (made.fd() < 0)
+      return errno_status(path, errno);
+    return target()->NewWritableFile(path, options, out, debug);
   }
   /// One that this process may rename and not write to was left by somebody else.
   IOStatus ReuseWritableFile(const std::string& path, const std::string& old,
-                             const rocksdb::FileOptions& how,
+                             const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* out,
                              IODebugContext* debug) override {
     if (::faccessat(AT_FDCWD, old.c_str(), W_OK, AT_EACCESS) == 0 || errno != EACCES)
-      return target()->ReuseWritableFile(path, old, how, out, debug);
-    auto s = target()->DeleteFile(old, how.io_options, debug);
-    return s.ok() ? NewWritableFile(path, how, out, debug) : s;
+      return target()->ReuseWritableFile(path, old, options, out, debug);
+    auto s = target()->DeleteFile(old, options.io_options, debug);
+    return s.ok() ? NewWritableFile(path, options, out, debug) : s;
   }
-  IOStatus CreateDir(const std::string& path, const IOOptions& how,
+  IOStatus CreateDir(const std::string& path, const IOOptions& options,
                      IODebugContext* debug) override {
     if (::mkdir(path.c_str(), S_IRWXU) != 0)
-      return target()->CreateDir(path, how, debug); // It says why.
-    hand_over(path, O_RDONLY | O_DIRECTORY);
+      return target()->CreateDir(path, options, debug); // It says why.
+    give_to_owner(path, O_RDONLY | O_DIRECTORY);
     return IOStatus::OK();
   }
-  IOStatus CreateDirIfMissing(const std::string& path, const IOOptions& how,
+  IOStatus CreateDirIfMissing(const std::string& path, const IOOptions& options,
                               IODebugContext* debug) override {
-    return FileExists(path, how, debug).IsNotFound()
-             ? CreateDir(path, how, debug)
-             : target()->CreateDirIfMissing(path, how, debug);
+    return FileExists(path, options, debug).IsNotFound()
+             ? CreateDir(path, options, debug)
+             : target()->CreateDirIfMissing(path, options, debug);
   }
 
 private:
   /// Best effort: whoever isn't the superuser can give the group and the modes at most. Before
   /// anything is written, and never through a link, which could lead anywhere.
-  void hand_over(const std::string& path, int flags) const {
+  void give_to_owner(const std::string& path, int flags) const {
     if (!owner_)
       return;
-    const open_file file{path, flags | O_NOFOLLOW};
+    const scoped_fd file{path, flags | O_NOFOLLOW};
     struct stat found {};
-    if (file.number() < 0 || ::fstat(file.number(), &found) != 0 || found.st_uid == owner_->user
+    if (file.fd() < 0 || ::fstat(file.fd(), &found) != 0 || found.st_uid == owner_->user
         || found.st_uid != ::geteuid())
       return;
     const auto mode = (flags & O_DIRECTORY) != 0 ? owner_->directory_mode : owner_->file_mode;
-    if (::fchown(file.number(), owner_->user, owner_->group) != 0
-        && ::fchown(file.number(), static_cast<uid_t>(-1), owner_->group) != 0)
+    if (::fchown(file.fd(), owner_->user, owner_->group) != 0
+        && ::fchown(file.fd(), static_cast<uid_t>(-1), owner_->group) != 0)
       return; // Somebody in none of its groups.
-    static_cast<void>(::fchmod(file.number(), mode));
+    static_cast<void>(::fchmod(file.fd(), mode));
   }
 
   std::optional<owner> owner_; ///< None: this process, or nobody yet.

@@ -25,18 +25,18 @@ std::string_view bytes_in(const Slice& x) {
   return {x.data(), x.size()};
 }
 
-std::optional<std::uint64_t> number_in(std::string_view record) {
+std::optional<std::uint64_t> write_number_of(std::string_view record) {
   const auto last = unseal<last_write>(last_write_key, record);
   return last ? std::optional{last->number} : std::nullopt;
 }
 
 /// Which writes a batch is: one, or one that was tried again with more in it.
-class numbers final : public rocksdb::WriteBatch::Handler {
+class write_number_reader final : public rocksdb::WriteBatch::Handler {
 public:
   Status PutCF(std::uint32_t, const Slice& key, const Slice& value) override {
     if (bytes_in(key) != last_write_key)
       return Status::OK();
-    if (const auto number = number_in(bytes_in(value))) {
+    if (const auto number = write_number_of(bytes_in(value))) {
       first = first != 0 ? first : *number;
       last = *number;
     }
@@ -53,16 +53,16 @@ public:
   std::uint64_t last = 0;
 };
 
-bool is_table(std::string_view name) {
+bool is_sst_file(std::string_view name) {
   constexpr std::string_view ending = ".sst";
   return name.size() > ending.size() && name.substr(name.size() - ending.size()) == ending;
 }
 
 /// Zero: it has none, or is half of one that a crash has left. None: it can't be read now.
 std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string& file) {
-  rocksdb::Options how;
-  how.env = env;
-  rocksdb::SstFileReader reader{how};
+  rocksdb::Options options;
+  options.env = env;
+  rocksdb::SstFileReader reader{options};
   if (const auto s = reader.Open(file); !s.ok())
     return s.IsCorruption() && !is_newer_format(s.ToString()) ? std::optional<std::uint64_t>{0}
                                                               : std::nullopt;
@@ -70,7 +70,8 @@ std::optional<std::uint64_t> last_write_in(rocksdb::Env* env, const std::string&
   at->Seek(Slice{last_write_key.data(), last_write_key.size()});
   if (!at->Valid())
     return at->status().ok() ? std::optional<std::uint64_t>{0} : std::nullopt;
-  return bytes_in(at->key()) == last_write_key ? number_in(bytes_in(at->value())).value_or(0) : 0;
+  return bytes_in(at->key()) == last_write_key ? write_number_of(bytes_in(at->value())).value_or(0)
+                                               : 0;
 }
 
 } // namespace
@@ -81,11 +82,11 @@ rocksdb_log_check::rocksdb_log_check(rocksdb::Env* env, const std::string& direc
     return; // There is no table yet, or the engine will say what it is.
   const auto folder = directory + '/';
   for (const auto& name : names) {
-    if (!is_table(name))
+    if (!is_sst_file(name))
       continue;
     const auto last = last_write_in(env, folder + name);
-    knows_ = knows_ && last;
-    last_ = std::max(last_, last.value_or(0));
+    can_check_ = can_check_ && last;
+    last_write_number_ = std::max(last_write_number_, last.value_or(0));
   }
 }
 
@@ -96,13 +97,13 @@ const char* rocksdb_log_check::Name() const {
 rocksdb::WalFilter::WalProcessingOption rocksdb_log_check::LogRecordFound(
   unsigned long long, const std::string&, const rocksdb::WriteBatch& batch, rocksdb::WriteBatch*,
   bool*) {
-  numbers found;
-  if (!knows_ || !batch.Iterate(&found).ok() || found.first == 0)
+  write_number_reader found;
+  if (!can_check_ || !batch.Iterate(&found).ok() || found.first == 0)
     return WalProcessingOption::kContinueProcessing; // Nothing is known against it.
-  gap_ = gap_ || found.first > last_ + 1;
-  if (gap_)
+  found_gap_ = found_gap_ || found.first > last_write_number_ + 1;
+  if (found_gap_)
     return WalProcessingOption::kCorruptedRecord;
-  last_ = std::max(last_, found.last);
+  last_write_number_ = std::max(last_write_number_, found.last);
   return WalProcessingOption::kContinueProcessing;
 }
 

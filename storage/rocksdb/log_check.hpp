@@ -31,9 +31,10 @@ public:
                                      bool* is_changed) override;
 
 private:
-  std::uint64_t last_ = 0; ///< Write that was found. Zero: none.
-  bool knows_ = true; ///< Else a table file can't be read now, and nothing is judged by the rest.
-  bool gap_ = false;
+  std::uint64_t last_write_number_ = 0; ///< Write that was found. Zero: none.
+  bool can_check_ = true; ///< Else a table file can't be read now, and nothing is judged by the
+                          ///< rest.
+  bool found_gap_ = false;
 };
 
 } // namespace quorate::storage

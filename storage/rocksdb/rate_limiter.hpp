@@ -32,7 +32,7 @@ public:
   using rocksdb::RateLimiter::Request;
   void Request(const std::int64_t bytes, const rocksdb::Env::IOPriority priority,
                rocksdb::Statistics* statistics) override {
-    const std::lock_guard guard{asking_};
+    const std::lock_guard guard{mutex_};
     for (auto left = bytes; left > 0;) {
       if (const auto wanted = bytes_per_second_.load(); wanted != limiter_->GetBytesPerSecond())
         limiter_->SetBytesPerSecond(wanted);
@@ -58,7 +58,7 @@ public:
 private:
   const std::unique_ptr<rocksdb::RateLimiter> limiter_;
   std::atomic<std::int64_t> bytes_per_second_;
-  std::mutex asking_; ///< Guards all requests to `limiter_`, and changes of its rate.
+  std::mutex mutex_; ///< Guards all requests to `limiter_`, and changes of its rate.
 };
 
 } // namespace quorate::storage

@@ -11,32 +11,32 @@ namespace quorate::storage {
 result<std::shared_ptr<rocksdb_threads>> make_threads() {
   try {
     return std::make_shared<rocksdb_threads>();
-  } catch (const std::exception& why) {
+  } catch (const std::exception& failure) {
     return make_error(errc::storage_unreadable,
-                      "the storage engine can't start a thread: " + std::string{why.what()});
+                      "the storage engine can't start a thread: " + std::string{failure.what()});
   }
 }
 
-rocksdb_threads::rocksdb_threads() : writing_(rocksdb::NewThreadPool(1)) {
+rocksdb_threads::rocksdb_threads() : flush_pool_(rocksdb::NewThreadPool(1)) {
   try {
-    merging_.reset(rocksdb::NewThreadPool(1));
+    compaction_pool_.reset(rocksdb::NewThreadPool(1));
   } catch (...) {
-    writing_->JoinAllThreads();
+    flush_pool_->JoinAllThreads();
     throw;
   }
 }
 
 /// A pool doesn't end by itself.
 rocksdb_threads::~rocksdb_threads() {
-  writing_->JoinAllThreads();
-  merging_->JoinAllThreads();
+  flush_pool_->JoinAllThreads();
+  compaction_pool_->JoinAllThreads();
 }
 
 namespace {
 
-class host final : public rocksdb::EnvWrapper {
+class engine_env final : public rocksdb::EnvWrapper {
 public:
-  host(std::unique_ptr<rocksdb::Env> of, std::shared_ptr<rocksdb_threads> threads)
+  engine_env(std::unique_ptr<rocksdb::Env> of, std::shared_ptr<rocksdb_threads> threads)
     : EnvWrapper(std::move(of)),
       threads_(std::move(threads)) {
     // Not by way of the older interface, which says less of what has failed.
@@ -79,9 +79,9 @@ private:
 
 } // namespace
 
-std::unique_ptr<rocksdb::Env> host_with(const std::shared_ptr<rocksdb::FileSystem>& files,
-                                        std::shared_ptr<rocksdb_threads> threads) {
-  return std::make_unique<host>(rocksdb::NewCompositeEnv(files), std::move(threads));
+std::unique_ptr<rocksdb::Env> make_env(const std::shared_ptr<rocksdb::FileSystem>& files,
+                                       std::shared_ptr<rocksdb_threads> threads) {
+  return std::make_unique<engine_env>(rocksdb::NewCompositeEnv(files), std::move(threads));
 }
 
 } // namespace quorate::storage

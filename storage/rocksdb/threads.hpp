@@ -24,17 +24,17 @@ public:
   rocksdb_threads& operator=(const rocksdb_threads&) = delete;
   ~rocksdb_threads();
 
-  rocksdb::ThreadPool& pool(rocksdb::Env::Priority of) noexcept {
-    return of == rocksdb::Env::HIGH ? *writing_ : *merging_;
+  rocksdb::ThreadPool& pool(rocksdb::Env::Priority priority) noexcept {
+    return priority == rocksdb::Env::HIGH ? *flush_pool_ : *compaction_pool_;
   }
 
 private:
-  std::unique_ptr<rocksdb::ThreadPool> writing_;
-  std::unique_ptr<rocksdb::ThreadPool> merging_;
+  std::unique_ptr<rocksdb::ThreadPool> flush_pool_;
+  std::unique_ptr<rocksdb::ThreadPool> compaction_pool_;
 };
 
 /// The operating system with those files, and these threads.
-std::unique_ptr<rocksdb::Env> host_with(const std::shared_ptr<rocksdb::FileSystem>& files,
-                                        std::shared_ptr<rocksdb_threads> threads);
+std::unique_ptr<rocksdb::Env> make_env(const std::shared_ptr<rocksdb::FileSystem>& files,
+                                       std::shared_ptr<rocksdb_threads> threads);
 
 } // namespace quorate::storage
