@@ -33,7 +33,7 @@ auto& state_of(Actor* actor) {
 }
 
 /// Of anybody's, but for those that CAF has for itself.
-inline std::size_t running_in(caf::actor_system& system) {
+inline std::size_t running_actor_count(caf::actor_system& system) {
   return system.registry().running();
 }
 

@@ -10,7 +10,7 @@
 namespace quorate::actors {
 namespace {
 
-TEST(a_snapshot_that_somebody_waits_for, waits_for_no_tick) {
+TEST(a_requested_snapshot, completes_without_a_tick) {
   deterministic_cluster c{1};
   c.grow(1, 1);
   auto client = c.nodes().client();

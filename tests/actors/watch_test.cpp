@@ -25,30 +25,30 @@ public:
     options.nodes = 1;
     auto started = local_cluster::start(options);
     EXPECT_TRUE(started && started->wait_for_members(1, std::chrono::seconds{30}));
-    on.emplace(std::move(*started));
-    client.emplace(on->client());
+    cluster.emplace(std::move(*started));
+    client.emplace(cluster->client());
   }
 
-  watch begin(const std::string& prefix) {
+  watch start_watch(const std::string& prefix) {
     std::promise<result<watch>> begun;
     client->watch(quorate::prefix(prefix), {},
                   [&](result<watch> x) { begun.set_value(std::move(x)); });
     return begun.get_future().get().value();
   }
 
-  std::optional<local_cluster> on;
+  std::optional<local_cluster> cluster;
   std::optional<quorate::client> client;
 };
 
 std::future<updates> next_of(watch& x) {
-  auto told = std::make_shared<std::promise<updates>>();
-  auto out = told->get_future();
-  x.next([told](updates all) { told->set_value(std::move(all)); });
+  auto promise = std::make_shared<std::promise<updates>>();
+  auto out = promise->get_future();
+  x.next([promise](updates all) { promise->set_value(std::move(all)); });
   return out;
 }
 
-TEST_F(event_loop_watch, brings_all_updates_that_are_there) {
-  auto jobs = begin("job/");
+TEST_F(event_loop_watch, delivers_available_updates) {
+  auto jobs = start_watch("job/");
   auto waits = next_of(jobs);
   EXPECT_EQ(waits.wait_for(std::chrono::milliseconds{50}), std::future_status::timeout);
   ASSERT_TRUE(client->put("job/1", "a"));
@@ -57,8 +57,8 @@ TEST_F(event_loop_watch, brings_all_updates_that_are_there) {
   EXPECT_EQ(first->front().events.at(0).now.value, "a");
 }
 
-TEST_F(event_loop_watch, says_when_it_has_told_everything_up_to_a_revision) {
-  auto jobs = begin("job/");
+TEST_F(event_loop_watch, reports_progress_up_to_a_requested_revision) {
+  auto jobs = start_watch("job/");
   const auto written = client->put("other", "a");
   ASSERT_TRUE(written);
   auto waits = next_of(jobs);
@@ -69,23 +69,23 @@ TEST_F(event_loop_watch, says_when_it_has_told_everything_up_to_a_revision) {
   EXPECT_GE(progress->front().at, *written);
 }
 
-TEST_F(event_loop_watch, refuses_a_second_question_before_the_first_is_answered) {
-  auto jobs = begin("job/");
+TEST_F(event_loop_watch, rejects_a_second_next_while_one_is_pending) {
+  auto jobs = start_watch("job/");
   auto first = next_of(jobs);
   EXPECT_EQ(next_of(jobs).get().error().code, errc::invalid_argument);
   ASSERT_TRUE(client->put("job/1", "a"));
   EXPECT_TRUE(first.get());
 }
 
-TEST_F(event_loop_watch, of_a_copy_says_when_it_may_be_old_and_goes_on_after_an_outage) {
+TEST_F(event_loop_watch, watched_map_reports_staleness_and_resumes_after_an_outage) {
   auto copy = watched_map::start(*client, prefix("flag/"));
   ASSERT_TRUE(copy);
-  ASSERT_TRUE(on->kill("n1"));
+  ASSERT_TRUE(cluster->kill("n1"));
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{30};
   while (copy->is_current() && std::chrono::steady_clock::now() < until)
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
   EXPECT_EQ(copy->is_current().error().code, errc::unreachable);
-  ASSERT_TRUE(on->restart("n1"));
+  ASSERT_TRUE(cluster->restart("n1"));
   const auto written = client->put("flag/dark", "on");
   ASSERT_TRUE(written);
   ASSERT_TRUE(copy->wait_for(*written, std::chrono::seconds{30}));
@@ -93,7 +93,7 @@ TEST_F(event_loop_watch, of_a_copy_says_when_it_may_be_old_and_goes_on_after_an_
   EXPECT_EQ(copy->get("flag/dark")->value, "on");
 }
 
-TEST_F(event_loop_watch, of_a_copy_can_be_waited_for_and_read_in_part) {
+TEST_F(event_loop_watch, watched_map_supports_waiting_for_changes_and_prefix_reads) {
   ASSERT_TRUE(client->put("flag/a/1", "x"));
   const auto copy = watched_map::start(*client, prefix("flag/"));
   ASSERT_TRUE(copy);
@@ -108,10 +108,10 @@ TEST_F(event_loop_watch, of_a_copy_can_be_waited_for_and_read_in_part) {
   EXPECT_EQ(copy->all().size(), 2U);
 }
 
-TEST_F(event_loop_watch, says_that_the_cluster_has_ended) {
-  auto jobs = begin("job/");
+TEST_F(event_loop_watch, reports_cluster_shutdown) {
+  auto jobs = start_watch("job/");
   auto waits = next_of(jobs);
-  on.reset();
+  cluster.reset();
   EXPECT_EQ(waits.get().error().code, errc::shutting_down);
 }
 

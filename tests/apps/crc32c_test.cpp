@@ -12,7 +12,7 @@ std::uint32_t sum_of(std::string_view bytes, std::uint32_t before = 0) {
   return crc32c(before, bytes.data(), bytes.size());
 }
 
-TEST(crc32c, is_that_of_the_standard) { // The second and third are of RFC 3720, B.4.
+TEST(crc32c, matches_the_standard_test_vectors) { // The second and third are of RFC 3720, B.4.
   if (!has_crc32c())
     GTEST_SKIP() << "this processor has no instruction for it";
   EXPECT_EQ(sum_of("123456789"), 0xe3069283U);
@@ -21,7 +21,7 @@ TEST(crc32c, is_that_of_the_standard) { // The second and third are of RFC 3720,
   EXPECT_EQ(sum_of(""), 0U);
 }
 
-TEST(crc32c, goes_on_from_what_was_before) {
+TEST(crc32c, can_be_computed_incrementally) {
   if (!has_crc32c())
     GTEST_SKIP() << "this processor has no instruction for it";
   constexpr std::string_view all = "a record of the log, of an odd length";

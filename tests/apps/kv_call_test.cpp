@@ -10,7 +10,7 @@ namespace quorate::app {
 
 namespace {
 
-TEST(kv_call, prints_the_answer_or_says_why_there_is_none) {
+TEST(kv_call, prints_the_result_or_the_error) {
   cluster_shape shape;
   shape.procedures["echo"] = [](procedure_call& call) { return '<' + call.input() + '>'; };
   shape.procedures["refuse"] = [](procedure_call&) -> result<std::string> {

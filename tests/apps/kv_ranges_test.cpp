@@ -39,7 +39,7 @@ TEST(kv_ranges, list_keys_and_values_in_order) {
             "other\n\"job\\x01\"\n");
 }
 
-TEST(kv_ranges, say_in_json_what_the_store_knows_of_a_key) {
+TEST(kv_ranges, include_key_metadata_in_json) {
   command_cluster quorate{1};
   const auto last = put_all(quorate, {{"a", "1"}, {"a", "2"}, {"b", "\xff"}, {"c", "3"}});
   const auto found = quorate.run({"kv", "get", "a", "--to", "z", "--limit", "2", "--json"})
@@ -58,7 +58,7 @@ TEST(kv_ranges, say_in_json_what_the_store_knows_of_a_key) {
   EXPECT_FALSE(alone["entries"][0].contains("value"));
 }
 
-TEST(kv_ranges, show_what_was_until_it_is_compacted) {
+TEST(kv_ranges, read_past_revisions_until_compaction) {
   command_cluster quorate{1};
   const auto first = put_all(quorate, {{"k", "old"}});
   const auto then = std::to_string(first);
@@ -85,7 +85,7 @@ TEST(kv_ranges, show_what_was_until_it_is_compacted) {
   EXPECT_EQ(quorate.run({"kv", "get", "k", "--rev", last}).out, "new");
 }
 
-TEST(kv_ranges, are_erased_as_a_whole_and_all_keys_only_if_that_is_meant) {
+TEST(kv_ranges, erase_all_keys_only_with_confirmation) {
   command_cluster quorate{1};
   put_all(quorate, {{"a/1", "x"}, {"a/2", "y"}, {"b", "z"}});
   const auto erased = quorate.run({"kv", "erase", "a/", "--prefix", "--previous", "--json"})
@@ -93,25 +93,25 @@ TEST(kv_ranges, are_erased_as_a_whole_and_all_keys_only_if_that_is_meant) {
   EXPECT_EQ(erased["count"], 2);
   EXPECT_EQ(erased["previous"][1]["value"], "y");
   EXPECT_EQ(quorate.run({"kv", "ls"}).out, "b\n");
-  for (const auto& words : {std::vector<std::string>{"kv", "erase", "", "--prefix"},
-                            std::vector<std::string>{"kv", "erase", "", "--to", ""},
-                            std::vector<std::string>{"kv", "erase", ""}})
-    EXPECT_EQ(quorate.run(words).code, exit_usage);
+  for (const auto& args : {std::vector<std::string>{"kv", "erase", "", "--prefix"},
+                           std::vector<std::string>{"kv", "erase", "", "--to", ""},
+                           std::vector<std::string>{"kv", "erase", ""}})
+    EXPECT_EQ(quorate.run(args).code, exit_usage);
   EXPECT_EQ(quorate.run({"kv", "ls"}).out, "b\n");
   EXPECT_THAT(quorate.run({"kv", "erase", "", "--prefix", "--all"}).out, HasSubstr("1 key erased"));
   EXPECT_EQ(quorate.run({"kv", "ls", "--count-only"}).out, "0\n");
 }
 
-TEST(kv_ranges, that_no_cluster_is_needed_to_refuse) {
+TEST(kv_ranges, reject_invalid_arguments_without_connecting) {
   command_line quorate;
   quorate.connect = [](const remote_options&) -> result<std::unique_ptr<cluster_access>> {
     ADD_FAILURE() << "it connects";
     return make_error(errc::unreachable);
   };
-  const auto refused = [&](const std::vector<std::string>& words, const char* sentence) {
-    const auto ended = quorate.run(words);
+  const auto refused = [&](const std::vector<std::string>& args, const char* message) {
+    const auto ended = quorate.run(args);
     EXPECT_EQ(ended.code, exit_usage) << ended;
-    EXPECT_THAT(ended.err, HasSubstr(sentence));
+    EXPECT_THAT(ended.err, HasSubstr(message));
   };
   refused({"kv", "get", "a", "--prefix", "--to", "b"}, "--prefix and --to are mutually exclusive");
   refused({"kv", "get", "b", "--to", "a"}, "--to must be a key after 'b'");

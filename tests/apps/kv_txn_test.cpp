@@ -20,50 +20,50 @@ result<txn> read_lines(const std::string& text) {
 }
 
 TEST(txn_lines, have_comparisons_and_two_branches) {
-  const auto what = read_lines("# A comment is no part.\n"
-                               "version(job/7) = 0\n"
-                               "mod(\"a b\") != \"17\"\n"
-                               "value('a)') > x\n"
-                               "lease(k)=7F\r\n"
-                               "create(job/ --prefix) < 9\n"
-                               "\n"
-                               "put job/7 \"n\\x001\" --previous\n"
-                               "del waiting/ --prefix\n"
-                               "\n"
-                               "get job/7 --limit 3\n");
-  ASSERT_TRUE(what) << what.error().message;
-  ASSERT_EQ(what->when.size(), 5U);
-  EXPECT_EQ(what->when[0].field, compared_field::version);
-  EXPECT_EQ(what->when[1].keys.from, "a b");
-  EXPECT_EQ(what->when[1].how, relation::unequal);
-  EXPECT_EQ(what->when[1].number, 17U);
-  EXPECT_EQ(what->when[2].keys.from, "a)");
-  EXPECT_EQ(what->when[2].value, "x");
-  EXPECT_EQ(what->when[3].number, 0x7FU);
-  EXPECT_EQ(what->when[4].keys.to, "job0");
-  ASSERT_EQ(what->then.size(), 2U);
-  const auto& put = std::get<put_request>(what->then[0]);
+  const auto parsed = read_lines("# A comment is no part.\n"
+                                 "version(job/7) = 0\n"
+                                 "mod(\"a b\") != \"17\"\n"
+                                 "value('a)') > x\n"
+                                 "lease(k)=7F\r\n"
+                                 "create(job/ --prefix) < 9\n"
+                                 "\n"
+                                 "put job/7 \"n\\x001\" --previous\n"
+                                 "del waiting/ --prefix\n"
+                                 "\n"
+                                 "get job/7 --limit 3\n");
+  ASSERT_TRUE(parsed) << parsed.error().message;
+  ASSERT_EQ(parsed->when.size(), 5U);
+  EXPECT_EQ(parsed->when[0].field, compared_field::version);
+  EXPECT_EQ(parsed->when[1].keys.from, "a b");
+  EXPECT_EQ(parsed->when[1].how, relation::unequal);
+  EXPECT_EQ(parsed->when[1].number, 17U);
+  EXPECT_EQ(parsed->when[2].keys.from, "a)");
+  EXPECT_EQ(parsed->when[2].value, "x");
+  EXPECT_EQ(parsed->when[3].number, 0x7FU);
+  EXPECT_EQ(parsed->when[4].keys.to, "job0");
+  ASSERT_EQ(parsed->then.size(), 2U);
+  const auto& put = std::get<put_request>(parsed->then[0]);
   EXPECT_EQ(put.value, std::string("n\0"
                                    "1",
                                    3));
   EXPECT_TRUE(put.previous);
-  EXPECT_EQ(std::get<erase_request>(what->then[1]).keys.to, "waiting0");
-  ASSERT_EQ(what->otherwise.size(), 1U);
-  EXPECT_EQ(std::get<range_request>(what->otherwise[0]).how.limit, 3U);
+  EXPECT_EQ(std::get<erase_request>(parsed->then[1]).keys.to, "waiting0");
+  ASSERT_EQ(parsed->otherwise.size(), 1U);
+  EXPECT_EQ(std::get<range_request>(parsed->otherwise[0]).how.limit, 3U);
 }
 
-TEST(txn_lines, without_comparisons_begin_with_an_empty_one) {
-  const auto what = read_lines("\xef\xbb\xbf\nput a b\n\n\n\n");
-  ASSERT_TRUE(what) << what.error().message;
-  EXPECT_TRUE(what->when.empty());
-  EXPECT_EQ(what->then.size(), 1U);
+TEST(txn_lines, start_with_an_empty_line_if_there_are_no_comparisons) {
+  const auto parsed = read_lines("\xef\xbb\xbf\nput a b\n\n\n\n");
+  ASSERT_TRUE(parsed) << parsed.error().message;
+  EXPECT_TRUE(parsed->when.empty());
+  EXPECT_EQ(parsed->then.size(), 1U);
 }
 
-TEST(txn_lines, that_are_wrong_are_named) {
-  const auto refused = [](const std::string& text, const char* sentence) {
-    const auto what = read_lines(text);
-    ASSERT_FALSE(what) << text;
-    EXPECT_THAT(what.error().message, HasSubstr(sentence));
+TEST(txn_lines, report_syntax_errors) {
+  const auto refused = [](const std::string& text, const char* message) {
+    const auto parsed = read_lines(text);
+    ASSERT_FALSE(parsed) << text;
+    EXPECT_THAT(parsed.error().message, HasSubstr(message));
   };
   refused("put a b\n", "line 1: a comparison starts with value(");
   refused("size(a) = 1\n", "line 1: a comparison starts with");
@@ -86,7 +86,7 @@ TEST(txn_lines, that_are_wrong_are_named) {
   refused("\n\n\nget a\n", "has three parts");
 }
 
-TEST(kv_txn, takes_one_of_two_branches_as_a_whole) {
+TEST(kv_txn, runs_one_branch_atomically) {
   command_cluster quorate{1};
   const std::string
     claim = "version(job/7) = 0\n\nput job/7 n1\nput busy/n1 7\nget busy/ --prefix\n\n"
@@ -104,7 +104,7 @@ TEST(kv_txn, takes_one_of_two_branches_as_a_whole) {
                           + "\njob/7 n1\n1\n");
 }
 
-TEST(kv_txn, shows_what_it_replaces_and_erases) {
+TEST(kv_txn, prints_previous_values) {
   command_cluster quorate{1};
   quorate.run({"kv", "put", "a", "1"});
   quorate.run({"kv", "put", "b", "2"});
@@ -116,7 +116,7 @@ TEST(kv_txn, shows_what_it_replaces_and_erases) {
   EXPECT_EQ(quorate.run({"kv", "get", "a"}).out, "3");
 }
 
-TEST(kv_txn, from_a_file_that_is_not_there_is_refused) {
+TEST(kv_txn, rejects_an_unreadable_file) {
   command_line quorate;
   const auto refused = quorate.run({"kv", "txn", "/nowhere/claim.txt"});
   EXPECT_EQ(refused.code, exit_usage) << refused;
@@ -133,7 +133,7 @@ TEST(kv_txn, refuses_steps_that_can_never_run_and_takes_indented_comments) {
   EXPECT_EQ(quorate.run({"kv", "txn"}, "  # A comment.\n\n  put a 1\n\n\n").code, exit_ok);
 }
 
-TEST(kv_txn, may_delete_from_a_key_on_and_put_one_of_those_keys) {
+TEST(kv_txn, allows_a_put_within_an_open_ended_delete) {
   command_cluster quorate{1};
   quorate.run({"kv", "txn"}, "\nput x 1\nput y 1\n");
   const auto replaced = quorate.run({"kv", "txn"}, "\nerase '' --prefix --all\nput y 2\n");

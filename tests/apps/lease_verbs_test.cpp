@@ -37,7 +37,7 @@ TEST(kv_lease, is_granted_shown_kept_alive_and_revoked) {
   EXPECT_EQ(quorate.run({"kv", "lease", "show", id, "--json"}).object()["ttl_ms"], 0);
 }
 
-TEST(kv_lock, runs_a_command_that_knows_its_token_and_ends_as_that_does) {
+TEST(kv_lock, passes_the_token_and_returns_the_commands_exit_code) {
   command_cluster quorate{1};
   EXPECT_EQ(quorate.run({"kv", "lock", "job", "true"}).code, exit_ok);
   EXPECT_EQ(quorate
@@ -60,13 +60,13 @@ outcome run_while_held(const std::string& name, const std::vector<std::string>& 
   return quorate.run(command);
 }
 
-TEST(kv_lock, that_others_hold_is_waited_for_as_long_as_wanted) {
+TEST(kv_lock, times_out_while_another_client_holds_the_lock) {
   const auto late = run_while_held("job", {"kv", "lock", "job", "--wait", "200ms", "true"});
   EXPECT_EQ(late.code, exit_failed) << late;
   EXPECT_THAT(late.err, HasSubstr("another client holds the lock"));
 }
 
-TEST(kv_elect, that_others_have_won_ends_as_a_lock_that_they_hold) {
+TEST(kv_elect, times_out_while_another_client_leads) {
   const auto late = run_while_held("scheduler",
                                    {"kv", "elect", "scheduler", "n2", "--wait", "200ms"});
   EXPECT_EQ(late.code, exit_failed) << late;
@@ -90,19 +90,19 @@ outcome run_until_lost(const std::vector<std::string>& command) {
   return running.get();
 }
 
-TEST(kv_lock, that_is_lost_ends_its_command) {
+TEST(kv_lock, terminates_the_command_when_the_lock_is_lost) {
   const auto ended = run_until_lost({"sleep", "60"});
   EXPECT_EQ(ended.code, 128 + 15) << ended;
   EXPECT_THAT(ended.err, HasSubstr("'job' is lost"));
 }
 
-TEST(kv_lock, that_is_lost_never_ends_well) {
+TEST(kv_lock, never_exits_with_0_after_losing_the_lock) {
   const auto ended = run_until_lost(
     {"sh", "-c", "trap 'exit 0' TERM; while :; do sleep 0.01; done"});
   EXPECT_NE(ended.code, exit_ok) << "'kv lock job -- this && that' would go on";
 }
 
-TEST(whoever_waits_for_its_turn, ends_with_5_where_nobody_could_tell_whose_it_is) {
+TEST(kv_lock, reports_an_unreachable_cluster_instead_of_contention) {
   command_cluster quorate{1, {true, 3s}};
   auto store = quorate.nodes().client();
   const auto held = store.lock("job");
@@ -114,13 +114,13 @@ TEST(whoever_waits_for_its_turn, ends_with_5_where_nobody_could_tell_whose_it_is
   EXPECT_EQ(never.code, exit_unreachable) << never;
 }
 
-TEST(kv_elect, says_who_is_elected) {
+TEST(kv_elect, prints_the_current_leader) {
   command_cluster quorate{1};
   EXPECT_EQ(quorate.run({"kv", "elect", "scheduler", "--once"}).code, exit_failed);
-  lock_options how;
-  how.value = "n1:80";
+  lock_options options;
+  options.value = "n1:80";
   auto store = quorate.nodes().client();
-  const auto held = store.lock("scheduler", how);
+  const auto held = store.lock("scheduler", options);
   ASSERT_TRUE(held);
   EXPECT_EQ(quorate.run({"kv", "elect", "scheduler", "--once"}).out,
             std::to_string(held->token().value) + " n1:80\n");

@@ -28,53 +28,53 @@ result<std::string> run_shell(const std::string& script, const std::string& inpu
     {{"sh", "-c", script}, {{"ADDED", "a b"}}, input, [] { return true; }, {}});
 }
 
-std::string reason_of(const std::string& script) {
+std::string failure_message_of(const std::string& script) {
   const auto done = run_shell(script);
   return done ? "it ended well" : done.error().message;
 }
 
-TEST(a_jobs_command, hands_on_what_it_prints_byte_by_byte) {
+TEST(run_job_command, returns_the_exact_output) {
   const std::string bytes{"\0\xFF\n", 3};
   EXPECT_EQ(run_shell("cat; printf \"$ADDED\"", bytes).value(), bytes + "a b");
   EXPECT_EQ(run_shell("exec >&- 2>&-; sleep 0.2").value(), "");
 }
 
-TEST(a_jobs_command, that_fails_gives_a_summary_and_its_standard_error) {
-  EXPECT_EQ(reason_of("echo 'no route' >&2; echo 'to  host' >&2; exit 3"),
+TEST(run_job_command, reports_a_summary_and_standard_error_on_failure) {
+  EXPECT_EQ(failure_message_of("echo 'no route' >&2; echo 'to  host' >&2; exit 3"),
             "it exited with code 3: no route to host\nno route\nto  host\n");
-  EXPECT_EQ(reason_of("exit 4"), "it exited with code 4");
-  EXPECT_EQ(reason_of("kill -9 $$"), "it exited with code 137");
+  EXPECT_EQ(failure_message_of("exit 4"), "it exited with code 4");
+  EXPECT_EQ(failure_message_of("kill -9 $$"), "it exited with code 137");
   EXPECT_THAT(
     run_job_command({{"/no/such/command"}, {}, {}, [] { return true; }, {}}).error().message,
     HasSubstr("can't be started"));
 }
 
-TEST(a_jobs_command, may_print_1_MiB) {
+TEST(run_job_command, limits_the_output_to_1_MiB) {
   EXPECT_EQ(run_shell("head -c 1048576 /dev/zero").value().size(), job_output_max);
-  EXPECT_EQ(reason_of("head -c 1048577 /dev/zero"), "it printed more than 1 MiB");
-  EXPECT_EQ(reason_of("yes"), "it printed more than 1 MiB");
+  EXPECT_EQ(failure_message_of("head -c 1048577 /dev/zero"), "it printed more than 1 MiB");
+  EXPECT_EQ(failure_message_of("yes"), "it printed more than 1 MiB");
 }
 
-TEST(a_jobs_command, is_over_when_it_ends_whatever_it_leaves_behind) {
+TEST(run_job_command, does_not_wait_for_background_processes) {
   const auto begun = std::chrono::steady_clock::now();
   EXPECT_EQ(run_shell("sleep 30 & echo left").value(), "left\n");
   EXPECT_LT(std::chrono::steady_clock::now() - begun, 25s);
 }
 
-TEST(a_jobs_command, ends_with_all_that_it_has_started_when_it_must) {
-  std::atomic<int> looks{0};
+TEST(run_job_command, terminates_the_process_group_on_cancellation) {
+  std::atomic<int> polls{0};
   const auto begun = std::chrono::steady_clock::now();
   const auto done = run_job_command(
-    {{"sh", "-c", "sh -c 'sleep 60; true'; true"}, {}, {}, [&] { return ++looks < 3; }, {}});
+    {{"sh", "-c", "sh -c 'sleep 60; true'; true"}, {}, {}, [&] { return ++polls < 3; }, {}});
   EXPECT_FALSE(done);
   EXPECT_LT(std::chrono::steady_clock::now() - begun, 9s) << "the last of them had to be killed";
 }
 
-TEST(a_jobs_command, includes_the_output_that_its_children_write_shortly_after_it) {
+TEST(run_job_command, includes_late_output_of_child_processes) {
   EXPECT_EQ(run_shell("(sleep 0.2; echo late) &").value(), "late\n");
 }
 
-TEST(a_jobs_command, that_is_interrupted_has_failed_even_if_it_exits_with_0) {
+TEST(run_job_command, fails_an_interrupted_command_that_exits_with_0) {
   std::atomic<bool> is_ready{false};
   const auto done = run_job_command({{"sh", "-c", "trap 'exit 0' TERM; echo >&2; sleep 60 & wait"},
                                      {},
@@ -94,7 +94,7 @@ TEST(times, are_rfc_3339_with_an_offset_or_unix_seconds) {
     EXPECT_FALSE(parse_time(wrong)) << wrong;
 }
 
-TEST(last_words, are_the_end_of_a_long_text_in_one_line) {
+TEST(stderr_summary, keeps_the_tail_on_one_line) {
   EXPECT_EQ(stderr_summary(" a\r\n\tb \n"), "a b");
   EXPECT_EQ(stderr_summary(std::string(5'000, 'x')).size(), 1'000U);
   std::string umlauts;
@@ -122,9 +122,9 @@ TEST(queue_verbs, add_show_and_cancel_jobs) {
   EXPECT_EQ(quorate.run({"queue", "add", "mails", "later", "x", "--delay", "1h"}).code, exit_ok);
   EXPECT_THAT(quorate.run({"queue", "ls", "mails"}).out,
               AllOf(HasSubstr("a b    -3        0         -"), HasSubstr(" UTC  x\n")));
-  const auto one = quorate.run({"queue", "ls", "mails", "waiting", "--limit", "1", "--json"});
-  EXPECT_EQ(one.object()["jobs"].size(), 1U) << one;
-  EXPECT_EQ(one.object()["more"], true);
+  const auto limited = quorate.run({"queue", "ls", "mails", "waiting", "--limit", "1", "--json"});
+  EXPECT_EQ(limited.object()["jobs"].size(), 1U) << limited;
+  EXPECT_EQ(limited.object()["more"], true);
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "a b"}).out, "cancelled.\n");
   EXPECT_EQ(quorate.run({"queue", "cancel", "mails", "a b"}).code, exit_failed);
   EXPECT_EQ(quorate.run({"queue", "retry", "mails", "later"}).code, exit_failed);
@@ -165,7 +165,7 @@ TEST(queue_work, gives_each_job_to_a_command_and_records_what_it_prints) {
               HasSubstr(R"("result":"x")"));
 }
 
-TEST(queue_work, ends_the_command_of_a_job_that_is_cancelled) {
+TEST(queue_work, terminates_the_command_of_a_cancelled_job) {
   command_cluster quorate{1};
   auto jobs = queue{quorate.nodes().client(), "mails"};
   ASSERT_TRUE(jobs.add("long", ""));

@@ -15,14 +15,14 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
-TEST(shards_verb, shows_who_has_which_part) {
+TEST(shards_verb, shows_the_owner_of_each_shard) {
   command_cluster quorate{1};
   EXPECT_EQ(quorate.run({"shards"}).out, "NAME  SHARDS  SETTLED  MOVING  WAITING  PROCESSES\n");
   EXPECT_EQ(quorate.run({"shards", "feeds"}).code, exit_refused);
-  shards_options how;
-  how.count = 8;
-  how.value = "10.0.0.1:80";
-  const auto feeds = shards::join(quorate.nodes().client(), "feeds", {}, how);
+  shards_options options;
+  options.count = 8;
+  options.value = "10.0.0.1:80";
+  const auto feeds = shards::join(quorate.nodes().client(), "feeds", {}, options);
   ASSERT_TRUE(feeds);
   while (feeds->mine().size() < 8)
     std::this_thread::sleep_for(1ms);

@@ -14,7 +14,7 @@ namespace {
 
 using testing::ElementsAre;
 
-local_cluster cluster_with_a_copier() {
+local_cluster cluster_with_copy_procedure() {
   local_cluster_options options;
   options.nodes = 3;
   options.deadline = patience;
@@ -29,30 +29,30 @@ local_cluster cluster_with_a_copier() {
 }
 
 /// Ann may read and write `shop/`.
-class with_rights : public testing::Test {
+class with_auth_enabled : public testing::Test {
 protected:
-  with_rights() {
-    EXPECT_EQ(rights.enable().error().code, errc::unknown_user);
+  with_auth_enabled() {
+    EXPECT_EQ(access.enable().error().code, errc::unknown_user);
     EXPECT_TRUE(
-      rights.add_user("root") && rights.grant_role("root", "root") && rights.add_role("shop")
-      && rights.grant("shop", {access_mode::read_write, prefix("shop/")}) && rights.add_user("ann")
-      && rights.grant_role("ann", "shop") && trusted.put("secret", "s") && rights.enable());
+      access.add_user("root") && access.grant_role("root", "root") && access.add_role("shop")
+      && access.grant("shop", {access_mode::read_write, prefix("shop/")}) && access.add_user("ann")
+      && access.grant_role("ann", "shop") && trusted.put("secret", "s") && access.enable());
   }
 
   token_state find(const std::string& token) const {
     std::promise<token_state> found;
-    rights.find_token(token,
+    access.find_token(token,
                       [&found](const result<token_state>& x) { found.set_value(x.value()); });
     return found.get_future().get();
   }
 
-  local_cluster nodes = cluster_with_a_copier();
+  local_cluster nodes = cluster_with_copy_procedure();
   client trusted = nodes.client();
-  access_control rights{trusted};
+  access_control access{trusted};
   client ann = trusted.on_behalf_of({proof::certificate, "ann", 0, false});
 };
 
-TEST_F(with_rights, a_user_has_its_keys_and_no_others) {
+TEST_F(with_auth_enabled, a_user_can_access_only_permitted_keys) {
   EXPECT_TRUE(ann.put("shop/a", "1"));
   EXPECT_EQ(ann.range(prefix("shop/")).value().entries.size(), 1U);
   EXPECT_EQ(ann.put("secret", "mine").error().code, errc::not_authorised);
@@ -64,72 +64,72 @@ TEST_F(with_rights, a_user_has_its_keys_and_no_others) {
             errc::not_authorised);
   EXPECT_TRUE(ann.lock("shop/door"));
   EXPECT_EQ(ann.lock("door").error().code, errc::not_authorised);
-  ASSERT_TRUE(rights.disable());
+  ASSERT_TRUE(access.disable());
   EXPECT_EQ(ann.get("secret").value()->value, "s");
 }
 
-TEST_F(with_rights, a_procedure_has_the_rights_of_its_caller) {
+TEST_F(with_auth_enabled, a_procedure_has_the_permissions_of_its_caller) {
   EXPECT_EQ(ann.call("copy", "secret").error().code, errc::not_authorised);
   EXPECT_FALSE(trusted.get("shop/copy").value());
   EXPECT_TRUE(ann.call("copy", "shop/a"));
   EXPECT_EQ(trusted.call("copy", "secret").value().answer, "s");
 }
 
-TEST_F(with_rights, a_watch_ends_with_its_right_and_gets_nothing_from_after) {
+TEST_F(with_auth_enabled, revoking_a_permission_cancels_the_watch_before_later_events) {
   auto watching = ann.watch(prefix("shop/")).value();
-  ASSERT_TRUE(rights.add_role("unrelated") && trusted.put("shop/before", "1"));
+  ASSERT_TRUE(access.add_role("unrelated") && trusted.put("shop/before", "1"));
   EXPECT_TRUE(watching.next());
-  ASSERT_TRUE(rights.revoke("shop", prefix("shop/")) && trusted.put("shop/after", "2"));
+  ASSERT_TRUE(access.revoke("shop", prefix("shop/")) && trusted.put("shop/after", "2"));
   EXPECT_EQ(watching.next().error().code, errc::not_authorised);
 }
 
-TEST_F(with_rights, a_user_sees_itself_and_changes_nothing) {
-  const access_control of_ann{ann};
-  EXPECT_THAT(of_ann.roles_of("ann").value(), ElementsAre("shop"));
-  EXPECT_EQ(of_ann.permissions_of("shop").value().at(0).keys.to, "shop0");
-  EXPECT_EQ(of_ann.users().error().code, errc::not_authorised);
-  EXPECT_EQ(of_ann.grant_role("ann", "root").error().code, errc::not_authorised);
-  EXPECT_EQ(of_ann.check_password("root", "guess").error().code, errc::not_authorised);
-  EXPECT_EQ(of_ann.issue_token({proof::password, "root", 99, false}, patience).error().code,
+TEST_F(with_auth_enabled, a_user_can_read_its_own_roles_but_not_administer_auth) {
+  const access_control as_ann{ann};
+  EXPECT_THAT(as_ann.roles_of("ann").value(), ElementsAre("shop"));
+  EXPECT_EQ(as_ann.permissions_of("shop").value().at(0).keys.to, "shop0");
+  EXPECT_EQ(as_ann.users().error().code, errc::not_authorised);
+  EXPECT_EQ(as_ann.grant_role("ann", "root").error().code, errc::not_authorised);
+  EXPECT_EQ(as_ann.check_password("root", "guess").error().code, errc::not_authorised);
+  EXPECT_EQ(as_ann.issue_token({proof::password, "root", 99, false}, patience).error().code,
             errc::not_authorised);
 }
 
-TEST_F(with_rights, a_token_stands_for_a_password_until_that_is_changed) {
-  EXPECT_EQ(rights.check_password("ann", "").error().code, errc::wrong_password);
-  ASSERT_TRUE(rights.set_password("ann", password_hash::of("open sesame").value()));
-  EXPECT_EQ(rights.check_password("ann", "open").error().code, errc::wrong_password);
-  EXPECT_EQ(rights.check_password("ann", std::string{"open sesame\0x", 13}).error().code,
+TEST_F(with_auth_enabled, changing_a_password_invalidates_its_tokens) {
+  EXPECT_EQ(access.check_password("ann", "").error().code, errc::wrong_password);
+  ASSERT_TRUE(access.set_password("ann", password_hash::of("open sesame").value()));
+  EXPECT_EQ(access.check_password("ann", "open").error().code, errc::wrong_password);
+  EXPECT_EQ(access.check_password("ann", std::string{"open sesame\0x", 13}).error().code,
             errc::wrong_password);
-  const auto holder = rights.check_password("ann", "open sesame").value();
-  const auto token = rights.issue_token(holder, std::chrono::minutes{5}).value();
+  const auto holder = access.check_password("ann", "open sesame").value();
+  const auto token = access.issue_token(holder, std::chrono::minutes{5}).value();
   EXPECT_EQ(find(token).holder.user, "ann");
   EXPECT_TRUE(trusted.on_behalf_of(holder).put("shop/a", "1"));
-  ASSERT_TRUE(rights.set_password("ann", {}));
+  ASSERT_TRUE(access.set_password("ann", {}));
   EXPECT_EQ(find(token).holder.by, proof::invalid);
   EXPECT_EQ(trusted.on_behalf_of(holder).put("shop/a", "2").error().code, errc::invalid_token);
 }
 
-TEST_F(with_rights, a_hash_of_etcd_is_taken) {
+TEST_F(with_auth_enabled, accepts_a_password_hash_from_etcd) {
   // What Go's bcrypt, by which etcd hashes, has made of "secret".
-  ASSERT_TRUE(rights.set_password(
+  ASSERT_TRUE(access.set_password(
     "ann",
     password_hash::parse("$2a$10$3ub8.xCysDWuA67j0xuxquSua.HyRmPAUxSxAxbuyE7rXgwJ77kHe").value()));
-  EXPECT_TRUE(rights.check_password("ann", "secret"));
+  EXPECT_TRUE(access.check_password("ann", "secret"));
   EXPECT_FALSE(password_hash::parse("secret"));
   EXPECT_FALSE(password_hash::parse("$2a$31$" + std::string(53, '.'))) << "it would take days";
   EXPECT_FALSE(password_hash::of(std::string(73, 'x')));
 }
 
-TEST(a_login, takes_72_bytes_of_a_longer_password_and_never_an_empty_one) {
+TEST(a_login, truncates_passwords_to_72_bytes_and_rejects_empty_ones) {
   auto cluster = local_cluster::start().value();
-  const access_control rights{cluster.client()};
+  const access_control access{cluster.client()};
   const std::string longest(72, 'x');
-  ASSERT_TRUE(rights.add_user("root", password_hash::of(longest).value())
-              && rights.add_user("bob", password_hash::of("").value())
-              && rights.grant_role("root", "root") && rights.enable());
-  EXPECT_TRUE(rights.check_password("root", longest + "as etcd ignores this"));
-  EXPECT_EQ(rights.check_password("root", longest.substr(1)).error().code, errc::wrong_password);
-  EXPECT_EQ(rights.check_password("bob", "").error().code, errc::wrong_password);
+  ASSERT_TRUE(access.add_user("root", password_hash::of(longest).value())
+              && access.add_user("bob", password_hash::of("").value())
+              && access.grant_role("root", "root") && access.enable());
+  EXPECT_TRUE(access.check_password("root", longest + "as etcd ignores this"));
+  EXPECT_EQ(access.check_password("root", longest.substr(1)).error().code, errc::wrong_password);
+  EXPECT_EQ(access.check_password("bob", "").error().code, errc::wrong_password);
 }
 
 } // namespace

@@ -13,14 +13,14 @@ namespace quorate::network {
 namespace {
 
 /// One node; the user `billing` has the role `billing`, which allows nothing yet.
-class a_certified_client : public testing::Test {
+class a_client_with_a_certificate : public testing::Test {
 protected:
-  a_certified_client() {
+  a_client_with_a_certificate() {
     EXPECT_TRUE(member.provision(quick_policy())
                 && member.wait_until_joined(std::chrono::minutes{1}));
-    EXPECT_TRUE(rights.add_user("root") && rights.grant_role("root", "root")
-                && rights.add_user("billing") && rights.add_role("billing")
-                && rights.grant_role("billing", "billing"));
+    EXPECT_TRUE(access.add_user("root") && access.grant_role("root", "root")
+                && access.add_user("billing") && access.add_role("billing")
+                && access.grant_role("billing", "billing"));
   }
 
   node start() const {
@@ -35,22 +35,22 @@ protected:
   }
   void grant(const std::vector<permission>& all) const {
     for (const auto& each : all)
-      ASSERT_TRUE(rights.grant("billing", each));
+      ASSERT_TRUE(access.grant("billing", each));
   }
 
   const certificate_files files;
   node member = start();
-  access_control rights{member.client()};
+  access_control access{member.client()};
 };
 
-TEST_F(a_certified_client, is_the_user_of_its_name_whoever_it_says_it_is) {
+TEST_F(a_client_with_a_certificate, acts_as_its_certificate_user_and_cannot_impersonate) {
   auto outside = connect("billing");
   auto billing = outside.client();
   EXPECT_TRUE(billing.put("other", "while rights are off"));
   EXPECT_EQ(access_control{billing}.grant_role("billing", "root").error().code,
             errc::not_authorised);
   grant({{access_mode::read_write, prefix("bills/")}});
-  ASSERT_TRUE(rights.enable());
+  ASSERT_TRUE(access.enable());
   EXPECT_TRUE(billing.put("bills/1", "x"));
   EXPECT_EQ(billing.get("other").error().code, errc::not_authorised);
   EXPECT_EQ(billing.on_behalf_of({}).put("other", "x").error().code, errc::not_authorised);
@@ -60,30 +60,30 @@ TEST_F(a_certified_client, is_the_user_of_its_name_whoever_it_says_it_is) {
   EXPECT_EQ(connect("stranger").client().put("bills/1", "y").error().code, errc::not_authorised);
 }
 
-TEST_F(a_certified_client, calls_shards_for_as_long_as_it_may_read_their_keys) {
+TEST_F(a_client_with_a_certificate, can_call_shards_only_with_read_permission) {
   grant(permissions_for_shards("carts"));
-  ASSERT_TRUE(rights.enable());
-  shard_callbacks work;
-  work.on_call = [](incoming_call x) { x.answer("for " + std::string{x.caller()}); };
-  const auto holder = shards::join(member.client(), "carts", work).value();
+  ASSERT_TRUE(access.enable());
+  shard_callbacks callbacks;
+  callbacks.on_call = [](incoming_call x) { x.answer("for " + std::string{x.caller()}); };
+  const auto owner = shards::join(member.client(), "carts", callbacks).value();
   auto outside = connect("billing");
   shards_options only_calls;
   only_calls.weight = 0;
   const auto carts = shards::join(outside.client(), "carts", {}, only_calls).value();
   EXPECT_EQ(carts.call("k", "").value(), "for billing");
   EXPECT_EQ(shards::join(outside.client(), "others", {}).error().code, errc::not_authorised);
-  ASSERT_TRUE(rights.revoke_role("billing", "billing"));
+  ASSERT_TRUE(access.revoke_role("billing", "billing"));
   EXPECT_TRUE(eventually([&] {
     const auto answer = carts.call("k", ""); // The holder may not have heard of it yet.
     return !answer && answer.error().code == errc::not_authorised;
   }));
-  ASSERT_TRUE(rights.grant_role("billing", "billing"));
+  ASSERT_TRUE(access.grant_role("billing", "billing"));
   EXPECT_TRUE(eventually([&] { return static_cast<bool>(carts.call("k", "")); }));
 }
 
-TEST_F(a_certified_client, uses_the_queue_that_it_was_granted) {
+TEST_F(a_client_with_a_certificate, uses_the_queue_that_it_was_granted) {
   grant(permissions_for_queue("mails"));
-  ASSERT_TRUE(rights.enable());
+  ASSERT_TRUE(access.enable());
   auto outside = connect("billing");
   queue mails{outside.client(), "mails"};
   ASSERT_TRUE(mails.add("first", "x"));
@@ -96,8 +96,8 @@ TEST_F(a_certified_client, uses_the_queue_that_it_was_granted) {
             errc::not_authorised);
 }
 
-TEST_F(a_certified_client, sees_status_and_members_but_no_more) {
-  ASSERT_TRUE(rights.enable());
+TEST_F(a_client_with_a_certificate, sees_status_and_members_but_no_more) {
+  ASSERT_TRUE(access.enable());
   auto outside = connect("stranger");
   EXPECT_EQ(outside.membership().nodes().value().rows.size(), 1U);
   EXPECT_TRUE(outside.membership().find_nodes({}));
@@ -106,15 +106,15 @@ TEST_F(a_certified_client, sees_status_and_members_but_no_more) {
 }
 
 /// `billing` and `shop` have a queue each.
-class two_confined_users : public a_certified_client {
+class two_confined_users : public a_client_with_a_certificate {
 protected:
   two_confined_users() {
     grant(permissions_for_queue("bills"));
-    EXPECT_TRUE(rights.add_user("shop") && rights.add_role("shop")
-                && rights.grant_role("shop", "shop"));
+    EXPECT_TRUE(access.add_user("shop") && access.add_role("shop")
+                && access.grant_role("shop", "shop"));
     for (const auto& each : permissions_for_queue("mails"))
-      EXPECT_TRUE(rights.grant("shop", each));
-    EXPECT_TRUE(rights.enable());
+      EXPECT_TRUE(access.grant("shop", each));
+    EXPECT_TRUE(access.enable());
   }
 
   remote_cluster connect_process(const std::string& user, const std::string& process) const {
@@ -158,9 +158,9 @@ TEST_F(two_confined_users, change_only_their_own_presence_entries) {
 TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
   auto billing = connect_process("billing", "b1");
   const auto announced = presence::announce(billing.client(), "10.0.0.1:80", {}).value();
-  ASSERT_FALSE(may_change_other_processes(rights.permissions_of("shop").value()));
-  ASSERT_TRUE(rights.revoke("shop", only("_quorate/1/own-processes-only"))); // As 0.3.0 granted it.
-  EXPECT_TRUE(may_change_other_processes(rights.permissions_of("shop").value()));
+  ASSERT_FALSE(may_change_other_processes(access.permissions_of("shop").value()));
+  ASSERT_TRUE(access.revoke("shop", only("_quorate/1/own-processes-only"))); // As 0.3.0 granted it.
+  EXPECT_TRUE(may_change_other_processes(access.permissions_of("shop").value()));
   auto outside = connect_process("shop", "s1");
   auto shop = outside.client();
   const auto is_repaired = [&] {
@@ -177,17 +177,17 @@ TEST_F(two_confined_users, repair_entries_that_a_wider_role_has_damaged) {
 
 TEST(auth_without_tls, leaves_remote_clients_without_a_user) {
   auto nodes = joined_nodes(1);
-  shard_callbacks work;
-  work.on_call = [](incoming_call x) { x.answer("answered"); };
-  const auto owner = shards::join(nodes[0].client(), "carts", work).value();
+  shard_callbacks callbacks;
+  callbacks.on_call = [](incoming_call x) { x.answer("answered"); };
+  const auto owner = shards::join(nodes[0].client(), "carts", callbacks).value();
   auto outside = remote_cluster::connect(remote_to({nodes[0].address()})).value();
   shards_options only_calls;
   only_calls.weight = 0;
   const auto carts = shards::join(outside.client(), "carts", {}, only_calls).value();
   ASSERT_TRUE(carts.call("k", ""));
 
-  const access_control rights{outside.client()};
-  ASSERT_TRUE(rights.add_user("root") && rights.grant_role("root", "root") && rights.enable());
+  const access_control access{outside.client()};
+  ASSERT_TRUE(access.add_user("root") && access.grant_role("root", "root") && access.enable());
   EXPECT_EQ(outside.client().get("k").error().code, errc::no_user);
   EXPECT_EQ(outside.client().on_behalf_of({proof::certificate, "root"}).get("k").error().code,
             errc::no_user);

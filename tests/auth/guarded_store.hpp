@@ -18,17 +18,18 @@
 namespace quorate::auth {
 
 /// Has the users `root` and `ann`, who has the role `shop`, which allows nothing yet.
-class guarded_store {
+class auth_store {
 public:
-  guarded_store() {
+  auth_store() {
     auto release_0_3 = membership::this_build; // formats.txt has the image that 0.3.0 wrote.
     release_0_3.feature_level = 4;
     const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(release_0_3)};
-    const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
-    auto first = next_entry(shared_bytes{base::encode(founding)});
+    const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {})
+                             .value();
+    auto first = next_entry(shared_bytes{base::encode(bootstrap)});
     first.kind = raft::entry_kind::membership;
-    first.config = std::make_shared<const raft::configuration>(founding.config);
+    first.config = std::make_shared<const raft::configuration>(bootstrap.config);
     state.apply(first);
     session = open({});
     for (const change& each :
@@ -38,26 +39,26 @@ public:
       apply(each);
   }
 
-  kv::session_id open(const principal& who) {
-    return std::get<kv::session_opened>(apply_entry(kv::make_open_session(), who)).session;
+  kv::session_id open(const principal& caller) {
+    return std::get<kv::session_opened>(apply_entry(kv::make_open_session(), caller)).session;
   }
-  errc apply(change what, const principal& who = {}) {
-    const auto entry = kv::make_auth_entry({session, ++sequence_, 1, std::move(what)});
-    return std::get<kv::change_result>(apply_entry(entry, who)).outcome;
+  errc apply(change request, const principal& caller = {}) {
+    const auto entry = kv::make_auth_entry({session, ++sequence_, 1, std::move(request)});
+    return std::get<kv::change_result>(apply_entry(entry, caller)).outcome;
   }
   errc grant_to(const std::string& role, mode allows, kv::key_range keys) {
     return apply({operation::grant_keys, {}, role, {}, {allows, std::move(keys)}});
   }
-  errc execute(kv::change what, const principal& who = {}) {
-    const auto entry = kv::make_change_request({session, ++sequence_, 1, std::move(what)});
-    return std::get<kv::change_result>(apply_entry(entry.command, who)).outcome;
+  errc execute(kv::change request, const principal& caller = {}) {
+    const auto entry = kv::make_change_request({session, ++sequence_, 1, std::move(request)});
+    return std::get<kv::change_result>(apply_entry(entry.command, caller)).outcome;
   }
-  errc write(kv::write what, const principal& who) {
-    const auto entry = kv::make_write_request({session, ++sequence_, 1, std::move(what)});
-    return std::get<kv::write_result>(apply_entry(entry.command, who)).outcome;
+  errc write(kv::write request, const principal& caller) {
+    const auto entry = kv::make_write_request({session, ++sequence_, 1, std::move(request)});
+    return std::get<kv::write_result>(apply_entry(entry.command, caller)).outcome;
   }
-  errc ask(const kv::store_request& what, const principal& who) const {
-    return state.authorizer_for(who).check_request(what).error().code;
+  errc authorize(const kv::store_request& request, const principal& caller) const {
+    return state.authorizer_for(caller).check_request(request).error().code;
   }
 
   machine::machine state;
@@ -73,8 +74,9 @@ private:
     out.log_time_ms = 1'000;
     return out;
   }
-  machine::outcome apply_entry(const shared_bytes& command, const principal& who) {
-    return state.apply(next_entry(is_trusted(who) ? command : kv::with_principal(who, command)));
+  machine::outcome apply_entry(const shared_bytes& command, const principal& caller) {
+    return state.apply(
+      next_entry(is_trusted(caller) ? command : kv::with_principal(caller, command)));
   }
 
   std::uint64_t sequence_ = 0;
@@ -82,8 +84,8 @@ private:
 
 inline const principal ann{proof::certificate, "ann", 0, false};
 
-inline kv::txn only_step(kv::txn_step what) {
-  return {{{{}, {std::move(what)}, {}}}};
+inline kv::txn single_step_txn(kv::txn_step step) {
+  return {{{{}, {std::move(step)}, {}}}};
 }
 
 inline kv::put_step put_of(std::string key, lease_id lease = {}, bool previous = false) {

@@ -11,9 +11,9 @@
 namespace quorate::auth {
 namespace {
 
-class owners_of_entries : public testing::Test {
+class presence_entry_owners : public testing::Test {
 protected:
-  owners_of_entries() {
+  presence_entry_owners() {
     store.begin_history();
     store.execute(kv::change{kv::lease_grant{lease, 60'000}});
   }
@@ -40,7 +40,7 @@ protected:
   process_owners owners;
 };
 
-TEST_F(owners_of_entries, are_the_creators_until_the_key_is_deleted) {
+TEST_F(presence_entry_owners, are_the_creators_until_the_key_is_deleted) {
   put("ann", 1);
   put("bob", 1);
   EXPECT_TRUE(owners.is_owner(store, key_of(1), "ann"));
@@ -50,7 +50,7 @@ TEST_F(owners_of_entries, are_the_creators_until_the_key_is_deleted) {
   EXPECT_FALSE(owners.is_owner(store, key_of(1), "ann"));
 }
 
-TEST_F(owners_of_entries, stay_few_while_processes_come_and_go_and_survive_a_snapshot) {
+TEST_F(presence_entry_owners, stay_bounded_under_churn_and_survive_a_snapshot) {
   put("ann", 0);
   for (int process = 1; process < 1'000; ++process) {
     put("bob", process);

@@ -14,10 +14,10 @@ namespace {
 constexpr std::size_t small_page = 128;
 
 database numbered_records(std::uint64_t count, std::uint64_t value_bytes_max) {
-  base::random draw{count};
+  base::random rng{count};
   database out{{"empty", {}}, {"many", {}}};
   for (std::uint64_t i = 0; i < count; ++i)
-    out["many"][std::to_string(i)] = std::string(draw.below(value_bytes_max + 1), 'v');
+    out["many"][std::to_string(i)] = std::string(rng.below(value_bytes_max + 1), 'v');
   return out;
 }
 
@@ -52,7 +52,7 @@ std::size_t last_page_of(std::string_view file, bolt::page_kind wanted) {
   return out;
 }
 
-TEST(a_bolt_database, gives_back_its_records_however_deep_and_long_they_are) {
+TEST(a_bolt_database, round_trips_deep_trees_and_large_records) {
   for (const std::uint64_t count : {0, 1, 2, 50, 3'000})
     for (const std::size_t page_bytes : {small_page, std::size_t{4'096}}) {
       const auto records = numbered_records(count, count < 100 ? 20'000 : 40);
@@ -71,13 +71,13 @@ TEST(a_bolt_database, has_no_branch_with_one_child) {
   EXPECT_GT(branches, 1'000);
 }
 
-TEST(a_bolt_database, is_refused_wherever_it_is_cut_off) {
+TEST(a_bolt_database, is_refused_if_truncated_at_any_offset) {
   const auto file = file_of(numbered_records(20, 10), small_page);
   for (std::size_t size = 0; size < file.size(); ++size)
     EXPECT_THAT(records_in(file.substr(0, size)).error().message, testing::HasSubstr("truncated"));
 }
 
-TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {
+TEST(a_bolt_database, is_refused_if_its_branches_form_a_cycle) {
   auto file = file_of(numbered_records(20, 10), small_page);
   const auto branch = last_page_of(file, bolt::page_kind::branch);
   file.replace(branch + bolt::page_header_bytes + 8, 8, file.substr(branch, 8));
@@ -85,7 +85,7 @@ TEST(a_bolt_database, is_refused_if_a_branch_leads_in_a_circle) {
               testing::HasSubstr("Page " + std::to_string(branch / small_page) + " is damaged"));
 }
 
-TEST(a_bolt_database, counts_by_its_first_page_if_the_second_is_torn) {
+TEST(a_bolt_database, uses_the_first_meta_page_if_the_second_is_torn) {
   const auto records = numbered_records(20, 10);
   auto file = file_of(records, small_page);
   file[small_page + bolt::page_header_bytes + 48] = 9; // A later transaction.
@@ -93,16 +93,17 @@ TEST(a_bolt_database, counts_by_its_first_page_if_the_second_is_torn) {
   EXPECT_TRUE(records_in(file).value() == records);
 }
 
-TEST(a_bolt_database, is_not_written_on_when_its_sink_has_failed) {
-  const bolt::buckets all{{"long", [](const bolt::record_sink& put) {
-                             for (char key = 'a'; key < 'z'; ++key)
-                               put({&key, 1}, std::string(200'000, 'v'));
-                           }}};
+TEST(a_bolt_database, stops_writing_after_a_sink_error) {
+  const bolt::buckets contents{{"long", [](const bolt::record_sink& put) {
+                                  for (char key = 'a'; key < 'z'; ++key)
+                                    put({&key, 1}, std::string(200'000, 'v'));
+                                }}};
   int calls = 0;
-  const auto written = bolt::write(all, bolt::measure(all), [&calls](auto) -> result<void> {
-    ++calls;
-    return make_error(errc::storage_full);
-  });
+  const auto written = bolt::write(contents, bolt::measure(contents),
+                                   [&calls](auto) -> result<void> {
+                                     ++calls;
+                                     return make_error(errc::storage_full);
+                                   });
   EXPECT_EQ(written.error().code, errc::storage_full);
   EXPECT_EQ(calls, 1);
 }

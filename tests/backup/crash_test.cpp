@@ -16,25 +16,25 @@ namespace {
 using storage::simulated_disk;
 
 /// A machine that can stop at any moment.
-class a_dying_disk {
+class crashable_restore {
 public:
-  a_dying_disk() {
-    how_.engine.directory = "/n1";
-    how_.engine.files = files_on(disk);
+  crashable_restore() {
+    options_.engine.directory = "/n1";
+    options_.engine.files = files_on(disk);
   }
 
   /// The whole of it; an error wherever the disk gave up.
   result<void> restore() {
-    storage::rocksdb_store store{how_};
+    storage::rocksdb_store store{options_};
     const auto found = store.load();
     if (!found)
       return found.error();
     EXPECT_FALSE(found->identity);
-    first_node as;
-    as.name = "n1";
-    as.storage = storage_id{31, 32};
-    as.cluster = fresh;
-    auto batch = make_restore_batch(from.about(), from.image(), as);
+    first_node node;
+    node.name = "n1";
+    node.storage = storage_id{31, 32};
+    node.cluster = new_fingerprint;
+    auto batch = make_restore_batch(source.header(), source.image(), node);
     EXPECT_TRUE(batch) << to_string(batch.error());
     if (auto done = store.write(std::move(*batch)); !done)
       return done;
@@ -44,60 +44,60 @@ public:
   }
 
   storage::recovered read() {
-    storage::rocksdb_store store{how_};
+    storage::rocksdb_store store{options_};
     auto found = store.load();
     EXPECT_TRUE(found) << to_string(found.error());
     return found ? std::move(*found) : storage::recovered{};
   }
 
   std::shared_ptr<simulated_disk> disk = std::make_shared<simulated_disk>();
-  const saved_store from;
+  const saved_store source;
 
 private:
-  storage::rocksdb_store::options how_;
+  storage::rocksdb_store::options options_;
 };
 
 /// Empty or whole; and then it can be done again.
-void expect_one_or_the_other(a_dying_disk& x, bool acknowledged) {
-  auto found = x.read();
+void expect_empty_or_restored(crashable_restore& target, bool acknowledged) {
+  auto found = target.read();
   EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
   if (!found.identity) {
     EXPECT_FALSE(acknowledged);
     EXPECT_EQ(found.image, nullptr);
-    ASSERT_TRUE(x.restore()) << "it can be tried again";
-    found = x.read();
+    ASSERT_TRUE(target.restore()) << "it can be tried again";
+    found = target.read();
   }
   ASSERT_TRUE(found.identity);
-  EXPECT_EQ(found.identity->cluster, fresh);
-  EXPECT_TRUE(find_earlier_restoration(x.from.about(), found));
+  EXPECT_EQ(found.identity->cluster, new_fingerprint);
+  EXPECT_TRUE(find_earlier_restoration(target.source.header(), found));
 }
 
-void strike(a_dying_disk& x, int how) {
-  base::random draw{static_cast<std::uint64_t>(how) + 1};
-  if (how == 0)
-    x.disk->process_death();
+void inject_crash(crashable_restore& target, int crash_kind) {
+  base::random rng{static_cast<std::uint64_t>(crash_kind) + 1};
+  if (crash_kind == 0)
+    target.disk->process_death();
   else
-    x.disk->power_failure(draw, how == 1 ? simulated_disk::loss::everything
-                                         : simulated_disk::loss::something);
+    target.disk->power_failure(rng, crash_kind == 1 ? simulated_disk::loss::everything
+                                                    : simulated_disk::loss::something);
 }
 
-TEST(a_crash_while_it_is_restored, leaves_the_directory_empty_or_as_it_shall_be) {
+TEST(a_crash_during_restore, leaves_the_directory_empty_or_fully_restored) {
   std::uint64_t changes = 0;
   {
-    a_dying_disk whole;
+    crashable_restore whole;
     ASSERT_TRUE(whole.restore());
     changes = whole.disk->changes();
   }
   ASSERT_GT(changes, 5U);
-  for (std::uint64_t at = 1; at <= changes; ++at)
-    for (const int how : {0, 1, 2}) {
-      SCOPED_TRACE("at change " + std::to_string(at) + " of " + std::to_string(changes) + ", end "
-                   + std::to_string(how));
-      a_dying_disk x;
-      x.disk->stop_at(at);
+  for (std::uint64_t crash_point = 1; crash_point <= changes; ++crash_point)
+    for (const int crash_kind : {0, 1, 2}) {
+      SCOPED_TRACE("at change " + std::to_string(crash_point) + " of " + std::to_string(changes)
+                   + ", end " + std::to_string(crash_kind));
+      crashable_restore x;
+      x.disk->stop_at(crash_point);
       const bool acknowledged = static_cast<bool>(x.restore());
-      strike(x, how);
-      expect_one_or_the_other(x, acknowledged);
+      inject_crash(x, crash_kind);
+      expect_empty_or_restored(x, acknowledged);
       ASSERT_FALSE(testing::Test::HasFailure());
     }
 }

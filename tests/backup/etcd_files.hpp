@@ -28,16 +28,16 @@ inline std::string file_of(const bolt::buckets& all, std::size_t page_bytes) {
 }
 
 inline std::string file_of(const database& from, std::size_t page_bytes = 4'096) {
-  bolt::buckets all;
+  bolt::buckets contents;
   for (const auto& bucket : from)
-    all[bucket.first] = [&bucket](const bolt::record_sink& put) {
+    contents[bucket.first] = [&bucket](const bolt::record_sink& put) {
       for (const auto& [key, value] : bucket.second)
         put(key, value);
     };
-  return file_of(all, page_bytes);
+  return file_of(contents, page_bytes);
 }
 
-inline std::string exported(const machine::machine& from, std::size_t page_bytes = 4'096) {
+inline std::string export_to_etcd(const machine::machine& from, std::size_t page_bytes = 4'096) {
   const auto image = from.image();
   const auto outline = machine::view_snapshot(image);
   QUORATE_CHECK(outline, "error", to_string(outline.error()));
@@ -56,9 +56,9 @@ inline result<bolt::reader> reader_of(std::string_view file) {
 }
 
 inline result<etcd::import_result> imported_from(std::string_view file,
-                                                 const etcd::import_options& how = {0, true}) {
+                                                 const etcd::import_options& options = {0, true}) {
   auto from = reader_of(file);
-  return from ? etcd::import_snapshot(*from, how) : from.error();
+  return from ? etcd::import_snapshot(*from, options) : from.error();
 }
 
 } // namespace quorate::backup

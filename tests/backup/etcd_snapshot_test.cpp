@@ -21,38 +21,38 @@ namespace names = etcd::names;
 
 /// All keys as they were at that revision; 0: now.
 std::string keys_at(const kv::store& in, std::uint64_t at = 0) {
-  kv::range_query what;
-  what.at_revision = revision{at};
-  const auto found = in.range(what);
+  kv::range_query query;
+  query.at_revision = revision{at};
+  const auto found = in.range(query);
   return found ? base::encode(found->records) : to_string(found.error());
 }
 
-kv::change draw_change(base::random& draw, const kv::store& of) {
-  const lease_id lease{draw.between(1, 3)};
-  if (draw.chance(10))
-    return kv::lease_grant{lease, 1'000 * draw.between(1, 9)};
-  if (draw.chance(4))
+kv::change random_change(base::random& rng, const kv::store& store) {
+  const lease_id lease{rng.between(1, 3)};
+  if (rng.chance(10))
+    return kv::lease_grant{lease, 1'000 * rng.between(1, 9)};
+  if (rng.chance(4))
     return kv::lease_revocation{lease};
-  if (draw.chance(3))
-    return kv::compaction{revision{draw.between(1, of.current().value)}};
+  if (rng.chance(3))
+    return kv::compaction{revision{rng.between(1, store.current().value)}};
   kv::txn out;
   auto& steps = out.blocks.emplace_back().then;
   for (char key = 'h'; key >= 'a'; --key) // Not in the order of keys.
-    if (draw.chance(15))
-      steps.emplace_back(kv::put_step{std::string(1, key), std::string(draw.below(300), key),
-                                      draw.chance(30) ? lease : lease_id{}, false, false, false});
-    else if (draw.chance(8))
+    if (rng.chance(15))
+      steps.emplace_back(kv::put_step{std::string(1, key), std::string(rng.below(300), key),
+                                      rng.chance(30) ? lease : lease_id{}, false, false, false});
+    else if (rng.chance(8))
       steps.emplace_back(kv::erase_step{kv::single_key(std::string(1, key)), false});
   return out;
 }
 
-machine::machine drawn_state(std::uint64_t seed) {
-  base::random draw{seed};
+machine::machine random_state(std::uint64_t seed) {
+  base::random rng{seed};
   kv::store out;
   out.begin_history();
-  for (auto left = draw.below(150); left > 0; --left) {
-    out.execute(draw_change(draw, out));
-    if (draw.chance(1))
+  for (auto left = rng.below(150); left > 0; --left) {
+    out.execute(random_change(rng, out));
+    if (rng.chance(1))
       out.skip_revisions(1'000);
   }
   return {std::move(out), {}};
@@ -87,34 +87,36 @@ struct etcd_data {
   database records{{names::keys, {}}, {names::meta, {}}};
 };
 
-TEST(an_etcd_snapshot, has_each_readable_revision_of_the_store_that_it_was_made_of) {
+TEST(an_etcd_snapshot, round_trips_every_readable_revision) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     SCOPED_TRACE(seed);
-    const auto state = drawn_state(seed);
-    const auto back = imported_from(exported(state, 256));
+    const auto state = random_state(seed);
+    const auto back = imported_from(export_to_etcd(state, 256));
     ASSERT_TRUE(back) << to_string(back.error());
-    const auto& was = state.store();
-    const auto& is = back->state.store();
-    ASSERT_EQ(is.current(), was.current());
-    ASSERT_EQ(is.readable_from(), was.readable_from());
-    for (auto at = was.readable_from().value; at <= was.current().value; ++at)
-      ASSERT_EQ(keys_at(is, at), keys_at(was, at)) << at;
-    const revision behind_compaction{was.readable_from().value + 1};
-    EXPECT_EQ(events_from(is, behind_compaction), events_from(was, behind_compaction));
-    EXPECT_EQ(is.leases().hash(), was.leases().hash());
-    EXPECT_EQ(base::decode<kv::store>(base::encode(is)).value().state_hash(), is.state_hash());
+    const auto& original = state.store();
+    const auto& imported_store = back->state.store();
+    ASSERT_EQ(imported_store.current(), original.current());
+    ASSERT_EQ(imported_store.readable_from(), original.readable_from());
+    for (auto at = original.readable_from().value; at <= original.current().value; ++at)
+      ASSERT_EQ(keys_at(imported_store, at), keys_at(original, at)) << at;
+    const revision after_compaction{original.readable_from().value + 1};
+    EXPECT_EQ(events_from(imported_store, after_compaction),
+              events_from(original, after_compaction));
+    EXPECT_EQ(imported_store.leases().hash(), original.leases().hash());
+    EXPECT_EQ(base::decode<kv::store>(base::encode(imported_store)).value().state_hash(),
+              imported_store.state_hash());
   }
 }
 
 TEST(an_etcd_snapshot, gives_the_same_keys_without_its_history) {
   const saved_store from;
-  const auto back = imported_from(exported(from.state), {0, false}).value();
+  const auto back = imported_from(export_to_etcd(from.state), {0, false}).value();
   EXPECT_EQ(keys_at(back.state.store()), keys_at(from.state.store()));
   EXPECT_EQ(back.state.store().readable_from(), from.state.store().current());
   EXPECT_EQ(back.state.store().leases().find(lease_id{7})->keys.size(), 1U);
 }
 
-TEST(an_etcd_snapshot, keeps_its_revision_where_only_a_compaction_tells_of_it) {
+TEST(an_etcd_snapshot, takes_its_revision_from_a_compaction_newer_than_all_keys) {
   for (const auto* meta_key : {names::finished_compaction, names::scheduled_compaction}) {
     etcd_data etcd;
     etcd.put(2, "a", "1");
@@ -134,7 +136,7 @@ TEST(an_etcd_snapshot, may_have_had_its_revision_bumped) {
   EXPECT_EQ(found.state.store().readable_from(), revision{1'002});
 }
 
-TEST(an_etcd_snapshot, leaves_a_key_whose_lease_is_missing) {
+TEST(an_etcd_snapshot, keeps_a_key_whose_lease_is_missing) {
   etcd_data etcd;
   etcd.put(2, "a", "1", 77);
   const auto found = etcd.import().value();
@@ -143,7 +145,7 @@ TEST(an_etcd_snapshot, leaves_a_key_whose_lease_is_missing) {
   EXPECT_EQ(base::decode<kv::store>(base::encode(store)).value().state_hash(), store.state_hash());
 }
 
-TEST(an_etcd_snapshot, brings_as_much_of_a_long_history_as_memory_allows) {
+TEST(an_etcd_snapshot, imports_as_much_history_as_memory_allows) {
   etcd_data etcd;
   for (std::uint64_t at = 2; at <= 2'000; ++at)
     etcd.put(at, "a", std::string(1'000, 'v'));
@@ -154,7 +156,7 @@ TEST(an_etcd_snapshot, brings_as_much_of_a_long_history_as_memory_allows) {
   EXPECT_TRUE(base::decode<kv::store>(base::encode(store)));
 }
 
-TEST(an_etcd_snapshot, is_refused_beyond_a_limit_with_the_revision) {
+TEST(an_etcd_snapshot, reports_the_revision_that_exceeds_a_limit) {
   etcd_data etcd;
   etcd.put(2, "a", std::string(10'000, 'v'));
   etcd.put(3, "b", std::string(10'000, 'v'));
@@ -165,12 +167,12 @@ TEST(an_etcd_snapshot, is_refused_beyond_a_limit_with_the_revision) {
   EXPECT_THAT(refusal.message, testing::HasSubstr("Revision 4"));
 }
 
-TEST(an_etcd_snapshot, is_not_any_bolt_database) {
+TEST(an_etcd_snapshot, rejects_a_bolt_database_without_etcd_buckets) {
   const auto refusal = imported_from(file_of(database{{"logs", {{"1", "entry"}}}})).error();
   EXPECT_THAT(refusal.message, testing::HasSubstr("not etcd's"));
 }
 
-TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
+TEST(an_etcd_snapshot, round_trips_users_roles_and_permissions) {
   using auth::mode;
   etcd_data etcd;
   etcd.records[names::auth] = {{names::auth_enabled, "\1"},
@@ -184,7 +186,7 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
                 {mode::read, {"x", ""}}}});
   EXPECT_THAT(etcd.import().error().message, testing::HasSubstr("no user root"));
   etcd.add({"root", "", {"root"}});
-  const auto back = imported_from(exported(etcd.import()->state)).value();
+  const auto back = imported_from(export_to_etcd(etcd.import()->state)).value();
   const principal app{proof::certificate, "app", 0};
   EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::read, "a"));
   EXPECT_TRUE(back.state.authorizer_for(app).check_key(mode::write, "a"));
@@ -197,7 +199,7 @@ TEST(an_etcd_snapshot, protects_there_and_back_what_was_protected) {
             errc::outdated_token);
 }
 
-TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {
+TEST(an_etcd_snapshot, advances_revisions_by_its_age_if_quorate_saved_it) {
   const auto image = saved_store{}.image();
   const auto outline = machine::view_snapshot(image).value();
   file_header about;
@@ -208,7 +210,7 @@ TEST(an_etcd_snapshot, jumps_by_its_age_if_quorate_saved_it) {
   EXPECT_EQ(revision_jump(about, saved_ms + 1'000), machine::revisions_skipped + 1'000'000);
 }
 
-TEST(an_etcd_snapshot, without_a_date_stays_within_fourteen_digits_until_2039) {
+TEST(an_etcd_snapshot, without_a_date_keeps_revisions_within_14_digits_until_2039) {
   file_header about;
   about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2039_ms = 2'177'452'800'000;
@@ -217,7 +219,7 @@ TEST(an_etcd_snapshot, without_a_date_stays_within_fourteen_digits_until_2039) {
   EXPECT_EQ(revision_jump(about, 0), machine::revisions_skipped);
 }
 
-TEST(an_etcd_snapshot, begins_higher_the_later_it_is_restored) {
+TEST(an_etcd_snapshot, starts_at_a_higher_revision_when_restored_later) {
   file_header about;
   about.is_etcd_snapshot = true;
   constexpr std::uint64_t in_2027_ms = 1'800'000'000'000;

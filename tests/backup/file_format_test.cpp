@@ -18,96 +18,96 @@ namespace {
 
 using testing::HasSubstr;
 
-struct read_file {
-  result<void> done;
+struct parsed_backup {
+  result<void> status;
   std::string image;
-  std::optional<file_header> about;
+  std::optional<file_header> header;
 };
 
-read_file read(std::string_view file, std::size_t piece = 64) {
-  read_file out;
-  part_reader in{[&out](std::string_view part) { out.image += part; }};
-  for (; !file.empty() && out.done; file.remove_prefix(std::min(piece, file.size())))
-    out.done = in.add(file.substr(0, piece));
-  if (out.done)
-    out.done = in.finish();
-  out.about = in.header();
+parsed_backup read(std::string_view file, std::size_t piece = 64) {
+  parsed_backup out;
+  part_reader reader{[&out](std::string_view part) { out.image += part; }};
+  for (; !file.empty() && out.status; file.remove_prefix(std::min(piece, file.size())))
+    out.status = reader.add(file.substr(0, piece));
+  if (out.status)
+    out.status = reader.finish();
+  out.header = reader.header();
   return out;
 }
 
-TEST(a_backup, is_read_as_it_was_written_however_it_comes) {
+TEST(a_backup, round_trips_with_any_read_size) {
   const saved_store from;
   const auto file = from.file();
   for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, std::size_t{64}, file.size()}) {
     const auto got = read(file, piece);
-    ASSERT_TRUE(got.done) << to_string(got.done.error());
+    ASSERT_TRUE(got.status) << to_string(got.status.error());
     EXPECT_EQ(got.image, from.image());
-    EXPECT_EQ(got.about->created_ms, saved_ms);
-    EXPECT_EQ(got.about->facts.keys, 3U);
-    EXPECT_EQ(got.about->facts.state_hash, from.state.state_hash());
+    EXPECT_EQ(got.header->created_ms, saved_ms);
+    EXPECT_EQ(got.header->facts.keys, 3U);
+    EXPECT_EQ(got.header->facts.state_hash, from.state.state_hash());
   }
 }
 
-TEST(a_backup, that_was_cut_anywhere_is_refused_with_the_place) {
+TEST(a_backup, reports_the_offset_of_any_truncation) {
   const auto file = saved_store{}.file();
   for (std::size_t size = 0; size < file.size(); ++size) {
     const auto got = read(file.substr(0, size));
-    ASSERT_FALSE(got.done) << size;
-    EXPECT_EQ(got.done.error().code, errc::malformed);
-    EXPECT_THAT(got.done.error().message,
+    ASSERT_FALSE(got.status) << size;
+    EXPECT_EQ(got.status.error().code, errc::malformed);
+    EXPECT_THAT(got.status.error().message,
                 HasSubstr(size == 0 ? "empty" : "ends at byte " + std::to_string(size)));
   }
 }
 
 /// Where it says that the damage begins.
-std::size_t place_in(const std::string& message) {
+std::size_t offset_in(const std::string& message) {
   std::smatch found;
   return std::regex_search(message, found, std::regex{"^Byte ([0-9]+): "}) ? std::stoul(found[1])
                                                                            : 0;
 }
 
-TEST(a_backup, that_was_changed_anywhere_is_refused_with_the_place) {
+TEST(a_backup, reports_the_offset_of_any_bit_flip) {
   const auto file = saved_store{}.file();
   const auto first_part = file.find('\n') + 1;
-  for (std::size_t at = 0; at < file.size(); ++at)
+  for (std::size_t offset = 0; offset < file.size(); ++offset)
     for (const char flipped : {'\x01', '\x80'}) {
       auto changed = file;
-      changed[at] = static_cast<char>(changed[at] ^ flipped);
+      changed[offset] = static_cast<char>(changed[offset] ^ flipped);
       const auto got = read(changed);
-      ASSERT_FALSE(got.done) << at;
-      if (at < first_part)
+      ASSERT_FALSE(got.status) << offset;
+      if (offset < first_part)
         continue;
-      const auto place = place_in(got.done.error().message);
-      const bool cut = got.done.error().message.find("The file ends at") != std::string::npos;
-      EXPECT_TRUE(cut || (place <= at && at < place + 600))
-        << at << ": " << got.done.error().message; // No part of it is longer.
+      const auto reported = offset_in(got.status.error().message);
+      const bool cut = got.status.error().message.find("The file ends at") != std::string::npos;
+      EXPECT_TRUE(cut || (reported <= offset && offset < reported + 600))
+        << offset << ": " << got.status.error().message; // No part of it is longer.
     }
 }
 
 TEST(a_backup, whose_parts_were_swapped_or_left_out_is_refused) {
   const saved_store from;
-  part_writer to;
-  const auto begins = to.begin(from.about());
+  part_writer writer;
+  const auto begins = writer.begin(from.header());
   const auto image = from.image();
   const auto half = image.size() / 2;
-  const auto one = to.part(std::string_view{image}.substr(0, half));
-  const auto two = to.part(std::string_view{image}.substr(half));
-  const auto ends = to.end();
-  EXPECT_TRUE(read(begins + one + two + ends).done);
-  EXPECT_FALSE(read(begins + two + one + ends).done);
-  EXPECT_FALSE(read(begins + two + ends).done);
-  EXPECT_FALSE(read(begins + one + ends).done);
-  EXPECT_FALSE(read(begins + one + one + two + ends).done);
-  EXPECT_THAT(read(begins + one + two + ends + "x").done.error().message,
+  const auto first = writer.part(std::string_view{image}.substr(0, half));
+  const auto second = writer.part(std::string_view{image}.substr(half));
+  const auto ends = writer.end();
+  EXPECT_TRUE(read(begins + first + second + ends).status);
+  EXPECT_FALSE(read(begins + second + first + ends).status);
+  EXPECT_FALSE(read(begins + second + ends).status);
+  EXPECT_FALSE(read(begins + first + ends).status);
+  EXPECT_FALSE(read(begins + first + first + second + ends).status);
+  EXPECT_THAT(read(begins + first + second + ends + "x").status.error().message,
               HasSubstr("trailing bytes"));
 }
 
 std::string refusal_of(const std::string& file) {
   const auto got = read(file);
-  return got.done ? "taken" : to_string(got.done.error());
+  return got.status ? "taken" : to_string(got.status.error());
 }
 
-TEST(whatever_else, is_called_by_its_name) {
+TEST(a_non_backup_file, is_identified_in_the_error_message) {
   const auto file = saved_store{}.file();
   EXPECT_THAT(refusal_of("\x1F\x8B\x08 …"), HasSubstr("gunzip decompresses it"));
   EXPECT_THAT(refusal_of("\x28\xB5\x2F\xFD …"), HasSubstr("unzstd"));
@@ -120,7 +120,7 @@ TEST(whatever_else, is_called_by_its_name) {
 
 // -- the golden file: every later build has to read it --------------------------------------------
 
-TEST(format_1, is_written_and_read_as_it_was) {
+TEST(format_1, matches_the_golden_file) {
   file_header about;
   about.created_ms = saved_ms;
   about.image_bytes = 11;
@@ -145,9 +145,9 @@ TEST(format_1, is_written_and_read_as_it_was) {
   ASSERT_TRUE(from >> golden) << base::hexadecimal(file);
   EXPECT_EQ(base::hexadecimal(file), golden) << "Builds before this one couldn't read that.";
   const auto got = read(file);
-  ASSERT_TRUE(got.done) << to_string(got.done.error());
+  ASSERT_TRUE(got.status) << to_string(got.status.error());
   EXPECT_EQ(got.image, "image, more");
-  EXPECT_EQ(got.about->facts.leases, 1U);
+  EXPECT_EQ(got.header->facts.leases, 1U);
 }
 
 } // namespace

@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 using testing::HasSubstr;
 
-constexpr std::chrono::seconds patience{30};
+constexpr std::chrono::seconds wait_timeout{30};
 
 class a_saved_cluster : public testing::Test {
 public:
@@ -30,7 +30,7 @@ public:
     local_cluster_options out;
     out.cluster_name = "orders";
     out.nodes = nodes;
-    out.data_dir = where / "data";
+    out.data_dir = temp_dir / "data";
     out.disk_reserve_bytes = 0;
     return out;
   }
@@ -39,14 +39,14 @@ public:
     EXPECT_TRUE(cluster) << to_string(cluster.error());
     return std::move(*cluster);
   }
-  static std::vector<key_value> all_of(local_cluster& in) {
+  static std::vector<key_value> read_all_keys(local_cluster& in) {
     const auto found = in.client().range(prefix("key "));
     EXPECT_TRUE(found) << to_string(found.error());
     return found ? found->entries : std::vector<key_value>{};
   }
 
-  const temporary_directory where;
-  const std::string file = where / "orders.backup";
+  const temporary_directory temp_dir;
+  const std::string file = temp_dir / "orders.backup";
 };
 
 void expect_same(const std::vector<key_value>& a, const std::vector<key_value>& b) {
@@ -60,19 +60,19 @@ void expect_same(const std::vector<key_value>& a, const std::vector<key_value>& 
   }
 }
 
-TEST_F(a_saved_cluster, goes_on_from_its_file_when_all_disks_are_gone) {
+TEST_F(a_saved_cluster, is_restored_after_losing_all_disks) {
   std::vector<key_value> before;
   backup::contents saved;
   {
     auto cluster = start(options(3));
-    ASSERT_TRUE(cluster.wait_for_members(3, patience));
+    ASSERT_TRUE(cluster.wait_for_members(3, wait_timeout));
     auto client = cluster.client();
     for (int i = 0; i < 300; ++i)
       ASSERT_TRUE(client.put("key " + std::to_string(i % 200), std::to_string(i)));
     // Large enough for several parts.
     for (int i = 0; i < 5; ++i)
       ASSERT_TRUE(client.put("large " + std::to_string(i), std::string(std::size_t{1} << 20, 'x')));
-    before = all_of(cluster);
+    before = read_all_keys(cluster);
     std::atomic<bool> done{false};
     std::thread load{[&] { // Nobody waits for the backup.
       auto writer = cluster.client();
@@ -91,29 +91,29 @@ TEST_F(a_saved_cluster, goes_on_from_its_file_when_all_disks_are_gone) {
   ASSERT_TRUE(whole) << to_string(whole.error());
   EXPECT_EQ(whole->store, saved.store);
   EXPECT_GE(whole->keys, 205U);
-  fs::remove_all(where / "data");
-  fs::create_directory(where / "data");
+  fs::remove_all(temp_dir / "data");
+  fs::create_directory(temp_dir / "data");
 
-  const auto made = backup::restore(file, where / "data/n1", {"n1", "n1", "", false});
+  const auto made = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_TRUE(made) << to_string(made.error());
   EXPECT_TRUE(made->changed);
   EXPECT_NE(made->cluster, saved.cluster);
-  const auto again = backup::restore(file, where / "data/n1", {"n1", "n1", "", false});
+  const auto again = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_TRUE(again) << to_string(again.error());
   EXPECT_FALSE(again->changed);
   EXPECT_FALSE(again->has_begun);
   EXPECT_EQ(again->cluster, made->cluster);
-  const auto elsewhere = backup::restore(file, where / "data/n1", {"n2", "n2", "", false});
+  const auto elsewhere = backup::restore(file, temp_dir / "data/n1", {"n2", "n2", "", false});
   ASSERT_FALSE(elsewhere) << "n2 wouldn't start there";
   EXPECT_EQ(elsewhere.error().code, errc::storage_not_empty);
   EXPECT_THAT(elsewhere.error().message, HasSubstr("restored for node n1"));
 
   auto cluster = start(options(3)); // Two of them with empty disks.
-  const auto grown = cluster.wait_for_members(3, patience);
+  const auto grown = cluster.wait_for_members(3, wait_timeout);
   ASSERT_TRUE(grown) << to_string(grown.error());
   EXPECT_EQ(grown->cluster, made->cluster);
   EXPECT_EQ(grown->cluster_name, "orders");
-  expect_same(all_of(cluster), before);
+  expect_same(read_all_keys(cluster), before);
   auto client = cluster.client();
   watch_options from_then;
   from_then.from = revision{saved.store.value + 1}; // As somebody who has seen all of it.
@@ -136,25 +136,25 @@ TEST_F(a_saved_cluster, is_not_restored_over_another_nodes_data) {
     auto cluster = start(with);
     ASSERT_TRUE(cluster.client().put("key 1", "v"));
     ASSERT_TRUE(backup::save(cluster.client(), file));
-    const auto in_use = backup::restore(file, where / "data/n1", {"n1", "n1", "", false});
+    const auto in_use = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
     ASSERT_FALSE(in_use);
     EXPECT_EQ(in_use.error().code, errc::storage_locked) << to_string(in_use.error());
   }
-  const auto taken = backup::restore(file, where / "data/n1", {"n1", "n1", "", false});
+  const auto taken = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", false});
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, errc::storage_not_empty) << to_string(taken.error());
   auto cluster = start(with);
-  EXPECT_EQ(all_of(cluster).size(), 1U);
+  EXPECT_EQ(read_all_keys(cluster).size(), 1U);
 }
 
 /// A service that was installed and began to wait for its cluster.
-TEST_F(a_saved_cluster, takes_the_place_of_a_node_that_never_had_one) {
+TEST_F(a_saved_cluster, can_be_restored_over_an_unprovisioned_node) {
   {
     auto cluster = start(options(1));
     ASSERT_TRUE(cluster.client().put("key 1", "v"));
     ASSERT_TRUE(backup::save(cluster.client(), file));
   }
-  fs::remove_all(where / "data");
+  fs::remove_all(temp_dir / "data");
   {
     auto waits = options(1);
     waits.bootstrap = false;
@@ -162,14 +162,14 @@ TEST_F(a_saved_cluster, takes_the_place_of_a_node_that_never_had_one) {
     ASSERT_TRUE(cluster.status("n1"));
     std::this_thread::sleep_for(std::chrono::milliseconds{300}); // Its marker is written.
   }
-  const auto made = backup::restore(file, where / "data/n1", {"n1", "n1", "", true});
+  const auto made = backup::restore(file, temp_dir / "data/n1", {"n1", "n1", "", true});
   ASSERT_TRUE(made) << to_string(made.error());
   auto cluster = start(options(1));
-  EXPECT_EQ(all_of(cluster).size(), 1U);
+  EXPECT_EQ(read_all_keys(cluster).size(), 1U);
   EXPECT_EQ(cluster.status("n1")->cluster, made->cluster);
 }
 
-TEST_F(a_saved_cluster, is_refused_with_the_place_if_its_file_was_changed) {
+TEST_F(a_saved_cluster, reports_the_offset_of_corruption_in_its_backup) {
   {
     auto cluster = start(options(1));
     ASSERT_TRUE(cluster.client().put("key 1", std::string(10'000, 'v')));
@@ -186,30 +186,30 @@ TEST_F(a_saved_cluster, is_refused_with_the_place_if_its_file_was_changed) {
   EXPECT_TRUE(backup::describe(file)) << "its head is whole";
   for (const auto& refused :
        {backup::verify(file).error(),
-        backup::restore(file, where / "new", {"n1", "n1", "", false}).error()}) {
+        backup::restore(file, temp_dir / "new", {"n1", "n1", "", false}).error()}) {
     EXPECT_EQ(refused.code, errc::malformed);
     EXPECT_THAT(refused.message, HasSubstr(file + ": Byte "));
   }
-  EXPECT_FALSE(fs::exists(where / "new"));
+  EXPECT_FALSE(fs::exists(temp_dir / "new"));
   fs::resize_file(file, size / 2);
   EXPECT_THAT(backup::verify(file).error().message,
               HasSubstr("ends at byte " + std::to_string(size / 2)));
-  EXPECT_EQ(backup::verify(where / "none").error().code, errc::storage_unreadable);
+  EXPECT_EQ(backup::verify(temp_dir / "none").error().code, errc::storage_unreadable);
 }
 
-TEST_F(a_saved_cluster, is_given_up_when_its_time_is_over) {
+TEST_F(a_saved_cluster, aborts_the_backup_after_its_timeout) {
   auto cluster = start(options(1));
   ASSERT_TRUE(cluster.kill("n1"));
-  backup::save_options how;
-  how.at_most = std::chrono::milliseconds{300}; // Of the client's own ten seconds.
+  backup::save_options settings;
+  settings.at_most = std::chrono::milliseconds{300}; // Of the client's own ten seconds.
   const auto begin = std::chrono::steady_clock::now();
-  const auto done = backup::save(cluster.client(), file, how);
+  const auto done = backup::save(cluster.client(), file, settings);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, errc::deadline_exceeded);
   EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{5});
 }
 
-TEST_F(a_saved_cluster, leaves_an_older_file_alone_until_the_new_one_is_whole) {
+TEST_F(a_saved_cluster, keeps_the_old_backup_until_the_new_backup_is_complete) {
   auto with = options(1);
   with.deadline = std::chrono::seconds{2};
   auto cluster = start(with);
@@ -220,8 +220,8 @@ TEST_F(a_saved_cluster, leaves_an_older_file_alone_until_the_new_one_is_whole) {
   EXPECT_EQ(fs::file_size(file), 5U);
   EXPECT_FALSE(fs::exists(file + ".partial"));
   ASSERT_TRUE(cluster.restart("n1"));
-  ASSERT_TRUE(cluster.wait_for_members(1, patience));
-  const auto nowhere = backup::save(cluster.client(), where / "missing/file");
+  ASSERT_TRUE(cluster.wait_for_members(1, wait_timeout));
+  const auto nowhere = backup::save(cluster.client(), temp_dir / "missing/file");
   ASSERT_FALSE(nowhere);
   EXPECT_EQ(nowhere.error().code, errc::storage_unreadable) << to_string(nowhere.error());
   const auto saved = backup::save(cluster.client(), file);

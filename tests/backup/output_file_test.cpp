@@ -39,105 +39,105 @@ result<void> write_whole(const std::string& name, const std::string& bytes) {
   return to.finish();
 }
 
-TEST(an_output_file, is_one_of_its_own_for_each_writer_until_it_is_whole) {
-  const temporary_directory where;
-  std::ofstream{where / "daily"} << "older";
-  output_file one{where / "daily"};
-  ASSERT_TRUE(one.write("one, and "));
+TEST(an_output_file, uses_a_separate_temporary_file_per_writer) {
+  const temporary_directory temp_dir;
+  std::ofstream{temp_dir / "daily"} << "older";
+  output_file first{temp_dir / "daily"};
+  ASSERT_TRUE(first.write("one, and "));
   {
-    output_file other{where / "daily"};
+    output_file other{temp_dir / "daily"};
     ASSERT_TRUE(other.write("half of another"));
-    ASSERT_TRUE(one.write("whole"));
-    EXPECT_EQ(content_of(where / "daily"), "older");
-    ASSERT_TRUE(one.finish());
+    ASSERT_TRUE(first.write("whole"));
+    EXPECT_EQ(content_of(temp_dir / "daily"), "older");
+    ASSERT_TRUE(first.finish());
     ASSERT_TRUE(other.write(", which fails"));
   }
-  EXPECT_EQ(content_of(where / "daily"), "one, and whole");
-  EXPECT_EQ(entries_in(where.path()), 1U);
+  EXPECT_EQ(content_of(temp_dir / "daily"), "one, and whole");
+  EXPECT_EQ(entries_in(temp_dir.path()), 1U);
 }
 
-TEST(an_output_file, removes_what_a_killed_writer_has_left) {
-  const temporary_directory where;
-  std::ofstream{where / "daily.partial-abcdef"} << "left";
-  std::ofstream{where / "weekly.partial-abcdef"} << "another's";
-  ASSERT_TRUE(write_whole(where / "daily", "whole"));
-  EXPECT_FALSE(fs::exists(where / "daily.partial-abcdef"));
-  EXPECT_EQ(entries_in(where.path()), 2U);
+TEST(an_output_file, removes_the_partial_file_of_a_killed_writer) {
+  const temporary_directory temp_dir;
+  std::ofstream{temp_dir / "daily.partial-abcdef"} << "left";
+  std::ofstream{temp_dir / "weekly.partial-abcdef"} << "another's";
+  ASSERT_TRUE(write_whole(temp_dir / "daily", "whole"));
+  EXPECT_FALSE(fs::exists(temp_dir / "daily.partial-abcdef"));
+  EXPECT_EQ(entries_in(temp_dir.path()), 2U);
 }
 
-TEST(an_output_file, goes_where_links_lead) {
-  const temporary_directory where;
-  fs::create_directory(where / "disk");
-  std::ofstream{where / "disk/monday"} << "older";
-  fs::create_symlink("disk/monday", where / "latest");
-  fs::create_symlink(where / "latest", where / "best");
-  ASSERT_TRUE(write_whole(where / "best", "whole"));
-  EXPECT_TRUE(fs::is_symlink(where / "best"));
-  EXPECT_TRUE(fs::is_symlink(where / "latest"));
-  EXPECT_EQ(content_of(where / "disk/monday"), "whole");
-  fs::create_symlink("disk/tuesday", where / "next"); // Which isn't there yet.
-  ASSERT_TRUE(write_whole(where / "next", "new"));
-  EXPECT_TRUE(fs::is_symlink(where / "next"));
-  EXPECT_EQ(content_of(where / "disk/tuesday"), "new");
-  EXPECT_EQ(entries_in(where / "disk"), 2U);
+TEST(an_output_file, follows_symlinks) {
+  const temporary_directory temp_dir;
+  fs::create_directory(temp_dir / "disk");
+  std::ofstream{temp_dir / "disk/monday"} << "older";
+  fs::create_symlink("disk/monday", temp_dir / "latest");
+  fs::create_symlink(temp_dir / "latest", temp_dir / "best");
+  ASSERT_TRUE(write_whole(temp_dir / "best", "whole"));
+  EXPECT_TRUE(fs::is_symlink(temp_dir / "best"));
+  EXPECT_TRUE(fs::is_symlink(temp_dir / "latest"));
+  EXPECT_EQ(content_of(temp_dir / "disk/monday"), "whole");
+  fs::create_symlink("disk/tuesday", temp_dir / "next"); // Which isn't there yet.
+  ASSERT_TRUE(write_whole(temp_dir / "next", "new"));
+  EXPECT_TRUE(fs::is_symlink(temp_dir / "next"));
+  EXPECT_EQ(content_of(temp_dir / "disk/tuesday"), "new");
+  EXPECT_EQ(entries_in(temp_dir / "disk"), 2U);
 }
 
-TEST(an_output_file, that_names_a_descriptor_goes_on_where_that_is) {
-  const temporary_directory where;
-  const int file = ::open((where / "out").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR);
+TEST(an_output_file, writes_to_a_descriptor_at_its_current_offset) {
+  const temporary_directory temp_dir;
+  const int file = ::open((temp_dir / "out").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR);
   ASSERT_GE(file, 0);
   ASSERT_EQ(::write(file, "before ", 7), 7);
-  fs::create_symlink("/proc/self/fd/" + std::to_string(file), where / "stdout");
+  fs::create_symlink("/proc/self/fd/" + std::to_string(file), temp_dir / "stdout");
   {
-    output_file to{where / "stdout"};
+    output_file to{temp_dir / "stdout"};
     ASSERT_TRUE(to.write("whole"));
     EXPECT_FALSE(to.can_restart());
     EXPECT_TRUE(to.finish());
   }
   ::close(file);
-  EXPECT_EQ(content_of(where / "out"), "before whole");
-  EXPECT_TRUE(fs::is_symlink(where / "stdout"));
+  EXPECT_EQ(content_of(temp_dir / "out"), "before whole");
+  EXPECT_TRUE(fs::is_symlink(temp_dir / "stdout"));
 }
 
-TEST(an_output_file, that_is_a_pipe_gets_the_bytes_as_they_come) {
-  const temporary_directory where;
-  ASSERT_EQ(::mkfifo((where / "pipe").c_str(), S_IRUSR | S_IWUSR), 0);
-  std::string heard;
-  std::thread reader{[&] { heard = content_of(where / "pipe"); }};
-  EXPECT_TRUE(write_whole(where / "pipe", "whole"));
+TEST(an_output_file, streams_to_a_pipe) {
+  const temporary_directory temp_dir;
+  ASSERT_EQ(::mkfifo((temp_dir / "pipe").c_str(), S_IRUSR | S_IWUSR), 0);
+  std::string received;
+  std::thread reader{[&] { received = content_of(temp_dir / "pipe"); }};
+  EXPECT_TRUE(write_whole(temp_dir / "pipe", "whole"));
   reader.join();
-  EXPECT_EQ(heard, "whole");
-  EXPECT_TRUE(fs::is_fifo(where / "pipe"));
+  EXPECT_EQ(received, "whole");
+  EXPECT_TRUE(fs::is_fifo(temp_dir / "pipe"));
 }
 
-TEST(an_output_file, is_no_directory) {
-  const temporary_directory where;
-  for (const auto& name : {where.path(), where / "missing/", where / ""}) {
+TEST(an_output_file, rejects_a_directory) {
+  const temporary_directory temp_dir;
+  for (const auto& name : {temp_dir.path(), temp_dir / "missing/", temp_dir / ""}) {
     const auto done = write_whole(name, "x");
     ASSERT_FALSE(done) << name;
     EXPECT_THAT(done.error().message, HasSubstr("name a file in it")) << name;
   }
-  EXPECT_FALSE(write_whole(where / "missing/file", "x"));
+  EXPECT_FALSE(write_whole(temp_dir / "missing/file", "x"));
   EXPECT_FALSE(write_whole("", "x"));
-  EXPECT_EQ(entries_in(where.path()), 0U);
+  EXPECT_EQ(entries_in(temp_dir.path()), 0U);
 }
 
-TEST(an_output_file, keeps_a_group_that_was_let_in) {
-  const temporary_directory where;
-  ASSERT_TRUE(write_whole(where / "daily", "1"));
-  EXPECT_EQ(fs::status(where / "daily").permissions(),
+TEST(an_output_file, preserves_group_permissions) {
+  const temporary_directory temp_dir;
+  ASSERT_TRUE(write_whole(temp_dir / "daily", "1"));
+  EXPECT_EQ(fs::status(temp_dir / "daily").permissions(),
             fs::perms::owner_read | fs::perms::owner_write);
-  fs::permissions(where / "daily", fs::perms::group_read, fs::perm_options::add);
-  ASSERT_TRUE(write_whole(where / "daily", "2"));
-  EXPECT_EQ(fs::status(where / "daily").permissions(),
+  fs::permissions(temp_dir / "daily", fs::perms::group_read, fs::perm_options::add);
+  ASSERT_TRUE(write_whole(temp_dir / "daily", "2"));
+  EXPECT_EQ(fs::status(temp_dir / "daily").permissions(),
             fs::perms::owner_read | fs::perms::owner_write | fs::perms::group_read);
 }
 
-TEST(an_output_file, with_a_long_name_has_room_for_a_partial_one) {
-  const temporary_directory where;
+TEST(an_output_file, supports_a_name_of_maximum_length) {
+  const temporary_directory temp_dir;
   const std::string name(255, 'n');
-  EXPECT_TRUE(write_whole(where / name, "whole"));
-  EXPECT_EQ(content_of(where / name), "whole");
+  EXPECT_TRUE(write_whole(temp_dir / name, "whole"));
+  EXPECT_EQ(content_of(temp_dir / name), "whole");
 }
 
 } // namespace

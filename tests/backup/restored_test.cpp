@@ -16,12 +16,12 @@ using testing::HasSubstr;
 
 constexpr std::uint64_t an_hour_ms = 3'600'000;
 
-first_node founder() {
+first_node make_first_node() {
   first_node out;
   out.name = "n1";
   out.address = "10.0.0.1:7400";
   out.storage = storage_id{31, 32};
-  out.cluster = fresh;
+  out.cluster = new_fingerprint;
   out.nonce = 33;
   out.now_ms = saved_ms + an_hour_ms;
   return out;
@@ -42,16 +42,16 @@ machine::machine state_of(const storage::write_batch& batch) {
 }
 
 kv::record record_of(const machine::machine& in, const std::string& key) {
-  kv::range_query what;
-  what.keys = {key, key + '\0'};
-  const auto found = in.store().range(what);
+  kv::range_query query;
+  query.keys = {key, key + '\0'};
+  const auto found = in.store().range(query);
   EXPECT_TRUE(found && found->records.size() == 1) << key;
   return found && !found->records.empty() ? found->records[0] : kv::record{};
 }
 
 TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
   const saved_store from;
-  const auto batch = make_restore_batch(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
   ASSERT_TRUE(batch) << to_string(batch.error());
   const auto state = state_of(*batch);
   EXPECT_EQ(state.store().size(), 3U);
@@ -68,99 +68,99 @@ TEST(a_restored_cluster, has_the_same_keys_revisions_versions_and_leases) {
   EXPECT_EQ(state.log_time_ms(), from.state.log_time_ms());
 }
 
-TEST(a_restored_cluster, is_another_one_with_one_member) {
+TEST(a_restored_cluster, has_a_new_fingerprint_and_one_member) {
   const saved_store from;
-  const auto batch = make_restore_batch(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
   ASSERT_TRUE(batch);
-  EXPECT_EQ(batch->identity->cluster, fresh);
+  EXPECT_EQ(batch->identity->cluster, new_fingerprint);
   EXPECT_EQ(batch->identity->storage, (storage_id{31, 32}));
   EXPECT_EQ(batch->identity->id, node_id{1});
   const auto nodes = state_of(*batch).nodes();
-  EXPECT_EQ(nodes.identity().cluster, fresh);
+  EXPECT_EQ(nodes.identity().cluster, new_fingerprint);
   EXPECT_EQ(nodes.identity().name, "home");
   ASSERT_EQ(nodes.rows().size(), 1U);
   EXPECT_EQ(nodes.find(node_id{1})->address, "10.0.0.1:7400");
   EXPECT_EQ(batch->image->config, nodes.configuration());
   EXPECT_EQ(nodes.policy(), from.state.nodes().policy());
-  EXPECT_EQ(nodes.feature_level(), from.about().facts.feature_level);
+  EXPECT_EQ(nodes.feature_level(), from.header().facts.feature_level);
   EXPECT_THAT(nodes.history().back().why, HasSubstr("restored from a backup of cluster home"));
-  auto named = founder();
+  auto named = make_first_node();
   named.cluster_name = "staging";
   EXPECT_EQ(
-    state_of(*make_restore_batch(from.about(), from.image(), named)).nodes().identity().name,
+    state_of(*make_restore_batch(from.header(), from.image(), named)).nodes().identity().name,
     "staging");
 }
 
-TEST(a_restored_cluster, wants_all_initial_nodes_as_voters) {
+TEST(a_restored_cluster, raises_its_target_to_the_initial_node_count) {
   const saved_store from;
   for (const auto& [count, target] : {std::pair{1U, 3U}, {4U, 5U}, {5U, 5U}}) {
-    auto first = founder();
+    auto first = make_first_node();
     first.initial_node_count = count;
-    const auto state = state_of(*make_restore_batch(from.about(), from.image(), first));
+    const auto state = state_of(*make_restore_batch(from.header(), from.image(), first));
     EXPECT_EQ(state.nodes().policy().target_members, target);
   }
 }
 
 /// Whoever has seen what came after the backup must not take the new cluster's writes for it.
-TEST(a_restored_cluster, goes_on_above_all_that_somebody_may_have_seen) {
+TEST(a_restored_cluster, starts_above_any_revision_that_clients_may_have_seen) {
   const saved_store from;
-  const auto batch = make_restore_batch(from.about(), from.image(), founder());
+  const auto batch = make_restore_batch(from.header(), from.image(), make_first_node());
   const auto state = state_of(*batch);
-  EXPECT_EQ(state.store().current(), first_revision(from.about(), founder()));
+  EXPECT_EQ(state.store().current(), first_revision(from.header(), make_first_node()));
   EXPECT_GT(state.store().current().value, from.state.store().current().value + an_hour_ms * 1'000);
   EXPECT_EQ(state.store().readable_from(), state.store().current());
   EXPECT_GT(batch->image->last.index.value, from.state.applied().index.value + an_hour_ms);
   EXPECT_EQ(state.sessions().size(), 0U);
-  auto later = founder();
+  auto later = make_first_node();
   later.now_ms += 1;
-  EXPECT_GT(first_revision(from.about(), later), state.store().current());
-  auto early = founder();
+  EXPECT_GT(first_revision(from.header(), later), state.store().current());
+  auto early = make_first_node();
   early.now_ms = 0; // A clock that isn't set.
-  EXPECT_GT(first_revision(from.about(), early).value,
+  EXPECT_GT(first_revision(from.header(), early).value,
             from.state.store().current().value + 1'000'000);
 }
 
-TEST(a_restored_cluster, keeps_revisions_and_history_if_nothing_followed) {
+TEST(a_restored_cluster, keeps_revisions_and_history_without_later_writes) {
   const saved_store from;
-  auto as = founder();
-  as.no_later_writes = true;
-  const auto state = state_of(*make_restore_batch(from.about(), from.image(), as));
+  auto node = make_first_node();
+  node.no_later_writes = true;
+  const auto state = state_of(*make_restore_batch(from.header(), from.image(), node));
   EXPECT_EQ(state.store().current(), from.state.store().current());
   EXPECT_EQ(state.store().readable_from(), from.state.store().readable_from());
   EXPECT_EQ(state.store().state_hash(), from.state.store().state_hash());
   EXPECT_EQ(state.store().history_bytes(), from.state.store().history_bytes());
 }
 
-TEST(a_backup, is_found_where_it_was_restored_before) {
+TEST(a_backup, is_recognized_on_a_disk_that_was_restored_from_it) {
   const saved_store from;
-  auto disk = disk_of(*make_restore_batch(from.about(), from.image(), founder()));
-  auto found = find_earlier_restoration(from.about(), disk);
+  auto disk = disk_of(*make_restore_batch(from.header(), from.image(), make_first_node()));
+  auto found = find_earlier_restoration(from.header(), disk);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->cluster_name, "home");
   EXPECT_FALSE(found->has_writes);
   disk.state.current_term = term{2};
-  EXPECT_TRUE(find_earlier_restoration(from.about(), disk)->has_writes);
-  auto another = from.about();
+  EXPECT_TRUE(find_earlier_restoration(from.header(), disk)->has_writes);
+  auto another = from.header();
   ++another.created_ms;
   EXPECT_FALSE(find_earlier_restoration(another, disk));
-  EXPECT_FALSE(find_earlier_restoration(from.about(), {}));
+  EXPECT_FALSE(find_earlier_restoration(from.header(), {}));
 }
 
-TEST(a_backup, of_another_content_than_it_says_is_refused) {
+TEST(a_backup, is_refused_if_its_content_does_not_match_its_header) {
   const saved_store from;
-  auto about = from.about();
+  auto about = from.header();
   ++about.facts.state_hash;
-  const auto other = make_restore_batch(about, from.image(), founder());
+  const auto other = make_restore_batch(about, from.image(), make_first_node());
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().code, errc::malformed);
-  EXPECT_FALSE(make_restore_batch(from.about(), "no image", founder()));
-  about = from.about();
+  EXPECT_FALSE(make_restore_batch(from.header(), "no image", make_first_node()));
+  about = from.header();
   about.facts.feature_level = 99;
-  EXPECT_EQ(make_restore_batch(about, from.image(), founder()).error().code,
+  EXPECT_EQ(make_restore_batch(about, from.image(), make_first_node()).error().code,
             errc::feature_level_too_low);
-  auto nameless = founder();
+  auto nameless = make_first_node();
   nameless.name.clear();
-  EXPECT_EQ(make_restore_batch(from.about(), from.image(), nameless).error().code,
+  EXPECT_EQ(make_restore_batch(from.header(), from.image(), nameless).error().code,
             errc::invalid_argument);
 }
 

@@ -53,32 +53,33 @@ kv::txn erase(const std::string& key) {
 
 saved_store::saved_store()
   : state(machine::machine::load(empty_image(), {log_index{50}, term{5}}).value()) {
-  raft::entry x;
-  x.index = log_index{51};
-  x.entry_term = term{6};
-  x.kind = raft::entry_kind::command;
-  x.payload = kv::make_open_session();
-  session_ = std::get<kv::session_opened>(state.apply(x)).session;
-  change(put("a", "1"));
-  change(kv::lease_grant{lease_id{7}, 5'000});
-  change(put("held", "by lease 7", lease_id{7}));
-  change(put("gone", "soon"));
-  change(put("a", "2"));
-  change(erase("gone"));
-  change(put("b", std::string(300, 'b')));
+  raft::entry entry;
+  entry.index = log_index{51};
+  entry.entry_term = term{6};
+  entry.kind = raft::entry_kind::command;
+  entry.payload = kv::make_open_session();
+  session_ = std::get<kv::session_opened>(state.apply(entry)).session;
+  apply_change(put("a", "1"));
+  apply_change(kv::lease_grant{lease_id{7}, 5'000});
+  apply_change(put("held", "by lease 7", lease_id{7}));
+  apply_change(put("gone", "soon"));
+  apply_change(put("a", "2"));
+  apply_change(erase("gone"));
+  apply_change(put("b", std::string(300, 'b')));
 }
 
-void saved_store::change(kv::change what) {
-  raft::entry x;
-  x.index = log_index{state.applied().index.value + 1};
-  x.entry_term = term{6};
-  x.kind = raft::entry_kind::command;
-  x.payload = kv::make_change_request({session_, ++sequence_, sequence_, std::move(what)}).command;
-  x.log_time_ms = log_time_ms + x.index.value;
-  state.apply(x);
+void saved_store::apply_change(kv::change request) {
+  raft::entry entry;
+  entry.index = log_index{state.applied().index.value + 1};
+  entry.entry_term = term{6};
+  entry.kind = raft::entry_kind::command;
+  entry.payload = kv::make_change_request({session_, ++sequence_, sequence_, std::move(request)})
+                    .command;
+  entry.log_time_ms = log_time_ms + entry.index.value;
+  state.apply(entry);
 }
 
-file_header saved_store::about() const {
+file_header saved_store::header() const {
   file_header out;
   out.created_ms = saved_ms;
   out.image_bytes = image().size();
@@ -88,12 +89,12 @@ file_header saved_store::about() const {
 
 std::string saved_store::file(std::size_t part_bytes) const {
   const auto all = image();
-  part_writer to;
-  auto out = to.begin(about());
+  part_writer writer;
+  auto out = writer.begin(header());
   for (std::string_view left{all}; !left.empty();
        left.remove_prefix(std::min(part_bytes, left.size())))
-    out += to.part(left.substr(0, part_bytes));
-  return out + to.end();
+    out += writer.part(left.substr(0, part_bytes));
+  return out + writer.end();
 }
 
 } // namespace quorate::backup

@@ -10,7 +10,7 @@
 namespace quorate::backup {
 
 /// Of the cluster that is restored.
-inline constexpr fingerprint fresh{21, 22};
+inline constexpr fingerprint new_fingerprint{21, 22};
 inline constexpr std::uint64_t saved_ms = 1'700'000'000'000;
 
 /// Three members and a parked node. Key `a` was written twice and `b` once, `gone` was erased, and
@@ -19,7 +19,7 @@ class saved_store {
 public:
   saved_store();
 
-  file_header about() const;
+  file_header header() const;
   std::string image() const {
     return state.image();
   }
@@ -29,7 +29,7 @@ public:
   machine::machine state;
 
 private:
-  void change(kv::change what);
+  void apply_change(kv::change request);
 
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;

@@ -12,16 +12,16 @@
 namespace quorate {
 namespace {
 
-result<std::vector<std::string>> three() {
+result<std::vector<std::string>> three_strings() {
   return std::vector<std::string>{"a", "b", "c"};
 }
 
-TEST(a_result, gives_its_value_away_where_it_has_no_name) {
+TEST(a_result, returns_by_value_from_a_temporary) {
   std::string all;
-  for (const auto& each : *three()) // Of a reference, the value would be gone by now.
+  for (const auto& each : *three_strings()) // Of a reference, the value would be gone by now.
     all += each;
   EXPECT_EQ(all, "abc");
-  static_assert(std::is_same_v<decltype(*three()), std::vector<std::string>>);
+  static_assert(std::is_same_v<decltype(*three_strings()), std::vector<std::string>>);
 }
 
 TEST(a_result, can_be_moved_out_of) {
@@ -30,13 +30,13 @@ TEST(a_result, can_be_moved_out_of) {
   EXPECT_EQ(*taken, 7);
 }
 
-TEST(a_result, has_another_value_in_place_of_an_error) {
+TEST(a_result, value_or_returns_the_fallback_on_error) {
   const result<std::string> good{"yes"};
   EXPECT_EQ(good.value_or("no"), "yes");
   EXPECT_EQ(result<std::string>{make_error(errc::no_leader)}.value_or("no"), "no");
 }
 
-TEST(a_result, is_made_of_what_becomes_its_value) {
+TEST(a_result, is_constructible_from_a_convertible_value) {
   const auto say = []() -> result<std::string> { return "text"; };
   EXPECT_EQ(*say(), "text");
 }

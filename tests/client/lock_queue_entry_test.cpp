@@ -16,45 +16,46 @@
 namespace quorate::client_side {
 namespace {
 
-class a_queue : public ::testing::Test {
+class a_lock_queue : public ::testing::Test {
 protected:
-  a_queue() {
+  a_lock_queue() {
     store_.begin_history();
   }
 
   /// Of a holder whose lease is there.
-  lock_queue_entry newcomer(std::uint64_t lease, const std::string& name = "job") {
+  lock_queue_entry make_entry(std::uint64_t lease, const std::string& name = "job") {
     EXPECT_EQ(store_.execute(kv::lease_grant{lease_id{lease}, 9'000}).outcome, errc::none);
     return lock_queue_entry{name, lease_id{lease}};
   }
 
-  lock_queue_entry::next_step enter(lock_queue_entry& who, const char* value = "") {
-    const auto done = store_.execute(who.enqueue(value));
+  lock_queue_entry::next_step enter(lock_queue_entry& entry, const char* value = "") {
+    const auto done = store_.execute(entry.enqueue(value));
     EXPECT_EQ(done.outcome, errc::none);
-    return until_clear(who, who.on_reply(done.results, done.at_revision));
+    return query_until_decided(entry, entry.on_reply(done.results, done.at_revision));
   }
 
-  lock_queue_entry::next_step ask(lock_queue_entry& who) {
-    return until_clear(who, lock_queue_entry::query_again{});
+  lock_queue_entry::next_step query(lock_queue_entry& entry) {
+    return query_until_decided(entry, lock_queue_entry::query_again{});
   }
 
-  lock_queue_entry::next_step until_clear(lock_queue_entry& who, lock_queue_entry::next_step next) {
+  lock_queue_entry::next_step query_until_decided(lock_queue_entry& entry,
+                                                  lock_queue_entry::next_step next) {
     while (std::holds_alternative<lock_queue_entry::query_again>(next)) {
-      const auto found = store_.range(who.predecessor_query());
+      const auto found = store_.range(entry.predecessor_query());
       if (!found) {
         ADD_FAILURE() << to_string(found.error());
         return lock_queue_entry::lost{};
       }
-      next = who.on_reply(*found, store_.current());
+      next = entry.on_reply(*found, store_.current());
     }
     return next;
   }
 
-  void end(std::uint64_t lease) {
+  void revoke(std::uint64_t lease) {
     EXPECT_EQ(store_.execute(kv::lease_revocation{lease_id{lease}}).outcome, errc::none);
   }
 
-  static std::string awaited(const lock_queue_entry::next_step& x) {
+  static std::string predecessor_key(const lock_queue_entry::next_step& x) {
     const auto* predecessor = std::get_if<lock_queue_entry::predecessor>(&x);
     return predecessor != nullptr ? predecessor->key : "nobody";
   }
@@ -62,8 +63,8 @@ protected:
   kv::store store_;
 };
 
-TEST_F(a_queue, lets_the_first_one_come_at_once) {
-  auto first = newcomer(0x1f);
+TEST_F(a_lock_queue, grants_the_lock_to_the_first_entry) {
+  auto first = make_entry(0x1f);
   const auto next = enter(first);
   ASSERT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(next));
   EXPECT_EQ(first.key(), "job/1f");
@@ -71,36 +72,36 @@ TEST_F(a_queue, lets_the_first_one_come_at_once) {
   EXPECT_EQ(std::get<lock_queue_entry::lock_grant>(next).from.value, store_.current().value + 1);
 }
 
-TEST_F(a_queue, makes_each_one_wait_for_the_one_before) {
-  auto first = newcomer(9);
-  auto second = newcomer(3);
-  auto third = newcomer(5);
+TEST_F(a_lock_queue, makes_each_entry_wait_for_its_predecessor) {
+  auto first = make_entry(9);
+  auto second = make_entry(3);
+  auto third = make_entry(5);
   enter(first);
-  EXPECT_EQ(awaited(enter(second)), first.key());
-  EXPECT_EQ(awaited(enter(third)), second.key());
-  end(3); // It gives up.
-  EXPECT_EQ(awaited(ask(third)), first.key());
-  end(9);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(ask(third)));
+  EXPECT_EQ(predecessor_key(enter(second)), first.key());
+  EXPECT_EQ(predecessor_key(enter(third)), second.key());
+  revoke(3); // It gives up.
+  EXPECT_EQ(predecessor_key(query(third)), first.key());
+  revoke(9);
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(query(third)));
   EXPECT_GT(third.created(), first.created());
 }
 
-TEST_F(a_queue, takes_a_repeated_entry_for_the_same) {
-  auto first = newcomer(1);
-  auto second = newcomer(2);
+TEST_F(a_lock_queue, enqueues_idempotently) {
+  auto first = make_entry(1);
+  auto second = make_entry(2);
   enter(first);
   static_cast<void>(store_.execute(second.enqueue(""))); // The answer is lost.
   const auto since = store_.current();
-  auto third = newcomer(3);
+  auto third = make_entry(3);
   enter(third);
-  EXPECT_EQ(awaited(enter(second)), first.key());
+  EXPECT_EQ(predecessor_key(enter(second)), first.key());
   EXPECT_EQ(second.created(), since);
 }
 
-TEST_F(a_queue, keeps_the_place_of_who_asks_again_with_another_value) {
-  auto first = newcomer(1);
+TEST_F(a_lock_queue, keeps_the_position_when_the_value_changes) {
+  auto first = make_entry(1);
   enter(first, "one");
-  auto second = newcomer(2);
+  auto second = make_entry(2);
   enter(second);
   const auto created = first.created();
   lock_queue_entry again{"job", lease_id{1}};
@@ -109,59 +110,59 @@ TEST_F(a_queue, keeps_the_place_of_who_asks_again_with_another_value) {
   EXPECT_EQ(store_.get(again.key()).value, shared_bytes{"other"});
 }
 
-TEST_F(a_queue, tells_who_has_no_key_any_more) {
-  auto first = newcomer(1);
-  auto second = newcomer(2);
+TEST_F(a_lock_queue, reports_a_deleted_entry_as_lost) {
+  auto first = make_entry(1);
+  auto second = make_entry(2);
   enter(first);
   enter(second);
-  end(2);
-  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lost>(ask(second)));
+  revoke(2);
+  EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lost>(query(second)));
 }
 
-TEST_F(a_queue, has_nothing_to_do_with_names_within_its_own) {
+TEST_F(a_lock_queue, ignores_locks_with_nested_names) {
   for (std::uint64_t i = 1; i <= 30; ++i) {
-    auto other = newcomer(i, "job/inner");
+    auto other = make_entry(i, "job/inner");
     enter(other);
   }
   static_cast<void>(store_.execute(kv::txn{{{{}, {kv::put_step{"job/config", "x", {}}}, {}}}}));
-  auto first = newcomer(100);
+  auto first = make_entry(100);
   EXPECT_TRUE(std::holds_alternative<lock_queue_entry::lock_grant>(enter(first)));
   for (std::uint64_t i = 31; i <= 60; ++i) {
-    auto other = newcomer(i, "job/inner");
+    auto other = make_entry(i, "job/inner");
     enter(other);
   }
-  auto second = newcomer(101);
-  EXPECT_EQ(awaited(enter(second)), first.key());
+  auto second = make_entry(101);
+  EXPECT_EQ(predecessor_key(enter(second)), first.key());
 }
 
-TEST_F(a_queue, never_lets_two_come_and_serves_them_in_order) {
+TEST_F(a_lock_queue, grants_the_lock_exclusively_and_in_order) {
   base::random rng{11};
-  std::map<std::uint64_t, lock_queue_entry> all; // By lease, rising.
+  std::map<std::uint64_t, lock_queue_entry> entries; // By lease, rising.
   std::uint64_t last = 0;
   revision highest{};
-  int turns = 0;
+  int grants = 0;
   for (int step = 0; step < 3'000; ++step) {
-    if (all.empty() || (all.size() < 12 && rng.chance(50))) {
+    if (entries.empty() || (entries.size() < 12 && rng.chance(50))) {
       const auto id = ++last;
-      enter(all.emplace(id, newcomer(id)).first->second);
+      enter(entries.emplace(id, make_entry(id)).first->second);
       continue;
     }
-    int come = 0;
-    for (auto& [id, who] : all)
-      if (std::holds_alternative<lock_queue_entry::lock_grant>(ask(who))) {
-        ++come;
-        EXPECT_EQ(id, all.begin()->first) << "whoever came first";
-        EXPECT_GE(who.created(), highest);
-        turns += who.created() > highest ? 1 : 0;
-        highest = who.created();
+    int holders = 0;
+    for (auto& [id, entry] : entries)
+      if (std::holds_alternative<lock_queue_entry::lock_grant>(query(entry))) {
+        ++holders;
+        EXPECT_EQ(id, entries.begin()->first) << "whoever came first";
+        EXPECT_GE(entry.created(), highest);
+        grants += entry.created() > highest ? 1 : 0;
+        highest = entry.created();
       }
-    ASSERT_EQ(come, 1);
-    auto leaves = all.begin();
-    std::advance(leaves, rng.chance(60) ? 0 : static_cast<int>(rng.below(all.size())));
-    end(leaves->first);
-    all.erase(leaves);
+    ASSERT_EQ(holders, 1);
+    auto leaves = entries.begin();
+    std::advance(leaves, rng.chance(60) ? 0 : static_cast<int>(rng.below(entries.size())));
+    revoke(leaves->first);
+    entries.erase(leaves);
   }
-  EXPECT_GT(turns, 300);
+  EXPECT_GT(grants, 300);
 }
 
 } // namespace

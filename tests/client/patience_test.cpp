@@ -16,20 +16,20 @@ namespace quorate::client_side {
 namespace {
 
 /// A caller of three nodes whose requests are all answered, or lost with their connection.
-class a_patient_caller : public ::testing::Test {
+class a_networked_caller : public ::testing::Test {
 protected:
-  a_patient_caller() : subject_(options(), base::random{7}) {
+  a_networked_caller() : subject_(options(), base::random{7}) {
     // nop
   }
 
   static caller_options options() {
-    caller_options x;
-    x.nodes = {"a", "b", "c"};
-    x.deadline_ms = 60'000;
-    x.attempt_ms_max = 500;
-    x.reliable_transport = true;
-    x.backoff_ms_max = 100;
-    return x;
+    caller_options config;
+    config.nodes = {"a", "b", "c"};
+    config.deadline_ms = 60'000;
+    config.attempt_ms_max = 500;
+    config.reliable_transport = true;
+    config.backoff_ms_max = 100;
+    return config;
   }
 
   /// What it sends until then.
@@ -87,27 +87,27 @@ protected:
   std::uint64_t now_ms_ = 1'000;
 };
 
-TEST_F(a_patient_caller, sends_a_write_once_to_a_leader_that_is_slow) {
-  const auto asked = write();
-  ASSERT_EQ(asked.address, "a");
-  std::size_t looks = 0;
+TEST_F(a_networked_caller, sends_a_write_once_to_a_leader_that_is_slow) {
+  const auto request = write();
+  ASSERT_EQ(request.address, "a");
+  std::size_t probes = 0;
   while (now_ms_ < 31'000)
     for (const auto& x : sent_until(now_ms_ + 50)) {
       EXPECT_FALSE(is_write(x));
       EXPECT_NE(x.address, "a") << "which has enough to do";
-      ++looks;
+      ++probes;
       reply(x, kv::reply{leader_is("a")});
     }
-  EXPECT_GT(looks, 5u);
-  EXPECT_LT(looks, 50u) << "in half a minute";
-  reply(asked, kv::reply{kv::write_result{errc::none, revision{5}, {}}});
+  EXPECT_GT(probes, 5u);
+  EXPECT_LT(probes, 50u) << "in half a minute";
+  reply(request, kv::reply{kv::write_result{errc::none, revision{5}, {}}});
   const auto done = subject_.take_effects().finished;
   ASSERT_EQ(done.size(), 1u);
   EXPECT_EQ(std::get<kv::write_result>(done.front().content).at, revision{5});
   EXPECT_TRUE(sent_until(now_ms_ + 60'000).empty()) << "and nobody is asked any more";
 }
 
-TEST_F(a_patient_caller, ends_a_call_when_the_time_for_several_is_over) {
+TEST_F(a_networked_caller, fails_a_call_at_its_own_timeout) {
   subject_.submit(call_id{1}, kv::read_request{"k", kv::consistency::linearizable}, now_ms_, {300});
   sent_until(now_ms_ + 299);
   EXPECT_EQ(subject_.next_due_ms(), now_ms_ + 1);
@@ -117,7 +117,7 @@ TEST_F(a_patient_caller, ends_a_call_when_the_time_for_several_is_over) {
   EXPECT_EQ(std::get<error>(ended.front().content).code, errc::deadline_exceeded);
 }
 
-TEST_F(a_patient_caller, sends_nothing_for_a_call_without_any_time) {
+TEST_F(a_networked_caller, sends_nothing_with_a_zero_timeout) {
   subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_, {0});
   const auto effects = subject_.take_effects();
   EXPECT_TRUE(effects.requests.empty());
@@ -125,16 +125,16 @@ TEST_F(a_patient_caller, sends_nothing_for_a_call_without_any_time) {
   EXPECT_EQ(std::get<error>(effects.finished.front().content).code, errc::deadline_exceeded);
 }
 
-TEST_F(a_patient_caller, repeats_its_write_where_somebody_else_leads) {
+TEST_F(a_networked_caller, resends_a_write_to_the_new_leader) {
   const auto first = write();
-  auto look = next();
-  EXPECT_NE(look.address, "a");
-  reply(look, kv::reply{leader_is("a")});
-  look = next();
-  reply(look, kv::reply{leader_is("")}); // They are electing.
-  look = next();
+  auto probe = next();
+  EXPECT_NE(probe.address, "a");
+  reply(probe, kv::reply{leader_is("a")});
+  probe = next();
+  reply(probe, kv::reply{leader_is("")}); // They are electing.
+  probe = next();
   EXPECT_LT(now_ms_, 2'000u);
-  reply(look, kv::reply{leader_is("b")});
+  reply(probe, kv::reply{leader_is("b")});
   const auto second = next();
   EXPECT_EQ(second.address, "b");
   ASSERT_TRUE(is_write(second));
@@ -145,14 +145,14 @@ TEST_F(a_patient_caller, repeats_its_write_where_somebody_else_leads) {
   EXPECT_EQ(number(second), number(first));
 }
 
-TEST_F(a_patient_caller, finds_the_new_leader_also_by_asking_it) {
+TEST_F(a_networked_caller, treats_a_node_that_serves_the_probe_as_leader) {
   write();
-  const auto look = next();
-  reply(look, kv::reply{kv::read_result{}});
-  EXPECT_EQ(next().address, look.address);
+  const auto probe = next();
+  reply(probe, kv::reply{kv::read_result{}});
+  EXPECT_EQ(next().address, probe.address);
 }
 
-TEST_F(a_patient_caller, moves_all_that_a_deposed_leader_was_asked) {
+TEST_F(a_networked_caller, redirects_all_requests_of_a_deposed_leader) {
   write();
   subject_.submit(call_id{2}, kv::put{"k", "v", {}}, now_ms_ + 400);
   subject_.submit(call_id{3}, kv::read_request{"k"}, now_ms_ + 400);
@@ -165,7 +165,7 @@ TEST_F(a_patient_caller, moves_all_that_a_deposed_leader_was_asked) {
     EXPECT_EQ(x.address, "c");
 }
 
-TEST_F(a_patient_caller, asks_another_node_if_the_one_asked_who_leads_is_silent_too) {
+TEST_F(a_networked_caller, probes_another_node_if_a_probe_times_out) {
   write();
   const auto first = next();
   const auto second = next();
@@ -173,7 +173,7 @@ TEST_F(a_patient_caller, asks_another_node_if_the_one_asked_who_leads_is_silent_
   EXPECT_NE(second.address, "a");
 }
 
-TEST_F(a_patient_caller, repeats_at_once_what_was_asked_on_a_connection_that_ended) {
+TEST_F(a_networked_caller, retries_promptly_after_a_disconnect) {
   write();
   subject_.on_disconnect("a", now_ms_);
   const auto before = now_ms_;
@@ -181,7 +181,7 @@ TEST_F(a_patient_caller, repeats_at_once_what_was_asked_on_a_connection_that_end
   EXPECT_LT(now_ms_, before + 10);
 }
 
-TEST_F(a_patient_caller, opens_one_session_however_long_that_takes) {
+TEST_F(a_networked_caller, opens_one_session_however_long_that_takes) {
   subject_.submit(call_id{1}, kv::put{"k", "v", {}}, now_ms_);
   const auto opening = next();
   while (now_ms_ < 20'000)
@@ -194,34 +194,34 @@ TEST_F(a_patient_caller, opens_one_session_however_long_that_takes) {
   EXPECT_TRUE(is_write(next()));
 }
 
-TEST_F(a_patient_caller, says_who_did_not_answer) {
+TEST_F(a_networked_caller, names_the_unresponsive_node_in_the_error) {
   write();
   sent_until(2'000);
   subject_.tick(now_ms_ = 61'000);
   const auto done = subject_.take_effects().finished;
   ASSERT_EQ(done.size(), 1u);
-  const auto& why = std::get<error>(done.front().content);
-  EXPECT_EQ(why.code, errc::outcome_unknown);
-  EXPECT_NE(why.message.find("a hasn't responded yet."), std::string::npos) << why.message;
+  const auto& failure = std::get<error>(done.front().content);
+  EXPECT_EQ(failure.code, errc::outcome_unknown);
+  EXPECT_NE(failure.message.find("a hasn't responded yet."), std::string::npos) << failure.message;
 }
 
-TEST_F(a_patient_caller, comes_back_ever_more_seldom_where_nobody_has_room) {
+TEST_F(a_networked_caller, backs_off_when_all_nodes_refuse_connections) {
   subject_.submit(call_id{1}, kv::read_request{"k"}, now_ms_);
-  std::vector<std::uint64_t> at;
+  std::vector<std::uint64_t> sent_ms;
   std::set<std::string> first_three;
   while (now_ms_ < 59'000) {
     const auto x = next();
-    at.push_back(now_ms_);
-    if (at.size() <= 3)
+    sent_ms.push_back(now_ms_);
+    if (sent_ms.size() <= 3)
       first_three.insert(x.address);
     reply(x, make_error(errc::unreachable, "It takes no more clients."));
   }
   EXPECT_EQ(first_three.size(), 3u);
-  EXPECT_LT(at[2], 1'050u) << "each of them is asked quickly";
-  EXPECT_GT(at.back() - at[at.size() - 2], 1'500u) << "the pause grows";
+  EXPECT_LT(sent_ms[2], 1'050u) << "each of them is asked quickly";
+  EXPECT_GT(sent_ms.back() - sent_ms[sent_ms.size() - 2], 1'500u) << "the pause grows";
 }
 
-TEST_F(a_patient_caller, does_not_send_the_whole_again_and_again_to_a_leader_that_is_overloaded) {
+TEST_F(a_networked_caller, backs_off_from_an_overloaded_leader) {
   auto x = write();
   std::size_t sent = 1;
   while (now_ms_ < 11'000) {

@@ -17,7 +17,7 @@ constexpr lease_id a{1};
 constexpr lease_id b{2};
 constexpr lease_id c{3};
 
-TEST(a_lease, is_kept_alive_every_third_of_its_time) {
+TEST(a_lease, is_renewed_after_a_third_of_its_ttl) {
   renewals subject;
   subject.renewed(a, 9'000, 100);
   EXPECT_EQ(subject.next_due_ms(), 3'100u);
@@ -28,7 +28,7 @@ TEST(a_lease, is_kept_alive_every_third_of_its_time) {
   EXPECT_EQ(subject.next_due_ms(), 6'100u);
 }
 
-TEST(a_lease, is_lost_when_its_time_is_over_since_it_was_asked_for) {
+TEST(a_lease, expires_one_ttl_after_the_last_successful_renewal_was_sent) {
   renewals subject;
   subject.renewed(a, 9'000, 100);
   EXPECT_EQ(subject.take_due(3'100), ids{a});
@@ -40,7 +40,7 @@ TEST(a_lease, is_lost_when_its_time_is_over_since_it_was_asked_for) {
   EXPECT_EQ(subject.next_due_ms(), std::nullopt);
 }
 
-TEST(a_lease, is_asked_for_again_soon_after_a_request_that_failed) {
+TEST(a_lease, is_retried_soon_after_a_failed_renewal) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
   EXPECT_EQ(subject.take_due(3'000), ids{a});
@@ -51,7 +51,7 @@ TEST(a_lease, is_asked_for_again_soon_after_a_request_that_failed) {
   EXPECT_EQ(subject.take_due(4'000), ids{a});
 }
 
-TEST(a_lease, that_was_answered_late_does_not_get_time_that_it_has_not) {
+TEST(a_lease, keeps_its_expiry_after_a_stale_reply) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
   subject.renewed(a, 9'000, 5'000);
@@ -60,7 +60,7 @@ TEST(a_lease, that_was_answered_late_does_not_get_time_that_it_has_not) {
   EXPECT_EQ(subject.take_expired(14'000), ids{a});
 }
 
-TEST(a_lease, that_its_user_has_ended_is_neither_kept_nor_lost) {
+TEST(a_lease, neither_renews_nor_expires_after_removal) {
   renewals subject;
   subject.renewed(a, 9'000, 0);
   subject.remove(a);
@@ -78,7 +78,7 @@ TEST(leases, that_are_due_soon_are_kept_alive_together) {
   EXPECT_EQ(subject.take_due(5'000), ids{c});
 }
 
-TEST(ids_of_leases, are_positive_and_beyond_small_numbers) {
+TEST(random_lease_ids, lie_between_2_pow_53_and_2_pow_63) {
   base::random rng{7};
   for (int i = 0; i < 10'000; ++i) {
     const auto id = kv::random_lease_id(rng.next()).value;

@@ -27,19 +27,19 @@ public:
     // nop
   }
 
-  void begin(std::uint64_t from = 0, bool progress = false) {
-    kv::watch_begin what;
-    what.id = first;
-    what.keys = kv::prefix_range("k");
-    what.from = revision{from};
-    subject.start(what, progress, now);
-    note_attempt();
+  void start_watch(std::uint64_t from = 0, bool progress = false) {
+    kv::watch_begin request;
+    request.id = first;
+    request.keys = kv::prefix_range("k");
+    request.from = revision{from};
+    subject.start(request, progress, now);
+    expect_attempt();
   }
 
   /// It asks a node to begin the watch.
-  kv::watch_begin note_attempt() {
+  kv::watch_begin expect_attempt() {
     auto [to, call] = only_call<kv::watch_begin>();
-    at = to;
+    current_node = to;
     attempt = call.id;
     return call;
   }
@@ -47,26 +47,27 @@ public:
   /// To whom it says that, and what, if it says nothing else.
   template <class Call>
   std::pair<std::string, Call> only_call() {
-    const auto all = subject.take_effects();
-    news.insert(news.end(), all.notifications.begin(), all.notifications.end());
-    EXPECT_EQ(all.calls.size(), 1u);
-    if (all.calls.empty())
+    const auto effects = subject.take_effects();
+    notifications.insert(notifications.end(), effects.notifications.begin(),
+                         effects.notifications.end());
+    EXPECT_EQ(effects.calls.size(), 1u);
+    if (effects.calls.empty())
       return {};
-    const auto& [to, calls] = *all.calls.begin();
+    const auto& [to, calls] = *effects.calls.begin();
     const auto* call = std::get_if<Call>(&calls.requests.at(0));
     EXPECT_TRUE(calls.requests.size() == 1 && call != nullptr);
     return call != nullptr ? std::pair{to, *call} : std::pair<std::string, Call>{};
   }
 
   void on(kv::watch_notification x) {
-    subject.received(at, std::move(x), now);
+    subject.received(current_node, std::move(x), now);
   }
-  void hear_batch(std::vector<kv::watch_event> events, std::uint64_t next, bool whole = true) {
+  void receive_batch(std::vector<kv::watch_event> events, std::uint64_t next, bool whole = true) {
     on(kv::watch_batch{attempt, std::move(events), revision{next}, whole});
   }
 
   /// The keys of the newest news, which is a batch.
-  std::vector<std::string> announced() {
+  std::vector<std::string> delivered_keys() {
     const auto all = subject.take_effects();
     std::vector<std::string> out;
     for (const auto& [id, x] : all.notifications)
@@ -78,11 +79,11 @@ public:
 
   /// The node dies, and another one is asked: from where on?
   std::uint64_t resumed_from() {
-    subject.on_disconnect(at, now);
+    subject.on_disconnect(current_node, now);
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
-    const auto from = note_attempt().from;
+    const auto from = expect_attempt().from;
     on(kv::watch_begun{attempt, from});
     subject.take_effects();
     return from.value;
@@ -90,17 +91,17 @@ public:
 
   watch_client subject;
   std::uint64_t now = 1'000;
-  std::string at;       ///< The node that is asked,
-  kv::watch_id attempt; ///< and by what id it knows the watch.
-  std::vector<std::pair<kv::watch_id, watch_notification>> news;
+  std::string current_node; ///< The node that is asked,
+  kv::watch_id attempt;     ///< and by what id it knows the watch.
+  std::vector<std::pair<kv::watch_id, watch_notification>> notifications;
 };
 
 using keys = std::vector<std::string>;
 
-TEST_F(a_watching_client, waits_for_its_begin_as_long_as_its_user) {
-  kv::watch_begin what;
-  what.id = first;
-  subject.start(what, false, now, 300);
+TEST_F(a_watching_client, uses_the_start_timeout_given_by_its_user) {
+  kv::watch_begin request;
+  request.id = first;
+  subject.start(request, false, now, 300);
   now += 299;
   subject.tick(now);
   EXPECT_TRUE(subject.take_effects().notifications.empty());
@@ -111,30 +112,30 @@ TEST_F(a_watching_client, waits_for_its_begin_as_long_as_its_user) {
   EXPECT_EQ(std::get<error>(ended[0].second).code, errc::deadline_exceeded);
 }
 
-TEST_F(a_watching_client, asks_the_node_of_its_own_process_first) {
-  begin();
-  EXPECT_EQ(at, "n1");
+TEST_F(a_watching_client, tries_the_local_node_first) {
+  start_watch();
+  EXPECT_EQ(current_node, "n1");
 }
 
-TEST_F(a_watching_client, asks_for_the_next_batch_when_its_user_has_taken_the_last) {
-  begin();
+TEST_F(a_watching_client, forwards_the_users_acknowledgement) {
+  start_watch();
   on(kv::watch_begun{attempt, revision{5}});
-  hear_batch({event_at(5, "k1")}, 6);
-  EXPECT_EQ(announced(), keys{"k1"});
+  receive_batch({event_at(5, "k1")}, 6);
+  EXPECT_EQ(delivered_keys(), keys{"k1"});
   subject.acknowledge(first);
   EXPECT_EQ(only_call<kv::watch_acknowledge>().first, "n1");
 }
 
-TEST_F(a_watching_client, goes_on_behind_what_it_has_heard) {
-  begin();
+TEST_F(a_watching_client, resumes_after_the_last_received_batch) {
+  start_watch();
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(resumed_from(), 5u);
-  hear_batch({event_at(7, "k1")}, 9);
+  receive_batch({event_at(7, "k1")}, 9);
   EXPECT_EQ(resumed_from(), 9u);
 }
 
-TEST_F(a_watching_client, goes_on_behind_the_mark_of_its_node_unless_it_is_behind) {
-  begin(5);
+TEST_F(a_watching_client, resumes_at_the_progress_mark_unless_lagging) {
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
   on(kv::watch_mark{revision{20}, {attempt}});
   EXPECT_EQ(resumed_from(), 5u);
@@ -142,75 +143,75 @@ TEST_F(a_watching_client, goes_on_behind_the_mark_of_its_node_unless_it_is_behin
   EXPECT_EQ(resumed_from(), 30u);
 }
 
-TEST_F(a_watching_client, tells_how_far_it_has_come_when_it_is_asked) {
-  begin(5);
+TEST_F(a_watching_client, reports_progress_on_request) {
+  start_watch(5);
   subject.request_progress(first, revision{9});
   EXPECT_EQ(subject.take_effects().calls.size(), 0u) << "it hasn't begun";
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
-  hear_batch({event_at(7, "k1")}, 10);
+  receive_batch({event_at(7, "k1")}, 10);
   const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 2u) << "the batch, and what it means";
   EXPECT_EQ(std::get<watch_progress>(all.at(1).second).next, revision{10});
 }
 
-TEST_F(a_watching_client, asks_the_next_node_how_far_it_has_come) {
-  begin(5);
+TEST_F(a_watching_client, repeats_a_progress_request_after_failover) {
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
   subject.request_progress(first, revision{9});
   subject.take_effects();
-  subject.on_disconnect(at, now);
+  subject.on_disconnect(current_node, now);
   now = *subject.next_due_ms();
   subject.tick(now);
-  note_attempt();
+  expect_attempt();
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_request_progress>().second.reached, revision{9});
 }
 
-TEST_F(a_watching_client, tells_nothing_twice_of_a_write_that_came_in_parts) {
-  begin(5);
+TEST_F(a_watching_client, skips_duplicates_of_a_partially_delivered_write) {
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
-  hear_batch({event_at(5, "k1"), event_at(5, "k2")}, 5, false);
-  EXPECT_EQ(announced(), (keys{"k1", "k2"}));
+  receive_batch({event_at(5, "k1"), event_at(5, "k2")}, 5, false);
+  EXPECT_EQ(delivered_keys(), (keys{"k1", "k2"}));
   EXPECT_EQ(resumed_from(), 5u);
   subject.acknowledge(first);
-  hear_batch({event_at(5, "k1")}, 5, false);
-  EXPECT_EQ(announced(), keys{});
-  hear_batch({event_at(5, "k2"), event_at(5, "k3")}, 6);
-  EXPECT_EQ(announced(), keys{"k3"});
+  receive_batch({event_at(5, "k1")}, 5, false);
+  EXPECT_EQ(delivered_keys(), keys{});
+  receive_batch({event_at(5, "k2"), event_at(5, "k3")}, 6);
+  EXPECT_EQ(delivered_keys(), keys{"k3"});
 }
 
 TEST_F(a_watching_client, keeps_one_batch_at_most_for_a_slow_user) {
-  begin(5);
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
-  hear_batch({event_at(5, "k1")}, 6);
-  EXPECT_EQ(announced(), keys{"k1"});
+  receive_batch({event_at(5, "k1")}, 6);
+  EXPECT_EQ(delivered_keys(), keys{"k1"});
   EXPECT_EQ(resumed_from(), 6u);
-  hear_batch({event_at(6, "k2")}, 7);
-  EXPECT_EQ(announced(), keys{}) << "the first isn't taken yet";
-  subject.on_disconnect(at, now);
+  receive_batch({event_at(6, "k2")}, 7);
+  EXPECT_EQ(delivered_keys(), keys{}) << "the first isn't taken yet";
+  subject.on_disconnect(current_node, now);
   for (int i = 0; i < 10; ++i) {
     now += 1'000;
     subject.tick(now);
     EXPECT_TRUE(subject.take_effects().calls.empty()) << "no node is asked for a third one";
   }
   subject.acknowledge(first);
-  EXPECT_EQ(announced(), keys{"k2"});
+  EXPECT_EQ(delivered_keys(), keys{"k2"});
 }
 
-TEST_F(a_watching_client, says_where_to_go_on_when_it_comes_too_late) {
-  begin(5);
+TEST_F(a_watching_client, reports_the_resume_revision_when_compacted) {
+  start_watch(5);
   on(kv::watch_ended{attempt, make_error(errc::compacted), revision{40}});
   const auto all = subject.take_effects();
   ASSERT_EQ(all.notifications.size(), 1u);
-  const auto& why = std::get<error>(all.notifications[0].second);
-  EXPECT_EQ(why.code, errc::compacted);
-  EXPECT_EQ(why.at, revision{40});
+  const auto& reason = std::get<error>(all.notifications[0].second);
+  EXPECT_EQ(reason.code, errc::compacted);
+  EXPECT_EQ(reason.at, revision{40});
   EXPECT_FALSE(subject.next_due_ms());
 }
 
-TEST_F(a_watching_client, gives_up_if_no_node_begins_it_in_time) {
-  begin();
+TEST_F(a_watching_client, times_out_if_no_node_starts_the_watch) {
+  start_watch();
   for (int i = 0; i < 1'000 && subject.next_due_ms(); ++i) {
     now = *subject.next_due_ms();
     subject.tick(now);
@@ -226,89 +227,89 @@ TEST_F(a_watching_client, gives_up_if_no_node_begins_it_in_time) {
   EXPECT_EQ(now, 11'000u);
 }
 
-TEST_F(a_watching_client, ends_what_a_node_still_tells_of_and_nobody_wants) {
-  begin();
+TEST_F(a_watching_client, cancels_again_when_a_node_confirms_a_cancelled_watch) {
+  start_watch();
   subject.cancel(first);
   EXPECT_EQ(only_call<kv::watch_end>().first, "n1");
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_EQ(only_call<kv::watch_end>().first, "n1");
 }
 
-TEST_F(a_watching_client, takes_no_word_on_an_earlier_attempt_for_one_on_the_present) {
-  begin(5);
+TEST_F(a_watching_client, ignores_messages_for_an_earlier_attempt) {
+  start_watch(5);
   const auto given_up = attempt;
-  while (attempt == given_up || at != "n1") { // Until it asks the same node again.
+  while (attempt == given_up || current_node != "n1") { // Until it asks the same node again.
     now = *subject.next_due_ms();
     subject.tick(now);
     for (const auto& [to, calls] : subject.take_effects().calls)
       for (const auto& call : calls.requests)
         if (const auto* again = std::get_if<kv::watch_begin>(&call)) {
-          at = to;
+          current_node = to;
           attempt = again->id;
         }
     ASSERT_LT(now, 11'000u);
   }
   subject.received("n1", kv::watch_ended{given_up, make_error(errc::compacted), revision{40}}, now);
   EXPECT_TRUE(subject.take_effects().notifications.empty());
-  news.clear();
+  notifications.clear();
   subject.received("n1", kv::watch_begun{given_up, revision{5}}, now);
   EXPECT_EQ(only_call<kv::watch_end>().second.id, given_up);
-  EXPECT_TRUE(news.empty());
+  EXPECT_TRUE(notifications.empty());
   on(kv::watch_begun{attempt, revision{5}});
   EXPECT_TRUE(
     std::holds_alternative<watch_started>(subject.take_effects().notifications.at(0).second));
 }
 
-TEST_F(a_watching_client, goes_to_the_leader_when_chance_finds_no_node_that_serves_it) {
-  begin();
-  for (int attempts = 0; attempts < 5 && at != "leader"; ++attempts) {
-    auto why = make_error(errc::not_leader);
-    why.leader_address = "leader";
-    on(kv::watch_ended{attempt, why, {}});
+TEST_F(a_watching_client, tries_the_leader_after_random_nodes_refuse) {
+  start_watch();
+  for (int attempts = 0; attempts < 5 && current_node != "leader"; ++attempts) {
+    auto reason = make_error(errc::not_leader);
+    reason.leader_address = "leader";
+    on(kv::watch_ended{attempt, reason, {}});
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
-    note_attempt();
+    expect_attempt();
   }
-  EXPECT_EQ(at, "leader");
+  EXPECT_EQ(current_node, "leader");
 }
 
-TEST_F(a_watching_client, remembers_the_leader_while_other_nodes_name_none) {
-  begin();
-  auto why = make_error(errc::not_leader);
-  why.leader_address = "leader";
-  for (int attempts = 0; attempts < 5 && at != "leader"; ++attempts) {
-    on(kv::watch_ended{attempt, std::exchange(why, make_error(errc::node_halted)), {}});
+TEST_F(a_watching_client, keeps_the_leader_hint_across_refusals_without_one) {
+  start_watch();
+  auto reason = make_error(errc::not_leader);
+  reason.leader_address = "leader";
+  for (int attempts = 0; attempts < 5 && current_node != "leader"; ++attempts) {
+    on(kv::watch_ended{attempt, std::exchange(reason, make_error(errc::node_halted)), {}});
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
-    note_attempt();
+    expect_attempt();
   }
-  EXPECT_EQ(at, "leader");
+  EXPECT_EQ(current_node, "leader");
 }
 
-TEST_F(a_watching_client, goes_where_another_watch_has_begun_when_nobody_names_a_leader) {
-  begin();
+TEST_F(a_watching_client, falls_back_to_the_last_working_node_without_a_leader_hint) {
+  start_watch();
   on(kv::watch_begun{attempt, revision{5}});
   subject.cancel(first);
   subject.take_effects();
   subject.nodes_changed({"n2", "n3"}, {}, now);
-  begin();
-  for (int attempts = 0; attempts < 5 && at != "n1"; ++attempts) {
+  start_watch();
+  for (int attempts = 0; attempts < 5 && current_node != "n1"; ++attempts) {
     on(kv::watch_ended{attempt, make_error(errc::unprovisioned), {}});
     subject.take_effects();
     now = *subject.next_due_ms();
     subject.tick(now);
-    note_attempt();
+    expect_attempt();
   }
-  EXPECT_EQ(at, "n1");
+  EXPECT_EQ(current_node, "n1");
 }
 
-TEST_F(a_watching_client, asks_as_soon_as_it_knows_a_node) {
+TEST_F(a_watching_client, starts_as_soon_as_it_has_a_node_address) {
   subject = watch_client{{}, base::random{1}};
-  kv::watch_begin what;
-  what.id = first;
-  subject.start(what, false, now);
+  kv::watch_begin request;
+  request.id = first;
+  subject.start(request, false, now);
   EXPECT_TRUE(subject.take_effects().calls.empty());
   subject.nodes_changed({}, {}, now);
   EXPECT_TRUE(subject.take_effects().calls.empty());
@@ -316,21 +317,21 @@ TEST_F(a_watching_client, asks_as_soon_as_it_knows_a_node) {
   EXPECT_EQ(only_call<kv::watch_begin>().first, "n3");
 }
 
-TEST_F(a_watching_client, says_when_no_node_serves_it_and_when_one_does_again) {
+TEST_F(a_watching_client, reports_interruption_and_recovery) {
   const auto ask_next = [this] {
     now = *subject.next_due_ms();
     subject.tick(now);
-    note_attempt();
+    expect_attempt();
   };
-  begin(5);
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
   subject.take_effects();
-  subject.on_disconnect(at, now);
+  subject.on_disconnect(current_node, now);
   ask_next();
   on(kv::watch_ended{attempt, make_error(errc::no_leader), {}});
   ask_next();
-  ASSERT_EQ(news.size(), 1u) << "it is said once";
-  EXPECT_FALSE(std::get<watch_availability>(news[0].second).is_available);
+  ASSERT_EQ(notifications.size(), 1u) << "it is said once";
+  EXPECT_FALSE(std::get<watch_availability>(notifications[0].second).is_available);
   on(kv::watch_begun{attempt, revision{5}});
   const auto all = subject.take_effects().notifications;
   ASSERT_EQ(all.size(), 1u);
@@ -338,15 +339,15 @@ TEST_F(a_watching_client, says_when_no_node_serves_it_and_when_one_does_again) {
 }
 
 /// What a user takes late was sent by the node that is gone.
-TEST_F(a_watching_client, takes_nothing_that_its_node_has_not_sent) {
-  begin(5);
+TEST_F(a_watching_client, does_not_acknowledge_an_old_batch_to_the_new_node) {
+  start_watch(5);
   on(kv::watch_begun{attempt, revision{5}});
-  hear_batch({event_at(5, "k1")}, 6);
+  receive_batch({event_at(5, "k1")}, 6);
   EXPECT_EQ(resumed_from(), 6u);
   subject.acknowledge(first);
   EXPECT_TRUE(subject.take_effects().calls.empty());
-  hear_batch({event_at(6, "k2")}, 7);
-  EXPECT_EQ(announced(), keys{"k2"});
+  receive_batch({event_at(6, "k2")}, 7);
+  EXPECT_EQ(delivered_keys(), keys{"k2"});
   subject.acknowledge(first);
   EXPECT_EQ(only_call<kv::watch_acknowledge>().second.id, attempt);
 }

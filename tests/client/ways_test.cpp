@@ -22,9 +22,9 @@ kv::reply leader_at(const std::string& address) {
   return err;
 }
 
-class caller_by_one_port : public ::testing::Test {
+class caller_with_one_reachable_node : public ::testing::Test {
 protected:
-  explicit caller_by_one_port(std::vector<std::string> nodes = {"port"})
+  explicit caller_with_one_reachable_node(std::vector<std::string> nodes = {"port"})
     : subject_(options(std::move(nodes)), base::random{7}) {
     // nop
   }
@@ -85,7 +85,7 @@ protected:
   std::vector<finished_call> finished_;
 };
 
-TEST_F(caller_by_one_port, has_the_node_there_forward_what_only_the_leader_can_answer) {
+TEST_F(caller_with_one_reachable_node, forwards_requests_to_an_unreachable_leader) {
   read(1);
   const auto third = find_the_leader();
   EXPECT_EQ(third.address, "port");
@@ -98,7 +98,7 @@ TEST_F(caller_by_one_port, has_the_node_there_forward_what_only_the_leader_can_a
   EXPECT_EQ(next.forward_to, "db1");
 }
 
-TEST_F(caller_by_one_port, keeps_a_writes_session_and_number_on_either_way) {
+TEST_F(caller_with_one_reachable_node, keeps_session_and_sequence_when_retrying_a_forwarded_write) {
   subject_.submit(call_id{1}, kv::put{"x", "1", {}}, now_ms_);
   reply(find_the_leader(), kv::reply{kv::session_opened{kv::session_id{40}}});
   const auto write_in = [](const outgoing_request& x) {
@@ -113,7 +113,7 @@ TEST_F(caller_by_one_port, keeps_a_writes_session_and_number_on_either_way) {
   EXPECT_EQ(write_in(second).sequence, write_in(first).sequence);
 }
 
-TEST_F(caller_by_one_port, asks_the_leader_itself_as_soon_as_that_works) {
+TEST_F(caller_with_one_reachable_node, returns_to_a_direct_connection_once_it_works) {
   read(1);
   reply(find_the_leader(), kv::reply{kv::read_result{}});
   now_ms_ += forwarding_routes::backoff_ms_min;
@@ -131,7 +131,7 @@ TEST_F(caller_by_one_port, asks_the_leader_itself_as_soon_as_that_works) {
   EXPECT_EQ(direct.forward_to, "");
 }
 
-TEST_F(caller_by_one_port, follows_leadership_behind_it) {
+TEST_F(caller_with_one_reachable_node, follows_a_change_between_unreachable_leaders) {
   read(1);
   reply(find_the_leader(), leader_at("db2"));
   auto next = next_request();
@@ -146,7 +146,7 @@ TEST_F(caller_by_one_port, follows_leadership_behind_it) {
   EXPECT_EQ(next.forward_to, "") << "the node there is asked who leads now";
 }
 
-TEST_F(caller_by_one_port, copies_the_state_of_the_node_that_has_begun_the_copy) {
+TEST_F(caller_with_one_reachable_node, forwards_snapshot_requests_to_the_required_node) {
   subject_.submit(call_id{1}, kv::store_request{kv::image_request{kv::image_id{7}, "", 0}},
                   now_ms_);
   reply(next_request(), kv::store_reply{kv::image_part{}});
@@ -160,24 +160,24 @@ TEST_F(caller_by_one_port, copies_the_state_of_the_node_that_has_begun_the_copy)
   EXPECT_EQ(second.forward_to, "db3");
 }
 
-TEST_F(caller_by_one_port, says_at_once_which_node_is_too_old_to_forward) {
+TEST_F(caller_with_one_reachable_node, fails_immediately_if_a_node_is_too_old_for_forwarding) {
   read(1);
   reply(find_the_leader(), make_error(errc::feature_level_too_low, "The node db1 runs 0.2.0."));
   const auto done = subject_.take_effects().finished;
   ASSERT_EQ(done.size(), 1U);
-  const auto& why = std::get<error>(done[0].content);
-  EXPECT_EQ(why.code, errc::feature_level_too_low);
-  EXPECT_EQ(why.message, "The node db1 runs 0.2.0.");
+  const auto& failure = std::get<error>(done[0].content);
+  EXPECT_EQ(failure.code, errc::feature_level_too_low);
+  EXPECT_EQ(failure.message, "The node db1 runs 0.2.0.");
 }
 
-class caller_by_two_ports : public caller_by_one_port {
+class caller_with_two_reachable_nodes : public caller_with_one_reachable_node {
 protected:
-  caller_by_two_ports() : caller_by_one_port({"port", "other"}) {
+  caller_with_two_reachable_nodes() : caller_with_one_reachable_node({"port", "other"}) {
     // nop
   }
 };
 
-TEST_F(caller_by_two_ports, goes_on_at_the_other_when_the_first_node_dies) {
+TEST_F(caller_with_two_reachable_nodes, switches_forwarder_when_the_first_dies) {
   read(1);
   const auto third = find_the_leader();
   EXPECT_EQ(third.address, "port");
@@ -193,7 +193,7 @@ TEST_F(caller_by_two_ports, goes_on_at_the_other_when_the_first_node_dies) {
   EXPECT_EQ(next.forward_to, "db1");
 }
 
-TEST_F(caller_by_two_ports, asks_a_node_again_that_failed_if_the_other_one_knows_no_leader) {
+TEST_F(caller_with_two_reachable_nodes, retries_a_failed_node_if_the_other_knows_no_leader) {
   read(1);
   auto next = next_request();
   for (int i = 0;

@@ -42,7 +42,7 @@ TEST_F(compaction, keeps_pace_with_busy_writers) {
   EXPECT_LT(longest, 5 * mib);
 }
 
-TEST_F(compaction, leaves_a_quarter_of_the_data) {
+TEST_F(compaction, retains_history_of_a_quarter_of_the_data_size) {
   c_.found(1);
   write(false);
   c_.world.run_for(sim::seconds(3));
@@ -50,42 +50,42 @@ TEST_F(compaction, leaves_a_quarter_of_the_data) {
   EXPECT_LT(store().history_bytes(), 7 * mib);
 }
 
-TEST_F(compaction, leaves_more_where_somebody_lists_keys_at_any_member) {
+TEST_F(compaction, retains_more_after_a_range_read_on_any_member) {
   c_.found(3);
-  kv::range_request all;
-  all.level = kv::consistency::local;
-  for (const auto asked : {c_.leader(), c_.follower()}) {
+  kv::range_request list_all;
+  list_all.level = kv::consistency::local;
+  for (const auto node : {c_.leader(), c_.follower()}) {
     write(true);
     c_.world.run_for(sim::seconds(70));
     EXPECT_LT(store().history_bytes(), 2 * mib);
-    ASSERT_TRUE(c_.ask<kv::store_reply>(asked, kv::store_request{all}));
+    ASSERT_TRUE(c_.ask<kv::store_reply>(node, kv::store_request{list_all}));
     c_.world.run_for(sim::seconds(1));
     EXPECT_GT(write(true), 22 * mib);
   }
 }
 
-TEST_F(compaction, leaves_more_where_somebody_watches_another_member) {
+TEST_F(compaction, retains_more_while_a_client_watches_on_a_follower) {
   c_.found(3);
-  const auto who = c_.world.connect(
+  const auto watcher = c_.world.connect(
     c_.follower(), base::random{1}, [](const auto&) {}, [] {});
   kv::watch_begin other;
   other.id = kv::watch_id{1};
   other.keys = {"other", {}};
-  c_.world.watch(who, {other});
+  c_.world.watch(watcher, {other});
   c_.world.run_for(sim::seconds(1));
   EXPECT_GT(write(true), 22 * mib);
   c_.restart(c_.leader());
   ASSERT_TRUE(c_.settles());
   c_.world.run_for(sim::seconds(3));
   EXPECT_GT(store().history_bytes(), 22 * mib) << "the next leader knows it, too";
-  c_.world.hang_up(who);
+  c_.world.hang_up(watcher);
   c_.world.run_for(sim::seconds(50));
   EXPECT_GT(store().history_bytes(), 22 * mib) << "who watched may come back";
   c_.world.run_for(sim::seconds(20));
   EXPECT_LE(store().history_bytes(), 1 * mib);
 }
 
-TEST_F(compaction, leaves_more_where_a_watch_has_paused_at_once) {
+TEST_F(compaction, retains_more_after_a_watch_that_closed_immediately) {
   c_.found(1);
   const auto watcher = c_.world.connect(
     0, base::random{1}, [](const auto&) {}, [] {});
@@ -96,29 +96,30 @@ TEST_F(compaction, leaves_more_where_a_watch_has_paused_at_once) {
 }
 
 /// A follower hears of it with the leader's next message.
-TEST_F(compaction, has_come_to_each_member_where_somebody_watches_behind_it) {
+TEST_F(compaction, cancels_a_follower_watch_from_a_compacted_revision) {
   c_.found(3);
   c_.put("key", "1");
-  const auto at = c_.put("key", "2").at;
+  const auto compacted_to = c_.put("key", "2").at;
   const auto opened = c_.ask<kv::reply>(c_.leader(), kv::request{kv::open_session_request{}});
   ASSERT_TRUE(opened);
   const auto session = std::get<kv::session_opened>(*opened).session;
   const auto done = c_.ask<kv::store_reply>(
-    c_.leader(), kv::store_request{kv::make_change_request({session, 1, 1, kv::compaction{at}})});
+    c_.leader(),
+    kv::store_request{kv::make_change_request({session, 1, 1, kv::compaction{compacted_to}})});
   ASSERT_TRUE(done);
   ASSERT_EQ(std::get<kv::change_result>(*done).outcome, errc::none);
-  std::optional<kv::watch_notification> heard;
-  const auto who = c_.world.connect(
-    c_.follower(), base::random{1}, [&heard](const kv::watch_notification& said) { heard = said; },
-    [] {});
+  std::optional<kv::watch_notification> received;
+  const auto watcher = c_.world.connect(
+    c_.follower(), base::random{1},
+    [&received](const kv::watch_notification& update) { received = update; }, [] {});
   kv::watch_begin all;
   all.id = kv::watch_id{1};
   all.from = revision{1};
-  c_.world.watch(who, {all});
-  ASSERT_TRUE(c_.comes_true([&] { return heard.has_value(); }));
-  const auto* over = std::get_if<kv::watch_ended>(&*heard);
-  ASSERT_NE(over, nullptr);
-  EXPECT_EQ(over->reason.code, errc::compacted);
+  c_.world.watch(watcher, {all});
+  ASSERT_TRUE(c_.comes_true([&] { return received.has_value(); }));
+  const auto* cancelled = std::get_if<kv::watch_ended>(&*received);
+  ASSERT_NE(cancelled, nullptr);
+  EXPECT_EQ(cancelled->reason.code, errc::compacted);
 }
 
 } // namespace

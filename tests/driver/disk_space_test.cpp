@@ -26,7 +26,7 @@ public:
   disk_space subject;
 };
 
-TEST_F(the_disks_of_three_voters, have_space_unless_somebody_says_otherwise) {
+TEST_F(the_disks_of_three_voters, have_space_until_a_peer_reports_otherwise) {
   EXPECT_TRUE(subject.all_have_enough());
   EXPECT_TRUE(committable());
   subject.set_peer(active, node(2), disk_room::low);
@@ -36,7 +36,7 @@ TEST_F(the_disks_of_three_voters, have_space_unless_somebody_says_otherwise) {
   EXPECT_TRUE(subject.all_have_enough());
 }
 
-TEST_F(the_disks_of_three_voters, count_by_majority) {
+TEST_F(the_disks_of_three_voters, allow_commits_while_a_majority_has_space) {
   subject.set_peer(active, node(2), disk_room::low);
   subject.set_peer(active, node(4), disk_room::none);
   EXPECT_TRUE(committable()) << "one of three voters";
@@ -45,7 +45,7 @@ TEST_F(the_disks_of_three_voters, count_by_majority) {
   EXPECT_THAT(subject.voters_low_on_space(active, node_id{1}), ElementsAre(node_id{1}, node_id{2}));
 }
 
-TEST_F(the_disks_of_three_voters, count_in_both_halves_of_a_joint_change) {
+TEST_F(the_disks_of_three_voters, need_space_in_both_halves_of_a_joint_configuration) {
   active.outgoing = active.voters;
   active.voters = {node(1), node(4), node(5)};
   subject.set_peer(active, node(2), disk_room::low);
@@ -53,7 +53,7 @@ TEST_F(the_disks_of_three_voters, count_in_both_halves_of_a_joint_change) {
   EXPECT_FALSE(committable());
 }
 
-TEST_F(the_disks_of_three_voters, are_of_the_configuration) {
+TEST_F(the_disks_of_three_voters, ignore_peers_outside_the_configuration) {
   subject.set_peer(active, node(9), disk_room::none);
   EXPECT_TRUE(subject.all_have_enough()) << "a stranger's word";
   subject.set_peer(active, node(3), disk_room::none);
@@ -62,7 +62,7 @@ TEST_F(the_disks_of_three_voters, are_of_the_configuration) {
   EXPECT_TRUE(subject.all_have_enough());
 }
 
-TEST(a_leader_without_space, hands_over_again_after_twice_as_long) {
+TEST(a_leader_without_space, retries_the_handover_with_exponential_backoff) {
   constexpr std::uint64_t timeout_ms = 100;
   disk_space subject;
   EXPECT_FALSE(subject.handover_due(1'000)) << "it has enough";

@@ -8,9 +8,9 @@ namespace {
 
 using storage::write_sequence;
 
-constexpr std::uint64_t patience_ms = 100;
+constexpr std::uint64_t stall_timeout_ms = 100;
 
-storage::persisted confirmed(std::uint64_t up_to) {
+storage::persisted persisted_up_to(std::uint64_t up_to) {
   storage::persisted out;
   out.sequence = write_sequence{up_to};
   return out;
@@ -27,24 +27,24 @@ TEST(disk_writes, are_durable_up_to_the_newest_that_was_confirmed) {
   disk_writes subject;
   const auto first = subject.next();
   const auto second = subject.next();
-  subject.on_persisted(confirmed(1));
+  subject.on_persisted(persisted_up_to(1));
   EXPECT_TRUE(subject.is_durable(first));
   EXPECT_FALSE(subject.is_durable(second));
   EXPECT_FALSE(subject.all_durable());
-  subject.on_persisted(confirmed(2));
+  subject.on_persisted(persisted_up_to(2));
   EXPECT_TRUE(subject.all_durable());
 }
 
-TEST(a_disk, hangs_if_it_makes_no_step_while_a_write_is_awaited) {
+TEST(a_disk, is_stalled_if_a_pending_write_makes_no_progress) {
   disk_writes subject;
-  EXPECT_FALSE(subject.update_stall_state(false, 1'000, patience_ms)) << "nothing is owed";
+  EXPECT_FALSE(subject.update_stall_state(false, 1'000, stall_timeout_ms)) << "nothing is owed";
   subject.next();
-  EXPECT_FALSE(subject.update_stall_state(true, 1'099, patience_ms));
-  EXPECT_TRUE(subject.update_stall_state(true, 1'100, patience_ms));
+  EXPECT_FALSE(subject.update_stall_state(true, 1'099, stall_timeout_ms));
+  EXPECT_TRUE(subject.update_stall_state(true, 1'100, stall_timeout_ms));
   EXPECT_TRUE(subject.is_stalled());
-  EXPECT_FALSE(subject.update_stall_state(true, 1'500, patience_ms)) << "that is known";
-  subject.on_persisted(confirmed(1));
-  EXPECT_TRUE(subject.update_stall_state(false, 1'501, patience_ms));
+  EXPECT_FALSE(subject.update_stall_state(true, 1'500, stall_timeout_ms)) << "that is known";
+  subject.on_persisted(persisted_up_to(1));
+  EXPECT_TRUE(subject.update_stall_state(false, 1'501, stall_timeout_ms));
   EXPECT_FALSE(subject.is_stalled());
 }
 

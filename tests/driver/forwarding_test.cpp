@@ -12,7 +12,7 @@ namespace {
 constexpr auto client = wire::peer_role::client;
 constexpr auto operator_ = wire::peer_role::operator_;
 
-TEST(a_node, forwards_to_the_nodes_of_its_cluster_and_to_nobody_else) {
+TEST(a_node, forwards_only_to_nodes_of_its_cluster) {
   cluster c;
   c.policy.target_members = 3;
   c.policy.warm_spares = 0;
@@ -39,23 +39,23 @@ TEST(a_node, without_a_cluster_forwards_nothing) {
   EXPECT_EQ(c.world.at(alone).node->check_forwarding("n0", operator_).code, errc::unprovisioned);
 }
 
-TEST(a_node, without_a_log_names_another_member_when_its_leader_is_gone) {
+TEST(a_node, without_a_log_redirects_to_another_member_when_the_leader_is_down) {
   cluster c;
   c.policy.target_members = 3;
   c.policy.warm_spares = 0;
   c.found(4);
   const auto outsider = c.outsider();
-  const auto led = c.world.at(c.leader()).options.address;
+  const auto leader_address = c.world.at(c.leader()).options.address;
   const auto hint = [&] {
-    const auto said = c.ask<kv::reply>(
+    const auto response = c.ask<kv::reply>(
       outsider, kv::request{kv::read_request{"k", kv::consistency::linearizable}});
-    return said ? std::get<error>(*said).leader_address : std::string{};
+    return response ? std::get<error>(*response).leader_address : std::string{};
   };
-  ASSERT_EQ(hint(), led);
+  ASSERT_EQ(hint(), leader_address);
   c.world.crash(c.leader(), true);
-  c.world.at(outsider).node->peer_down(led);
+  c.world.at(outsider).node->peer_down(leader_address);
   const auto next = hint();
-  EXPECT_NE(next, led);
+  EXPECT_NE(next, leader_address);
   EXPECT_NE(next, "") << "that one votes, and knows who leads next";
   ASSERT_TRUE(c.comes_true([&] { return hint() == c.world.at(c.leader()).options.address; }));
 }

@@ -12,8 +12,8 @@ namespace quorate::driver {
 namespace {
 
 /// Nodes that know each other, `n0` first; none has been started.
-struct equals : cluster {
-  explicit equals(std::size_t count, std::uint64_t seed = 1) : cluster{seed} {
+struct initial_cluster : cluster {
+  explicit initial_cluster(std::size_t count, std::uint64_t seed = 1) : cluster{seed} {
     policy.target_members = static_cast<std::uint32_t>(count | 1U);
     for (std::size_t i = 0; i < count; ++i)
       defaults.initial_nodes.push_back({"n" + std::to_string(i), "n" + std::to_string(i)});
@@ -39,42 +39,42 @@ struct equals : cluster {
   fingerprint cluster_of(std::size_t i) const {
     return world.at(i).node->identity().cluster;
   }
-  error waits_for(std::size_t i) const {
+  error wait_reason_of(std::size_t i) const {
     return world.at(i).node->group_bootstrap().wait_reason();
   }
   /// All of them are members of one cluster, which has a leader.
-  bool founded(sim::micros at_most = sim::seconds(20)) {
+  bool wait_for_bootstrap(sim::micros timeout = sim::seconds(20)) {
     return comes_true([this] { return world.leader() && nodes().members().size() == world.size(); },
-                      at_most);
+                      timeout);
   }
-  std::optional<ops::provision_reply> force(std::size_t node,
-                                            sim::micros at_most = sim::seconds(5)) {
+  std::optional<ops::provision_reply> force_bootstrap(std::size_t node,
+                                                      sim::micros timeout = sim::seconds(5)) {
     return ask<ops::provision_reply>(node, membership::forced_provision_request{{"sim", policy}},
-                                     at_most);
+                                     timeout);
   }
 };
 
-TEST(founders, who_start_together_become_one_cluster) {
-  equals c{3};
+TEST(initial_nodes, that_start_together_form_one_cluster) {
+  initial_cluster c{3};
   c.start_all();
-  ASSERT_TRUE(c.founded(sim::seconds(1))) << c.lines.tail();
+  ASSERT_TRUE(c.wait_for_bootstrap(sim::seconds(1))) << c.lines.tail();
   EXPECT_EQ(c.nodes().version(), config_version{1}) << "all are members by the first entry";
   EXPECT_EQ(c.put("k", "v").outcome, errc::none);
   EXPECT_EQ(c.nodes().policy().target_members, 3U);
   EXPECT_EQ(c.nodes().feature_level(), membership::this_build.feature_level);
 }
 
-TEST(founders, who_have_begun_elect_a_leader_without_waiting_for_a_timeout) {
-  equals c{3};
+TEST(initial_nodes, elect_a_leader_without_waiting_for_a_timeout) {
+  initial_cluster c{3};
   for (std::size_t i = 0; i < 3; ++i)
     c.world.at(i).options.tick_ms = 1'000;
   c.start_all();
-  EXPECT_TRUE(c.founded(sim::ms(900))) << c.lines.tail();
+  EXPECT_TRUE(c.wait_for_bootstrap(sim::ms(900))) << c.lines.tail();
 }
 
-TEST(founders, start_in_any_order_and_at_any_time) {
+TEST(initial_nodes, start_in_any_order_and_at_any_time) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    equals c{3, seed};
+    initial_cluster c{3, seed};
     std::vector<std::size_t> order{0, 1, 2};
     for (std::uint64_t i = 0; i < seed % 6; ++i)
       std::next_permutation(order.begin(), order.end());
@@ -82,56 +82,56 @@ TEST(founders, start_in_any_order_and_at_any_time) {
       c.world.start(i);
       c.world.run_for(sim::ms(seed * 400 % 1'700));
     }
-    ASSERT_TRUE(c.founded()) << "seed " << seed << '\n' << c.lines.tail();
+    ASSERT_TRUE(c.wait_for_bootstrap()) << "seed " << seed << '\n' << c.lines.tail();
     EXPECT_EQ(c.nodes().rows().size(), 3U);
   }
 }
 
-TEST(founders, wait_for_each_other) {
-  equals c{3};
+TEST(initial_nodes, wait_for_each_other) {
+  initial_cluster c{3};
   c.world.start(0);
   c.world.start(2);
   c.world.run_for(sim::seconds(5));
   EXPECT_FALSE(c.world.leader());
   EXPECT_FALSE(c.id(0));
-  EXPECT_EQ(c.waits_for(0).code, errc::initial_nodes_missing);
-  EXPECT_EQ(c.waits_for(0).message,
+  EXPECT_EQ(c.wait_reason_of(0).code, errc::initial_nodes_missing);
+  EXPECT_EQ(c.wait_reason_of(0).message,
             "n0, n1, n2 bootstrap the cluster together. n1=n1 hasn't responded.");
   const auto refused = c.provision(0);
   EXPECT_EQ(refused.refusal.code, errc::initial_nodes_missing);
-  EXPECT_EQ(refused.refusal.message, c.waits_for(0).message);
+  EXPECT_EQ(refused.refusal.message, c.wait_reason_of(0).message);
   c.world.start(1);
-  EXPECT_TRUE(c.founded(sim::seconds(2))) << c.lines.tail();
+  EXPECT_TRUE(c.wait_for_bootstrap(sim::seconds(2))) << c.lines.tail();
 }
 
-TEST(founders, who_crash_at_any_moment_still_make_one_cluster) {
+TEST(initial_nodes, form_one_cluster_despite_crashes) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    equals c{3, seed};
+    initial_cluster c{3, seed};
     c.start_all();
-    auto draw = c.world.stream(77);
+    auto rng = c.world.stream(77);
     for (int i = 0; i < 6; ++i) {
-      c.world.run_for(draw.between(100, 20'000));
-      const auto who = draw.below(3);
-      c.world.crash(who, draw.chance(50));
-      c.world.start(who);
+      c.world.run_for(rng.between(100, 20'000));
+      const auto victim = rng.below(3);
+      c.world.crash(victim, rng.chance(50));
+      c.world.start(victim);
     }
-    ASSERT_TRUE(c.founded()) << "seed " << seed << '\n' << c.lines.tail();
+    ASSERT_TRUE(c.wait_for_bootstrap()) << "seed " << seed << '\n' << c.lines.tail();
     EXPECT_EQ(c.nodes().rows().size(), 3U);
   }
 }
 
-TEST(founders, whose_disks_are_lost_meanwhile_still_make_one_cluster) {
+TEST(initial_nodes, form_one_cluster_despite_a_lost_disk) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    equals c{3, seed};
+    initial_cluster c{3, seed};
     c.start_all();
-    auto draw = c.world.stream(78);
-    c.world.run_for(draw.between(100, 12'000));
-    const auto who = seed % 3;
-    c.world.crash(who, true);
-    c.world.wipe(who);
-    c.world.run_for(draw.between(100, 12'000));
-    c.world.start(who);
-    ASSERT_TRUE(c.comes_true([&] { return c.world.leader() && c.cluster_of(who); }))
+    auto rng = c.world.stream(78);
+    c.world.run_for(rng.between(100, 12'000));
+    const auto victim = seed % 3;
+    c.world.crash(victim, true);
+    c.world.wipe(victim);
+    c.world.run_for(rng.between(100, 12'000));
+    c.world.start(victim);
+    ASSERT_TRUE(c.comes_true([&] { return c.world.leader() && c.cluster_of(victim); }))
       << "seed " << seed << '\n'
       << c.lines.tail();
     std::set<std::pair<std::uint64_t, std::uint64_t>> clusters;
@@ -141,8 +141,8 @@ TEST(founders, whose_disks_are_lost_meanwhile_still_make_one_cluster) {
   }
 }
 
-TEST(founders, with_different_lists_found_nothing_and_both_say_so) {
-  equals c{3};
+TEST(initial_nodes, with_different_lists_wait_and_report_the_mismatch) {
+  initial_cluster c{3};
   auto other = c.options_of(1);
   other.initial_nodes[2].address = "elsewhere";
   c.world.at(1).options = other;
@@ -151,20 +151,20 @@ TEST(founders, with_different_lists_found_nothing_and_both_say_so) {
   EXPECT_FALSE(c.id(0));
   EXPECT_FALSE(c.id(1));
   for (std::size_t i : {0, 1})
-    EXPECT_EQ(c.waits_for(i).code, errc::initial_nodes_differ) << i;
-  EXPECT_EQ(c.waits_for(1).message,
+    EXPECT_EQ(c.wait_reason_of(i).code, errc::initial_nodes_differ) << i;
+  EXPECT_EQ(c.wait_reason_of(1).message,
             "n0 at n0 was started with --initial-nodes n0=n0,n1=n1,n2=n2, and this node with "
             "n0=n0,n1=n1,n2=elsewhere: the bootstrap waits until all lists are equal.");
   c.world.crash(1, true);
   c.world.at(1).options = c.options_of(1);
   c.world.start(1);
-  EXPECT_TRUE(c.founded(sim::seconds(3))) << c.lines.tail();
+  EXPECT_TRUE(c.wait_for_bootstrap(sim::seconds(3))) << c.lines.tail();
 }
 
-TEST(founders, an_empty_node_registers_where_the_others_have_a_cluster) {
-  equals c{3};
+TEST(initial_nodes, rejoin_the_existing_cluster_after_losing_a_disk) {
+  initial_cluster c{3};
   c.start_all();
-  ASSERT_TRUE(c.founded());
+  ASSERT_TRUE(c.wait_for_bootstrap());
   const auto before = c.cluster_of(0);
   c.put("k", "v");
   c.world.crash(0, true);
@@ -175,10 +175,10 @@ TEST(founders, an_empty_node_registers_where_the_others_have_a_cluster) {
   EXPECT_EQ(c.get("k").value, "v");
 }
 
-TEST(founders, whose_disks_are_all_empty_found_a_new_cluster) {
-  equals c{3};
+TEST(initial_nodes, bootstrap_a_new_cluster_if_all_disks_are_empty) {
+  initial_cluster c{3};
   c.start_all();
-  ASSERT_TRUE(c.founded());
+  ASSERT_TRUE(c.wait_for_bootstrap());
   const auto before = c.cluster_of(0);
   for (std::size_t i = 0; i < 3; ++i) {
     c.world.crash(i, true);
@@ -195,12 +195,12 @@ TEST(founders, whose_disks_are_all_empty_found_a_new_cluster) {
   EXPECT_EQ(c.world.at(0).node->bootstrap_node_count(), 0U) << "it is news no more";
 }
 
-TEST(founders, by_force_are_those_that_answer) {
-  equals c{3};
+TEST(a_forced_bootstrap, includes_the_reachable_nodes) {
+  initial_cluster c{3};
   c.world.start(1);
   c.world.start(2);
   c.world.run_for(sim::seconds(1));
-  const auto done = c.force(2);
+  const auto done = c.force_bootstrap(2);
   ASSERT_TRUE(done) << c.lines.tail();
   EXPECT_EQ(done->refusal.code, errc::none) << to_string(done->refusal);
   EXPECT_TRUE(done->changed);
@@ -210,11 +210,11 @@ TEST(founders, by_force_are_those_that_answer) {
   EXPECT_TRUE(c.comes_true([&] { return c.nodes().members().size() == 3; })) << c.lines.tail();
 }
 
-TEST(founders, by_force_have_to_be_a_majority) {
-  equals c{3};
+TEST(a_forced_bootstrap, needs_a_majority) {
+  initial_cluster c{3};
   c.world.start(1);
   c.world.run_for(sim::seconds(1));
-  const auto refused = c.force(1);
+  const auto refused = c.force_bootstrap(1);
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->refusal.code, errc::initial_nodes_missing);
   EXPECT_EQ(refused->refusal.message,
@@ -222,24 +222,24 @@ TEST(founders, by_force_have_to_be_a_majority) {
             "responded.");
 }
 
-TEST(founders, by_force_join_the_cluster_that_there_is) {
-  equals c{3};
+TEST(a_forced_bootstrap, is_refused_if_a_peer_has_a_cluster) {
+  initial_cluster c{3};
   c.start_all();
-  ASSERT_TRUE(c.founded());
+  ASSERT_TRUE(c.wait_for_bootstrap());
   c.world.crash(0, true);
   c.world.crash(2, true);
   c.world.wipe(2);
   c.world.start(2);
   c.world.run_for(sim::seconds(1));
-  const auto refused = c.force(2);
+  const auto refused = c.force_bootstrap(2);
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->refusal.code, errc::peer_has_cluster) << c.lines.tail();
 }
 
-TEST(founders, alone_in_its_list_founds_at_once) {
-  equals c{1};
+TEST(a_single_initial_node, bootstraps_immediately) {
+  initial_cluster c{1};
   c.start_all();
-  EXPECT_TRUE(c.founded(sim::ms(500))) << c.lines.tail();
+  EXPECT_TRUE(c.wait_for_bootstrap(sim::ms(500))) << c.lines.tail();
 }
 
 } // namespace

@@ -12,27 +12,27 @@
 namespace quorate::driver {
 namespace {
 
-class a_full_memory : public testing::Test {
+class a_store_at_its_memory_limit : public testing::Test {
 public:
   static constexpr std::uint64_t limit = 100'000;
 
-  a_full_memory() {
+  a_store_at_its_memory_limit() {
     c.defaults.memory_limit_bytes = limit;
     c.found(3);
-    const auto opened = ask(kv::request{kv::open_session_request{}});
+    const auto opened = send(kv::request{kv::open_session_request{}});
     session_ = std::get<kv::session_opened>(opened).session;
   }
-  kv::reply ask(kv::request what) {
-    const auto said = c.ask<kv::reply>(c.leader(), std::move(what));
-    return said ? *said : kv::reply{make_error(errc::deadline_exceeded)};
+  kv::reply send(kv::request request) {
+    const auto response = c.ask<kv::reply>(c.leader(), std::move(request));
+    return response ? *response : kv::reply{make_error(errc::deadline_exceeded)};
   }
   /// Why it wasn't done; none: it was.
-  error write(kv::write what) {
-    const auto sequence = ++last_;
-    const auto said = ask(
-      kv::request{kv::make_write_request({session_, sequence, sequence, std::move(what)})});
-    const auto* refused = std::get_if<error>(&said);
-    return refused != nullptr ? *refused : make_error(std::get<kv::write_result>(said).outcome);
+  error write(kv::write request) {
+    const auto sequence = ++last_sequence_;
+    const auto response = send(
+      kv::request{kv::make_write_request({session_, sequence, sequence, std::move(request)})});
+    const auto* refused = std::get_if<error>(&response);
+    return refused != nullptr ? *refused : make_error(std::get<kv::write_result>(response).outcome);
   }
   error put(const std::string& key, std::size_t bytes) {
     return write(kv::put{key, shared_bytes{std::string(bytes, 'v')}, {}});
@@ -40,8 +40,8 @@ public:
   /// How many keys went in.
   int fill() {
     for (int i = 0; i < 1'000; ++i)
-      if (const auto why = put("k" + std::to_string(i), 1'000); why.code != errc::none) {
-        EXPECT_EQ(why.code, errc::memory_full) << to_string(why);
+      if (const auto failure = put("k" + std::to_string(i), 1'000); failure.code != errc::none) {
+        EXPECT_EQ(failure.code, errc::memory_full) << to_string(failure);
         return i;
       }
     ADD_FAILURE() << "it never ends";
@@ -55,10 +55,10 @@ public:
 
 private:
   kv::session_id session_{};
-  std::uint64_t last_ = 0;
+  std::uint64_t last_sequence_ = 0;
 };
 
-TEST_F(a_full_memory, refuses_what_adds_to_it_and_takes_what_does_not) {
+TEST_F(a_store_at_its_memory_limit, refuses_only_writes_that_add_data) {
   // Each is there twice, with 300 bytes for its place.
   EXPECT_NEAR(fill(), limit / 2'300, 3);
   EXPECT_EQ(put("k0", 1'000).code, errc::none) << "another value of the same length";
@@ -70,20 +70,20 @@ TEST_F(a_full_memory, refuses_what_adds_to_it_and_takes_what_does_not) {
   EXPECT_TRUE(c.settles()) << "all replicas have the same";
 }
 
-TEST_F(a_full_memory, is_full_for_the_next_leader_and_after_a_restart_as_well) {
+TEST_F(a_store_at_its_memory_limit, stays_full_after_a_leader_restart) {
   fill();
   c.restart(c.leader());
   ASSERT_TRUE(c.settles());
   EXPECT_EQ(put("more", 1'000).code, errc::memory_full);
 }
 
-TEST_F(a_full_memory, is_seen_to_come) {
+TEST_F(a_store_at_its_memory_limit, reports_its_memory_use) {
   EXPECT_LT(memory_taken(status()), 0.1);
   fill();
   EXPECT_GE(memory_taken(status()), 1);
 }
 
-TEST_F(a_full_memory, says_so_for_as_long_as_it_refuses) {
+TEST_F(a_store_at_its_memory_limit, reports_free_memory_again_after_deletions) {
   fill();
   for (const auto* key : {"k0", "k1"})
     EXPECT_EQ(write(kv::erase{key, {}}).code, errc::none);

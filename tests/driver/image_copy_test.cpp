@@ -11,24 +11,25 @@
 namespace quorate::driver {
 namespace {
 
-constexpr kv::image_id mine{71};
-constexpr kv::image_id of_another{72};
+constexpr kv::image_id first_download{71};
+constexpr kv::image_id second_download{72};
 
-kv::store_reply ask_for(cluster& c, std::size_t node, kv::image_id id, std::uint64_t offset = 0) {
+kv::store_reply request_part(cluster& c, std::size_t node, kv::image_id id,
+                             std::uint64_t offset = 0) {
   const auto reply = c.ask<kv::store_reply>(node,
                                             kv::store_request{kv::image_request{id, "", offset}});
   return reply.value_or(kv::store_reply{kv::refusal{make_error(errc::no_leader), {}}});
 }
 
-errc refusal_in(const kv::store_reply& x) {
+errc refusal_code_of(const kv::store_reply& x) {
   const auto* refused = std::get_if<kv::refusal>(&x);
   return refused != nullptr ? refused->reason.code : errc::none;
 }
 
 /// The first part of a complete image.
-kv::image_part copied(cluster& c, std::size_t node, kv::image_id id = mine) {
+kv::image_part download_first_part(cluster& c, std::size_t node, kv::image_id id = first_download) {
   for (int i = 0; i < 200; ++i) {
-    const auto reply = ask_for(c, node, id);
+    const auto reply = request_part(c, node, id);
     const auto* part = std::get_if<kv::image_part>(&reply);
     if (part == nullptr)
       break;
@@ -40,23 +41,24 @@ kv::image_part copied(cluster& c, std::size_t node, kv::image_id id = mine) {
   return {};
 }
 
-machine::machine state_in(const kv::image_part& x) {
+machine::machine load_state(const kv::image_part& x) {
   EXPECT_EQ(x.content.size(), x.image_bytes);
   auto out = machine::machine::load(x.content.view(), {x.metadata->applied, term{1}});
   EXPECT_TRUE(out) << to_string(out.error());
   return out ? std::move(*out) : machine::machine{};
 }
 
-TEST(a_copy, of_any_replica_has_all_that_was_acknowledged_before) {
+TEST(a_snapshot_download, from_any_replica_includes_all_acknowledged_writes) {
   cluster c;
   c.found(3);
   for (const auto node : {c.follower(), c.leader()})
     for (int i = 1; i <= 3; ++i) {
       const auto value = std::to_string(node) + " " + std::to_string(i);
       c.put("k", value);
-      const auto part = copied(c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)});
+      const auto part = download_first_part(
+        c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)});
       ASSERT_TRUE(part.metadata);
-      const auto state = state_in(part);
+      const auto state = load_state(part);
       EXPECT_EQ(state.store().get("k").value, shared_bytes{value});
       EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
       EXPECT_EQ(part.metadata->keys, state.store().size());
@@ -64,25 +66,25 @@ TEST(a_copy, of_any_replica_has_all_that_was_acknowledged_before) {
       EXPECT_FALSE(part.node.empty());
       // Whoever has all of it says so, and the next may come.
       EXPECT_EQ(
-        refusal_in(ask_for(c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)},
-                           part.image_bytes)),
+        refusal_code_of(request_part(
+          c, node, kv::image_id{100 * (node + 1) + static_cast<unsigned>(i)}, part.image_bytes)),
         errc::none);
     }
 }
 
-TEST(a_copy, is_of_one_moment_whatever_is_written_meanwhile) {
+TEST(a_snapshot_download, is_consistent_despite_concurrent_writes) {
   cluster c;
   c.defaults.snapshot_step_bytes = 100;
   c.found(3);
   for (int i = 0; i < 30; ++i)
     c.put("key " + std::to_string(i), "before");
   const auto node = c.follower();
-  ASSERT_EQ(refusal_in(ask_for(c, node, mine)), errc::none);
+  ASSERT_EQ(refusal_code_of(request_part(c, node, first_download)), errc::none);
   for (int i = 0; i < 30; ++i)
     c.put("key " + std::to_string(i), "after");
-  const auto part = copied(c, node);
+  const auto part = download_first_part(c, node);
   ASSERT_TRUE(part.metadata);
-  const auto state = state_in(part);
+  const auto state = load_state(part);
   EXPECT_EQ(state.state_hash(), part.metadata->state_hash);
   bool after_ends = false;
   for (int i = 0; i < 30; ++i) { // They were written in this order.
@@ -93,35 +95,36 @@ TEST(a_copy, is_of_one_moment_whatever_is_written_meanwhile) {
   }
 }
 
-TEST(a_copy, is_for_one_at_a_time_until_it_is_not_asked_for_any_more) {
+TEST(a_snapshot_download, excludes_other_downloads_until_it_times_out) {
   cluster c;
   c.found(1);
   c.put("k", "v");
-  copied(c, 0);
-  EXPECT_EQ(refusal_in(ask_for(c, 0, of_another)), errc::overloaded);
-  EXPECT_EQ(refusal_in(ask_for(c, 0, of_another, 5)), errc::deadline_exceeded);
+  download_first_part(c, 0);
+  EXPECT_EQ(refusal_code_of(request_part(c, 0, second_download)), errc::overloaded);
+  EXPECT_EQ(refusal_code_of(request_part(c, 0, second_download, 5)), errc::deadline_exceeded);
   c.world.run_for(sim::ms(snapshot_download::idle_timeout_ms + 100));
-  EXPECT_EQ(refusal_in(ask_for(c, 0, mine, 5)), errc::deadline_exceeded) << "it is gone";
-  copied(c, 0, of_another);
+  EXPECT_EQ(refusal_code_of(request_part(c, 0, first_download, 5)), errc::deadline_exceeded)
+    << "it is gone";
+  download_first_part(c, 0, second_download);
 }
 
-TEST(a_copy, that_was_let_go_is_not_begun_by_a_question_that_comes_late) {
+TEST(a_snapshot_download, is_not_restarted_by_a_late_request) {
   cluster c;
   c.found(1);
-  copied(c, 0);
-  ask_for(c, 0, mine, UINT64_MAX);
-  EXPECT_EQ(refusal_in(ask_for(c, 0, mine)), errc::deadline_exceeded);
-  copied(c, 0, of_another);
+  download_first_part(c, 0);
+  request_part(c, 0, first_download, UINT64_MAX);
+  EXPECT_EQ(refusal_code_of(request_part(c, 0, first_download)), errc::deadline_exceeded);
+  download_first_part(c, 0, second_download);
 }
 
-TEST(a_copy, of_a_node_that_was_restarted_does_not_go_on) {
+TEST(a_snapshot_download, fails_after_a_node_restart) {
   cluster c;
   c.found(3);
   const auto node = c.follower();
-  copied(c, node);
+  download_first_part(c, node);
   c.restart(node);
   ASSERT_TRUE(c.settles());
-  EXPECT_EQ(refusal_in(ask_for(c, node, mine, 5)), errc::deadline_exceeded);
+  EXPECT_EQ(refusal_code_of(request_part(c, node, first_download, 5)), errc::deadline_exceeded);
 }
 
 } // namespace

@@ -40,12 +40,12 @@ TEST(an_election, begins_a_leadership_that_is_not_established_yet) {
   EXPECT_TRUE(subject.established());
 }
 
-TEST_F(a_leadership, stamps_entries_by_its_own_clock_from_the_newest_stamp_on) {
+TEST_F(a_leadership, continues_log_time_from_the_last_applied_timestamp) {
   EXPECT_EQ(subject.log_time_ms(500, elected_ms + 20), 520U);
   EXPECT_EQ(subject.log_time_ms(900, elected_ms + 20), 900U) << "it never falls";
 }
 
-TEST_F(a_leadership, tells_its_controller_of_news_at_once_but_not_of_a_storm) {
+TEST_F(a_leadership, limits_early_reports_per_tick) {
   EXPECT_FALSE(subject.take_early_report()) << "there are none";
   for (int i = 0; i < 4; ++i) {
     subject.request_early_report();
@@ -59,7 +59,7 @@ TEST_F(a_leadership, tells_its_controller_of_news_at_once_but_not_of_a_storm) {
   EXPECT_TRUE(subject.take_early_report());
 }
 
-TEST_F(a_leadership, remembers_who_had_caught_up_when_its_controller_was_told) {
+TEST_F(a_leadership, remembers_the_caught_up_replicas_of_the_last_report) {
   EXPECT_FALSE(subject.was_caught_up(node_id{4})) << "no earlier leadership's observation counts";
   subject.record_report({node_id{4}}, elected_ms + 100);
   EXPECT_TRUE(subject.was_caught_up(node_id{4}));
@@ -67,21 +67,21 @@ TEST_F(a_leadership, remembers_who_had_caught_up_when_its_controller_was_told) {
   EXPECT_FALSE(subject.was_caught_up(node_id{4}));
 }
 
-TEST_F(a_leadership, tells_of_each_outsider_that_was_heard_since_the_last_time) {
+TEST_F(a_leadership, reports_each_outsider_with_a_new_heartbeat_once) {
   subject.add_contact(outsider(7), elected_ms);
   subject.add_contact(outsider(7), elected_ms + 1);
   subject.add_contact(outsider(9), elected_ms + 1);
   subject.on_shutdown_notice(node_id{9});
-  const auto heard = subject.take_contacts();
-  ASSERT_EQ(heard.size(), 1U);
-  EXPECT_EQ(heard.front().id, node_id{7});
+  const auto contacts = subject.take_contacts();
+  ASSERT_EQ(contacts.size(), 1U);
+  EXPECT_EQ(contacts.front().id, node_id{7});
   EXPECT_THAT(subject.take_contacts(), IsEmpty());
 }
 
 /// Three members, and outsiders that begin to be silent with the leadership.
 class silent_outsiders : public a_leadership {
 public:
-  std::vector<std::uint32_t> called(std::uint64_t now_ms) {
+  std::vector<std::uint32_t> hinted_at(std::uint64_t now_ms) {
     const auto nodes = cluster.config();
     std::vector<std::uint32_t> out;
     for (const auto* row :
@@ -93,32 +93,32 @@ public:
   membership::situations::written_cluster cluster;
 };
 
-TEST_F(silent_outsiders, are_called_unless_they_are_replicas_or_lost) {
+TEST_F(silent_outsiders, get_hints_unless_they_are_replicas_or_lost) {
   cluster.members({1, 2, 3}).outsiders({4, 5, 6, 7});
   cluster.row(5).lost = true;
   subject.add_contact(outsider(7), elected_ms + 1);
-  EXPECT_THAT(called(elected_ms + silent_ms - 1), IsEmpty());
-  EXPECT_THAT(called(elected_ms + silent_ms), ElementsAre(4U, 6U));
-  EXPECT_THAT(called(elected_ms + silent_ms + 1), ElementsAre(7U));
+  EXPECT_THAT(hinted_at(elected_ms + silent_ms - 1), IsEmpty());
+  EXPECT_THAT(hinted_at(elected_ms + silent_ms), ElementsAre(4U, 6U));
+  EXPECT_THAT(hinted_at(elected_ms + silent_ms + 1), ElementsAre(7U));
 }
 
-TEST_F(silent_outsiders, are_called_again_ever_more_seldom) {
+TEST_F(silent_outsiders, get_hints_with_exponential_backoff) {
   cluster.members({1}).outsiders({2});
   std::vector<std::uint64_t> silences;
   for (std::uint64_t silence = 1; silence <= 40; ++silence)
-    if (!called(elected_ms + silence * silent_ms).empty())
+    if (!hinted_at(elected_ms + silence * silent_ms).empty())
       silences.push_back(silence);
   EXPECT_THAT(silences, ElementsAre(1U, 2U, 4U, 8U, 16U, 26U, 36U));
   subject.add_contact(outsider(2), elected_ms + 40 * silent_ms);
-  EXPECT_THAT(called(elected_ms + 41 * silent_ms), ElementsAre(2U)) << "it went again";
+  EXPECT_THAT(hinted_at(elected_ms + 41 * silent_ms), ElementsAre(2U)) << "it went again";
 }
 
-TEST_F(silent_outsiders, are_called_in_turn_if_they_are_many) {
+TEST_F(silent_outsiders, get_hints_in_batches) {
   cluster.members({1}).outsiders({2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19});
-  const auto first = called(elected_ms + silent_ms);
+  const auto first = hinted_at(elected_ms + silent_ms);
   ASSERT_EQ(first.size(), 16U);
   EXPECT_EQ(first.back(), 17U);
-  const auto second = called(elected_ms + silent_ms);
+  const auto second = hinted_at(elected_ms + silent_ms);
   EXPECT_THAT(second, ElementsAre(18U, 19U)) << "the others have been called";
 }
 

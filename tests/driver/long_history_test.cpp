@@ -12,9 +12,9 @@
 namespace quorate::driver {
 namespace {
 
-class long_history : public testing::Test {
+class archived_history : public testing::Test {
 protected:
-  long_history() {
+  archived_history() {
     c_.defaults.archive = {30'000, 2'000};
     c_.defaults.consensus.retained_entries = 5;
     c_.defaults.log_memory_bytes_min = 500;
@@ -26,48 +26,48 @@ protected:
     return c_.world.at(node).node->state()->store();
   }
 
-  kv::store_request change_of(kv::change what) {
+  kv::store_request change_of(kv::change change) {
     const auto opened = c_.ask<kv::reply>(c_.leader(), kv::request{kv::open_session_request{}});
     const auto session = std::get<kv::session_opened>(opened.value()).session;
-    return kv::make_change_request({session, 1, 1, std::move(what)});
+    return kv::make_change_request({session, 1, 1, std::move(change)});
   }
-  kv::change_result ask(const kv::store_request& change) {
+  kv::change_result execute(const kv::store_request& change) {
     return std::get<kv::change_result>(c_.ask<kv::store_reply>(c_.leader(), change).value());
   }
 
   /// "config" is 1 at the revision that is returned and 2 at the next, and both leave the memory.
-  revision write_and_forget() {
-    ask(change_of(kv::history_limit{1'000}));
-    const auto at = c_.put("config", "1").at;
+  revision write_and_evict() {
+    execute(change_of(kv::history_limit{1'000}));
+    const auto written_at = c_.put("config", "1").at;
     c_.put("config", "2");
     for (int i = 0; i < 50; ++i)
       c_.put("other", std::string(200, 'x'));
     c_.world.run_for(sim::seconds(2));
-    EXPECT_GT(store_of(c_.leader()).readable_from().value, at.value + 10);
-    return at;
+    EXPECT_GT(store_of(c_.leader()).readable_from().value, written_at.value + 10);
+    return written_at;
   }
 
   /// The value, or the name of the error.
   std::string read(std::size_t node, revision at) {
     kv::range_request asked{{kv::single_key("config"), at}, kv::consistency::local};
-    const auto said = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
-    if (const auto* refused = std::get_if<kv::refusal>(&said))
+    const auto response = c_.ask<kv::store_reply>(node, kv::store_request{asked}).value();
+    if (const auto* refused = std::get_if<kv::refusal>(&response))
       return std::string{to_string(refused->reason.code)};
-    return std::string{std::get<kv::range_reply>(said).found.records.at(0).value.view()};
+    return std::string{std::get<kv::range_reply>(response).found.records.at(0).value.view()};
   }
 
   /// Likewise, of the first event behind that revision.
-  std::string watch(std::size_t node, revision at) {
+  std::string watch(std::size_t node, revision written_at) {
     std::string out;
-    const auto hear = [&out](const kv::watch_notification& said) {
-      if (const auto* batch = std::get_if<kv::watch_batch>(&said))
+    const auto on_update = [&out](const kv::watch_notification& response) {
+      if (const auto* batch = std::get_if<kv::watch_batch>(&response))
         out = batch->events.at(0).current.value.view();
-      else if (const auto* over = std::get_if<kv::watch_ended>(&said))
-        out = to_string(over->reason.code);
+      else if (const auto* cancelled = std::get_if<kv::watch_ended>(&response))
+        out = to_string(cancelled->reason.code);
     };
-    const auto watcher = c_.world.connect(node, base::random{1}, hear, [] {});
+    const auto watcher = c_.world.connect(node, base::random{1}, on_update, [] {});
     c_.world.watch(watcher, {kv::watch_begin{kv::watch_id{1}, kv::single_key("config"),
-                                             revision{at.value + 1}}});
+                                             revision{written_at.value + 1}}});
     c_.comes_true([&out] { return !out.empty(); });
     c_.world.hang_up(watcher);
     return out;
@@ -83,39 +83,39 @@ protected:
   cluster c_;
 };
 
-TEST_F(long_history, is_read_at_each_member_and_after_all_were_restarted) {
+TEST_F(archived_history, is_readable_on_each_member_even_after_restarts) {
   c_.found(3);
-  const auto at = write_and_forget();
-  expect_everywhere(at, "1", "2");
+  const auto written_at = write_and_evict();
+  expect_everywhere(written_at, "1", "2");
   for (std::size_t node = 0; node < 3; ++node) {
     c_.world.at(node).archive.files.erase(c_.world.at(node).archive.files.rbegin()->first);
     c_.restart(node);
   }
   ASSERT_TRUE(c_.settles());
-  expect_everywhere(at, "1", "2");
+  expect_everywhere(written_at, "1", "2");
 }
 
-TEST_F(long_history, is_the_same_at_a_member_that_got_a_snapshot_instead) {
+TEST_F(archived_history, is_fetched_from_peers_after_a_snapshot_install) {
   c_.policy.replace_after_ms = 0;
   c_.found(3);
   const auto late = c_.follower();
   c_.world.crash(late, false);
-  const auto at = write_and_forget();
-  write_and_forget(); // So that no snapshot has it any more.
+  const auto at = write_and_evict();
+  write_and_evict(); // So that no snapshot has it any more.
   c_.world.start(late);
   ASSERT_TRUE(c_.settles());
   expect_everywhere(at, "1", "2");
   EXPECT_GT(c_.times(sim::situation::chunk_from_member), 0U);
 }
 
-TEST_F(long_history, is_not_read_by_a_lease_that_ended_while_the_leader_stood_still) {
+TEST_F(archived_history, is_not_served_under_a_read_lease_that_expired_during_a_pause) {
   c_.policy.lease_ms = 400;
   c_.found(3);
-  const kv::store_request past{kv::range_request{{kv::single_key("config"), write_and_forget()}}};
+  const kv::store_request past{kv::range_request{{kv::single_key("config"), write_and_evict()}}};
   const auto former = c_.leader();
   const auto is_read = [&] {
-    const auto said = c_.ask<kv::store_reply>(former, past, sim::ms(100));
-    return said && std::holds_alternative<kv::range_reply>(*said);
+    const auto response = c_.ask<kv::store_reply>(former, past, sim::ms(100));
+    return response && std::holds_alternative<kv::range_reply>(*response);
   };
   EXPECT_TRUE(is_read());
   c_.world.net().split({former}, 3);
@@ -125,19 +125,19 @@ TEST_F(long_history, is_not_read_by_a_lease_that_ended_while_the_leader_stood_st
   EXPECT_FALSE(is_read());
 }
 
-TEST_F(long_history, is_compacted_where_no_disk_has_it) {
+TEST_F(archived_history, is_reported_as_compacted_if_no_member_has_it) {
   c_.found(3);
-  const auto at = write_and_forget();
+  const auto at = write_and_evict();
   for (std::size_t node = 0; node < 3; ++node)
     c_.world.at(node).archive.files.clear();
   expect_everywhere(at, "compacted", "compacted");
 }
 
-TEST_F(long_history, ends_at_a_compaction_and_with_its_time) {
+TEST_F(archived_history, is_removed_by_compaction_and_after_its_retention) {
   c_.found(3);
-  const auto at = write_and_forget();
+  const auto at = write_and_evict();
   const revision later{at.value + 2};
-  EXPECT_EQ(ask(change_of(kv::compaction{later})).outcome, errc::none);
+  EXPECT_EQ(execute(change_of(kv::compaction{later})).outcome, errc::none);
   c_.world.run_for(sim::seconds(25));
   expect_everywhere(at, "compacted", "compacted");
   EXPECT_EQ(read(c_.follower(), later), "2");
@@ -149,41 +149,41 @@ TEST_F(long_history, ends_at_a_compaction_and_with_its_time) {
   }
 }
 
-TEST_F(long_history, is_kept_while_one_member_wishes_for_it) {
+TEST_F(archived_history, is_kept_while_any_member_requests_it) {
   c_.found(3);
-  const auto wishes = c_.follower();
+  const auto requester = c_.follower();
   for (std::size_t node = 0; node < 3; ++node)
-    c_.world.at(node).node->set_archive_wanted(node == wishes);
+    c_.world.at(node).node->set_archive_wanted(node == requester);
   c_.world.run_for(sim::seconds(70));
-  expect_everywhere(write_and_forget(), "1", "2");
-  c_.world.at(wishes).node->set_archive_wanted(false);
+  expect_everywhere(write_and_evict(), "1", "2");
+  c_.world.at(requester).node->set_archive_wanted(false);
   c_.world.run_for(sim::seconds(70));
-  const auto written = c_.world.at(wishes).archive.written;
-  expect_everywhere(write_and_forget(), "compacted", "compacted");
-  EXPECT_EQ(c_.world.at(wishes).archive.written, written);
-  EXPECT_EQ(c_.world.at(wishes).archive.bytes(), 0U);
+  const auto written = c_.world.at(requester).archive.write_count;
+  expect_everywhere(write_and_evict(), "compacted", "compacted");
+  EXPECT_EQ(c_.world.at(requester).archive.write_count, written);
+  EXPECT_EQ(c_.world.at(requester).archive.bytes(), 0U);
 }
 
-TEST_F(long_history, makes_room_on_a_disk_that_fills_up) {
+TEST_F(archived_history, is_deleted_when_disk_space_is_low) {
   c_.found(3);
-  const auto at = write_and_forget();
+  const auto written_at = write_and_evict();
   const auto full = c_.follower();
   ASSERT_GT(c_.world.at(full).archive.bytes(), 0U);
   c_.world.set_room(full, disk_room::low);
   c_.world.run_for(sim::seconds(1));
   EXPECT_EQ(c_.world.at(full).archive.bytes(), 0U);
-  expect_everywhere(at, "1", "2");
+  expect_everywhere(written_at, "1", "2");
 }
 
-using long_erasure = long_history;
+using a_large_deletion = archived_history;
 
-TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
+TEST_F(a_large_deletion, is_applied_incrementally_but_appears_atomic) {
   c_.defaults.keys_per_iteration = 1;
   c_.found(3);
   kv::txn_block fill;
   for (int i = 0; i < 120; ++i)
     fill.then.emplace_back(kv::put_step{"key" + std::to_string(i), "x"});
-  const auto filled = ask(change_of(kv::txn{{fill}})).at_revision;
+  const auto filled = execute(change_of(kv::txn{{fill}})).at_revision;
   const auto erasure = change_of(kv::txn{{{{}, {kv::erase_step{kv::prefix_range("key")}}, {}}}});
   const auto leader = c_.leader();
   c_.world.ask(leader, erasure, [](const reply_body&) {});
@@ -194,12 +194,12 @@ TEST_F(long_erasure, takes_many_turns_and_is_seen_as_a_whole) {
     c_.ask<kv::store_reply>(leader, kv::store_request{count}).value());
   EXPECT_EQ(seen.found.count, 0U);
   EXPECT_EQ(seen.store_revision.value, filled.value + 1);
-  const auto again = ask(erasure);
+  const auto again = execute(erasure);
   EXPECT_EQ(again.at_revision, seen.store_revision);
   EXPECT_EQ(std::get<kv::erase_done>(again.results.blocks.at(0).steps.at(0)).count, 120U);
 }
 
-TEST_F(long_erasure, hands_its_values_to_the_disk_at_a_pace) {
+TEST_F(a_large_deletion, is_archived_at_a_limited_rate) {
   constexpr std::size_t mib = std::size_t{1} << 20;
   c_.defaults = sim::quick_options();
   c_.defaults.archive = {30'000, mib};
@@ -207,9 +207,9 @@ TEST_F(long_erasure, hands_its_values_to_the_disk_at_a_pace) {
   for (int i = 0; i < 12; ++i)
     c_.put(std::to_string(i), std::string(mib, 'x'));
   c_.world.run_for(sim::seconds(1));
-  const auto& written = c_.world.at(0).archive.written;
+  const auto& written = c_.world.at(0).archive.write_count;
   const auto before = written;
-  ask(change_of(kv::txn{{{{}, {kv::erase_step{}}, {}}}}));
+  execute(change_of(kv::txn{{{{}, {kv::erase_step{}}, {}}}}));
   c_.world.run_for(sim::ms(c_.defaults.tick_ms));
   EXPECT_LE(written, before + 5);
   c_.world.run_for(sim::seconds(1));

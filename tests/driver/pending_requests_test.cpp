@@ -9,7 +9,7 @@
 namespace quorate::driver {
 namespace {
 
-pending_read of_key(const char* key) {
+pending_read read_of_key(const char* key) {
   return client_read{request_token{1}, key};
 }
 
@@ -24,12 +24,12 @@ std::vector<std::string> keys_of(const std::vector<pending_read>& all) {
   return out;
 }
 
-TEST(pending_reads, are_answered_once_the_log_is_applied_that_they_have_to_see) {
+TEST(pending_reads, are_ready_once_their_read_index_is_applied) {
   pending_reads subject;
   const auto first = subject.next_token();
   const auto second = subject.next_token();
-  subject.add(first, of_key("a"));
-  subject.add(second, of_key("b"));
+  subject.add(first, read_of_key("a"));
+  subject.add(second, read_of_key("b"));
   EXPECT_TRUE(subject.take_ready(log_index{100}, 9).empty()) << "none is confirmed";
   subject.confirm(first, log_index{7});
   subject.confirm(second, log_index{5});
@@ -38,10 +38,10 @@ TEST(pending_reads, are_answered_once_the_log_is_applied_that_they_have_to_see) 
   EXPECT_EQ(keys_of(subject.take_ready(log_index{7}, 9)), std::vector<std::string>{"a"});
 }
 
-TEST(pending_reads, are_taken_in_small_numbers_and_in_the_order_of_the_log) {
+TEST(pending_reads, are_taken_in_batches_in_log_order) {
   pending_reads subject;
   for (const auto* key : {"c", "a", "b"})
-    subject.add(subject.next_token(), of_key(key));
+    subject.add(subject.next_token(), read_of_key(key));
   subject.confirm(raft::read_token{1}, log_index{3});
   subject.confirm(raft::read_token{2}, log_index{1});
   subject.confirm(raft::read_token{3}, log_index{2});
@@ -49,21 +49,21 @@ TEST(pending_reads, are_taken_in_small_numbers_and_in_the_order_of_the_log) {
   EXPECT_EQ(keys_of(subject.take_ready(log_index{3}, 2)), std::vector<std::string>{"c"});
 }
 
-TEST(pending_reads, that_the_core_gives_up_are_taken_one_by_one) {
+TEST(pending_reads, can_be_removed_individually_while_unconfirmed) {
   pending_reads subject;
   const auto first = subject.next_token();
   const auto second = subject.next_token();
-  subject.add(first, of_key("a"));
-  subject.add(second, of_key("b"));
+  subject.add(first, read_of_key("a"));
+  subject.add(second, read_of_key("b"));
   EXPECT_EQ(key_of(subject.take(first)), "a");
   EXPECT_EQ(subject.take_unconfirmed().size(), 1U);
   EXPECT_TRUE(subject.take_unconfirmed().empty());
 }
 
-TEST(pending_reads, are_taken_all_at_once_by_whether_they_are_confirmed) {
+TEST(pending_reads, are_drained_separately_if_confirmed_or_not) {
   pending_reads subject;
   for (const auto* key : {"a", "b", "c"})
-    subject.add(subject.next_token(), of_key(key));
+    subject.add(subject.next_token(), read_of_key(key));
   subject.confirm(raft::read_token{2}, log_index{9});
   const auto confirmed = subject.take_confirmed();
   ASSERT_EQ(confirmed.size(), 1U);
@@ -71,7 +71,7 @@ TEST(pending_reads, are_taken_all_at_once_by_whether_they_are_confirmed) {
   EXPECT_EQ(subject.take_unconfirmed().size(), 2U);
 }
 
-TEST(pending_writes, that_are_repeated_get_the_answer_of_the_first) {
+TEST(pending_writes, let_retries_join_the_original_request) {
   pending_writes subject;
   const kv::write_id name{kv::session_id{3}, 1};
   EXPECT_FALSE(subject.join(name, request_token{1}));

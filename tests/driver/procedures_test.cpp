@@ -22,63 +22,63 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class a_called_leader : public testing::Test {
+class a_procedure_leader : public testing::Test {
 protected:
-  using slot = std::optional<reply_body>;
+  using reply_slot = std::optional<reply_body>;
 
   /// `append` adds a `+` to the key that its input names, and answers with all that is there.
-  a_called_leader() {
-    const auto append = [this](procedures::execution_context& in) {
+  a_procedure_leader() {
+    const auto append = [this](procedures::execution_context& context) {
       ++runs_;
-      const auto value = std::string{in.get(in.input()).value_or("").view()} + '+';
-      in.put(in.input(), value, {});
+      const auto value = std::string{context.get(context.input()).value_or("").view()} + '+';
+      context.put(context.input(), value, {});
       return procedures::timed_result{value, 1};
     };
-    const auto dawdle = [this, append](procedures::execution_context& in) {
-      return procedures::timed_result{append(in).output, slow_us_};
+    const auto dawdle = [this, append](procedures::execution_context& context) {
+      return procedures::timed_result{append(context).output, slow_us_};
     };
     c_.defaults.procedures = std::make_shared<procedures::table>(
       procedures::table{{"append", append}, {"dawdle", dawdle}});
   }
 
-  void found(std::size_t nodes = 3) {
+  void bootstrap(std::size_t nodes = 3) {
     c_.found(nodes);
     c_.world.watch_no_more(); // Its checks know the simulator's own procedure only.
     leader_ = c_.leader();
     session_ = open();
   }
   kv::session_id open() {
-    const auto said = c_.ask<kv::reply>(leader_, kv::request{kv::open_session_request{}});
-    return std::get<kv::session_opened>(said.value()).session;
+    const auto response = c_.ask<kv::reply>(leader_, kv::request{kv::open_session_request{}});
+    return std::get<kv::session_opened>(response.value()).session;
   }
 
   /// Asks without waiting. `answered_` has the labels in the order of the answers.
-  slot& send(sim::world::question what, const std::string& label) {
+  reply_slot& send(sim::world::question content, const std::string& label) {
     auto& out = slots_.emplace_back();
-    c_.world.ask(leader_, std::move(what), [this, &out, label](const reply_body& said) {
-      out = said;
-      answered_.push_back(label);
+    c_.world.ask(leader_, std::move(content), [this, &out, label](const reply_body& response) {
+      out = response;
+      reply_order_.push_back(label);
     });
     return out;
   }
   kv::store_request request(const std::string& name, const std::string& input) {
     return kv::procedure_request{session_, ++sequence_, 1, {name, input}};
   }
-  slot& call(const std::string& name, const std::string& input) {
+  reply_slot& call(const std::string& name, const std::string& input) {
     return send(request(name, input), name + ' ' + input);
   }
-  slot& put(const std::string& key, const std::string& value, kv::session_id in = {}) {
-    const kv::session_write what{in ? in : session_, ++sequence_, 1, kv::put{key, value, {}}};
-    return send(kv::request{kv::make_write_request(what)}, "put " + key + ' ' + value);
+  reply_slot& put(const std::string& key, const std::string& value, kv::session_id in = {}) {
+    const kv::session_write content{in ? in : session_, ++sequence_, 1, kv::put{key, value, {}}};
+    return send(kv::request{kv::make_write_request(content)}, "put " + key + ' ' + value);
   }
 
   /// The answer, or the name of the error with its sentence.
-  std::string said(const slot& of) {
-    if (!c_.comes_true([&] { return of.has_value(); }))
+  std::string await_reply(const reply_slot& pending) {
+    if (!c_.comes_true([&] { return pending.has_value(); }))
       return "nothing";
-    if (const auto* plain = std::get_if<kv::reply>(&*of))
+    if (const auto* plain = std::get_if<kv::reply>(&*pending))
       return std::holds_alternative<error>(*plain) ? to_string(std::get<error>(*plain)) : "written";
-    const auto& answer = std::get<kv::procedure_reply>(std::get<kv::store_reply>(*of)).output;
+    const auto& answer = std::get<kv::procedure_reply>(std::get<kv::store_reply>(*pending)).output;
     const std::string text{answer.text.view()};
     return answer.failure == errc::none ? text : to_string(make_error(answer.failure, text));
   }
@@ -87,24 +87,24 @@ protected:
   std::size_t leader_ = 0;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
-  std::deque<slot> slots_;
-  std::vector<std::string> answered_;
+  std::deque<reply_slot> slots_;
+  std::vector<std::string> reply_order_;
   std::uint64_t runs_ = 0;
   std::uint64_t slow_us_ = 10'000;
 };
 
-TEST_F(a_called_leader, builds_on_calls_that_arent_applied) {
-  found();
+TEST_F(a_procedure_leader, lets_calls_read_the_unapplied_writes_of_earlier_calls) {
+  bootstrap();
   call("append", "k");
   call("append", "k");
   const auto& third = call("append", "k");
   EXPECT_EQ(runs_, 3U) << "before any of them is committed";
-  EXPECT_EQ(said(third), "+++");
+  EXPECT_EQ(await_reply(third), "+++");
   EXPECT_EQ(runs_, 3U);
 }
 
-TEST_F(a_called_leader, holds_back_writes_of_the_keys_that_a_call_waits_for) {
-  found();
+TEST_F(a_procedure_leader, holds_back_writes_of_the_keys_that_a_call_waits_for) {
+  bootstrap();
   const auto second = open();
   const auto third = open();
   put("k", "before");
@@ -112,93 +112,94 @@ TEST_F(a_called_leader, holds_back_writes_of_the_keys_that_a_call_waits_for) {
   put("k", "after", second);
   const auto& last = put("unrelated", "behind its session's", second);
   put("unrelated", "free", third);
-  EXPECT_EQ(said(called), "before+");
-  EXPECT_EQ(said(last), "written");
-  EXPECT_THAT(answered_, ElementsAre("put k before", "put unrelated free", "append k",
-                                     "put k after", "put unrelated behind its session's"));
+  EXPECT_EQ(await_reply(called), "before+");
+  EXPECT_EQ(await_reply(last), "written");
+  EXPECT_THAT(reply_order_, ElementsAre("put k before", "put unrelated free", "append k",
+                                        "put k after", "put unrelated behind its session's"));
 }
 
-TEST_F(a_called_leader, lets_neither_calls_nor_writes_of_one_key_starve) {
-  found();
+TEST_F(a_procedure_leader, lets_neither_calls_nor_writes_of_one_key_starve) {
+  bootstrap();
   constexpr std::size_t pairs = 100;
   for (std::size_t i = 0; i < pairs; ++i) {
     put("k", "x");
     call("append", "k");
     c_.world.run_for(sim::ms(1));
   }
-  EXPECT_GT(answered_.size(), pairs * 3 / 2) << "while more of both were coming";
-  EXPECT_TRUE(c_.comes_true([&] { return answered_.size() == 2 * pairs; }));
+  EXPECT_GT(reply_order_.size(), pairs * 3 / 2) << "while more of both were coming";
+  EXPECT_TRUE(c_.comes_true([&] { return reply_order_.size() == 2 * pairs; }));
   EXPECT_LE(runs_, 2 * pairs);
 }
 
-TEST_F(a_called_leader, runs_a_repeated_call_once_wherever_the_first_one_is) {
-  found();
+TEST_F(a_procedure_leader, deduplicates_a_retried_call_even_after_failover) {
+  bootstrap();
   put("k", "x");
-  const auto what = request("append", "k");
-  const auto& first = send(what, "");
-  const auto& while_it_waits = send(what, "");
-  EXPECT_EQ(said(first), "x+");
-  EXPECT_EQ(said(while_it_waits), "x+");
+  const auto content = request("append", "k");
+  const auto& first = send(content, "");
+  const auto& while_it_waits = send(content, "");
+  EXPECT_EQ(await_reply(first), "x+");
+  EXPECT_EQ(await_reply(while_it_waits), "x+");
   const auto runs = runs_;
   c_.world.crash(leader_, true);
   leader_ = c_.leader();
-  EXPECT_EQ(said(send(what, "")), "x+");
+  EXPECT_EQ(await_reply(send(content, "")), "x+");
   EXPECT_EQ(runs_, runs);
 }
 
-TEST_F(a_called_leader, runs_again_what_has_built_on_a_refused_call) {
-  found();
+TEST_F(a_procedure_leader, reruns_calls_that_depended_on_a_refused_call) {
+  bootstrap();
   send(kv::store_request{kv::procedure_request{session_, 2, 2, {"append", "other"}}}, "");
   send(kv::store_request{kv::procedure_request{session_, 1, 1, {"append", "k"}}}, "given up");
   sequence_ = 2;
-  EXPECT_EQ(said(call("append", "k")), "+");
+  EXPECT_EQ(await_reply(call("append", "k")), "+");
   EXPECT_EQ(runs_, 4U);
 }
 
-TEST_F(a_called_leader, refuses_what_waits_when_it_is_deposed) {
-  found();
+TEST_F(a_procedure_leader, fails_its_backlog_when_deposed) {
+  bootstrap();
   c_.world.net().split({leader_}, 3);
   const auto& proposed = put("k", "x");
   const auto& called = call("append", "k");
   const auto& held = put("k", "y");
-  EXPECT_THAT(said(proposed), HasSubstr("outcome_unknown"));
-  EXPECT_THAT(said(called), HasSubstr("no_leader"));
-  EXPECT_THAT(said(held), HasSubstr("no_leader"));
+  EXPECT_THAT(await_reply(proposed), HasSubstr("outcome_unknown"));
+  EXPECT_THAT(await_reply(called), HasSubstr("no_leader"));
+  EXPECT_THAT(await_reply(held), HasSubstr("no_leader"));
 }
 
-TEST_F(a_called_leader, refuses_at_once_when_too_much_waits) {
-  found();
+TEST_F(a_procedure_leader, refuses_calls_when_the_backlog_is_full) {
+  bootstrap();
   const std::string key(limits::key_bytes_max, 'k');
   put(key, "x");
-  const slot* last = nullptr;
+  const reply_slot* last = nullptr;
   for (std::size_t i = 0; i <= limits::procedure_backlog_bytes_max / key.size(); ++i)
     last = &send(request("append", key), "");
   ASSERT_TRUE(*last);
-  EXPECT_THAT(said(*last), HasSubstr("overloaded"));
+  EXPECT_THAT(await_reply(*last), HasSubstr("overloaded"));
 }
 
-TEST_F(a_called_leader, lets_others_pass_the_calls_of_a_slow_procedure) {
-  found();
+TEST_F(a_procedure_leader, lets_other_calls_overtake_a_slow_procedure) {
+  bootstrap();
   auto& node = *c_.world.at(leader_).node; // Asked directly, so that all come within one turn.
   for (std::uint64_t token = 1; token <= 10; ++token)
     node.request(request_token{~token}, request("dawdle", "slow"));
   node.request(request_token{~std::uint64_t{0}}, request("append", "fast"));
   EXPECT_EQ(runs_, 2U) << "one of the slow ones, and the fast one";
-  for (std::uint64_t turn = 1; turn < 10; ++turn) {
+  for (std::uint64_t iteration = 1; iteration < 10; ++iteration) {
     EXPECT_TRUE(node.has_pending_work());
     static_cast<void>(node.take_effects());
-    EXPECT_EQ(runs_, 2 + turn);
+    EXPECT_EQ(runs_, 2 + iteration);
   }
   EXPECT_FALSE(node.has_pending_work());
 }
 
-TEST_F(a_called_leader, doesnt_run_again_what_took_longer_than_an_election) {
+TEST_F(a_procedure_leader, does_not_rerun_a_call_that_exceeded_the_election_timeout) {
   slow_us_ = 5'000'000;
-  found();
+  bootstrap();
   put("k", "x"); // So the first run doesn't count.
-  EXPECT_THAT(said(call("dawdle", "k")), HasSubstr("procedure_failed: This call blocked its node"));
+  EXPECT_THAT(await_reply(call("dawdle", "k")),
+              HasSubstr("procedure_failed: This call blocked its node"));
   EXPECT_EQ(runs_, 1U);
-  EXPECT_EQ(said(call("dawdle", "k")), "x+") << "other calls of it run";
+  EXPECT_EQ(await_reply(call("dawdle", "k")), "x+") << "other calls of it run";
   const auto slow = c_.world.at(leader_).node->slow_procedures();
   ASSERT_EQ(slow.size(), 1U);
   EXPECT_EQ(slow[0].name, "dawdle");
@@ -206,55 +207,55 @@ TEST_F(a_called_leader, doesnt_run_again_what_took_longer_than_an_election) {
   EXPECT_EQ(slow[0].longest_ms, 5'000U);
 }
 
-TEST_F(a_called_leader, with_full_memory_takes_only_calls_that_add_nothing) {
+TEST_F(a_procedure_leader, refuses_calls_that_add_data_at_the_memory_limit) {
   c_.defaults.memory_limit_bytes = 10'000;
-  found();
-  EXPECT_EQ(said(put("ballast", std::string(10'000, 'x'))), "written");
-  EXPECT_THAT(said(call("append", "k")), HasSubstr("memory_full"));
+  bootstrap();
+  EXPECT_EQ(await_reply(put("ballast", std::string(10'000, 'x'))), "written");
+  EXPECT_THAT(await_reply(call("append", "k")), HasSubstr("memory_full"));
   const kv::session_write erasure{session_, ++sequence_, 1, kv::erase{"ballast", {}}};
-  EXPECT_EQ(said(send(kv::request{kv::make_write_request(erasure)}, "")), "written");
-  EXPECT_EQ(said(call("append", "k")), "+") << "the refused one has left nothing";
+  EXPECT_EQ(await_reply(send(kv::request{kv::make_write_request(erasure)}, "")), "written");
+  EXPECT_EQ(await_reply(call("append", "k")), "+") << "the refused one has left nothing";
 }
 
-TEST_F(a_called_leader, without_the_procedure_names_those_that_have_it) {
+TEST_F(a_procedure_leader, names_the_nodes_that_have_an_unknown_procedure) {
   const auto all = std::exchange(c_.defaults.procedures, nullptr);
-  found();
+  bootstrap();
   const auto other = c_.follower();
   c_.world.at(other).options.procedures = all;
   c_.restart(other);
   c_.world.run_for(sim::seconds(2));
   ASSERT_EQ(c_.leader(), leader_);
   EXPECT_THAT(
-    said(call("append", "k")),
+    await_reply(call("append", "k")),
     testing::AllOf(HasSubstr("unknown_procedure"),
                    HasSubstr("These nodes have it: " + c_.world.at(other).options.name + '.')));
-  EXPECT_THAT(said(call("misspelt", "k")), HasSubstr("No other member"));
+  EXPECT_THAT(await_reply(call("misspelt", "k")), HasSubstr("No other member"));
   c_.world.at(other).options.procedures = nullptr;
   c_.restart(other);
   c_.world.run_for(sim::seconds(4));
-  EXPECT_THAT(said(call("append", "k")), HasSubstr("No other member"));
+  EXPECT_THAT(await_reply(call("append", "k")), HasSubstr("No other member"));
 }
 
-TEST_F(a_called_leader, runs_nothing_while_a_member_wouldnt_know_the_entry) {
+TEST_F(a_procedure_leader, refuses_calls_below_the_feature_level) {
   c_.defaults.versions.feature_level = 3;
-  found();
-  EXPECT_THAT(said(call("append", "k")),
+  bootstrap();
+  EXPECT_THAT(await_reply(call("append", "k")),
               HasSubstr("feature_level_too_low: procedures need feature level 4"));
   EXPECT_EQ(runs_, 0U);
 }
 
-TEST_F(a_called_leader, fails_a_call_that_has_crashed_the_previous_leader) {
+TEST_F(a_procedure_leader, fails_a_call_that_has_crashed_the_previous_leader) {
   std::vector<node_mail> reports;
-  const auto crash = [&](procedures::execution_context& in) {
+  const auto crash = [&](procedures::execution_context& context) {
     ++runs_;
-    reports = in.fault_report(true);
+    reports = context.fault_report(true);
     return procedures::timed_result{std::string{}, 1};
   };
   c_.defaults.procedures = std::make_shared<procedures::table>(procedures::table{{"crash", crash}});
-  found();
-  const auto asked = request("crash", "");
+  bootstrap();
+  const auto invocation = request("crash", "");
   c_.world.net().split({leader_}, 3); // A crashed leader replicates no result.
-  send(asked, "first");
+  send(invocation, "first");
   c_.world.run_for(sim::ms(20));
   c_.world.crash(leader_, true);
   c_.world.net().mend();
@@ -262,32 +263,32 @@ TEST_F(a_called_leader, fails_a_call_that_has_crashed_the_previous_leader) {
   for (const auto& report : reports)
     c_.world.net().send(report);
   leader_ = c_.leader();
-  EXPECT_THAT(said(send(asked, "retry")),
+  EXPECT_THAT(await_reply(send(invocation, "retry")),
               HasSubstr("procedure_failed: This call crashed the node"));
   EXPECT_EQ(runs_, 1U);
   EXPECT_EQ(c_.world.at(leader_).node->faulty_procedures().size(), 1U);
 }
 
-TEST_F(a_called_leader, runs_a_procedure_without_retry_once_whenever_the_leader_is_lost) {
+TEST_F(a_procedure_leader, runs_a_procedure_without_retry_once_whenever_the_leader_is_lost) {
   c_.defaults.procedures_without_retry = {"append"};
-  found();
+  bootstrap();
   std::set<bool> outcomes;
   for (int events = 0; events < 60; ++events) {
     const auto key = "k" + std::to_string(events);
-    const auto asked = request("append", key);
+    const auto invocation = request("append", key);
     runs_ = 0;
-    send(asked, "first");
+    send(invocation, "first");
     for (int i = 0; i < events; ++i)
       c_.world.step();
     const auto lost = leader_;
     c_.world.crash(lost, true);
     leader_ = c_.leader();
-    const auto reply = said(send(asked, "retry"));
+    const auto reply = await_reply(send(invocation, "retry"));
     const bool has_written = reply == "+";
     EXPECT_TRUE(has_written || reply.find("not retried") != std::string::npos) << reply;
     EXPECT_LE(runs_, 1U) << events;
     EXPECT_EQ(c_.get(key).value.has_value(), has_written) << events;
-    EXPECT_EQ(said(send(asked, "second retry")), reply);
+    EXPECT_EQ(await_reply(send(invocation, "second retry")), reply);
     outcomes.insert(has_written);
     c_.world.start(lost);
     ASSERT_TRUE(c_.settles());
@@ -296,11 +297,11 @@ TEST_F(a_called_leader, runs_a_procedure_without_retry_once_whenever_the_leader_
   EXPECT_EQ(outcomes.size(), 2U) << "the crashes fall both inside and outside of the call";
 }
 
-TEST_F(a_called_leader, refuses_a_procedure_without_retry_below_its_feature_level) {
+TEST_F(a_procedure_leader, refuses_a_procedure_without_retry_below_its_feature_level) {
   c_.defaults.procedures_without_retry = {"append"};
   c_.defaults.versions.feature_level = 4;
-  found();
-  EXPECT_THAT(said(call("append", "k")), HasSubstr("need feature level 5"));
+  bootstrap();
+  EXPECT_THAT(await_reply(call("append", "k")), HasSubstr("need feature level 5"));
 }
 
 } // namespace

@@ -18,12 +18,12 @@ using membership::activate_intent;
 using membership::park_intent;
 
 /// Late mail, which its receiver hears at this moment.
-void hear_late(cluster& c, std::size_t to, const std::string& from, node_message message) {
+void deliver_late(cluster& c, std::size_t to, const std::string& from, node_message message) {
   auto& p = c.world.at(to);
   p.node->receive({from, p.options.address, std::move(message)});
 }
 
-membership::join_request request_of(const cluster& c, std::size_t node) {
+membership::join_request heartbeat_of(const cluster& c, std::size_t node) {
   const auto& p = c.world.at(node);
   membership::join_request out;
   out.from = {p.node->identity().id, p.node->identity().storage};
@@ -38,7 +38,7 @@ membership::join_request request_of(const cluster& c, std::size_t node) {
 // -- an answer that is older than an admission --------------------------------------------------------------
 
 /// A member is parked, told that it is out, and taken in again. Then it is told once more.
-void tell_a_member_that_it_was_out() {
+void deliver_stale_dismissal() {
   cluster c;
   c.policy.warm_spares = 0;
   c.found(3);
@@ -46,25 +46,25 @@ void tell_a_member_that_it_was_out() {
   const auto leader = c.leader();
   ASSERT_TRUE(c.intend(park_intent{c.id(f), true}).changed);
   ASSERT_TRUE(c.comes_true([&] { return !c.has_log(f); })) << c.lines.tail();
-  auto answer = membership::make_join_reply(c.nodes(), request_of(c, f), c.id(leader));
-  answer.confirmed = true;
-  answer.leader_term = c.world.at(leader).core()->current().current_term;
-  answer.applied = c.world.at(leader).node->state()->applied();
+  auto response = membership::make_join_reply(c.nodes(), heartbeat_of(c, f), c.id(leader));
+  response.confirmed = true;
+  response.leader_term = c.world.at(leader).core()->current().current_term;
+  response.applied = c.world.at(leader).node->state()->applied();
   ASSERT_TRUE(c.intend(activate_intent{c.id(f)}).changed);
   ASSERT_TRUE(c.settles()) << c.lines.tail();
   ASSERT_EQ(c.position(c.id(f)), "member/voter");
-  hear_late(c, f, c.world.at(leader).options.address, answer);
+  deliver_late(c, f, c.world.at(leader).options.address, response);
   c.put("key", "value");
   EXPECT_TRUE(c.has_log(f)) << "the leader counts on it";
 }
 
-TEST(an_answer_older_than_an_admission, takes_no_log_away) {
-  tell_a_member_that_it_was_out();
+TEST(a_stale_dismissal, does_not_drop_the_log) {
+  deliver_stale_dismissal();
 }
 
-TEST(an_answer_older_than_an_admission, that_takes_the_log_away_is_found) {
+TEST(a_stale_dismissal, detects_the_mutant_that_drops_the_log) {
   planted bug{base::mutant::outdated_answer_retires};
-  EXPECT_THROW(tell_a_member_that_it_was_out(), sim::violation);
+  EXPECT_THROW(deliver_stale_dismissal(), sim::violation);
 }
 
 // -- an answer that is older than a log -----------------------------------------------------------
@@ -86,7 +86,7 @@ raft::envelope first_read_reply(const cluster& c, std::size_t leader, std::size_
 
 /// A follower reads, is parked and taken in again, misses a write, and reads again. Then the answer
 /// to its first request comes once more. Returns what it has read; nothing: it has refused.
-std::optional<std::string> read_with_the_answer_to_an_earlier_log() {
+std::optional<std::string> read_with_stale_read_index_reply() {
   cluster c;
   c.defaults.follower_reads = true;
   c.policy.warm_spares = 0;
@@ -104,31 +104,31 @@ std::optional<std::string> read_with_the_answer_to_an_earlier_log() {
   c.world.net().cut(leader, f);
   c.put("key", "new");
   c.world.time().after(sim::ms(10),
-                       [&] { hear_late(c, f, c.world.at(leader).options.address, late); });
-  const auto said = c.ask<kv::reply>(f, read).value();
-  const auto* found = std::get_if<kv::read_result>(&said);
+                       [&] { deliver_late(c, f, c.world.at(leader).options.address, late); });
+  const auto response = c.ask<kv::reply>(f, read).value();
+  const auto* found = std::get_if<kv::read_result>(&response);
   return found != nullptr ? std::optional{std::string{found->value.value().view()}} : std::nullopt;
 }
 
-TEST(an_answer_to_an_earlier_log, confirms_no_read) {
-  EXPECT_EQ(read_with_the_answer_to_an_earlier_log(), std::nullopt);
+TEST(a_stale_read_index_reply, confirms_no_read) {
+  EXPECT_EQ(read_with_stale_read_index_reply(), std::nullopt);
 }
 
-TEST(an_answer_to_an_earlier_log, that_confirms_a_read_is_found) {
+TEST(a_stale_read_index_reply, detects_the_mutant_that_confirms_a_read) {
   planted bug{base::mutant::read_requests_count_anew};
-  EXPECT_EQ(read_with_the_answer_to_an_earlier_log(), "old");
+  EXPECT_EQ(read_with_stale_read_index_reply(), "old");
 }
 
 // -- mail of an earlier life --------------------------------------------------------------------------------
 
 /// A heartbeat of a node that has moved since, from where it was. Its leader is new, and hasn't
 /// heard of the node's present life.
-void hear_from_an_earlier_life() {
+void deliver_stale_heartbeat() {
   cluster c;
   c.policy.warm_spares = 0;
   c.found(4);
   const auto moves = c.outsider();
-  const auto old = request_of(c, moves);
+  const auto old = heartbeat_of(c, moves);
   c.world.crash(moves, true);
   c.world.move(moves, "elsewhere");
   c.world.start(moves);
@@ -136,18 +136,18 @@ void hear_from_an_earlier_life() {
   const auto version = c.nodes().version();
   const auto gone = c.leader();
   c.world.crash(gone, true);
-  hear_late(c, c.leader(), old.address, old);
+  deliver_late(c, c.leader(), old.address, old);
   c.world.run_for(sim::ms(500));
   EXPECT_EQ(c.nodes().version(), version);
 }
 
-TEST(a_heartbeat_of_an_earlier_life, doesnt_move_a_row_back) {
-  hear_from_an_earlier_life();
+TEST(a_stale_heartbeat, does_not_restore_the_old_address) {
+  deliver_stale_heartbeat();
 }
 
-TEST(a_heartbeat_of_an_earlier_life, that_moves_a_row_back_is_found) {
+TEST(a_stale_heartbeat, detects_the_mutant_that_restores_the_old_address) {
   planted bug{base::mutant::old_life_moves_row};
-  EXPECT_THROW(hear_from_an_earlier_life(), sim::violation);
+  EXPECT_THROW(deliver_stale_heartbeat(), sim::violation);
 }
 
 // -- more deaths than the policy may replace ----------------------------------------------------------------
@@ -171,7 +171,7 @@ TEST(members_that_die_within_a_window, are_replaced_up_to_the_budget) {
   lose_two_members_within_a_window();
 }
 
-TEST(members_that_die_within_a_window, and_are_replaced_beyond_the_budget_are_found) {
+TEST(members_that_die_within_a_window, detect_the_mutant_that_ignores_the_budget) {
   planted bug{base::mutant::eviction_budget_unchecked};
   EXPECT_THROW(lose_two_members_within_a_window(), sim::violation);
 }
@@ -187,11 +187,11 @@ void register_after_the_newest_was_removed() {
   EXPECT_EQ(c.id(next), node_id{5});
 }
 
-TEST(an_id, of_a_removed_node_isnt_given_again) {
+TEST(a_removed_node_id, is_not_reused) {
   register_after_the_newest_was_removed();
 }
 
-TEST(an_id, that_is_given_again_is_found) {
+TEST(a_removed_node_id, detects_the_mutant_that_reuses_it) {
   planted bug{base::mutant::id_used_again};
   EXPECT_DEATH(register_after_the_newest_was_removed(), "broken invariant"); // Nobody can apply it.
 }
@@ -220,11 +220,11 @@ void write_much_during_a_snapshot() {
   EXPECT_GT(c.world.at(0).core()->current().snapshot.value, 0U);
 }
 
-TEST(a_snapshot_under_way, is_continued_by_the_log) {
+TEST(a_snapshot_in_progress, retains_the_log_after_it) {
   write_much_during_a_snapshot();
 }
 
-TEST(a_snapshot_under_way, that_the_log_cant_continue_is_found) {
+TEST(a_snapshot_in_progress, detects_the_mutant_that_frees_the_log) {
   planted bug{base::mutant::log_freed_under_image};
   EXPECT_DEATH(write_much_during_a_snapshot(), "broken invariant");
 }
@@ -232,7 +232,7 @@ TEST(a_snapshot_under_way, that_the_log_cant_continue_is_found) {
 // -- a leader that slept through an election ----------------------------------------------------------------
 
 /// It is asked to keep a lease alive that another leader has ended meanwhile, or is about to end.
-void ask_a_deposed_leader_for_a_lease() {
+void send_keep_alive_to_deposed_leader() {
   constexpr std::uint64_t ttl_ms = 2'000;
   cluster c;
   c.found(3);
@@ -257,12 +257,12 @@ void ask_a_deposed_leader_for_a_lease() {
 }
 
 TEST(a_deposed_leader, keeps_no_lease_alive) {
-  ask_a_deposed_leader_for_a_lease();
+  send_keep_alive_to_deposed_leader();
 }
 
-TEST(a_deposed_leader, that_keeps_a_lease_alive_is_found) {
+TEST(a_deposed_leader, detects_the_mutant_that_renews_without_a_quorum) {
   planted bug{base::mutant::lease_kept_without_round};
-  EXPECT_THROW(ask_a_deposed_leader_for_a_lease(), sim::violation);
+  EXPECT_THROW(send_keep_alive_to_deposed_leader(), sim::violation);
 }
 
 } // namespace

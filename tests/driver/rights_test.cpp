@@ -16,12 +16,12 @@ namespace {
 
 using auth::operation;
 
-class a_judging_leader : public testing::Test {
+class an_authorizing_leader : public testing::Test {
 protected:
-  using slot = std::optional<reply_body>;
+  using reply_slot = std::optional<reply_body>;
 
   /// `ann` may write the key `k`, and rights are still off.
-  a_judging_leader() {
+  an_authorizing_leader() {
     c_.found(3);
     c_.world.watch_no_more(); // Its checks know no rights.
     leader_ = c_.leader();
@@ -36,37 +36,37 @@ protected:
   }
 
   /// Both ask without waiting.
-  const slot& change(auth::change what) {
-    return send(kv::store_request{auth::session_change{session_, ++sequence_, 1, std::move(what)}},
-                {});
+  const reply_slot& change(auth::change request) {
+    return send(
+      kv::store_request{auth::session_change{session_, ++sequence_, 1, std::move(request)}}, {});
   }
-  const slot& put_as_ann(const char* key) {
-    const kv::session_write what{session_, ++sequence_, 1, kv::put{key, "v", {}}};
-    return send(kv::request{kv::make_write_request(what)}, {proof::certificate, "ann"});
+  const reply_slot& put_as_ann(const char* key) {
+    const kv::session_write request{session_, ++sequence_, 1, kv::put{key, "v", {}}};
+    return send(kv::request{kv::make_write_request(request)}, {proof::certificate, "ann"});
   }
 
-  void wait_for(const slot& answer) {
-    ASSERT_TRUE(c_.comes_true([&] { return answer.has_value(); }));
+  void wait_for(const reply_slot& pending) {
+    ASSERT_TRUE(c_.comes_true([&] { return pending.has_value(); }));
   }
-  errc outcome_of(const slot& put) {
+  errc outcome_of(const reply_slot& put) {
     wait_for(put);
-    const auto& said = std::get<kv::reply>(put.value());
-    const auto* refusal = std::get_if<error>(&said);
-    return refusal != nullptr ? refusal->code : std::get<kv::write_result>(said).outcome;
+    const auto& response = std::get<kv::reply>(put.value());
+    const auto* refusal = std::get_if<error>(&response);
+    return refusal != nullptr ? refusal->code : std::get<kv::write_result>(response).outcome;
   }
   /// Whom the log's last entry names.
   std::string last_user() {
     const auto& log = c_.world.at(leader_).core()->entries();
-    principal who;
-    EXPECT_TRUE(kv::read_command(log.at(log.last().index).payload, who));
-    return who.user;
+    principal caller;
+    EXPECT_TRUE(kv::read_command(log.at(log.last().index).payload, caller));
+    return caller.user;
   }
 
 private:
-  const slot& send(sim::world::question what, const principal& by) {
+  const reply_slot& send(sim::world::question request, const principal& caller) {
     auto& out = slots_.emplace_back();
     c_.world.ask(
-      leader_, std::move(what), [&out](const reply_body& said) { out = said; }, by);
+      leader_, std::move(request), [&out](const reply_body& response) { out = response; }, caller);
     return out;
   }
 
@@ -74,28 +74,28 @@ private:
   std::size_t leader_ = 0;
   kv::session_id session_{};
   std::uint64_t sequence_ = 0;
-  std::deque<slot> slots_;
+  std::deque<reply_slot> slots_;
 };
 
-TEST_F(a_judging_leader, has_nothing_written_behind_the_end_of_a_right) {
+TEST_F(an_authorizing_leader, denies_a_write_ordered_after_a_revocation) {
   wait_for(change({operation::enable}));
   const auto& before = put_as_ann("k");
   change({operation::revoke_role, "ann", "writers"});
-  const auto& behind = put_as_ann("k");
+  const auto& after = put_as_ann("k");
   EXPECT_EQ(outcome_of(before), errc::none);
-  EXPECT_EQ(outcome_of(behind), errc::not_authorised);
+  EXPECT_EQ(outcome_of(after), errc::not_authorised);
   EXPECT_EQ(last_user(), "ann");
 }
 
-TEST_F(a_judging_leader, has_nothing_written_behind_the_beginning_of_rights) {
+TEST_F(an_authorizing_leader, denies_a_write_ordered_after_auth_is_enabled) {
   const auto& before = put_as_ann("other");
   change({operation::enable});
-  const auto& behind = put_as_ann("other");
+  const auto& after = put_as_ann("other");
   EXPECT_EQ(outcome_of(before), errc::none);
-  EXPECT_EQ(outcome_of(behind), errc::not_authorised);
+  EXPECT_EQ(outcome_of(after), errc::not_authorised);
 }
 
-TEST_F(a_judging_leader, names_no_user_where_the_verdict_cannot_change) {
+TEST_F(an_authorizing_leader, omits_the_user_from_the_entry_if_the_decision_is_final) {
   wait_for(change({operation::enable}));
   EXPECT_EQ(outcome_of(put_as_ann("k")), errc::none);
   EXPECT_EQ(last_user(), "");

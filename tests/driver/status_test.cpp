@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t history_mib = std::uint64_t{1} << 20;
 
-std::uint64_t number_of(const ops::node_status& x, const std::string& name) {
+std::uint64_t counter_value(const ops::node_status& x, const std::string& name) {
   for (const auto& each : x.counters)
     if (each.name == name)
       return each.value;
@@ -19,15 +19,15 @@ std::uint64_t number_of(const ops::node_status& x, const std::string& name) {
   return 0;
 }
 
-class what_a_node_says_of_itself : public testing::Test {
+class the_node_status : public testing::Test {
 protected:
   ops::node_status status(std::size_t node) const {
     return c_.world.at(node).node->status();
   }
   /// Whether each of the three members names this limit of the history.
-  bool all_say_limit(std::uint64_t bytes) {
+  bool all_report_limit(std::uint64_t bytes) {
     for (std::size_t i = 0; i < 3; ++i)
-      if (number_of(status(i), "kv_history_limit_bytes") != bytes)
+      if (counter_value(status(i), "kv_history_limit_bytes") != bytes)
         return false;
     return true;
   }
@@ -35,7 +35,7 @@ protected:
   cluster c_;
 };
 
-TEST_F(what_a_node_says_of_itself, names_no_leader_where_there_is_none) {
+TEST_F(the_node_status, reports_no_leader_after_all_members_crash) {
   c_.policy.warm_spares = 0;
   c_.found(4);
   const auto spare = c_.outsider();
@@ -47,25 +47,25 @@ TEST_F(what_a_node_says_of_itself, names_no_leader_where_there_is_none) {
     << "an alarm for a cluster without a leader looks at all of its nodes";
 }
 
-TEST_F(what_a_node_says_of_itself, counts_revisions_from_the_first_one) {
+TEST_F(the_node_status, reports_revision_1_as_readable_in_a_new_store) {
   c_.found(1);
   ASSERT_TRUE(c_.comes_true([&] { return c_.world.at(0).node->state()->store().has_history(); }));
-  EXPECT_EQ(number_of(status(0), "kv_readable_revision"), 1U) << "as 'kv status' does";
+  EXPECT_EQ(counter_value(status(0), "kv_readable_revision"), 1U) << "as 'kv status' does";
 }
 
-TEST_F(what_a_node_says_of_itself, has_the_limit_by_which_the_leader_compacts) {
+TEST_F(the_node_status, reports_the_history_limit_of_the_leader) {
   c_.found(3);
-  EXPECT_TRUE(c_.comes_true([&] { return all_say_limit(1 * history_mib); })) << "nobody watches";
-  const auto who = c_.world.connect(
+  EXPECT_TRUE(c_.comes_true([&] { return all_report_limit(1 * history_mib); })) << "nobody watches";
+  const auto watcher = c_.world.connect(
     c_.follower(), base::random{1}, [](const auto&) {}, [] {});
   kv::watch_begin all;
   all.id = kv::watch_id{1};
-  c_.world.watch(who, {all});
-  EXPECT_TRUE(c_.comes_true([&] { return all_say_limit(64 * history_mib); }));
-  const auto said = c_.ask<kv::store_reply>(c_.leader(),
-                                            kv::store_request{kv::store_status_request{}});
-  ASSERT_TRUE(said);
-  EXPECT_EQ(std::get<kv::store_state>(*said).history_bytes_max, 64 * history_mib);
+  c_.world.watch(watcher, {all});
+  EXPECT_TRUE(c_.comes_true([&] { return all_report_limit(64 * history_mib); }));
+  const auto response = c_.ask<kv::store_reply>(c_.leader(),
+                                                kv::store_request{kv::store_status_request{}});
+  ASSERT_TRUE(response);
+  EXPECT_EQ(std::get<kv::store_state>(*response).history_bytes_max, 64 * history_mib);
 }
 
 } // namespace

@@ -17,13 +17,13 @@ using membership::park_intent;
 constexpr auto newest_level = membership::this_build.feature_level;
 
 /// Its process ends, and another build is started on its disk.
-void run_build(cluster& c, std::size_t node, std::uint16_t feature_level) {
+void restart_at_level(cluster& c, std::size_t node, std::uint16_t feature_level) {
   c.world.crash(node, true);
   c.world.at(node).options.versions.feature_level = feature_level;
   c.world.start(node);
 }
 
-TEST(upgrade, opens_the_rows_of_a_feature_level_when_the_last_one_has_it) {
+TEST(upgrade, enables_new_transitions_when_the_last_member_is_upgraded) {
   cluster c;
   c.defaults.versions.feature_level = 1;
   c.policy.replace_after_ms = 0;
@@ -69,7 +69,7 @@ TEST(upgrade, isnt_undone_by_a_member_that_is_started_with_the_old_build) {
   ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
 }
 
-TEST(upgrade, keeps_an_old_build_waiting_until_it_is_a_new_one) {
+TEST(upgrade, admits_an_old_build_only_after_it_is_upgraded) {
   cluster c;
   c.found(3);
   c.defaults.versions.feature_level = 1;
@@ -83,7 +83,7 @@ TEST(upgrade, keeps_an_old_build_waiting_until_it_is_a_new_one) {
 }
 
 // A build of release 0.1.0 halts when it applies a level beyond its own, also while it is leaving.
-TEST(upgrade, by_replacement_goes_on_while_another_member_is_down) {
+TEST(upgrade, by_replacement_completes_while_another_member_is_down) {
   for (const bool old_one_leads : {false, true}) {
     cluster c;
     c.policy.replace_after_ms = 0;
@@ -93,7 +93,7 @@ TEST(upgrade, by_replacement_goes_on_while_another_member_is_down) {
     std::size_t down = 0;
     for (std::size_t i = 0; i < 3; ++i)
       if (i != old) {
-        run_build(c, i, newest_level);
+        restart_at_level(c, i, newest_level);
         ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
         down = i != c.leader() ? i : down;
       }
@@ -115,7 +115,7 @@ TEST(upgrade, by_replacement_goes_on_while_another_member_is_down) {
   }
 }
 
-TEST(upgrade, waits_for_a_node_that_is_held_back) {
+TEST(upgrade, waits_for_a_node_pinned_to_a_lower_level) {
   cluster c;
   c.defaults.versions.feature_level = 2;
   c.found(3);
@@ -124,16 +124,16 @@ TEST(upgrade, waits_for_a_node_that_is_held_back) {
     for (const std::size_t i : {0U, 1U, 2U}) {
       EXPECT_EQ(c.nodes().feature_level(), before);
       EXPECT_EQ(c.world.log().state().store().has_history(), before >= 3);
-      run_build(c, i, next);
+      restart_at_level(c, i, next);
       ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
     }
     EXPECT_EQ(c.nodes().feature_level(), next);
     EXPECT_TRUE(c.world.log().state().store().has_history());
-    run_build(c, 1, before);
+    restart_at_level(c, 1, before);
     ASSERT_TRUE(c.comes_true([&] { return c.halted(1) == errc::feature_level_too_low; }));
     const auto option = "started with --feature-level " + std::to_string(before);
     EXPECT_NE(c.world.at(1).node->halted().message.find(option), std::string::npos);
-    run_build(c, 1, next);
+    restart_at_level(c, 1, next);
     ASSERT_TRUE(c.settles()) << sim::unsettled(c.world);
   }
 }

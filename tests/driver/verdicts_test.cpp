@@ -10,7 +10,7 @@ namespace quorate::driver {
 namespace {
 
 /// A follower whose disk is what it was one restart ago, and that was told so.
-std::size_t rolled_back(cluster& c) {
+std::size_t roll_back_a_follower(cluster& c) {
   const auto f = c.follower();
   const auto old = c.world.at(f).disk.durable();
   c.restart(f);
@@ -23,10 +23,10 @@ std::size_t rolled_back(cluster& c) {
   return f;
 }
 
-TEST(a_rolled_back_disk, is_known_to_its_node_after_any_number_of_restarts) {
+TEST(a_rolled_back_disk, keeps_its_node_halted_across_restarts) {
   cluster c;
   c.found(3);
-  const auto f = rolled_back(c);
+  const auto f = roll_back_a_follower(c);
   for (int i = 0; i < 3; ++i) {
     c.restart(f);
     EXPECT_EQ(c.halted(f), errc::storage_in_use) << i;
@@ -35,27 +35,27 @@ TEST(a_rolled_back_disk, is_known_to_its_node_after_any_number_of_restarts) {
   }
 }
 
-TEST(a_rolled_back_disk, elects_nobody_after_a_restart) {
+TEST(a_rolled_back_disk, does_not_vote_after_a_restart) {
   cluster c;
   c.policy.warm_spares = 0;
   c.found(3);
-  const auto f = rolled_back(c);
+  const auto f = roll_back_a_follower(c);
   c.world.crash(c.leader(), true);
   c.restart(f);
   c.world.run_for(sim::seconds(20));
   EXPECT_FALSE(c.world.leader()) << "what it acknowledged before would be lost";
 }
 
-TEST(a_rolled_back_disk, is_durably_known_before_its_node_says_so) {
+TEST(a_rolled_back_disk, is_marked_durably_before_the_halt_is_reported) {
   cluster c;
   c.found(3);
-  const auto f = rolled_back(c);
+  const auto f = roll_back_a_follower(c);
   const auto& kept = c.world.at(f).disk.durable().identity();
   ASSERT_TRUE(kept);
   EXPECT_EQ(base::read_marker_name(kept->name).retirement_reason, errc::storage_in_use);
 }
 
-TEST(a_removed_node, knows_that_before_anybody_tells_it_again) {
+TEST(a_removed_node, stays_halted_after_a_restart) {
   cluster c;
   c.found(3);
   const auto f = c.follower();
@@ -77,7 +77,7 @@ TEST(a_disk_that_failed, is_tried_again_after_a_restart) {
   EXPECT_TRUE(c.settles());
 }
 
-TEST(a_node, that_asked_for_a_cluster_of_another_name_may_ask_again) {
+TEST(a_node, joins_after_a_wrong_cluster_name_is_corrected) {
   cluster c;
   c.found(1);
   auto wanted = c.defaults;
@@ -93,7 +93,7 @@ TEST(a_node, that_asked_for_a_cluster_of_another_name_may_ask_again) {
   EXPECT_TRUE(c.comes_true([&] { return c.world.at(i).node->joined(); }));
 }
 
-TEST(a_marker, says_whose_the_storage_is_and_why_it_never_votes_again) {
+TEST(a_marker, encodes_the_node_name_and_the_retirement_reason) {
   const auto kept = base::name_of_retired_storage("n3", errc::storage_in_use);
   EXPECT_EQ(kept, "n3 (storage_in_use: never votes again)") << "older builds show it as it is";
   EXPECT_EQ(base::read_marker_name(kept).node_name, "n3");

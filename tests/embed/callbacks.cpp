@@ -14,9 +14,9 @@ namespace {
 using namespace std::chrono_literals;
 
 /// While `subscribe` and `run_on_leader` are still under way, as often as not.
-void make_clients_at_once() {
-  auto n = founded();
-  take(n.client().put("a", "b"));
+void create_clients_in_callbacks() {
+  auto n = start_single_node();
+  unwrap(n.client().put("a", "b"));
   std::atomic<int> calls{0};
   for (int i = 0; i < 200; ++i) {
     auto events = n.subscribe(
@@ -26,36 +26,36 @@ void make_clients_at_once() {
         ++calls;
       },
       {true});
-    auto task = take(n.run_on_leader({[&](fencing_token) {
-                                        n.client().async_get("a");
-                                        ++calls;
-                                      },
-                                      [] {}}));
+    auto task = unwrap(n.run_on_leader({[&](fencing_token) {
+                                          n.client().async_get("a");
+                                          ++calls;
+                                        },
+                                        [] {}}));
     std::this_thread::sleep_for(1ms);
   }
   EXPECT(calls > 0);
 }
 
 /// The recipe of leader_task.hpp, with one worker thread.
-void wait_on_election() {
-  auto n = founded();
+void block_in_leader_task() {
+  auto n = start_single_node();
   auto c = n.client();
-  take(c.put("work", "0 payload"));
+  unwrap(c.put("work", "0 payload"));
   std::promise<result<revision>> written;
-  auto task = take(n.run_on_leader({[&](fencing_token token) {
-                                      const auto was = take(c.get("work"));
-                                      written.set_value(c.put("work",
-                                                              std::to_string(token.value) + " mine",
-                                                              matches(was->revision)));
-                                    },
-                                    [] {}}));
+  auto task = unwrap(n.run_on_leader({[&](fencing_token token) {
+                                        const auto was = unwrap(c.get("work"));
+                                        written.set_value(
+                                          c.put("work", std::to_string(token.value) + " mine",
+                                                matches(was->revision)));
+                                      },
+                                      [] {}}));
   auto done = written.get_future();
   EXPECT(done.wait_for(20s) == std::future_status::ready);
-  take(done.get());
+  unwrap(done.get());
 }
 
-void wait_in_a_subscription() {
-  auto n = founded();
+void block_in_subscription() {
+  auto n = start_single_node();
   std::promise<result<nodes_view>> seen;
   std::atomic<bool> first{true};
   const auto events = n.subscribe(
@@ -66,33 +66,33 @@ void wait_in_a_subscription() {
     {true});
   auto table = seen.get_future();
   EXPECT(table.wait_for(20s) == std::future_status::ready);
-  EXPECT(take(table.get()).rows.size() == 1);
+  EXPECT(unwrap(table.get()).rows.size() == 1);
 }
 
 /// There the answer would come on the thread that waits for it.
-void be_refused_to_wait_in_an_answer() {
-  auto n = founded();
+void blocking_in_reply_callback_fails() {
+  auto n = start_single_node();
   auto c = n.client();
   auto other = n.client();
   std::promise<void> called;
   c.put("a", "b", any, [&](const result<revision>&) {
-    EXPECT(fails(c.get("a"), errc::invalid_argument));
-    EXPECT(fails(other.put("a", "c"), errc::invalid_argument));
-    EXPECT(fails(n.membership().nodes(), errc::invalid_argument));
-    EXPECT(fails(n.membership().plan(), errc::invalid_argument));
-    EXPECT(fails(n.status(), errc::invalid_argument));
-    EXPECT(fails(n.wait_until_joined(1s), errc::invalid_argument));
-    EXPECT(fails(n.stop(), errc::invalid_argument));
+    EXPECT(fails_with(c.get("a"), errc::invalid_argument));
+    EXPECT(fails_with(other.put("a", "c"), errc::invalid_argument));
+    EXPECT(fails_with(n.membership().nodes(), errc::invalid_argument));
+    EXPECT(fails_with(n.membership().plan(), errc::invalid_argument));
+    EXPECT(fails_with(n.status(), errc::invalid_argument));
+    EXPECT(fails_with(n.wait_until_joined(1s), errc::invalid_argument));
+    EXPECT(fails_with(n.stop(), errc::invalid_argument));
     called.set_value();
   });
   EXPECT(called.get_future().wait_for(20s) == std::future_status::ready);
-  EXPECT(take(c.get("a"))->value == "b");
+  EXPECT(unwrap(c.get("a"))->value == "b");
   EXPECT(n.stop());
 }
 
 /// Each is called again, and so is everybody else.
-void throw_everywhere() {
-  auto n = founded();
+void throw_from_all_callbacks() {
+  auto n = start_single_node();
   auto c = n.client();
   std::atomic<int> thrown{0};
   const auto throws = [&] {
@@ -104,17 +104,17 @@ void throw_everywhere() {
         [&](const result<std::optional<versioned_value>>&) { throws(); });
   c.erase("z", any, nullptr);
   const auto events = n.subscribe([&](const membership_event&) { throws(); }, {true});
-  auto task = take(n.run_on_leader({[&](fencing_token) { throws(); }, throws}));
+  auto task = unwrap(n.run_on_leader({[&](fencing_token) { throws(); }, throws}));
   EXPECT(soon([&] { return thrown >= 4; }));
   task.stop();
-  take(n.membership().pause(1min));
+  unwrap(n.membership().pause(1min));
   EXPECT(soon([&] { return thrown >= 6; }));
-  EXPECT(take(c.get("a"))->value == "b");
+  EXPECT(unwrap(c.get("a"))->value == "b");
 }
 
 /// As a service does whose node was removed.
 void destroy_the_node() {
-  std::optional<node> n{founded()};
+  std::optional<node> n{start_single_node()};
   auto c = n->client();
   std::promise<void> gone;
   const auto events = n->subscribe(
@@ -129,35 +129,35 @@ void destroy_the_node() {
   EXPECT(soon([&] { return !c.get("a"); }));
 }
 
-void make_storage_with_the_cluster() {
+void use_cluster_in_storage_factory() {
   local_cluster* self = nullptr;
-  local_cluster_options how;
-  how.nodes = 0;
+  local_cluster_options options;
+  options.nodes = 0;
   std::atomic<int> made{0};
-  how.make_storage = [&](const std::string& name) -> std::shared_ptr<storage::store> {
+  options.make_storage = [&](const std::string& name) -> std::shared_ptr<storage::store> {
     ++made;
     if (name == "bad")
       throw std::runtime_error{"no disk"};
     EXPECT(self->running().empty());
     return nullptr;
   };
-  auto cluster = take(local_cluster::start(how));
+  auto cluster = unwrap(local_cluster::start(options));
   self = &cluster;
-  EXPECT(fails(cluster.start_node(), errc::invalid_argument));
-  EXPECT(fails(cluster.start_node({"bad"}), errc::invalid_argument));
+  EXPECT(fails_with(cluster.start_node(), errc::invalid_argument));
+  EXPECT(fails_with(cluster.start_node({"bad"}), errc::invalid_argument));
   EXPECT(made == 2);
 }
 
 } // namespace
 
 programs callback_programs() {
-  return {{"callbacks_make_clients_at_once", make_clients_at_once},
-          {"callbacks_wait_on_election", wait_on_election},
-          {"callbacks_wait_in_a_subscription", wait_in_a_subscription},
-          {"callbacks_are_refused_to_wait_in_an_answer", be_refused_to_wait_in_an_answer},
-          {"callbacks_throw_everywhere", throw_everywhere},
+  return {{"callbacks_make_clients_at_once", create_clients_in_callbacks},
+          {"callbacks_wait_on_election", block_in_leader_task},
+          {"callbacks_wait_in_a_subscription", block_in_subscription},
+          {"callbacks_are_refused_to_wait_in_an_answer", blocking_in_reply_callback_fails},
+          {"callbacks_throw_everywhere", throw_from_all_callbacks},
           {"callbacks_destroy_the_node", destroy_the_node},
-          {"callbacks_make_storage_with_the_cluster", make_storage_with_the_cluster}};
+          {"callbacks_make_storage_with_the_cluster", use_cluster_in_storage_factory}};
 }
 
 } // namespace quorate::embed

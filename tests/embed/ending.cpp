@@ -17,29 +17,29 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto at_once = 5s; // Deadlines are 30 s, and machines are slow sometimes.
+constexpr auto prompt_reply_limit = 5s; // Deadlines are 30 s, and machines are slow sometimes.
 
-void are_refused_behind_stop() {
-  auto n = founded();
+void requests_fail_after_stop() {
+  auto n = start_single_node();
   auto c = n.client();
   auto m = n.membership();
-  take(c.put("a", "b"));
+  unwrap(c.put("a", "b"));
   EXPECT(n.stop());
   EXPECT(time_of([&] {
-           EXPECT(fails(c.get("a"), errc::shutting_down));
-           EXPECT(fails(c.get("a", read_level::local), errc::shutting_down));
-           EXPECT(fails(c.put("a", "c"), errc::shutting_down));
-           EXPECT(fails(m.nodes(), errc::shutting_down));
-           EXPECT(fails(n.client().get("a"), errc::shutting_down));
-           EXPECT(fails(n.membership().plan(), errc::shutting_down));
-           EXPECT(fails(n.status(), errc::shutting_down));
+           EXPECT(fails_with(c.get("a"), errc::shutting_down));
+           EXPECT(fails_with(c.get("a", read_level::local), errc::shutting_down));
+           EXPECT(fails_with(c.put("a", "c"), errc::shutting_down));
+           EXPECT(fails_with(m.nodes(), errc::shutting_down));
+           EXPECT(fails_with(n.client().get("a"), errc::shutting_down));
+           EXPECT(fails_with(n.membership().plan(), errc::shutting_down));
+           EXPECT(fails_with(n.status(), errc::shutting_down));
          })
-         < at_once);
+         < prompt_reply_limit);
 }
 
 /// What it runs in the child; its end there.
 template <class F>
-int in_child(const F& f) {
+int run_in_child(const F& f) {
   const auto child = ::fork();
   EXPECT(child >= 0);
   if (child == 0) {
@@ -58,7 +58,7 @@ void exit_while_writing(const std::string& dir, int run) {
   options.data_dir = dir;
   options.snapshot_entries = 50;
   options.snapshot_log_ratio = 0;
-  auto n = founded(options);
+  auto n = start_single_node(options);
   for (int t = 0; t < 3; ++t)
     std::thread{[c = n.client(), t]() mutable {
       while (c.put("k" + std::to_string(t), std::string(2'000, 'x')))
@@ -69,97 +69,97 @@ void exit_while_writing(const std::string& dir, int run) {
   std::exit(3);
 }
 
-void exit_with_their_own_code() {
+void exit_code_survives_pending_writes() {
   for (int run = 0; run < 30; ++run) {
     const directory dir;
-    const auto how = in_child([&] { exit_while_writing(dir.path(), run); });
-    if (how != 3)
-      std::fprintf(stderr, "run %d ended with %d\n", run, how);
-    EXPECT(how == 3);
+    const auto exit_code = run_in_child([&] { exit_while_writing(dir.path(), run); });
+    if (exit_code != 3)
+      std::fprintf(stderr, "run %d ended with %d\n", run, exit_code);
+    EXPECT(exit_code == 3);
   }
 }
 
 void exit_from_a_callback() {
-  EXPECT(in_child([] {
-           auto n = founded();
+  EXPECT(run_in_child([] {
+           auto n = start_single_node();
            const auto events = n.subscribe([](const membership_event&) { std::exit(4); }, {true});
            std::this_thread::sleep_for(1min);
          })
          == 4);
-  EXPECT(in_child([] {
-           auto n = founded();
+  EXPECT(run_in_child([] {
+           auto n = start_single_node();
            n.client().put("a", "b", any, [](const result<revision>&) { std::exit(5); });
            std::this_thread::sleep_for(1min);
          })
          == 5);
 }
 
-std::size_t threads_here() {
+std::size_t thread_count() {
   using std::filesystem::directory_iterator;
   return static_cast<std::size_t>(
     std::distance(directory_iterator{"/proc/self/task"}, directory_iterator{}));
 }
 
 /// As many writes as make the storage engine write table files.
-void write_much(const std::string& dir, int puts) {
+void write_large_values(const std::string& dir, int puts) {
   auto options = quick_options();
   options.data_dir = dir;
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
-  auto n = founded(options);
+  auto n = start_single_node(options);
   auto c = n.client();
   for (int i = 0; i < puts; ++i)
-    take(c.put("k" + std::to_string(i % 50), std::string(50'000, 'x')));
+    unwrap(c.put("k" + std::to_string(i % 50), std::string(50'000, 'x')));
   EXPECT(n.stop());
 }
 
-void leave_nothing_to_a_child() {
+void child_runs_node_after_parent_stopped() {
   const directory dir;
-  const auto before = threads_here();
-  write_much(dir.path() + "/parent", 1);
-  EXPECT(soon([&] { return threads_here() == before; }));
-  EXPECT(in_child([&] { write_much(dir.path() + "/child", 1'000); }) == 0);
+  const auto before = thread_count();
+  write_large_values(dir.path() + "/parent", 1);
+  EXPECT(soon([&] { return thread_count() == before; }));
+  EXPECT(run_in_child([&] { write_large_values(dir.path() + "/child", 1'000); }) == 0);
 }
 
-int how_it_ends(node& n, const std::function<void()>& in_it) {
+int fork_under_load(node& n, const std::function<void()>& child_main) {
   auto c = n.client();
-  std::atomic<bool> enough{false};
+  std::atomic<bool> stop{false};
   std::thread busy{[&] {
-    while (!enough)
-      take(c.put("a", std::string(2'000, 'x')));
+    while (!stop)
+      unwrap(c.put("a", std::string(2'000, 'x')));
   }};
-  int how = 0;
-  EXPECT(time_of([&] { how = in_child(in_it); }) < at_once);
-  enough = true;
+  int exit_code = 0;
+  EXPECT(time_of([&] { exit_code = run_in_child(child_main); }) < prompt_reply_limit);
+  stop = true;
   busy.join();
-  return how;
+  return exit_code;
 }
 
 /// A child that can't start what it was made for ends by `exit`, as many do. Threads of the node's
 /// are busy at the moment of the fork, and nobody knows what they hold.
-void end_a_child_that_exits() {
+void forked_child_can_exit() {
   const directory dir;
   for (const auto& data : {std::string{}, dir.path() + "/data"}) {
     auto options = quick_options();
     options.data_dir = data;
-    auto n = founded(options);
-    static std::optional<watch> lasts;
-    static std::optional<leader_task> works;
-    lasts = n.client().watch(prefix(""), {}, on_watch_update{[](const auto&) {}});
-    works = take(n.run_on_leader({[](fencing_token) {}, [] {}}));
+    auto n = start_single_node(options);
+    static std::optional<watch> static_watch;
+    static std::optional<leader_task> static_task;
+    static_watch = n.client().watch(prefix(""), {}, on_watch_update{[](const auto&) {}});
+    static_task = unwrap(n.run_on_leader({[](fencing_token) {}, [] {}}));
     for (int i = 0; i < 20; ++i) {
-      EXPECT(how_it_ends(n, [] { std::exit(127); }) == 127);
-      EXPECT(how_it_ends(n, [] { std::_Exit(126); }) == 126);
-      EXPECT(how_it_ends(n, [] { ::execl("/bin/sh", "sh", "-c", "exit 5", nullptr); }) == 5);
-      EXPECT(how_it_ends(n,
-                         [] {
-                           std::atexit([] { std::_Exit(4); }); // Its own, which it may rely on.
-                           std::exit(127);
-                         })
+      EXPECT(fork_under_load(n, [] { std::exit(127); }) == 127);
+      EXPECT(fork_under_load(n, [] { std::_Exit(126); }) == 126);
+      EXPECT(fork_under_load(n, [] { ::execl("/bin/sh", "sh", "-c", "exit 5", nullptr); }) == 5);
+      EXPECT(fork_under_load(n,
+                             [] {
+                               std::atexit([] { std::_Exit(4); }); // Its own, which it may rely on.
+                               std::exit(127);
+                             })
              == 4);
     }
-    works.reset();
-    lasts.reset();
+    static_task.reset();
+    static_watch.reset();
     EXPECT(n.stop());
   }
 }
@@ -168,25 +168,26 @@ void end_a_child_that_exits() {
 void exit_with_static_objects() {
   for (int run = 0; run < 6; ++run) {
     const directory dir;
-    const auto end = in_child([&] {
+    const auto end = run_in_child([&] {
       static std::string used(100, 'x');
-      static std::optional<watch> lasts;
-      static std::optional<client> speaks;
+      static std::optional<watch> static_watch;
+      static std::optional<client> static_client;
       static std::optional<node> n;
       static std::atomic<bool> called{false};
       auto options = quick_options();
       options.data_dir = run % 2 == 0 ? "" : dir.path();
-      n = founded(options);
-      speaks = n->client();
-      watch_options how;
-      how.from = revision{1}; // It may begin behind the write.
-      lasts = speaks->watch(prefix(""), how, on_watch_update{[](const auto&) {
-                              called = true;
-                              std::this_thread::sleep_for(50ms);
-                              if (used != std::string(100, 'x'))
-                                std::_Exit(1);
-                            }});
-      take(speaks->put("a", "b"));
+      n = start_single_node(options);
+      static_client = n->client();
+      watch_options watch_settings;
+      watch_settings.from = revision{1}; // It may begin behind the write.
+      static_watch = static_client->watch(prefix(""), watch_settings,
+                                          on_watch_update{[](const auto&) {
+                                            called = true;
+                                            std::this_thread::sleep_for(50ms);
+                                            if (used != std::string(100, 'x'))
+                                              std::_Exit(1);
+                                          }});
+      unwrap(static_client->put("a", "b"));
       EXPECT(soon([] { return called.load(); }));
       if (run >= 4)
         n.reset();
@@ -198,12 +199,12 @@ void exit_with_static_objects() {
 
 } // namespace
 
-programs ending_programs() {
-  return {{"clients_are_refused_behind_stop", are_refused_behind_stop},
-          {"processes_exit_with_their_own_code", exit_with_their_own_code},
+programs shutdown_programs() {
+  return {{"clients_are_refused_behind_stop", requests_fail_after_stop},
+          {"processes_exit_with_their_own_code", exit_code_survives_pending_writes},
           {"processes_exit_from_a_callback", exit_from_a_callback},
-          {"nodes_leave_nothing_to_a_child", leave_nothing_to_a_child},
-          {"nodes_let_a_child_exit", end_a_child_that_exits},
+          {"nodes_leave_nothing_to_a_child", child_runs_node_after_parent_stopped},
+          {"nodes_let_a_child_exit", forked_child_can_exit},
           {"processes_exit_with_static_objects", exit_with_static_objects}};
 }
 

@@ -20,8 +20,8 @@ namespace {
 
 int run(const std::string& wanted) {
   for (const auto& some :
-       {callback_programs(), ending_programs(), memory_programs(), object_programs(),
-        process_programs(), rule_programs(), start_programs()})
+       {callback_programs(), shutdown_programs(), memory_programs(), object_programs(),
+        process_programs(), callback_contract_programs(), start_programs()})
     if (const auto found = some.find(wanted); found != some.end()) {
       found->second();
       return 0;

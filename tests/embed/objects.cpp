@@ -23,116 +23,118 @@ using object = std::shared_ptr<void>;
 struct object_kind {
   const char* name;
   /// Makes one that calls `told` before long.
-  std::function<object(node&, const std::function<void()>& told)> make;
+  std::function<object(node&, const std::function<void()>& notify)> make;
 };
 
 template <class T>
-object kept(T x) {
+object to_object(T x) {
   return std::make_shared<T>(std::move(x));
 }
 
 /// A watch that begins behind the write would hear nothing.
-watch_options from_the_first() {
-  watch_options how;
-  how.from = revision{1};
-  return how;
+watch_options from_first_revision() {
+  watch_options options;
+  options.from = revision{1};
+  return options;
 }
 
-object with_lost_lock(client c, const std::function<void()>& told) {
-  lock_options how;
-  how.on_lost = [told](const error&) { told(); };
-  auto held = take(c.lock("lost", how));
-  take(c.erase(erase_request{prefix("lost/")}));
-  return kept(std::move(held));
+object with_lost_lock(client c, const std::function<void()>& notify) {
+  lock_options options;
+  options.on_lost = [notify](const error&) { notify(); };
+  auto held = unwrap(c.lock("lost", options));
+  unwrap(c.erase(erase_request{prefix("lost/")}));
+  return to_object(std::move(held));
 }
 
 std::vector<object_kind> all_kinds() {
   return {
     {"watch::next",
-     [](node& n, const auto& told) {
+     [](node& n, const auto& notify) {
        auto c = n.client();
-       auto made = std::make_shared<watch>(take(c.watch(prefix(""))));
-       made->next([told](const auto&) { told(); });
+       auto made = std::make_shared<watch>(unwrap(c.watch(prefix(""))));
+       made->next([notify](const auto&) { notify(); });
        c.async_put("a", "b");
        return object{made};
      }},
     {"watch",
-     [](node& n, const auto& told) {
+     [](node& n, const auto& notify) {
        auto c = n.client();
-       auto made = kept(
-         c.watch(prefix(""), from_the_first(), on_watch_update{[told](const auto&) { told(); }}));
+       auto made = to_object(c.watch(prefix(""), from_first_revision(),
+                                     on_watch_update{[notify](const auto&) { notify(); }}));
        c.async_put("a", "b");
        return made;
      }},
     {"watched_map",
-     [](node& n, const auto& told) {
+     [](node& n, const auto& notify) {
        auto c = n.client();
-       auto made = kept(take(watched_map::start(c, prefix(""), [told](auto&&...) { told(); })));
+       auto made = to_object(
+         unwrap(watched_map::start(c, prefix(""), [notify](auto&&...) { notify(); })));
        c.async_put("a", "b");
        return made;
      }},
     {"election_watch",
-     [](node& n, const auto& told) {
-       return kept(take(election{n.client(), "e"}.observe([told](const auto&) { told(); })));
+     [](node& n, const auto& notify) {
+       return to_object(
+         unwrap(election{n.client(), "e"}.observe([notify](const auto&) { notify(); })));
      }},
     {"lease",
-     [](node& n, const auto& told) {
+     [](node& n, const auto& notify) {
        auto c = n.client();
-       auto made = take(c.lease(1s, [told](const error&) { told(); }));
-       take(c.revoke(made.id()));
-       return kept(std::move(made));
+       auto made = unwrap(c.lease(1s, [notify](const error&) { notify(); }));
+       unwrap(c.revoke(made.id()));
+       return to_object(std::move(made));
      }},
     {"lock that is held",
-     [](node& n, const auto& told) {
-       return kept(n.client().lock("job", {}, [told](const auto&) { told(); }));
+     [](node& n, const auto& notify) {
+       return to_object(n.client().lock("job", {}, [notify](const auto&) { notify(); }));
      }},
     {"lock that is lost",
-     [](node& n, const auto& told) { return with_lost_lock(n.client(), told); }},
+     [](node& n, const auto& notify) { return with_lost_lock(n.client(), notify); }},
     {"membership_subscription",
-     [](node& n, const auto& told) {
-       return kept(n.subscribe([told](const auto&) { told(); }, {true}));
+     [](node& n, const auto& notify) {
+       return to_object(n.subscribe([notify](const auto&) { notify(); }, {true}));
      }},
-    {"leader_task", [](node& n, const auto& told) {
-       return kept(take(n.run_on_leader({[told](fencing_token) { told(); }, [] {}})));
+    {"leader_task", [](node& n, const auto& notify) {
+       return to_object(unwrap(n.run_on_leader({[notify](fencing_token) { notify(); }, [] {}})));
      }}};
 }
 
-void end_with_their_object() {
-  auto n = founded();
+void destructor_waits_for_callback() {
+  auto n = start_single_node();
   for (const auto& kind : all_kinds()) {
-    std::atomic<int> under_way{0};
-    std::atomic<bool> ends{false};
-    std::atomic<bool> gone{false};
-    auto x = kind.make(n, [&] {
-      ++under_way;
-      while (!ends)
+    std::atomic<int> running{0};
+    std::atomic<bool> is_destroying{false};
+    std::atomic<bool> is_destroyed{false};
+    auto subject = kind.make(n, [&] {
+      ++running;
+      while (!is_destroying)
         std::this_thread::sleep_for(1ms);
       std::this_thread::sleep_for(30ms);
-      if (gone)
+      if (is_destroyed)
         not_so(kind.name, 0, "its destructor waits for the callback");
     });
-    EXPECT(soon([&] { return under_way > 0; }));
-    ends = true;
-    x.reset();
-    gone = true;
+    EXPECT(soon([&] { return running > 0; }));
+    is_destroying = true;
+    subject.reset();
+    is_destroyed = true;
   }
   EXPECT(n.stop());
 }
 
-void destroy_their_own_object() {
-  auto n = founded();
+void callback_destroys_own_object() {
+  auto n = start_single_node();
   for (const auto& kind : all_kinds()) {
     std::mutex mutex;
-    object x;
+    object subject;
     std::atomic<bool> first{true};
     std::promise<void> destroyed;
     {
       const std::lock_guard until_made{mutex};
-      x = kind.make(n, [&] {
+      subject = kind.make(n, [&] {
         object last;
         {
           const std::lock_guard guard{mutex};
-          last.swap(x);
+          last.swap(subject);
         }
         last.reset();
         if (first.exchange(false))
@@ -147,26 +149,26 @@ void destroy_their_own_object() {
 
 /// Both callbacks are under way when the first destructor is called.
 void destroy_each_others_objects() {
-  auto n = founded();
+  auto n = start_single_node();
   auto kinds = all_kinds();
   kinds.erase(kinds.begin()); // That of `watch::next` brings the answers that the other one needs.
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     const auto& other = kinds[(i + 1) % kinds.size()];
     std::mutex mutex;
     object objects[2];
-    std::atomic<int> under_way{0};
+    std::atomic<int> running{0};
     std::atomic<int> returned{0};
     std::atomic<bool> made{false};
-    const auto destroys = [&](std::size_t which) {
-      return [&, which, once = std::make_shared<std::atomic<bool>>(false)] {
+    const auto destroys = [&](std::size_t index) {
+      return [&, index, once = std::make_shared<std::atomic<bool>>(false)] {
         if (once->exchange(true))
           return;
-        ++under_way;
-        EXPECT(soon([&] { return under_way == 2 && made; }));
+        ++running;
+        EXPECT(soon([&] { return running == 2 && made; }));
         object last;
         {
           const std::lock_guard guard{mutex};
-          last.swap(objects[which]);
+          last.swap(objects[index]);
         }
         last.reset();
         ++returned;
@@ -182,8 +184,8 @@ void destroy_each_others_objects() {
 }
 
 /// Each thread goes on, whose ever it is.
-void end_their_threads() {
-  auto n = founded();
+void callbacks_exit_their_threads() {
+  auto n = start_single_node();
   for (const auto& kind : all_kinds()) {
     std::atomic<int> calls{0};
     const auto x = kind.make(n, [&] {
@@ -201,17 +203,17 @@ void end_their_threads() {
       ::pthread_exit(nullptr);
     });
   EXPECT(soon([&] { return calls == 10; }));
-  EXPECT(take(c.get("a"))->value == "b");
+  EXPECT(unwrap(c.get("a"))->value == "b");
   EXPECT(n.stop());
 }
 
 } // namespace
 
 programs object_programs() {
-  return {{"callbacks_end_with_their_object", end_with_their_object},
-          {"callbacks_destroy_their_own_object", destroy_their_own_object},
+  return {{"callbacks_end_with_their_object", destructor_waits_for_callback},
+          {"callbacks_destroy_their_own_object", callback_destroys_own_object},
           {"callbacks_destroy_each_others_objects", destroy_each_others_objects},
-          {"callbacks_end_their_threads", end_their_threads}};
+          {"callbacks_end_their_threads", callbacks_exit_their_threads}};
 }
 
 } // namespace quorate::embed

@@ -17,19 +17,19 @@ namespace {
 using namespace std::chrono_literals;
 
 /// The node is there first, and with it all that has threads.
-void take_their_signals() {
+void service_receives_signals() {
   const directory dir;
   auto options = quick_options();
   options.data_dir = dir.path() + "/data";
-  auto n = founded(options);
+  auto n = start_single_node(options);
   const auto events = n.subscribe([](const membership_event&) {}, {true});
-  auto task = take(n.run_on_leader({[](fencing_token) {}, [] {}}));
-  auto outside = take(remote_cluster::connect([&] {
+  auto task = unwrap(n.run_on_leader({[](fencing_token) {}, [] {}}));
+  auto outside = unwrap(remote_cluster::connect([&] {
     remote_options to;
     to.addresses = {n.address()};
     return to;
   }()));
-  take(outside.client().put("a", "b"));
+  unwrap(outside.client().put("a", "b"));
   EXPECT(soon([&] { return task.token().has_value(); }));
 
   sigset_t ends;
@@ -45,7 +45,7 @@ void take_their_signals() {
   EXPECT(n.stop());
 }
 
-void go_elsewhere() {
+void change_working_directory() {
   const directory dir;
   std::filesystem::create_directories(dir.path() + "/elsewhere");
   std::filesystem::current_path(dir.path());
@@ -53,13 +53,13 @@ void go_elsewhere() {
   options.data_dir = "data";
   options.snapshot_entries = 100;
   options.snapshot_log_ratio = 0;
-  auto n = founded(options);
+  auto n = start_single_node(options);
   std::filesystem::current_path(dir.path() + "/elsewhere");
   auto c = n.client();
   for (int i = 0; i < 500; ++i)
-    take(c.put("k" + std::to_string(i), "v"));
-  EXPECT(take(n.status()).halted.code == errc::none);
-  EXPECT(take(n.status()).snapshot);
+    unwrap(c.put("k" + std::to_string(i), "v"));
+  EXPECT(unwrap(n.status()).halted.code == errc::none);
+  EXPECT(unwrap(n.status()).snapshot);
   EXPECT(n.stop());
   std::filesystem::current_path("/");
   EXPECT(std::filesystem::is_empty(dir.path() + "/elsewhere"));
@@ -67,7 +67,7 @@ void go_elsewhere() {
 
 /// With so many files more than there are, for as long as `f` takes.
 template <class F>
-void with_files(rlim_t more, const F& f) {
+void with_file_limit(rlim_t more, const F& f) {
   rlimit before{};
   EXPECT(::getrlimit(RLIMIT_NOFILE, &before) == 0);
   const auto next = ::dup(0);
@@ -79,22 +79,22 @@ void with_files(rlim_t more, const F& f) {
   EXPECT(::setrlimit(RLIMIT_NOFILE, &before) == 0);
 }
 
-void hear_that_there_are_no_files() {
+void report_descriptor_exhaustion() {
   const directory dir;
   for (const rlim_t more : {0, 1, 2, 5, 10})
-    with_files(more, [&] {
+    with_file_limit(more, [&] {
       EXPECT(!node::start(quick_options()));
       EXPECT(!local_cluster::start());
       remote_options to;
       to.addresses = {"127.0.0.1:1"};
-      EXPECT(fails(remote_cluster::connect(to), errc::overloaded));
+      EXPECT(fails_with(remote_cluster::connect(to), errc::overloaded));
     });
-  auto n = founded();
+  auto n = start_single_node();
   EXPECT(n.stop());
 }
 
 /// Stacks need addresses, and those may be limited for anybody, root too.
-void hear_that_there_are_no_threads() {
+void report_thread_exhaustion() {
   rlimit before{};
   EXPECT(::getrlimit(RLIMIT_AS, &before) == 0);
   rlimit few = before;
@@ -102,19 +102,19 @@ void hear_that_there_are_no_threads() {
   EXPECT(::setrlimit(RLIMIT_AS, &few) == 0);
   auto options = quick_options();
   options.worker_threads = 1'000;
-  EXPECT(fails(node::start(options), errc::overloaded));
+  EXPECT(fails_with(node::start(options), errc::overloaded));
   EXPECT(::setrlimit(RLIMIT_AS, &before) == 0);
-  auto n = founded();
+  auto n = start_single_node();
   EXPECT(n.stop());
 }
 
 } // namespace
 
 programs process_programs() {
-  return {{"services_take_their_signals", take_their_signals},
-          {"services_go_elsewhere", go_elsewhere},
-          {"services_hear_that_there_are_no_files", hear_that_there_are_no_files},
-          {"services_hear_that_there_are_no_threads", hear_that_there_are_no_threads}};
+  return {{"services_take_their_signals", service_receives_signals},
+          {"services_go_elsewhere", change_working_directory},
+          {"services_hear_that_there_are_no_files", report_descriptor_exhaustion},
+          {"services_hear_that_there_are_no_threads", report_thread_exhaustion}};
 }
 
 } // namespace quorate::embed

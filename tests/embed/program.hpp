@@ -17,31 +17,31 @@ namespace quorate::embed {
 using programs = std::map<std::string, std::function<void()>>;
 
 programs callback_programs();
-programs ending_programs();
+programs shutdown_programs();
 programs memory_programs();
 programs object_programs();
 programs process_programs();
-programs rule_programs();
+programs callback_contract_programs();
 programs start_programs();
 
 #define EXPECT(...)                                                                                \
   ((__VA_ARGS__) ? void() : ::quorate::embed::not_so(__FILE__, __LINE__, #__VA_ARGS__))
 
-[[noreturn]] inline void not_so(const char* file, int line, const char* what) {
-  std::fprintf(stderr, "%s:%d: not so: %s\n", file, line, what);
+[[noreturn]] inline void not_so(const char* file, int line, const char* expression) {
+  std::fprintf(stderr, "%s:%d: not so: %s\n", file, line, expression);
   std::_Exit(1);
 }
 
 /// Its value, or the end.
 template <class T>
-T take(result<T> x) {
+T unwrap(result<T> x) {
   if (!x)
     not_so("", 0, to_string(x.error()).c_str());
   return std::move(x).value();
 }
 
 template <class T>
-bool fails(const result<T>& x, errc code) {
+bool fails_with(const result<T>& x, errc code) {
   if (x || x.error().code != code)
     std::fprintf(stderr, "instead: %s\n", x ? "success" : to_string(x.error()).c_str());
   return !x && x.error().code == code;
@@ -65,21 +65,21 @@ bool soon(const Condition& holds) {
 
 /// Timers of milliseconds, and deadlines that nobody waits for in these programs.
 inline node_options quick_options(const std::string& name = "n1") {
-  node_options x;
-  x.name = name;
-  x.cluster_name = "embedded";
-  x.listen = "127.0.0.1:0";
-  x.tick = std::chrono::milliseconds{10};
-  x.deadline = std::chrono::seconds{30};
-  x.worker_threads = 1;
-  x.disk_reserve_bytes = 0;
-  return x;
+  node_options options;
+  options.name = name;
+  options.cluster_name = "embedded";
+  options.listen = "127.0.0.1:0";
+  options.tick = std::chrono::milliseconds{10};
+  options.deadline = std::chrono::seconds{30};
+  options.worker_threads = 1;
+  options.disk_reserve_bytes = 0;
+  return options;
 }
 
 /// A cluster of one node.
-inline node founded(const node_options& options = quick_options()) {
-  auto out = take(node::start(options));
-  take(out.provision());
+inline node start_single_node(const node_options& options = quick_options()) {
+  auto out = unwrap(node::start(options));
+  unwrap(out.provision());
   return out;
 }
 

@@ -20,41 +20,41 @@ using namespace std::chrono_literals;
 // -- every call that takes a callback -------------------------------------------------------------
 
 /// A service that holds its mutex while it asks, and takes it in the callback.
-class careful_service {
+class locking_service {
 public:
   /// Whatever is answered.
   auto callback() {
     return [this](const auto&...) {
-      EXPECT(std::this_thread::get_id() != asks_);
+      EXPECT(std::this_thread::get_id() != requesting_thread_);
       const std::lock_guard guard{mutex_};
-      ++answers_;
+      ++reply_count_;
     };
   }
 
   template <class Call>
-  void ask(const Call& call) {
+  void send_request(const Call& call) {
     const std::lock_guard guard{mutex_};
-    asks_ = std::this_thread::get_id();
+    requesting_thread_ = std::this_thread::get_id();
     call();
-    asks_ = std::thread::id{};
-    ++asked_;
+    requesting_thread_ = std::thread::id{};
+    ++request_count_;
   }
 
-  bool has_all() {
+  bool has_all_replies() {
     const std::lock_guard guard{mutex_};
-    return answers_ == asked_;
+    return reply_count_ == request_count_;
   }
-  void expect_no_more() {
-    EXPECT(soon([this] { return has_all(); }));
+  void expect_one_reply_each() {
+    EXPECT(soon([this] { return has_all_replies(); }));
     std::this_thread::sleep_for(20ms); // For one that comes twice.
-    EXPECT(has_all());
+    EXPECT(has_all_replies());
   }
 
 private:
   std::mutex mutex_; ///< Of the counts.
-  std::atomic<std::thread::id> asks_{};
-  int asked_ = 0;
-  int answers_ = 0;
+  std::atomic<std::thread::id> requesting_thread_{};
+  int request_count_ = 0;
+  int reply_count_ = 0;
 };
 
 /// What lives until its callback was called.
@@ -63,7 +63,7 @@ struct kept_objects {
   std::vector<lock> locks;
 };
 
-std::vector<std::function<void()>> all_calls(client& c, careful_service& s, kept_objects& kept) {
+std::vector<std::function<void()>> all_calls(client& c, locking_service& s, kept_objects& kept) {
   const auto keys = prefix("");
   constexpr auto linearizable = read_level::linearizable;
   return {
@@ -92,8 +92,7 @@ std::vector<std::function<void()>> all_calls(client& c, careful_service& s, kept
 }
 
 /// These hear something only if there is nobody who could tell them news.
-std::vector<std::function<void()>> calls_for_news(client& c, careful_service& s,
-                                                  kept_objects& kept) {
+std::vector<std::function<void()>> watch_calls(client& c, locking_service& s, kept_objects& kept) {
   const auto keys = prefix("");
   return {[&c, &s, &kept, keys] {
             kept.watches.push_back(c.watch(keys, {}, on_watch_update{s.callback()}));
@@ -108,70 +107,70 @@ std::vector<std::function<void()>> calls_for_news(client& c, careful_service& s,
           }};
 }
 
-void ask_everything(client& c, bool is_over) {
-  careful_service s;
+void send_all_requests(client& c, bool is_stopped) {
+  locking_service s;
   kept_objects kept;
   for (const auto& call : all_calls(c, s, kept))
-    s.ask(call);
-  if (is_over)
-    for (const auto& call : calls_for_news(c, s, kept))
-      s.ask(call);
-  s.expect_no_more();
+    s.send_request(call);
+  if (is_stopped)
+    for (const auto& call : watch_calls(c, s, kept))
+      s.send_request(call);
+  s.expect_one_reply_each();
 }
 
-void come_once_and_never_within_the_call() {
-  auto n = std::make_unique<node>(founded());
-  auto cluster = std::make_unique<local_cluster>(take(local_cluster::start()));
+void callbacks_run_once_and_never_inline() {
+  auto n = std::make_unique<node>(start_single_node());
+  auto cluster = std::make_unique<local_cluster>(unwrap(local_cluster::start()));
   remote_options to;
   to.addresses = {n->address()};
-  auto outside = std::make_unique<remote_cluster>(take(remote_cluster::connect(to)));
-  std::vector<client> all{n->client(), cluster->client(), outside->client()};
-  for (auto& each : all)
-    ask_everything(each, false);
+  auto outside = std::make_unique<remote_cluster>(unwrap(remote_cluster::connect(to)));
+  std::vector<client> clients{n->client(), cluster->client(), outside->client()};
+  for (auto& each : clients)
+    send_all_requests(each, false);
   EXPECT(n->stop());
-  ask_everything(all[0], true);
+  send_all_requests(clients[0], true);
   outside.reset();
   n.reset();
   cluster.reset();
   for (int i = 0; i < 3; ++i)
-    for (auto& each : all)
-      ask_everything(each, true);
+    for (auto& each : clients)
+      send_all_requests(each, true);
 }
 
 /// A watch has updates that nobody has taken, so they are there when they are asked for.
-void come_behind_the_call_with_what_is_there() {
-  auto n = founded();
+void buffered_updates_are_not_delivered_inline() {
+  auto n = start_single_node();
   auto c = n.client();
-  auto w = take(c.watch(prefix("")));
-  careful_service s;
+  auto w = unwrap(c.watch(prefix("")));
+  locking_service s;
   for (int i = 0; i < 100; ++i) {
-    take(c.put("a", "b"));
-    s.ask([&] { w.next(s.callback()); });
-    EXPECT(soon([&] { return s.has_all(); }));
+    unwrap(c.put("a", "b"));
+    s.send_request([&] { w.next(s.callback()); });
+    EXPECT(soon([&] { return s.has_all_replies(); }));
   }
   auto races = election{c, "race"};
   std::optional<election_watch> observed;
-  s.ask([&] { observed = take(races.observe(s.callback())); });
-  s.expect_no_more();
+  s.send_request([&] { observed = unwrap(races.observe(s.callback())); });
+  s.expect_one_reply_each();
 }
 
-void come_once_when_all_ends() {
+void callbacks_run_once_on_shutdown() {
   for (int run = 0; run < 20; ++run) {
-    careful_service s;
-    auto n = std::make_unique<node>(founded());
+    locking_service s;
+    auto n = std::make_unique<node>(start_single_node());
     std::optional<client> c{n->client()};
     for (int i = 0; i < 300; ++i)
-      s.ask([&] { c->put("a" + std::to_string(i), "b", any, s.callback()); });
+      s.send_request([&] { c->put("a" + std::to_string(i), "b", any, s.callback()); });
     if (run % 2 == 0)
       c.reset();
     n.reset();
-    s.expect_no_more();
+    s.expect_one_reply_each();
   }
 }
 
 /// Who asks again when it fails, without end.
-void come_while_the_node_ends() {
-  auto n = std::make_unique<node>(founded());
+void callbacks_retry_during_shutdown() {
+  auto n = std::make_unique<node>(start_single_node());
   auto c = n->client();
   std::atomic<int> failures{0};
   std::atomic<bool> enough{false};
@@ -193,18 +192,18 @@ void come_while_the_node_ends() {
 /// The callback holds what has the node, and the last client of one that is gone.
 void hold_the_last_reference() {
   for (int run = 0; run < 20; ++run) {
-    auto n = std::make_shared<node>(founded());
+    auto n = std::make_shared<node>(start_single_node());
     const std::weak_ptr<node> seen = n;
     n->client().put("a", "b", any, [held = std::move(n)](const auto&) {});
     EXPECT(soon([&] { return seen.expired(); }));
   }
-  auto n = std::make_unique<node>(founded());
+  auto n = std::make_unique<node>(start_single_node());
   auto c = std::make_shared<client>(n->client());
   n.reset();
-  std::promise<void> told;
+  std::promise<void> notified;
   auto w = std::make_shared<watch>(
-    c->watch(prefix(""), {}, on_watch_update{[&](const auto&) { told.set_value(); }}));
-  told.get_future().wait();
+    c->watch(prefix(""), {}, on_watch_update{[&](const auto&) { notified.set_value(); }}));
+  notified.get_future().wait();
   std::promise<void> answered;
   auto& last = *c;
   last.put("a", "b", any,
@@ -214,13 +213,13 @@ void hold_the_last_reference() {
 
 } // namespace
 
-programs rule_programs() {
-  return {
-    {"callbacks_come_once_and_never_within_the_call", come_once_and_never_within_the_call},
-    {"callbacks_come_behind_the_call_with_what_is_there", come_behind_the_call_with_what_is_there},
-    {"callbacks_come_once_when_all_ends", come_once_when_all_ends},
-    {"callbacks_come_while_the_node_ends", come_while_the_node_ends},
-    {"callbacks_hold_the_last_reference", hold_the_last_reference}};
+programs callback_contract_programs() {
+  return {{"callbacks_come_once_and_never_within_the_call", callbacks_run_once_and_never_inline},
+          {"callbacks_come_behind_the_call_with_what_is_there",
+           buffered_updates_are_not_delivered_inline},
+          {"callbacks_come_once_when_all_ends", callbacks_run_once_on_shutdown},
+          {"callbacks_come_while_the_node_ends", callbacks_retry_during_shutdown},
+          {"callbacks_hold_the_last_reference", hold_the_last_reference}};
 }
 
 } // namespace quorate::embed

@@ -17,48 +17,48 @@ namespace {
 using namespace std::chrono_literals;
 
 /// What a node has told, by any thread.
-class told {
+class notice_recorder {
 public:
-  std::function<void(const notice&)> here() {
+  std::function<void(const notice&)> callback() {
     return [this](const notice& x) {
       const std::lock_guard guard{mutex_};
-      all_.push_back(x);
+      notices_.push_back(x);
     };
   }
-  std::optional<notice> first(notice_kind what) {
+  std::optional<notice> first(notice_kind kind) {
     const std::lock_guard guard{mutex_};
-    const auto found = std::find_if(all_.begin(), all_.end(),
-                                    [what](const notice& x) { return x.kind == what; });
-    return found != all_.end() ? std::optional{*found} : std::nullopt;
+    const auto found = std::find_if(notices_.begin(), notices_.end(),
+                                    [kind](const notice& x) { return x.kind == kind; });
+    return found != notices_.end() ? std::optional{*found} : std::nullopt;
   }
 
 private:
   std::mutex mutex_;
-  std::vector<notice> all_;
+  std::vector<notice> notices_;
 };
 
 /// It starts, and everybody who asks is told at once why it does nothing.
-void expect_halted(const node_options& options, errc why) {
-  told heard;
-  auto how = options;
-  how.on_notice = heard.here();
-  auto n = take(node::start(how));
+void expect_halted(const node_options& options, errc reason) {
+  notice_recorder notices;
+  auto with_recorder = options;
+  with_recorder.on_notice = notices.callback();
+  auto n = unwrap(node::start(with_recorder));
   EXPECT(time_of([&] {
-           EXPECT(fails(n.provision(), why));
-           EXPECT(fails(n.wait_until_joined(20s), why));
-           EXPECT(take(n.status()).halted.code == why);
+           EXPECT(fails_with(n.provision(), reason));
+           EXPECT(fails_with(n.wait_until_joined(20s), reason));
+           EXPECT(unwrap(n.status()).halted.code == reason);
          })
          < 5s);
-  EXPECT(soon([&] { return heard.first(notice_kind::halted).has_value(); }));
-  EXPECT(heard.first(notice_kind::halted)->why.code == why);
+  EXPECT(soon([&] { return notices.first(notice_kind::halted).has_value(); }));
+  EXPECT(notices.first(notice_kind::halted)->why.code == reason);
 }
 
-void say_why_they_are_halted() {
+void nodes_report_halt_reason() {
   const directory dir;
   auto options = quick_options();
   options.data_dir = dir.path() + "/data";
   {
-    auto n = founded(options);
+    auto n = start_single_node(options);
     expect_halted(options, errc::storage_locked);
     EXPECT(n.stop());
   }
@@ -71,18 +71,18 @@ void say_why_they_are_halted() {
   other = options;
   other.data_dir = dir.path() + "/not/there";
   expect_halted(other, errc::storage_unreadable);
-  auto n = founded(options); // It is as it was.
+  auto n = start_single_node(options); // It is as it was.
   EXPECT(n.stop());
 }
 
-void are_named_to_be_provisioned() {
-  auto cluster = take(local_cluster::start());
-  EXPECT(fails(cluster.provision(""), errc::unknown_node));
-  auto n = founded();
+void provision_requires_a_node() {
+  auto cluster = unwrap(local_cluster::start());
+  EXPECT(fails_with(cluster.provision(""), errc::unknown_node));
+  auto n = start_single_node();
   remote_options to;
   to.addresses = {n.address()};
-  auto outside = take(remote_cluster::connect(to));
-  EXPECT(time_of([&] { EXPECT(fails(outside.provision(""), errc::invalid_argument)); }) < 5s);
+  auto outside = unwrap(remote_cluster::connect(to));
+  EXPECT(time_of([&] { EXPECT(fails_with(outside.provision(""), errc::invalid_argument)); }) < 5s);
 }
 
 /// Three addresses that are free, and stay so for a moment.
@@ -90,14 +90,14 @@ std::array<std::string, 3> free_addresses() {
   std::array<std::string, 3> out;
   std::vector<node> holders;
   for (auto& each : out) {
-    holders.push_back(take(node::start(quick_options())));
+    holders.push_back(unwrap(node::start(quick_options())));
     each = holders.back().address();
   }
   return out;
 }
 
 /// All run the same program, which founds a cluster if there is none.
-void found_one_cluster_together() {
+void concurrent_bootstrap_forms_one_cluster() {
   for (int round = 0; round < 5; ++round) {
     const auto addresses = free_addresses();
     std::vector<std::future<node>> starts;
@@ -109,50 +109,50 @@ void found_one_cluster_together() {
         options.seeds.assign(addresses.begin(), addresses.end());
         options.tick = 20ms;
         options.heartbeat = 100ms;
-        auto n = take(node::start(options));
+        auto n = unwrap(node::start(options));
         if (const auto founds = n.provision(); !founds)
-          EXPECT(fails(founds, errc::peer_has_cluster));
+          EXPECT(fails_with(founds, errc::peer_has_cluster));
         EXPECT(n.wait_until_joined(20s));
         return n;
       }));
-    std::vector<node> all;
-    all.reserve(starts.size());
+    std::vector<node> nodes;
+    nodes.reserve(starts.size());
     for (auto& each : starts)
-      all.push_back(each.get());
-    for (auto& each : all)
-      EXPECT(take(each.status()).cluster == take(all.front().status()).cluster);
+      nodes.push_back(each.get());
+    for (auto& each : nodes)
+      EXPECT(unwrap(each.status()).cluster == unwrap(nodes.front().status()).cluster);
   }
 }
 
 /// Founded apart, and put together too late.
-void say_that_there_is_another_cluster() {
-  told first;
-  told second;
+void nodes_report_foreign_cluster() {
+  notice_recorder first;
+  notice_recorder second;
   const directory dir;
   auto options = quick_options("n1");
-  options.on_notice = first.here();
-  auto one = founded(options);
+  options.on_notice = first.callback();
+  auto first_node = start_single_node(options);
   options = quick_options("n2");
   options.data_dir = dir.path() + "/n2";
   {
-    auto other = founded(options);
+    auto other = start_single_node(options);
     EXPECT(other.stop());
   }
-  options.seeds = {one.address()};
-  options.on_notice = second.here();
-  auto other = take(node::start(options));
-  for (auto* heard : {&first, &second}) {
-    EXPECT(soon([&] { return heard->first(notice_kind::other_cluster).has_value(); }));
-    const auto why = heard->first(notice_kind::other_cluster)->why;
-    EXPECT(why.code == errc::foreign_cluster);
-    EXPECT(why.message.find("empty storage") != std::string::npos);
+  options.seeds = {first_node.address()};
+  options.on_notice = second.callback();
+  auto other = unwrap(node::start(options));
+  for (auto* notices : {&first, &second}) {
+    EXPECT(soon([&] { return notices->first(notice_kind::other_cluster).has_value(); }));
+    const auto reason = notices->first(notice_kind::other_cluster)->why;
+    EXPECT(reason.code == errc::foreign_cluster);
+    EXPECT(reason.message.find("empty storage") != std::string::npos);
   }
-  EXPECT(take(other.troubles()).other_cluster.code == errc::foreign_cluster);
-  EXPECT(take(one.troubles()).other_cluster.code == errc::foreign_cluster);
+  EXPECT(unwrap(other.troubles()).other_cluster.code == errc::foreign_cluster);
+  EXPECT(unwrap(first_node.troubles()).other_cluster.code == errc::foreign_cluster);
 }
 
-void tell_whom_a_transition_moves() {
-  auto n = founded();
+void transitions_list_moved_nodes() {
+  auto n = start_single_node();
   std::mutex mutex;
   std::vector<transition> seen;
   const auto events = n.subscribe([&](const membership_event& x) {
@@ -163,7 +163,7 @@ void tell_whom_a_transition_moves() {
   auto options = quick_options("n2");
   options.seeds = {n.address()};
   options.heartbeat = 100ms;
-  auto other = take(node::start(options));
+  auto other = unwrap(node::start(options));
   EXPECT(other.wait_until_joined(20s));
   EXPECT(soon([&] {
     const std::lock_guard guard{mutex};
@@ -174,28 +174,28 @@ void tell_whom_a_transition_moves() {
   EXPECT((seen[0].moves == std::vector<node_move>{{node_id{2}, "n2", seen[0].from, seen[0].to}}));
 }
 
-void tell_what_happens_to_them() {
-  told heard;
+void nodes_report_leader_notice() {
+  notice_recorder notices;
   auto options = quick_options();
-  options.on_notice = heard.here();
-  auto n = founded(options);
-  EXPECT(soon([&] { return heard.first(notice_kind::leader).has_value(); }));
-  const auto led = *heard.first(notice_kind::leader);
+  options.on_notice = notices.callback();
+  auto n = start_single_node(options);
+  EXPECT(soon([&] { return notices.first(notice_kind::leader).has_value(); }));
+  const auto led = *notices.first(notice_kind::leader);
   EXPECT(led.node == "n1" && led.leader == node_id{1} && led.leader_name == "n1");
   EXPECT(!is_trouble(led) && to_string(led).find("n1") != std::string::npos);
   EXPECT(n.stop());
-  EXPECT(!heard.first(notice_kind::halted));
+  EXPECT(!notices.first(notice_kind::halted));
 }
 
 } // namespace
 
 programs start_programs() {
-  return {{"nodes_say_why_they_are_halted", say_why_they_are_halted},
-          {"nodes_are_named_to_be_provisioned", are_named_to_be_provisioned},
-          {"nodes_found_one_cluster_together", found_one_cluster_together},
-          {"nodes_say_that_there_is_another_cluster", say_that_there_is_another_cluster},
-          {"nodes_tell_whom_a_transition_moves", tell_whom_a_transition_moves},
-          {"nodes_tell_what_happens_to_them", tell_what_happens_to_them}};
+  return {{"nodes_say_why_they_are_halted", nodes_report_halt_reason},
+          {"nodes_are_named_to_be_provisioned", provision_requires_a_node},
+          {"nodes_found_one_cluster_together", concurrent_bootstrap_forms_one_cluster},
+          {"nodes_say_that_there_is_another_cluster", nodes_report_foreign_cluster},
+          {"nodes_tell_whom_a_transition_moves", transitions_list_moved_nodes},
+          {"nodes_tell_what_happens_to_them", nodes_report_leader_notice}};
 }
 
 } // namespace quorate::embed

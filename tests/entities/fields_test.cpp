@@ -18,28 +18,28 @@
 namespace quorate::entity_tests {
 namespace {
 
-constexpr std::size_t plenty = 1U << 20;
+constexpr std::size_t ample_bytes = 1U << 20;
 
 template <class T>
 std::string bytes_of(const T& x) {
   std::string out;
-  EXPECT_TRUE(fields::write(x, out, plenty));
+  EXPECT_TRUE(fields::write(x, out, ample_bytes));
   return out;
 }
 
 TEST(entity_fields, arrive_as_they_were_sent) {
   const auto bytes = bytes_of(full_order());
-  order x;
-  ASSERT_TRUE(fields::read(bytes, x));
-  EXPECT_EQ(x.lines[1].count, -70'000);
-  EXPECT_EQ(x.paint, color::red);
-  EXPECT_EQ(x.pair.first, std::numeric_limits<std::int64_t>::min());
-  EXPECT_EQ(x.parts.at(1).large, std::numeric_limits<std::uint64_t>::max());
-  EXPECT_EQ(std::get<std::string>(x.one_of), "text");
-  EXPECT_EQ(bytes_of(x), bytes);
+  order decoded;
+  ASSERT_TRUE(fields::read(bytes, decoded));
+  EXPECT_EQ(decoded.lines[1].count, -70'000);
+  EXPECT_EQ(decoded.paint, color::red);
+  EXPECT_EQ(decoded.pair.first, std::numeric_limits<std::int64_t>::min());
+  EXPECT_EQ(decoded.parts.at(1).large, std::numeric_limits<std::uint64_t>::max());
+  EXPECT_EQ(std::get<std::string>(decoded.one_of), "text");
+  EXPECT_EQ(bytes_of(decoded), bytes);
 }
 
-TEST(entity_fields, of_containers_with_keys_have_each_of_them_once) {
+TEST(entity_fields, reject_duplicate_keys_in_containers) {
   const std::map<std::string, std::set<int>> sent{{"a", {1, 2}}, {"b", {}}};
   std::map<std::string, std::set<int>> got;
   ASSERT_TRUE(fields::read(bytes_of(sent), got));
@@ -48,7 +48,7 @@ TEST(entity_fields, of_containers_with_keys_have_each_of_them_once) {
   EXPECT_FALSE(fields::read(bytes_of(std::vector<int>{1, 1}), twice));
 }
 
-TEST(entity_fields, that_are_cut_off_or_followed_by_more_are_refused) {
+TEST(entity_fields, reject_truncated_input_and_trailing_bytes) {
   const auto bytes = bytes_of(full_order());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     order x;
@@ -59,7 +59,7 @@ TEST(entity_fields, that_are_cut_off_or_followed_by_more_are_refused) {
 }
 
 /// Whatever comes is refused, or is the one form of what it means.
-TEST(entity_fields, have_one_form_each_whatever_comes) {
+TEST(entity_fields, have_a_canonical_encoding) {
   const auto good = bytes_of(full_order());
   base::random rng{7};
   std::size_t understood = 0;
@@ -76,9 +76,9 @@ TEST(entity_fields, have_one_form_each_whatever_comes) {
   EXPECT_GT(understood, 100U);
 }
 
-TEST(entity_fields, do_not_make_a_reader_take_more_memory_than_came) {
+TEST(entity_fields, reject_lengths_that_exceed_the_input) {
   std::string count;
-  ASSERT_TRUE(fields::write(std::uint64_t{1} << 40, count, plenty));
+  ASSERT_TRUE(fields::write(std::uint64_t{1} << 40, count, ample_bytes));
   std::vector<nothing> many;
   EXPECT_FALSE(fields::read(count + std::string(100, '\0'), many));
   EXPECT_TRUE(many.empty());
@@ -88,21 +88,21 @@ TEST(entity_fields, do_not_make_a_reader_take_more_memory_than_came) {
 
 /// Without a bound, a short message could take a reader's whole stack.
 TEST(entity_fields, are_refused_when_they_are_nested_too_deeply) {
-  order x; // Its pair is an object, too.
+  order nested; // Its pair is an object, too.
   for (std::size_t depth = 2; depth < fields::depth_max; ++depth) {
     order outer;
-    outer.parts.push_back(std::move(x));
-    x = std::move(outer);
+    outer.parts.push_back(std::move(nested));
+    nested = std::move(outer);
   }
   order read;
-  EXPECT_TRUE(fields::read(bytes_of(x), read));
+  EXPECT_TRUE(fields::read(bytes_of(nested), read));
   order one_more;
-  one_more.parts.push_back(std::move(x));
+  one_more.parts.push_back(std::move(nested));
   std::string out;
-  EXPECT_FALSE(fields::write(one_more, out, plenty));
+  EXPECT_FALSE(fields::write(one_more, out, ample_bytes));
 }
 
-TEST(entity_fields, are_refused_when_there_are_more_than_a_message_may_have) {
+TEST(entity_fields, respect_the_size_limit) {
   std::string out;
   EXPECT_TRUE(fields::write(std::string(98, 'x'), out, 99));
   out.clear();

@@ -56,9 +56,9 @@ protected:
   entities join(const scripted::script& script) {
     const auto spawn = [this, script](const entity& me) -> caf::actor {
       ++spawned_;
-      return all_.host().spawn<scripted>(me, script);
+      return service_.host().spawn<scripted>(me, script);
     };
-    auto set = all_.join_with("scripted", spawn, options_);
+    auto set = service_.join_with("scripted", spawn, options_);
     EXPECT_TRUE(soon([&] { return !set.processes().mine().empty(); }));
     return set;
   }
@@ -70,7 +70,7 @@ protected:
   std::atomic<int> lost_{0};
   std::atomic<int> spawned_{0};
   std::atomic<int> seen_{0};
-  service all_;
+  service service_;
 };
 
 TEST_F(an_entity, that_quits_leaves_its_mailbox_to_the_next_actor_in_order) {
@@ -81,14 +81,14 @@ TEST_F(an_entity, that_quits_leaves_its_mailbox_to_the_next_actor_in_order) {
   }});
   for (int i = 0; i < 500; ++i)
     actors::anon_send(set.at("a"), i);
-  EXPECT_EQ(all_.ask(set.at("a"), 500).value, 500);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 500).value, 500);
   EXPECT_EQ(lost_, 0);
 }
 
 TEST_F(an_entity, that_delegates_to_a_dead_actor_and_quits_handles_the_message_once) {
-  const auto dead = all_.host().spawn([] {});
+  const auto dead = service_.host().spawn([] {});
   caf::scoped_actor {
-    all_.host()
+    service_.host()
     } -> wait_for(dead);
   const auto set = join({[&](scripted& self, int x) -> caf::result<int> {
     ++seen_;
@@ -96,20 +96,21 @@ TEST_F(an_entity, that_delegates_to_a_dead_actor_and_quits_handles_the_message_o
     self.make_response_promise().delegate(dead, x);
     return caf::delegated<int>{};
   }});
-  EXPECT_EQ(errc_of(all_.ask(set.at("a"), 1).why), errc::outcome_unknown);
+  EXPECT_EQ(errc_of(service_.request_and_wait(set.at("a"), 1).failure), errc::outcome_unknown);
   EXPECT_EQ(seen_, 1);
 }
 
 TEST_F(an_entity, that_cannot_start_fails_its_messages_after_a_few_attempts) {
-  const auto set = all_.join_with("broken", [this](const entity& me) -> caf::actor {
+  const auto set = service_.join_with("broken", [this](const entity& me) -> caf::actor {
     ++spawned_;
     if (me.key() == "throws")
       throw std::runtime_error{"no database"};
-    return all_.host().spawn([] {});
+    return service_.host().spawn([] {});
   });
-  EXPECT_NE(errc_of(all_.ask(set.at("quits"), 1).why), errc::none);
+  EXPECT_NE(errc_of(service_.request_and_wait(set.at("quits"), 1).failure), errc::none);
   EXPECT_LE(spawned_, 3);
-  EXPECT_EQ(errc_of(all_.ask(set.at("throws"), 1).why), errc::invalid_argument);
+  EXPECT_EQ(errc_of(service_.request_and_wait(set.at("throws"), 1).failure),
+            errc::invalid_argument);
 }
 
 TEST_F(an_entity, passivates_itself_and_learns_why_it_stops) {
@@ -124,7 +125,8 @@ TEST_F(an_entity, passivates_itself_and_learns_why_it_stops) {
                                         self.quit();
                                       }}));
   actors::anon_send(set->at("a"), 1);
-  EXPECT_EQ(all_.ask(set->at("a"), 0).value, 1) << "the next actor handles the next message";
+  EXPECT_EQ(service_.request_and_wait(set->at("a"), 0).value, 1)
+    << "the next actor handles the next message";
   EXPECT_EQ(reason, stop_reason::requested);
   set.reset();
   EXPECT_EQ(reason, stop_reason::shutdown);
@@ -134,9 +136,9 @@ TEST_F(an_entity, that_is_least_recently_used_makes_room_at_the_limit) {
   options_.actors_max = 2;
   const auto set = join({[](scripted& self, int) { return ++self.handled; }});
   for (const auto* key : {"a", "b", "a", "c"})
-    EXPECT_GT(all_.ask(set.at(key), 0).value, 0);
-  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 3);
-  EXPECT_EQ(all_.ask(set.at("b"), 0).value, 1);
+    EXPECT_GT(service_.request_and_wait(set.at(key), 0).value, 0);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 3);
+  EXPECT_EQ(service_.request_and_wait(set.at("b"), 0).value, 1);
 }
 
 TEST_F(an_entity, with_a_long_poll_takes_more_messages_and_answers_in_its_exit_handler) {
@@ -149,7 +151,7 @@ TEST_F(an_entity, with_a_long_poll_takes_more_messages_and_answers_in_its_exit_h
             self.quit();
           }}));
   actors::anon_send(set->at("room"), 0);
-  EXPECT_EQ(all_.ask(set->at("room"), 7).value, 7);
+  EXPECT_EQ(service_.request_and_wait(set->at("room"), 7).value, 7);
   set.reset();
   EXPECT_EQ(seen_, 1);
   EXPECT_EQ(lost_, 0);
@@ -165,8 +167,8 @@ TEST_F(an_entity, that_ignores_its_exit_message_is_killed_and_replaced) {
                            if (seen_++ > 0)
                              self.quit();
                          }});
-  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 1);
-  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 1);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 1);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 1);
 }
 
 TEST_F(an_entity, reports_one_way_messages_whose_handler_throws_or_is_missing) {
@@ -183,7 +185,7 @@ TEST_F(an_entity, has_the_messages_of_its_exit_handler_reported_if_no_process_is
                                         self.quit();
                                       }}));
   for (int i = 0; i < 20; ++i)
-    EXPECT_EQ(all_.ask(set->at(key(i)), i).value, i);
+    EXPECT_EQ(service_.request_and_wait(set->at(key(i)), i).value, i);
   set.reset();
   EXPECT_EQ(lost_, 20);
 }
@@ -196,20 +198,20 @@ TEST_F(an_entity, never_sees_messages_that_expired_while_it_awaited_the_store) {
       resume = await_in(&self, [](const result<int>&) {});
     return x == 2 ? seen_.load() : ++seen_;
   }});
-  ASSERT_TRUE(soon([&] { return all_.ask(set.at("hot"), 2).value == 0; }));
+  ASSERT_TRUE(soon([&] { return service_.request_and_wait(set.at("hot"), 2).value == 0; }));
   actors::anon_send(set.at("hot"), 0);
   ASSERT_TRUE(soon([&] { return seen_ == 1; }));
   for (int i = 0; i < 100; ++i)
     actors::anon_send(set.at("hot"), 1);
-  EXPECT_TRUE(soon([&] { return all_.ask(set.at("cold"), 2).value == 1; }));
+  EXPECT_TRUE(soon([&] { return service_.request_and_wait(set.at("cold"), 2).value == 1; }));
   ASSERT_TRUE(soon([&] { return lost_ >= 100; }));
   resume(0);
-  EXPECT_TRUE(soon([&] { return all_.ask(set.at("hot"), 2).value > 0; }));
+  EXPECT_TRUE(soon([&] { return service_.request_and_wait(set.at("hot"), 2).value > 0; }));
   EXPECT_LE(seen_, 2) << "only one message waits in the actor's own mailbox";
 }
 
 TEST_F(an_entity, reads_and_writes_without_interleaving_by_await_in) {
-  auto store = all_.store();
+  auto store = service_.store();
   const auto set = join({[&store](scripted& self, int) {
     store.get("count", read_level::linearizable,
               await_in(&self, [&](const result<std::optional<versioned_value>>& found) {
@@ -223,7 +225,7 @@ TEST_F(an_entity, reads_and_writes_without_interleaving_by_await_in) {
   }});
   for (int i = 1; i < 50; ++i)
     actors::anon_send(set.at("counter"), 0);
-  EXPECT_EQ(all_.ask(set.at("counter"), 0).value, 50);
+  EXPECT_EQ(service_.request_and_wait(set.at("counter"), 0).value, 50);
 }
 
 TEST_F(an_entity, handles_messages_during_then_in_and_notices_a_dropped_callback) {
@@ -234,8 +236,8 @@ TEST_F(an_entity, handles_messages_during_then_in_and_notices_a_dropped_callback
       pending = then_in(&self, [&](const result<int>& done) { outcome = done.error().code; });
     return x;
   }});
-  EXPECT_EQ(all_.ask(set.at("a"), 0).value, 0);
-  EXPECT_EQ(all_.ask(set.at("a"), 1).value, 1);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 0).value, 0);
+  EXPECT_EQ(service_.request_and_wait(set.at("a"), 1).value, 1);
   pending = nullptr;
   EXPECT_TRUE(soon([&] { return outcome == errc::shutting_down; }));
 }

@@ -27,7 +27,7 @@ struct add_later { ///< After an answer of another entity.
   std::string from;
 };
 struct fail {
-  std::string how;
+  std::string mode;
 };
 
 struct unnamed {}; ///< Isn't among the messages that entities know.
@@ -46,7 +46,7 @@ inspected<Inspector, add_later> inspect(Inspector& f, add_later& x) {
 }
 template <class Inspector>
 inspected<Inspector, fail> inspect(Inspector& f, fail& x) {
-  return f.object(x).fields(f.field("how", x.how));
+  return f.object(x).fields(f.field("how", x.mode));
 }
 
 } // namespace quorate::entity_tests

@@ -42,7 +42,7 @@ struct order {
   std::list<nothing> nothings;
   std::variant<int, std::string> one_of;
   std::chrono::milliseconds time{};
-  std::chrono::system_clock::time_point at;
+  std::chrono::system_clock::time_point placed_at;
   std::array<char, 3> bytes{};
   std::uint64_t large = 0;
   std::vector<order> parts;
@@ -55,24 +55,24 @@ bool inspect(Inspector& f, order& x) { // NOLINT(misc-no-recursion): its parts a
     f.field("lines", x.lines), f.field("discount", x.discount).fallback(1.5),
     f.field("paint", x.paint).invariant([](color c) { return c != color{}; }),
     f.field("pair", x.pair), f.field("flags", x.flags), f.field("nothings", x.nothings),
-    f.field("one_of", x.one_of), f.field("time", x.time), f.field("at", x.at),
+    f.field("one_of", x.one_of), f.field("time", x.time), f.field("at", x.placed_at),
     f.field("bytes", x.bytes), large, f.field("parts", x.parts));
 }
 
 inline order full_order() {
-  order x;
-  x.lines = {{"tea", 2}, {"", -70'000}};
-  x.discount = 0.25;
-  x.paint = color::red;
-  x.pair = {std::numeric_limits<std::int64_t>::min(), true};
-  x.flags = {true, false, true};
-  x.nothings = {{}, {}};
-  x.one_of = "text";
-  x.time = std::chrono::milliseconds{-5};
-  x.bytes = {'a', 0, -1};
-  x.large = std::numeric_limits<std::uint64_t>::max();
-  x.parts = {order{}, x};
-  return x;
+  order sample;
+  sample.lines = {{"tea", 2}, {"", -70'000}};
+  sample.discount = 0.25;
+  sample.paint = color::red;
+  sample.pair = {std::numeric_limits<std::int64_t>::min(), true};
+  sample.flags = {true, false, true};
+  sample.nothings = {{}, {}};
+  sample.one_of = "text";
+  sample.time = std::chrono::milliseconds{-5};
+  sample.bytes = {'a', 0, -1};
+  sample.large = std::numeric_limits<std::uint64_t>::max();
+  sample.parts = {order{}, sample};
+  return sample;
 }
 
 } // namespace quorate::entity_tests

@@ -25,17 +25,17 @@ node start_single_node(std::chrono::milliseconds deadline = 30s) {
 }
 
 TEST(a_sharded_process, keeps_receiving_calls_after_a_refused_second_join) {
-  service all;
-  const auto store = all.store();
+  service app;
+  const auto store = app.store();
   shard_callbacks callbacks;
   callbacks.on_call = [](incoming_call call) { call.answer(std::string{"here"}); };
   const auto first = shards::join(store, "carts", callbacks);
   EXPECT_FALSE(shards::join(store, "carts", callbacks));
-  EXPECT_TRUE(shards::join(all.store(), "carts", {}, {64, 0}).value().call("ada", ""));
+  EXPECT_TRUE(shards::join(app.store(), "carts", {}, {64, 0}).value().call("ada", ""));
 }
 
 TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
-  service all;
+  service app;
   std::atomic<int> entered{0};
   std::promise<void> release;
   shard_callbacks callbacks;
@@ -46,7 +46,7 @@ TEST(a_sharded_process, runs_a_bounded_number_of_handlers) {
   };
   shards_options options;
   options.handler_threads_max = 2;
-  const auto set = shards::join(all.store(), "slow", callbacks, options).value();
+  const auto set = shards::join(app.store(), "slow", callbacks, options).value();
   auto first = set.async_call("a", "");
   auto second = set.async_call("b", "");
   EXPECT_TRUE(soon([&] { return entered == 2; }));

@@ -28,19 +28,19 @@ namespace quorate::entity_tests {
 using namespace std::chrono_literals;
 
 /// What all actors of a test have done, to judge them by.
-struct record {
+struct activity_log {
   std::mutex mutex;
   std::map<std::string, int> sums;  ///< What a store would keep.
   std::map<std::string, int> alive; ///< By key.
   int most_alive = 0;               ///< Of one key.
-  int begun = 0;
+  int activations = 0;
 
-  void begin(const std::string& key) {
+  void on_activated(const std::string& key) {
     const std::lock_guard guard{mutex};
-    ++begun;
+    ++activations;
     most_alive = std::max(most_alive, ++alive[key]);
   }
-  void end(const std::string& key) {
+  void on_stopped(const std::string& key) {
     const std::lock_guard guard{mutex};
     --alive[key];
   }
@@ -51,49 +51,51 @@ struct record {
 };
 
 /// An entity, from its first message to its end.
-class life {
+class activation_guard {
 public:
-  life(std::shared_ptr<record> in, std::string key) : in_(std::move(in)), key_(std::move(key)) {
-    in_->begin(key_);
+  activation_guard(std::shared_ptr<activity_log> in, std::string key)
+    : log_(std::move(in)),
+      key_(std::move(key)) {
+    log_->on_activated(key_);
   }
-  life(const life&) = delete;
-  life& operator=(const life&) = delete;
-  ~life() {
-    in_->end(key_);
+  activation_guard(const activation_guard&) = delete;
+  activation_guard& operator=(const activation_guard&) = delete;
+  ~activation_guard() {
+    log_->on_stopped(key_);
   }
   int add(int x) {
-    const std::lock_guard guard{in_->mutex};
-    return in_->sums[key_] += x;
+    const std::lock_guard guard{log_->mutex};
+    return log_->sums[key_] += x;
   }
 
 private:
-  const std::shared_ptr<record> in_;
+  const std::shared_ptr<activity_log> log_;
   const std::string key_;
 };
 
-class keeper final : public actors::event_actor {
+class sum_actor final : public actors::event_actor {
 public:
-  keeper(caf::actor_config& config, entity me, std::shared_ptr<record> in)
+  sum_actor(caf::actor_config& config, entity me, std::shared_ptr<activity_log> in)
     : actors::event_actor(config),
       me_(std::move(me)),
-      life_(std::make_unique<life>(std::move(in), me_.key())) {
+      activation_(std::make_unique<activation_guard>(std::move(in), me_.key())) {
     // nop
   }
 
   void on_exit() override {
-    life_.reset();
+    activation_.reset();
   }
 
 protected:
   caf::behavior make_behavior() override {
     return {
-      [this](const add_to& x) { return life_->add(x.summand); },
-      [this](const ask_sum&) { return life_->add(0); },
-      [this](const add_later& x) -> caf::result<int> { return add_answer_of(x.from); },
+      [this](const add_to& x) { return activation_->add(x.summand); },
+      [this](const ask_sum&) { return activation_->add(0); },
+      [this](const add_later& x) -> caf::result<int> { return add_sum_of(x.from); },
       [this](const fail& x) -> caf::result<int> {
-        if (x.how == "quit")
+        if (x.mode == "quit")
           quit();
-        if (x.how == "error")
+        if (x.mode == "error")
           return sum_error::too_much;
         make_response_promise(); // And nobody keeps it.
         return caf::delegated<int>{};
@@ -103,16 +105,16 @@ protected:
 
 private:
   /// Takes no other message until it has the answer.
-  caf::delegated<int> add_answer_of(const std::string& other) {
+  caf::delegated<int> add_sum_of(const std::string& other) {
     const auto promise = std::make_shared<caf::response_promise>(make_response_promise());
     request(me_.at(other), 20s, ask_sum{})
-      .await([this, promise](int sum) { promise->deliver(life_->add(sum)); },
-             [promise](const caf::error& why) { promise->deliver(why); });
+      .await([this, promise](int sum) { promise->deliver(activation_->add(sum)); },
+             [promise](const caf::error& failure) { promise->deliver(failure); });
     return {};
   }
 
   const entity me_;
-  std::unique_ptr<life> life_;
+  std::unique_ptr<activation_guard> activation_;
 };
 
 inline entity_messages all_messages() {
@@ -127,7 +129,7 @@ inline entity_messages all_messages() {
 /// What came of a question.
 struct outcome {
   int value = -1;
-  caf::error why;
+  caf::error failure;
 };
 
 class service {
@@ -137,27 +139,27 @@ public:
   }
 
   /// One more process that takes part.
-  entities join(const entities_options& how = {}) {
+  entities join(const entities_options& options = {}) {
     const auto keep = [this](const entity& me) -> caf::actor {
-      return host_.spawn<keeper>(me, done);
+      return host_.spawn<sum_actor>(me, activity);
     };
-    return join_with("sums", keep, how);
+    return join_with("sums", keep, options);
   }
   template <class Actor>
-  entities join_with(const std::string& name, Actor actor, entities_options how = {}) {
-    how.shards.count = 8;
-    auto out = entities::join(cluster_.client(), host_, name, all_messages(), actor, how);
+  entities join_with(const std::string& name, Actor actor, entities_options options = {}) {
+    options.shards.count = 8;
+    auto out = entities::join(cluster_.client(), host_, name, all_messages(), actor, options);
     if (!out)
       throw std::runtime_error{to_string(out.error())};
     return std::move(*out);
   }
 
   template <class Message>
-  outcome ask(const caf::actor& whom, Message what) {
+  outcome request_and_wait(const caf::actor& receiver, Message message) {
     outcome out;
     caf::scoped_actor self{host_};
-    actors::request(self, whom, 30s, std::move(what))
-      .receive([&](int x) { out.value = x; }, [&](const caf::error& x) { out.why = x; });
+    actors::request(self, receiver, 30s, std::move(message))
+      .receive([&](int x) { out.value = x; }, [&](const caf::error& x) { out.failure = x; });
     return out;
   }
 
@@ -168,19 +170,19 @@ public:
     return cluster_.client();
   }
 
-  const std::shared_ptr<record> done = std::make_shared<record>();
+  const std::shared_ptr<activity_log> activity = std::make_shared<activity_log>();
 
 private:
   static caf::actor_system_config& with_two_threads(caf::actor_system_config& x) {
     actors::set_scheduler(x, actors::scheduling::threads, 2);
     return x;
   }
-  static local_cluster started() {
-    local_cluster_options how;
-    how.nodes = 1;
-    how.tick = 10ms;
-    how.deadline = 30s;
-    auto out = local_cluster::start(how);
+  static local_cluster start_cluster() {
+    local_cluster_options options;
+    options.nodes = 1;
+    options.tick = 10ms;
+    options.deadline = 30s;
+    auto out = local_cluster::start(options);
     if (!out)
       throw std::runtime_error{to_string(out.error())};
     return std::move(*out);
@@ -188,7 +190,7 @@ private:
 
   caf::actor_system_config config_;
   caf::actor_system host_;
-  local_cluster cluster_ = started();
+  local_cluster cluster_ = start_cluster();
 };
 
 inline std::string key(int number) {
@@ -202,14 +204,14 @@ bool soon(const Condition& holds) {
   return holds();
 }
 
-inline entities_options only_asks() {
-  entities_options how;
-  how.shards.weight = 0;
-  return how;
+inline entities_options sender_only_options() {
+  entities_options options;
+  options.shards.weight = 0;
+  return options;
 }
 
 /// Both have some of the eight shards.
-inline bool share(const entities& a, const entities& b) {
+inline bool wait_until_balanced(const entities& a, const entities& b) {
   return soon([&] { return a.processes().mine().size() == 4 && b.processes().mine().size() == 4; });
 }
 

@@ -18,11 +18,11 @@ struct outcome {
 
 /// In pieces of up to so many bytes, each behind what the reader has left of those before.
 outcome read_request(std::string_view bytes, std::size_t piece_bytes_max) {
-  base::random draw{bytes.size()};
+  base::random rng{bytes.size()};
   outcome out;
   std::string left;
   while (!bytes.empty() && out.reader.state() == web::request_reader::progress::incomplete) {
-    const auto piece = bytes.substr(0, draw.between(1, piece_bytes_max));
+    const auto piece = bytes.substr(0, rng.between(1, piece_bytes_max));
     bytes.remove_prefix(piece.size());
     left += piece;
     const auto used = out.reader.take(left);

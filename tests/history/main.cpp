@@ -128,7 +128,7 @@ int judge(history::history& what, const arguments& with, double seconds_read) {
   return conclude(found, all.ok_percent, with);
 }
 
-int judge(const history::account& what, const arguments& with) {
+int judge(const history::txn_history& what, const arguments& with) {
   const auto found = history::check(what);
   std::size_t answered = 0;
   std::size_t transactions = 0;
@@ -137,11 +137,11 @@ int judge(const history::account& what, const arguments& with) {
                     || x.result == history::outcome::precondition_failed
                   ? 1
                   : 0;
-    transactions += x.what == history::form::txn ? 1 : 0;
+    transactions += x.kind == history::request_kind::txn ? 1 : 0;
   }
   std::size_t told = 0;
   for (const auto& x : what.watches)
-    told += x.all.size();
+    told += x.notifications.size();
   const auto count = what.requests.size();
   const auto ok_percent = count == 0
                             ? 0
@@ -172,7 +172,7 @@ int main(int argc, char** argv) {
     in.clear();
     in.seekg(0);
     if (by_revision)
-      return judge(history::read_account(in), with);
+      return judge(history::read_txn_history(in), with);
     const auto start = std::chrono::steady_clock::now();
     auto what = history::read(in);
     const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - start;

@@ -19,13 +19,13 @@ public:
 
   archive_contents list() override {
     archive_contents out{{}, bytes_max};
-    for (const auto& [where, each] : files)
+    for (const auto& [file_key, each] : files)
       out.chunks.push_back({each.name, each.content.size()});
     return out;
   }
   void write(const chunk_name& name, const shared_bytes& content) override {
     files[key_of(name)] = {name, content};
-    ++written;
+    ++write_count;
   }
   shared_bytes read(const chunk_name& name) override {
     const auto found = files.find(key_of(name));
@@ -37,14 +37,14 @@ public:
 
   std::uint64_t bytes() const {
     std::uint64_t out = 0;
-    for (const auto& [where, each] : files)
+    for (const auto& [file_key, each] : files)
       out += each.content.size();
     return out;
   }
 
   std::uint64_t bytes_max = std::uint64_t{1} << 30;
   std::map<key, file> files;
-  std::uint64_t written = 0;
+  std::uint64_t write_count = 0;
 
 private:
   static key key_of(const chunk_name& x) {

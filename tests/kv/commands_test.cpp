@@ -9,37 +9,37 @@
 namespace quorate::kv {
 namespace {
 
-shared_bytes change_of(std::vector<txn_step> steps, std::vector<comparison> when = {}) {
-  txn what;
-  what.blocks.push_back({std::move(when), std::move(steps), {}});
-  return make_change_request({session_id{70'000}, 300, 299, std::move(what)}).command;
+shared_bytes change_of(std::vector<txn_step> steps, std::vector<comparison> conditions = {}) {
+  txn transaction;
+  transaction.blocks.push_back({std::move(conditions), std::move(steps), {}});
+  return make_change_request({session_id{70'000}, 300, 299, std::move(transaction)}).command;
 }
 
-put_step step_that_puts(std::string key) {
+put_step make_put_step(std::string key) {
   put_step out;
   out.key = std::move(key);
   out.value = std::string{"value"};
   return out;
 }
 
-TEST(key_of, is_what_a_single_write_names_first) {
+TEST(key_of, returns_the_first_written_key) {
   const session_write put_one{session_id{70'000}, 300, 299, put{"fruit", "apple", {}}};
   const session_write erase_one{session_id{1}, 1, 1, erase{"fruit", {}}};
   EXPECT_EQ(key_of(make_write_request(put_one).command), "fruit");
   EXPECT_EQ(key_of(make_write_request(erase_one).command), "fruit");
-  EXPECT_EQ(key_of(change_of({step_that_puts("first"), step_that_puts("second")})), "first");
+  EXPECT_EQ(key_of(change_of({make_put_step("first"), make_put_step("second")})), "first");
 }
 
-TEST(key_of, is_empty_where_none_stands_in_front) {
+TEST(key_of, is_empty_unless_the_command_starts_with_a_write) {
   EXPECT_EQ(key_of(make_open_session()), "");
   EXPECT_EQ(key_of(make_housekeeping({})), "");
   EXPECT_EQ(key_of(change_of({erase_step{}})), "");
-  EXPECT_EQ(key_of(change_of({step_that_puts("a")}, {comparison{}})), "");
+  EXPECT_EQ(key_of(change_of({make_put_step("a")}, {comparison{}})), "");
   EXPECT_EQ(key_of(shared_bytes{}), "");
 }
 
-TEST(key_of, takes_a_command_that_was_cut_anywhere) {
-  const auto whole = change_of({step_that_puts("fruit")});
+TEST(key_of, tolerates_a_truncated_command) {
+  const auto whole = change_of({make_put_step("fruit")});
   for (std::size_t size = 0; size < whole.size(); ++size) {
     const shared_bytes cut{std::string{whole.view().substr(0, size)}};
     const std::string key{key_of(cut)};

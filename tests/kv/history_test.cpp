@@ -12,13 +12,13 @@
 namespace quorate::kv {
 namespace {
 
-store with_history() {
+store store_with_history() {
   store out;
   out.begin_history();
   return out;
 }
 
-txn steps(std::vector<txn_step> then) {
+txn txn_of(std::vector<txn_step> then) {
   txn out;
   out.blocks.push_back({{}, std::move(then), {}});
   return out;
@@ -39,15 +39,15 @@ const key_range all_keys{};
 
 // -- how it begins --------------------------------------------------------------------------------
 
-TEST(history, begins_with_revision_1_where_there_is_nothing) {
-  auto s = with_history();
+TEST(history, starts_at_revision_1_in_an_empty_store) {
+  auto s = store_with_history();
   EXPECT_EQ(s.current(), revision{1});
   EXPECT_EQ(s.apply(put{"a", "1", {}}).at, revision{2});
   s.begin_history();
   EXPECT_EQ(s.current(), revision{2});
 }
 
-TEST(history, begins_with_the_present_where_there_is_something) {
+TEST(history, starts_at_the_current_revision_in_a_non_empty_store) {
   store s;
   s.apply(put{"a", "1", {}});
   s.apply(put{"a", "2", {}});
@@ -70,7 +70,7 @@ TEST(history, begins_with_the_present_where_there_is_something) {
   EXPECT_EQ(s.events_from(), revision{4});
 }
 
-TEST(history, is_nothing_to_a_store_of_a_cluster_with_old_members) {
+TEST(history, is_not_recorded_until_it_is_started) {
   store s;
   s.apply(put{"a", "1", {}});
   s.apply(put{"a", "2", {}});
@@ -81,8 +81,8 @@ TEST(history, is_nothing_to_a_store_of_a_cluster_with_old_members) {
   EXPECT_EQ(base::encode(s).substr(0, format.size()), format);
 }
 
-TEST(history, goes_on_higher_after_a_disaster) {
-  auto s = with_history();
+TEST(history, skipping_revisions_compacts_all_history) {
+  auto s = store_with_history();
   s.apply(put{"a", "1", {}});
   s.skip_revisions(1'000);
   EXPECT_EQ(s.current(), revision{1'002});
@@ -96,7 +96,7 @@ TEST(history, goes_on_higher_after_a_disaster) {
 // -- how it ends ----------------------------------------------------------------------------------
 
 TEST(history, can_be_read_from_the_compacted_revision_on) {
-  auto s = with_history();
+  auto s = store_with_history();
   for (const auto* value : {"1", "2", "3"})
     s.apply(put{"a", value, {}});
   EXPECT_EQ(s.execute(compaction{revision{5}}).outcome, errc::future_revision);
@@ -108,8 +108,8 @@ TEST(history, can_be_read_from_the_compacted_revision_on) {
   EXPECT_EQ(s.range(query_of(all_keys, 2)).error().at, revision{3});
 }
 
-TEST(history, is_freed_piece_by_piece) {
-  auto s = with_history();
+TEST(history, is_freed_incrementally) {
+  auto s = store_with_history();
   for (int i = 0; i < 1'000; ++i)
     s.apply(put{"a", std::string(100, 'v'), {}});
   s.apply(erase{"a", {}});
@@ -124,8 +124,8 @@ TEST(history, is_freed_piece_by_piece) {
   EXPECT_LT(s.memory_bytes(), full / 100);
 }
 
-TEST(history, says_what_is_more_than_may_be_kept) {
-  auto s = with_history();
+TEST(history, computes_the_compaction_target_for_a_size_limit) {
+  auto s = store_with_history();
   for (int i = 0; i < 100; ++i)
     s.apply(put{"key", std::string(1'000, 'v'), {}});
   EXPECT_FALSE(s.compaction_target(1'000'000));
@@ -138,8 +138,8 @@ TEST(history, says_what_is_more_than_may_be_kept) {
   EXPECT_TRUE(s.compaction_target(0)) << "but the newest event stays";
 }
 
-TEST(history, has_the_limit_that_somebody_sets) {
-  auto s = with_history();
+TEST(history, stores_an_explicit_size_limit) {
+  auto s = store_with_history();
   EXPECT_FALSE(s.has_history_limit());
   EXPECT_EQ(s.history_limit_bytes(), limits::history_bytes_default);
   for (const std::uint64_t limit : {0, 1'000}) {
@@ -154,11 +154,11 @@ TEST(history, has_the_limit_that_somebody_sets) {
 
 // -- transactions ---------------------------------------------------------------------------------
 
-TEST(a_txn, sees_what_it_has_done_and_takes_one_revision) {
-  auto s = with_history();
+TEST(a_txn, reads_its_own_writes_and_uses_one_revision) {
+  auto s = store_with_history();
   s.apply(put{"b", "old", {}});
-  const auto done = s.execute(steps({step_of("a", "1"), query_of(all_keys),
-                                     erase_step{single_key("b"), true}, query_of(all_keys)}));
+  const auto done = s.execute(txn_of({step_of("a", "1"), query_of(all_keys),
+                                      erase_step{single_key("b"), true}, query_of(all_keys)}));
   ASSERT_EQ(done.outcome, errc::none);
   EXPECT_EQ(done.at_revision, revision{3});
   const auto& all = done.results.blocks.at(0).steps;
@@ -169,37 +169,38 @@ TEST(a_txn, sees_what_it_has_done_and_takes_one_revision) {
 }
 
 TEST(a_txn, that_changes_nothing_takes_no_revision) {
-  auto s = with_history();
-  EXPECT_EQ(s.execute(steps({erase_step{all_keys, false}})).at_revision, revision{1});
-  EXPECT_EQ(s.execute(steps({})).at_revision, revision{1});
-  EXPECT_TRUE(s.execute(steps({})).results.blocks.at(0).succeeded);
+  auto s = store_with_history();
+  EXPECT_EQ(s.execute(txn_of({erase_step{all_keys, false}})).at_revision, revision{1});
+  EXPECT_EQ(s.execute(txn_of({})).at_revision, revision{1});
+  EXPECT_TRUE(s.execute(txn_of({})).results.blocks.at(0).succeeded);
 }
 
-TEST(a_txn, leaves_nothing_behind_if_one_step_cant_be_taken) {
-  auto s = with_history();
+TEST(a_txn, has_no_effect_if_a_step_fails) {
+  auto s = store_with_history();
   auto keeps = step_of("gone", "");
   keeps.keep_value = true;
-  auto hangs = step_of("b", "1");
-  hangs.lease = lease_id{7};
+  auto leased_put = step_of("b", "1");
+  leased_put.lease = lease_id{7};
   const std::vector<std::pair<txn_step, errc>> impossible{
     {keeps, errc::key_absent},
-    {hangs, errc::lease_unknown},
+    {leased_put, errc::lease_unknown},
     {query_of(all_keys, 9), errc::future_revision}};
   for (const auto& [step, why] : impossible) {
-    EXPECT_EQ(s.execute(steps({step_of("a", "1"), step})).outcome, why);
+    EXPECT_EQ(s.execute(txn_of({step_of("a", "1"), step})).outcome, why);
     EXPECT_EQ(s.size(), 0u);
   }
 }
 
-TEST(a_txn, looks_at_all_comparisons_before_its_first_step) {
-  auto s = with_history();
-  txn what;
-  what.blocks.resize(2);
-  what.blocks[0].then = {step_of("a", "1"), block_step{1}};
-  what.blocks[1].conditions = {{single_key("a"), compare_target::version, relation::equal, 0, {}}};
-  what.blocks[1].then = {step_of("b", "inner")};
-  ASSERT_TRUE(check_txn(what));
-  const auto done = s.execute(what);
+TEST(a_txn, evaluates_all_comparisons_before_its_first_step) {
+  auto s = store_with_history();
+  txn transaction;
+  transaction.blocks.resize(2);
+  transaction.blocks[0].then = {step_of("a", "1"), block_step{1}};
+  transaction.blocks[1].conditions = {
+    {single_key("a"), compare_target::version, relation::equal, 0, {}}};
+  transaction.blocks[1].then = {step_of("b", "inner")};
+  ASSERT_TRUE(check_txn(transaction));
+  const auto done = s.execute(transaction);
   ASSERT_EQ(done.results.blocks.size(), 2u);
   EXPECT_EQ(std::get<block_step>(done.results.blocks[0].steps.at(1)).block, 1u);
   EXPECT_TRUE(done.results.blocks[1].succeeded);
@@ -207,32 +208,32 @@ TEST(a_txn, looks_at_all_comparisons_before_its_first_step) {
 }
 
 TEST(a_comparison, of_a_missing_key_counts_as_zero_and_has_no_value) {
-  auto s = with_history();
-  const auto holds = [&](compare_target what, relation how, std::uint64_t number,
+  auto s = store_with_history();
+  const auto holds = [&](compare_target field, relation op, std::uint64_t number,
                          const char* value) {
-    txn asked;
-    asked.blocks.push_back({{{single_key("none"), what, how, number, value}}, {}, {}});
-    return s.read(asked)->blocks.at(0).succeeded;
+    txn transaction;
+    transaction.blocks.push_back({{{single_key("none"), field, op, number, value}}, {}, {}});
+    return s.read(transaction)->blocks.at(0).succeeded;
   };
-  for (const auto what : {compare_target::version, compare_target::created,
-                          compare_target::modified, compare_target::lease}) {
-    EXPECT_TRUE(holds(what, relation::equal, 0, ""));
-    EXPECT_TRUE(holds(what, relation::less, 1, ""));
-    EXPECT_FALSE(holds(what, relation::unequal, 0, ""));
+  for (const auto field : {compare_target::version, compare_target::created,
+                           compare_target::modified, compare_target::lease}) {
+    EXPECT_TRUE(holds(field, relation::equal, 0, ""));
+    EXPECT_TRUE(holds(field, relation::less, 1, ""));
+    EXPECT_FALSE(holds(field, relation::unequal, 0, ""));
   }
   EXPECT_FALSE(holds(compare_target::value, relation::equal, 0, ""));
   EXPECT_FALSE(holds(compare_target::value, relation::unequal, 0, "x"));
 }
 
 TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
-  auto s = with_history();
+  auto s = store_with_history();
   s.apply(put{"a1", "x", {}});
   s.apply(put{"a2", "y", {}});
   const auto holds = [&](const char* value) {
-    txn asked;
-    asked.blocks.push_back(
+    txn transaction;
+    transaction.blocks.push_back(
       {{{{"a", "b"}, compare_target::value, relation::less, 0, value}}, {}, {}});
-    return s.read(asked)->blocks.at(0).succeeded;
+    return s.read(transaction)->blocks.at(0).succeeded;
   };
   EXPECT_TRUE(holds("z"));
   EXPECT_FALSE(holds("y"));
@@ -240,7 +241,7 @@ TEST(a_comparison, of_a_range_holds_for_each_of_its_keys) {
 
 TEST(a_txn, changes_a_key_once_at_most) {
   const auto twice = [](std::vector<txn_step> then) {
-    const auto fits = check_txn(steps(std::move(then)));
+    const auto fits = check_txn(txn_of(std::move(then)));
     return !fits && fits.error().code == errc::duplicate_key;
   };
   EXPECT_TRUE(twice({step_of("a", "1"), step_of("a", "2")}));
@@ -264,40 +265,40 @@ TEST(a_txn, changes_a_key_once_at_most) {
 }
 
 TEST(a_txn, has_blocks_that_form_a_tree) {
-  txn what;
-  EXPECT_FALSE(check_txn(what));
-  what.blocks.resize(2);
-  EXPECT_FALSE(check_txn(what)) << "nothing names the second one";
-  what.blocks[0].then = {block_step{1}, block_step{1}};
-  EXPECT_FALSE(check_txn(what));
-  what.blocks[0].then = {block_step{1}};
-  EXPECT_TRUE(check_txn(what));
-  what.blocks[1].then = {block_step{0}};
-  EXPECT_FALSE(check_txn(what));
+  txn transaction;
+  EXPECT_FALSE(check_txn(transaction));
+  transaction.blocks.resize(2);
+  EXPECT_FALSE(check_txn(transaction)) << "nothing names the second one";
+  transaction.blocks[0].then = {block_step{1}, block_step{1}};
+  EXPECT_FALSE(check_txn(transaction));
+  transaction.blocks[0].then = {block_step{1}};
+  EXPECT_TRUE(check_txn(transaction));
+  transaction.blocks[1].then = {block_step{0}};
+  EXPECT_FALSE(check_txn(transaction));
 }
 
-TEST(a_txn, has_128_steps_at_most_with_those_of_the_blocks_around) {
-  txn what;
-  what.blocks.resize(2);
-  what.blocks[0].then = std::vector<txn_step>(100, query_of(all_keys));
-  what.blocks[0].then.emplace_back(block_step{1});
-  what.blocks[1].otherwise = std::vector<txn_step>(27, query_of(all_keys));
-  EXPECT_TRUE(check_txn(what));
-  what.blocks[1].otherwise.emplace_back(query_of(all_keys));
-  EXPECT_EQ(check_txn(what).error().code, errc::invalid_argument);
+TEST(a_txn, has_at_most_128_steps_including_enclosing_blocks) {
+  txn transaction;
+  transaction.blocks.resize(2);
+  transaction.blocks[0].then = std::vector<txn_step>(100, query_of(all_keys));
+  transaction.blocks[0].then.emplace_back(block_step{1});
+  transaction.blocks[1].otherwise = std::vector<txn_step>(27, query_of(all_keys));
+  EXPECT_TRUE(check_txn(transaction));
+  transaction.blocks[1].otherwise.emplace_back(query_of(all_keys));
+  EXPECT_EQ(check_txn(transaction).error().code, errc::invalid_argument);
 }
 
 // -- leases ---------------------------------------------------------------------------------------
 
-TEST(a_lease, takes_only_what_hangs_on_it) {
-  auto s = with_history();
+TEST(a_lease, deletes_only_its_attached_keys_when_revoked) {
+  auto s = store_with_history();
   for (std::uint64_t id : {1, 2})
     ASSERT_EQ(s.execute(lease_grant{lease_id{id}, 10'000}).ttl_ms, 10'000u);
   EXPECT_EQ(s.execute(lease_grant{lease_id{1}, 10'000}).outcome, errc::lease_exists);
   const auto put_with = [&](const char* key, std::uint64_t lease) {
-    auto what = step_of(key, "v");
-    what.lease = lease_id{lease};
-    ASSERT_EQ(s.execute(steps({what})).outcome, errc::none);
+    auto step = step_of(key, "v");
+    step.lease = lease_id{lease};
+    ASSERT_EQ(s.execute(txn_of({step})).outcome, errc::none);
   };
   for (const auto* key : {"detached", "erased", "moved", "stays"})
     put_with(key, 1);
@@ -312,7 +313,7 @@ TEST(a_lease, takes_only_what_hangs_on_it) {
   EXPECT_EQ(s.execute(lease_revocation{lease_id{1}}).outcome, errc::lease_unknown);
 }
 
-TEST(an_erasure, of_any_size_is_done_in_steps_unless_the_transaction_does_more) {
+TEST(a_large_range_deletion, runs_incrementally_if_it_is_the_only_step) {
   store s;
   s.begin_history();
   for (std::size_t i = 0; i <= limits::keys_per_change_max; ++i)

@@ -25,71 +25,72 @@ class naive_store {
 public:
   using table = std::map<std::string, record>;
 
-  naive_store() : at_{{}, {}} { // Revision 1 is the empty store.
+  naive_store() : tables_{{}, {}} { // Revision 1 is the empty store.
     // nop
   }
 
   std::uint64_t current() const {
-    return at_.size() - 1;
+    return tables_.size() - 1;
   }
-  const table& at(std::uint64_t revision) const {
-    return at_[revision == 0 ? current() : revision];
+  const table& at_revision(std::uint64_t revision) const {
+    return tables_[revision == 0 ? current() : revision];
   }
 
   /// What is written together: one revision, if anything changes.
   class change {
   public:
-    explicit change(naive_store& of) : of_(of), now_(of.at(0)) {
+    explicit change(naive_store& model) : store_(model), content_(model.at_revision(0)) {
       // nop
     }
     void put(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
-      auto& x = now_[key];
-      const revision next{of_.current() + 1};
-      x.created = x.version == 0 ? next : x.created;
-      x.key = key;
-      x.value = value;
-      x.modified = next;
-      ++x.version;
-      x.lease = lease_id{lease};
+      auto& item = content_[key];
+      const revision next{store_.current() + 1};
+      item.created = item.version == 0 ? next : item.created;
+      item.key = key;
+      item.value = value;
+      item.modified = next;
+      ++item.version;
+      item.lease = lease_id{lease};
       changed_ = true;
     }
     void erase(const key_range& keys) {
-      for (auto it = now_.begin(); it != now_.end();) {
-        const bool goes = in_range(keys, it->first);
-        changed_ |= goes;
-        it = goes ? now_.erase(it) : std::next(it);
+      for (auto it = content_.begin(); it != content_.end();) {
+        const bool matches = in_range(keys, it->first);
+        changed_ |= matches;
+        it = matches ? content_.erase(it) : std::next(it);
       }
     }
-    const table& now() const {
-      return now_;
+    const table& content() const {
+      return content_;
     }
     ~change() {
       if (changed_)
-        of_.at_.push_back(std::move(now_));
+        store_.tables_.push_back(std::move(content_));
     }
     change(const change&) = delete;
     change& operator=(const change&) = delete;
 
   private:
-    naive_store& of_;
-    table now_;
+    naive_store& store_;
+    table content_;
     bool changed_ = false;
   };
 
 private:
-  std::vector<table> at_; ///< By revision.
+  std::vector<table> tables_; ///< By revision.
 };
 
 /// The records that a query has to find, without limits on bytes.
-inline std::vector<record> found_in(const naive_store::table& in_table, const range_query& what) {
+inline std::vector<record> expected_records(const naive_store::table& in_table,
+                                            const range_query& query) {
   std::vector<record> out;
   for (const auto& [key, x] : in_table)
-    if (in_range(what.keys, key) && x.modified >= what.modified_min
-        && (!what.modified_max || x.modified <= what.modified_max) && x.created >= what.created_min
-        && (!what.created_max || x.created <= what.created_max))
+    if (in_range(query.keys, key) && x.modified >= query.modified_min
+        && (!query.modified_max || x.modified <= query.modified_max)
+        && x.created >= query.created_min && (!query.created_max || x.created <= query.created_max))
       out.push_back(x);
   const auto before = [&](const record& a, const record& b) {
-    switch (what.sort_by) {
+    switch (query.sort_by) {
     case ordering::version:
       return a.version < b.version;
     case ordering::created:
@@ -104,12 +105,12 @@ inline std::vector<record> found_in(const naive_store::table& in_table, const ra
     return a.key < b.key;
   };
   std::stable_sort(out.begin(), out.end(), [&](const record& a, const record& b) {
-    return what.descending ? before(b, a) : before(a, b);
+    return query.descending ? before(b, a) : before(a, b);
   });
-  if (what.limit != 0 && what.limit < out.size())
-    out.resize(what.limit);
+  if (query.limit != 0 && query.limit < out.size())
+    out.resize(query.limit);
   for (auto& x : out)
-    if (what.keys_only)
+    if (query.keys_only)
       x.value = {};
   return out;
 }

@@ -21,7 +21,7 @@ std::string letters_of(std::size_t size) {
   return out;
 }
 
-TEST(a_stored_value, outlives_what_it_was_made_of) {
+TEST(a_stored_value, outlives_its_source_bytes) {
   for (const auto size : stored_sizes) {
     const stored_value taken{shared_bytes{letters_of(size)}};
     const auto copied = stored_value::copy_of(letters_of(size));
@@ -32,7 +32,7 @@ TEST(a_stored_value, outlives_what_it_was_made_of) {
   }
 }
 
-TEST(a_stored_value, takes_the_place_of_one_of_any_size) {
+TEST(a_stored_value, is_assignable_across_all_sizes) {
   for (const auto before : stored_sizes)
     for (const auto size : stored_sizes) {
       auto next = stored_value::copy_of(letters_of(size));
@@ -45,7 +45,7 @@ TEST(a_stored_value, takes_the_place_of_one_of_any_size) {
     }
 }
 
-TEST(a_stored_value, keeps_a_command_only_if_it_is_long) {
+TEST(a_stored_value, shares_the_command_buffer_only_if_long) {
   const shared_bytes command{letters_of(2 * stored_value::copied_max)};
   for (const auto size : stored_sizes) {
     const stored_value part{command.share(command.view().substr(0, size))};

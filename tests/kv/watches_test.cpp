@@ -17,7 +17,7 @@
 namespace quorate::kv {
 namespace {
 
-constexpr watcher_id me{1};
+constexpr watcher_id test_watcher{1};
 
 watch_begin watch_of(std::uint64_t id, key_range keys, std::uint64_t from) {
   watch_begin out;
@@ -33,374 +33,377 @@ using change = std::tuple<std::uint64_t, std::string, std::string>; ///< When, k
 class watched_store : public testing::Test {
 public:
   watched_store() {
-    s.begin_history();
+    kv_store.begin_history();
   }
 
   void write(const std::string& key, const std::string& value) {
     if (value == "-") {
-      if (!s.get(key).value)
+      if (!kv_store.get(key).value)
         return;
-      s.apply(erase{key, {}});
+      kv_store.apply(erase{key, {}});
     } else {
-      s.apply(kv::put{key, value, {}});
+      kv_store.apply(kv::put{key, value, {}});
     }
-    all.emplace_back(s.current().value, key, value);
+    all_changes.emplace_back(kv_store.current().value, key, value);
   }
 
-  void look() {
-    w.scan(s);
-    s.pin_events(w.size() > 0);
-    for (auto& x : w.take_updates()) {
+  void scan_and_deliver() {
+    registry.scan(kv_store);
+    kv_store.pin_events(registry.size() > 0);
+    for (auto& x : registry.take_updates()) {
       if (auto* batch = std::get_if<watch_batch>(&x.update))
-        hear(*batch);
+        receive_batch(*batch);
       else if (auto* over = std::get_if<watch_ended>(&x.update))
-        ended[over->id.value] = over->reason.code;
+        end_reasons[over->id.value] = over->reason.code;
     }
   }
 
-  void hear(const watch_batch& x) {
-    EXPECT_FALSE(under_way[x.id.value]) << "one batch at a time";
-    under_way[x.id.value] = true;
-    told[x.id.value] = std::max(told[x.id.value], x.next.value);
-    for (const auto& each : x.events)
-      heard[x.id.value].emplace_back(each.current.modified.value, each.current.key,
-                                     each.erased ? "-" : std::string{each.current.value.view()});
+  void receive_batch(const watch_batch& batch) {
+    EXPECT_FALSE(in_flight[batch.id.value]) << "one batch at a time";
+    in_flight[batch.id.value] = true;
+    reported_next[batch.id.value] = std::max(reported_next[batch.id.value], batch.next.value);
+    for (const auto& each : batch.events)
+      received[batch.id.value].emplace_back(each.current.modified.value, each.current.key,
+                                            each.erased ? "-"
+                                                        : std::string{each.current.value.view()});
   }
 
-  void take(std::uint64_t id) {
-    under_way[id] = false;
-    w.acknowledge(me, watch_id{id});
+  void acknowledge(std::uint64_t id) {
+    in_flight[id] = false;
+    registry.acknowledge(test_watcher, watch_id{id});
   }
 
   std::vector<change> expected(const key_range& keys, std::uint64_t from) const {
     std::vector<change> out;
-    for (const auto& x : all)
+    for (const auto& x : all_changes)
       if (std::get<0>(x) >= from && in_range(keys, std::get<1>(x)))
         out.push_back(x);
     return out;
   }
 
-  store s;
-  watches w;
-  std::vector<change> all;
-  std::map<std::uint64_t, std::vector<change>> heard;
-  std::map<std::uint64_t, bool> under_way;
-  std::map<std::uint64_t, errc> ended;
-  std::map<std::uint64_t, std::uint64_t> told; ///< Behind what it has looked at, by its own word.
+  store kv_store;
+  watches registry;
+  std::vector<change> all_changes;
+  std::map<std::uint64_t, std::vector<change>> received;
+  std::map<std::uint64_t, bool> in_flight;
+  std::map<std::uint64_t, errc> end_reasons;
+  std::map<std::uint64_t, std::uint64_t> reported_next; ///< Behind what it has looked at, by its
+                                                        ///< own word.
 };
 
-TEST_F(watched_store, tells_what_is_written_after_a_watch_has_begun) {
+TEST_F(watched_store, delivers_writes_made_after_the_watch_started) {
   write("a", "old");
-  w.start(me, watch_of(1, single_key("a"), s.current().value + 1), s);
+  registry.start(test_watcher, watch_of(1, single_key("a"), kv_store.current().value + 1),
+                 kv_store);
   write("a", "1");
   write("b", "1");
   write("a", "-");
-  look();
-  EXPECT_EQ(heard[1], (std::vector<change>{{3, "a", "1"}, {5, "a", "-"}}));
+  scan_and_deliver();
+  EXPECT_EQ(received[1], (std::vector<change>{{3, "a", "1"}, {5, "a", "-"}}));
 }
 
-TEST_F(watched_store, tells_a_slow_watch_from_the_history_what_it_missed) {
-  w.start(me, watch_of(1, prefix_range("a"), 2), s);
-  w.start(me, watch_of(2, single_key("b"), 2), s);
+TEST_F(watched_store, catches_up_a_slow_watch_from_the_history) {
+  registry.start(test_watcher, watch_of(1, prefix_range("a"), 2), kv_store);
+  registry.start(test_watcher, watch_of(2, single_key("b"), 2), kv_store);
   write("a1", "1");
   write("b", "1");
-  look();
+  scan_and_deliver();
   for (int i = 0; i < 100; ++i) {
     write("a" + std::to_string(i % 7), std::to_string(i));
     write("b", std::to_string(i));
-    look();
+    scan_and_deliver();
   }
-  EXPECT_EQ(heard[1].size(), 1u);
-  take(1);
-  take(2);
-  look();
-  EXPECT_EQ(heard[1], expected(prefix_range("a"), 0));
-  EXPECT_EQ(heard[2], expected(single_key("b"), 0));
+  EXPECT_EQ(received[1].size(), 1u);
+  acknowledge(1);
+  acknowledge(2);
+  scan_and_deliver();
+  EXPECT_EQ(received[1], expected(prefix_range("a"), 0));
+  EXPECT_EQ(received[2], expected(single_key("b"), 0));
 }
 
-TEST_F(watched_store, tells_one_who_is_up_to_date_what_is_compacted_at_once) {
-  w.start(me, watch_of(1, single_key("a"), 2), s);
-  look();
+TEST_F(watched_store, delivers_compacted_events_to_an_up_to_date_watch) {
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
+  scan_and_deliver();
   write("a", "1");
-  s.execute(compaction{s.current()});
+  kv_store.execute(compaction{kv_store.current()});
   write("a", "2");
-  s.execute(compaction{s.current()});
-  while (s.free_compacted(10)) {
+  kv_store.execute(compaction{kv_store.current()});
+  while (kv_store.free_compacted(10)) {
     // All that it may.
   }
-  look();
-  EXPECT_EQ(heard[1], expected(single_key("a"), 0));
+  scan_and_deliver();
+  EXPECT_EQ(received[1], expected(single_key("a"), 0));
 }
 
-TEST_F(watched_store, says_where_history_begins_to_those_who_are_too_late) {
-  w.start(me, watch_of(1, single_key("a"), 2), s);
+TEST_F(watched_store, reports_the_oldest_revision_to_a_compacted_watch) {
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
   write("a", "1");
-  look();
+  scan_and_deliver();
   write("a", "2"); // One batch is under way, so this is missed.
-  look();
+  scan_and_deliver();
   write("a", "3");
-  s.execute(compaction{s.current()});
-  take(1);
-  w.scan(s);
-  const auto news = w.take_updates();
-  ASSERT_EQ(news.size(), 1u);
-  const auto& over = std::get<watch_ended>(news[0].update);
+  kv_store.execute(compaction{kv_store.current()});
+  acknowledge(1);
+  registry.scan(kv_store);
+  const auto updates = registry.take_updates();
+  ASSERT_EQ(updates.size(), 1u);
+  const auto& over = std::get<watch_ended>(updates[0].update);
   EXPECT_EQ(over.reason.code, errc::compacted);
-  EXPECT_EQ(over.at_revision, s.current());
-  w.start(me, watch_of(2, single_key("a"), 3), s);
-  w.start(me, watch_of(3, single_key("a"), over.at_revision.value), s);
-  look();
-  EXPECT_EQ(ended[2], errc::compacted);
-  EXPECT_EQ(heard[3], (std::vector<change>{{4, "a", "3"}}));
+  EXPECT_EQ(over.at_revision, kv_store.current());
+  registry.start(test_watcher, watch_of(2, single_key("a"), 3), kv_store);
+  registry.start(test_watcher, watch_of(3, single_key("a"), over.at_revision.value), kv_store);
+  scan_and_deliver();
+  EXPECT_EQ(end_reasons[2], errc::compacted);
+  EXPECT_EQ(received[3], (std::vector<change>{{4, "a", "3"}}));
 }
 
-TEST_F(watched_store, cuts_a_large_revision_into_batches_without_gap_or_repeat) {
-  txn what;
-  what.blocks.emplace_back();
+TEST_F(watched_store, splits_a_large_revision_without_gaps_or_duplicates) {
+  txn transaction;
+  transaction.blocks.emplace_back();
   const std::string large(100'000, 'v');
   for (int i = 0; i < 50; ++i)
-    what.blocks[0].then.emplace_back(
+    transaction.blocks[0].then.emplace_back(
       put_step{"k" + std::to_string(100 + i), large, {}, false, false, false});
-  w.start(me, watch_of(1, prefix_range("k"), 2), s);
-  s.execute(what);
-  look();
-  const auto first = heard[1].size();
+  registry.start(test_watcher, watch_of(1, prefix_range("k"), 2), kv_store);
+  kv_store.execute(transaction);
+  scan_and_deliver();
+  const auto first = received[1].size();
   EXPECT_LT(first, 20u);
   for (int i = 0; i < 10; ++i) {
-    take(1);
-    look();
+    acknowledge(1);
+    scan_and_deliver();
   }
-  ASSERT_EQ(heard[1].size(), 50u);
+  ASSERT_EQ(received[1].size(), 50u);
   for (int i = 0; i < 50; ++i)
-    EXPECT_EQ(std::get<1>(heard[1][static_cast<std::size_t>(i)]), "k" + std::to_string(100 + i));
+    EXPECT_EQ(std::get<1>(received[1][static_cast<std::size_t>(i)]), "k" + std::to_string(100 + i));
 }
 
-TEST_F(watched_store, gives_others_the_room_of_a_watch_that_ends_with_its_batch_under_way) {
+TEST_F(watched_store, releases_the_in_flight_bytes_of_a_cancelled_watch) {
   constexpr std::uint64_t count = limits::watcher_bytes_max / limits::value_bytes_max;
   for (std::uint64_t id = 1; id <= count + 1; ++id)
-    w.start(me, watch_of(id, single_key("a"), 2), s);
+    registry.start(test_watcher, watch_of(id, single_key("a"), 2), kv_store);
   write("a", std::string(limits::value_bytes_max, 'x'));
-  look();
-  ASSERT_EQ(heard.size(), count);
-  w.cancel(me, watch_id{heard.begin()->first});
-  look();
-  EXPECT_EQ(heard.size(), count + 1);
+  scan_and_deliver();
+  ASSERT_EQ(received.size(), count);
+  registry.cancel(test_watcher, watch_id{received.begin()->first});
+  scan_and_deliver();
+  EXPECT_EQ(received.size(), count + 1);
 }
 
-TEST_F(watched_store, marks_how_far_all_have_come_but_those_who_are_late) {
-  w.start(me, watch_of(1, single_key("a"), 2), s);
-  w.start(me, watch_of(2, single_key("b"), 2), s);
+TEST_F(watched_store, excludes_lagging_watches_from_progress_notifications) {
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
+  registry.start(test_watcher, watch_of(2, single_key("b"), 2), kv_store);
   write("a", "1");
-  look();
+  scan_and_deliver();
   write("a", "2");
-  look();
-  w.notify_progress();
-  const auto news = w.take_updates();
-  ASSERT_EQ(news.size(), 1u);
-  const auto& mark = std::get<watch_mark>(news[0].update);
-  EXPECT_EQ(mark.next.value, s.current().value + 1);
+  scan_and_deliver();
+  registry.notify_progress();
+  const auto updates = registry.take_updates();
+  ASSERT_EQ(updates.size(), 1u);
+  const auto& mark = std::get<watch_mark>(updates[0].update);
+  EXPECT_EQ(mark.next.value, kv_store.current().value + 1);
   EXPECT_EQ(mark.lagging, std::vector<watch_id>{watch_id{1}});
-  w.notify_progress();
-  EXPECT_TRUE(w.take_updates().empty()) << "nothing is new";
+  registry.notify_progress();
+  EXPECT_TRUE(registry.take_updates().empty()) << "nothing is new";
 }
 
-TEST_F(watched_store, says_that_a_quiet_watch_has_come_so_far) {
-  w.start(me, watch_of(1, single_key("a"), 2), s);
-  w.request_progress(me, watch_id{1}, revision{3});
+TEST_F(watched_store, reports_requested_progress_of_an_idle_watch) {
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
+  registry.request_progress(test_watcher, watch_id{1}, revision{3});
   write("b", "1");
-  look();
-  EXPECT_FALSE(under_way[1]) << "the store hasn't";
+  scan_and_deliver();
+  EXPECT_FALSE(in_flight[1]) << "the store hasn't";
   write("b", "2");
-  look();
-  EXPECT_TRUE(under_way[1] && heard[1].empty());
-  take(1);
-  look();
-  EXPECT_FALSE(under_way[1]) << "it is said once";
-  w.request_progress(me, watch_id{1}, revision{2});
-  look();
-  EXPECT_TRUE(under_way[1]) << "it had come so far before";
+  scan_and_deliver();
+  EXPECT_TRUE(in_flight[1] && received[1].empty());
+  acknowledge(1);
+  scan_and_deliver();
+  EXPECT_FALSE(in_flight[1]) << "it is said once";
+  registry.request_progress(test_watcher, watch_id{1}, revision{2});
+  scan_and_deliver();
+  EXPECT_TRUE(in_flight[1]) << "it had come so far before";
 }
 
-TEST_F(watched_store, says_that_a_slow_watch_has_come_so_far_when_it_has) {
-  w.start(me, watch_of(1, single_key("a"), 2), s);
+TEST_F(watched_store, reports_progress_of_a_slow_watch_after_it_catches_up) {
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
   write("a", "1");
-  look();
+  scan_and_deliver();
   write("a", "2");
   write("b", "1");
-  look();
-  w.request_progress(me, watch_id{1}, s.current());
-  look();
-  EXPECT_EQ(heard[1].size(), 1u);
-  take(1);
-  look();
-  EXPECT_EQ(heard[1].size(), 2u);
-  take(1);
-  look();
-  EXPECT_FALSE(under_way[1]) << "the last batch has said it";
+  scan_and_deliver();
+  registry.request_progress(test_watcher, watch_id{1}, kv_store.current());
+  scan_and_deliver();
+  EXPECT_EQ(received[1].size(), 1u);
+  acknowledge(1);
+  scan_and_deliver();
+  EXPECT_EQ(received[1].size(), 2u);
+  acknowledge(1);
+  scan_and_deliver();
+  EXPECT_FALSE(in_flight[1]) << "the last batch has said it";
 }
 
-TEST_F(watched_store, goes_on_behind_a_snapshot) {
-  w.start(me, watch_of(1, prefix_range(""), 2), s);
+TEST_F(watched_store, resumes_watches_after_a_snapshot_is_installed) {
+  registry.start(test_watcher, watch_of(1, prefix_range(""), 2), kv_store);
   write("a", "1");
-  look();
-  take(1);
+  scan_and_deliver();
+  acknowledge(1);
   write("b", "2");
-  auto other = store::load(base::encode(s)).value();
-  s = std::move(other);
+  auto other = store::load(base::encode(kv_store)).value();
+  kv_store = std::move(other);
   write("c", "3");
-  look();
-  EXPECT_EQ(heard[1], expected(prefix_range(""), 0));
-  take(1);
+  scan_and_deliver();
+  EXPECT_EQ(received[1], expected(prefix_range(""), 0));
+  acknowledge(1);
   write("d", "4");
   write("e", "5");
-  s.execute(compaction{s.current()});
-  s = store::load(base::encode(s)).value();
-  look();
-  EXPECT_EQ(ended[1], errc::compacted);
+  kv_store.execute(compaction{kv_store.current()});
+  kv_store = store::load(base::encode(kv_store)).value();
+  scan_and_deliver();
+  EXPECT_EQ(end_reasons[1], errc::compacted);
 }
 
 /// Its node has dropped its log, and gets it again.
-TEST_F(watched_store, tells_what_another_one_had_that_went_further) {
+TEST_F(watched_store, delivers_events_after_a_reset_to_a_lower_revision) {
   for (const auto* value : {"1", "2", "3"})
     write("a", value);
-  look();
-  s = store{};
-  s.begin_history();
-  all.clear();
-  w.start(me, watch_of(1, single_key("a"), 2), s);
-  look();
+  scan_and_deliver();
+  kv_store = store{};
+  kv_store.begin_history();
+  all_changes.clear();
+  registry.start(test_watcher, watch_of(1, single_key("a"), 2), kv_store);
+  scan_and_deliver();
   write("a", "4");
-  look();
-  EXPECT_EQ(heard[1], expected(single_key("a"), 2));
-  EXPECT_EQ(heard[1].size(), 1U);
+  scan_and_deliver();
+  EXPECT_EQ(received[1], expected(single_key("a"), 2));
+  EXPECT_EQ(received[1].size(), 1U);
 }
 
 /// Its node asks the leader first how far the store has come.
-class awaited_watches : public watched_store {
+class pending_watches : public watched_store {
 public:
-  pending_watch await(std::uint64_t from) {
-    return w.add_pending(me, watch_of(1, single_key("a"), from)).value();
+  pending_watch add_pending(std::uint64_t from) {
+    return registry.add_pending(test_watcher, watch_of(1, single_key("a"), from)).value();
   }
 };
 
-TEST_F(awaited_watches, end_before_they_have_begun_and_make_room_for_the_next) {
-  const auto first = await(2);
-  w.cancel(me, watch_id{1});
-  const auto second = await(2);
-  w.start(first, s);
-  EXPECT_EQ(w.size(), 0U) << "it has ended";
-  w.refuse(first, make_error(errc::no_leader));
-  w.start(second, s);
+TEST_F(pending_watches, can_be_cancelled_and_their_id_reused) {
+  const auto first = add_pending(2);
+  registry.cancel(test_watcher, watch_id{1});
+  const auto second = add_pending(2);
+  registry.start(first, kv_store);
+  EXPECT_EQ(registry.size(), 0U) << "it has ended";
+  registry.refuse(first, make_error(errc::no_leader));
+  registry.start(second, kv_store);
   write("a", "1");
-  look();
-  EXPECT_TRUE(ended.empty());
-  EXPECT_EQ(heard[1], expected(single_key("a"), 2));
+  scan_and_deliver();
+  EXPECT_TRUE(end_reasons.empty());
+  EXPECT_EQ(received[1], expected(single_key("a"), 2));
 }
 
-TEST_F(awaited_watches, see_what_is_written_after_they_have_begun) {
-  const auto waits = await(0);
+TEST_F(pending_watches, receive_only_writes_made_after_they_start) {
+  const auto pending = add_pending(0);
   write("a", "early");
-  w.request_progress(me, watch_id{1}, revision{4});
-  w.start(waits, s);
+  registry.request_progress(test_watcher, watch_id{1}, revision{4});
+  registry.start(pending, kv_store);
   write("a", "1");
-  look();
-  EXPECT_EQ(heard[1], expected(single_key("a"), 3));
-  take(1);
+  scan_and_deliver();
+  EXPECT_EQ(received[1], expected(single_key("a"), 3));
+  acknowledge(1);
   write("b", "1");
-  look();
-  EXPECT_EQ(told[1], 5U) << "it was asked before it had begun";
+  scan_and_deliver();
+  EXPECT_EQ(reported_next[1], 5U) << "it was asked before it had begun";
 }
 
-TEST_F(awaited_watches, hear_that_their_node_is_cut_off_or_that_their_id_is_taken) {
-  const auto waits = await(2);
-  EXPECT_FALSE(w.add_pending(me, watch_of(1, single_key("b"), 2)));
-  look();
-  EXPECT_EQ(ended[1], errc::invalid_argument);
-  w.cancel_all(make_error(errc::no_leader));
-  look();
-  EXPECT_EQ(ended[1], errc::no_leader);
-  w.start(waits, s);
-  EXPECT_EQ(w.size(), 0U);
+TEST_F(pending_watches, fail_on_leader_loss_or_a_duplicate_id) {
+  const auto pending = add_pending(2);
+  EXPECT_FALSE(registry.add_pending(test_watcher, watch_of(1, single_key("b"), 2)));
+  scan_and_deliver();
+  EXPECT_EQ(end_reasons[1], errc::invalid_argument);
+  registry.cancel_all(make_error(errc::no_leader));
+  scan_and_deliver();
+  EXPECT_EQ(end_reasons[1], errc::no_leader);
+  registry.start(pending, kv_store);
+  EXPECT_EQ(registry.size(), 0U);
 }
 
-TEST_F(watched_store, has_nothing_left_to_do_for_watches_that_have_ended) {
+TEST_F(watched_store, has_no_work_after_all_watches_are_cancelled) {
   write("a", "1");
-  w.start(me, watch_of(1, single_key("a"), 1), s);
-  EXPECT_TRUE(w.has_work()) << "it reads the history first";
-  w.cancel_all(make_error(errc::no_leader));
-  w.take_updates();
-  EXPECT_FALSE(w.has_work()) << "a node without a log would never look, and never rest";
+  registry.start(test_watcher, watch_of(1, single_key("a"), 1), kv_store);
+  EXPECT_TRUE(registry.has_work()) << "it reads the history first";
+  registry.cancel_all(make_error(errc::no_leader));
+  registry.take_updates();
+  EXPECT_FALSE(registry.has_work()) << "a node without a log would never look, and never rest";
 }
 
-TEST_F(awaited_watches, go_with_their_watcher) {
-  const auto waits = await(2);
-  w.remove_watcher(me);
-  w.start(waits, s);
-  look();
-  EXPECT_EQ(w.size(), 0U);
+TEST_F(pending_watches, are_removed_with_their_watcher) {
+  const auto pending = add_pending(2);
+  registry.remove_watcher(test_watcher);
+  registry.start(pending, kv_store);
+  scan_and_deliver();
+  EXPECT_EQ(registry.size(), 0U);
 }
 
-TEST_F(watched_store, has_no_gap_and_no_repeat_whatever_comes_between) {
+TEST_F(watched_store, has_no_gaps_or_duplicates_under_random_operations) {
   const std::vector<key_range> ranges{single_key("a"),    single_key("b"), prefix_range("a"),
                                       prefix_range(""),   {"ab", "b"},     {"aa", ""},
                                       prefix_range("bb"), {"b", "a"}};
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    base::random draw{seed};
-    s = store{};
-    s.begin_history();
-    w = watches{};
-    all.clear();
-    heard.clear();
-    under_way.clear();
-    ended.clear();
-    told.clear();
+    base::random rng{seed};
+    kv_store = store{};
+    kv_store.begin_history();
+    registry = watches{};
+    all_changes.clear();
+    received.clear();
+    in_flight.clear();
+    end_reasons.clear();
+    reported_next.clear();
     std::map<std::uint64_t, std::pair<std::size_t, std::uint64_t>> began;
-    std::map<std::uint64_t, std::uint64_t> asked;
+    std::map<std::uint64_t, std::uint64_t> requested;
     std::uint64_t next_id = 0;
     for (int i = 0; i < 300; ++i) {
-      const auto dice = draw.below(20);
+      const auto dice = rng.below(20);
       if (dice < 10) {
-        write(std::string(draw.between(1, 2), static_cast<char>('a' + draw.below(2))),
-              draw.chance(30) ? "-" : std::to_string(i));
+        write(std::string(rng.between(1, 2), static_cast<char>('a' + rng.below(2))),
+              rng.chance(30) ? "-" : std::to_string(i));
       } else if (dice < 12) {
-        const auto range = draw.below(ranges.size());
-        const auto from = draw.between(s.events_from().value, s.current().value + 2);
-        w.start(me, watch_of(++next_id, ranges[range], from), s);
+        const auto range = rng.below(ranges.size());
+        const auto from = rng.between(kv_store.events_from().value, kv_store.current().value + 2);
+        registry.start(test_watcher, watch_of(++next_id, ranges[range], from), kv_store);
         began[next_id] = {range, from};
       } else if (dice < 15 && next_id > 0) {
-        if (const auto id = draw.between(1, next_id); under_way[id])
-          take(id);
+        if (const auto id = rng.between(1, next_id); in_flight[id])
+          acknowledge(id);
       } else if (dice == 17 && next_id > 0) {
-        const auto id = draw.between(1, next_id);
-        asked[id] = std::max(asked[id], draw.between(1, s.current().value + 2));
-        w.request_progress(me, watch_id{id}, revision{asked[id]});
-      } else if (dice == 15 && draw.chance(20)) {
-        s.execute(compaction{revision{draw.between(1, s.current().value)}});
-      } else if (dice == 16 && draw.chance(30)) {
-        s = store::load(base::encode(s)).value();
+        const auto id = rng.between(1, next_id);
+        requested[id] = std::max(requested[id], rng.between(1, kv_store.current().value + 2));
+        registry.request_progress(test_watcher, watch_id{id}, revision{requested[id]});
+      } else if (dice == 15 && rng.chance(20)) {
+        kv_store.execute(compaction{revision{rng.between(1, kv_store.current().value)}});
+      } else if (dice == 16 && rng.chance(30)) {
+        kv_store = store::load(base::encode(kv_store)).value();
       } else {
-        look();
+        scan_and_deliver();
       }
     }
     for (int i = 0; i < 5; ++i) {
-      look();
+      scan_and_deliver();
       for (std::uint64_t id = 1; id <= next_id; ++id)
-        if (under_way[id])
-          take(id);
+        if (in_flight[id])
+          acknowledge(id);
     }
-    for (const auto& [id, reached] : asked) {
-      const bool is_due = ended.count(id) == 0 && reached <= s.current().value;
-      ASSERT_TRUE(!is_due || told[id] > reached) << "watch " << id;
+    for (const auto& [id, reached] : requested) {
+      const bool is_due = end_reasons.count(id) == 0 && reached <= kv_store.current().value;
+      ASSERT_TRUE(!is_due || reported_next[id] > reached) << "watch " << id;
     }
     for (const auto& [id, what] : began) {
       const auto wanted = expected(ranges[what.first], what.second);
-      if (ended.count(id) == 0)
-        ASSERT_EQ(heard[id], wanted) << "watch " << id;
+      if (end_reasons.count(id) == 0)
+        ASSERT_EQ(received[id], wanted) << "watch " << id;
       else
-        ASSERT_EQ(heard[id], std::vector<change>(
-                               wanted.begin(),
-                               wanted.begin() + static_cast<std::ptrdiff_t>(heard[id].size())));
+        ASSERT_EQ(received[id], std::vector<change>(wanted.begin(), wanted.begin()
+                                                                      + static_cast<std::ptrdiff_t>(
+                                                                        received[id].size())));
     }
   }
 }

@@ -19,17 +19,17 @@
 namespace {
 
 /// By one write, so that lines of several threads don't mix.
-void say(const std::string& line) {
+void print_line(const std::string& line) {
   std::fputs((line + '\n').c_str(), stdout);
   std::fflush(stdout);
 }
 
 int failed(const char* what, const quorate::error& why) {
-  say(std::string{what} + " failed: " + to_string(why));
+  print_line(std::string{what} + " failed: " + to_string(why));
   return 1;
 }
 
-bool reads_line() {
+bool read_line() {
   std::string line;
   return static_cast<bool>(std::getline(std::cin, line));
 }
@@ -38,20 +38,20 @@ using seconds = std::chrono::seconds;
 
 /// The next ones, together: a lease each, and a key on it.
 quorate::result<void> hold_more(quorate::client& client, std::size_t count, seconds ttl,
-                                std::vector<quorate::lease>& all) {
+                                std::vector<quorate::lease>& leases) {
   std::vector<std::future<quorate::result<quorate::lease>>> granted;
-  for (auto i = all.size(); i < all.size() + count; ++i)
+  for (auto i = leases.size(); i < leases.size() + count; ++i)
     granted.push_back(client.async_lease(ttl, [i](const quorate::error& why) {
-      say("lost " + std::to_string(i) + ": " + to_string(why));
+      print_line("lost " + std::to_string(i) + ": " + to_string(why));
     }));
   std::vector<std::future<quorate::result<quorate::put_result>>> put;
   for (auto& each : granted) {
     auto lease = each.get();
     if (!lease)
       return lease.error();
-    const auto key = "held/" + std::to_string(all.size());
+    const auto key = "held/" + std::to_string(leases.size());
     put.push_back(client.async_put(quorate::put_request{key, "here", lease->id()}));
-    all.push_back(std::move(*lease));
+    leases.push_back(std::move(*lease));
   }
   for (auto& each : put)
     if (auto done = each.get(); !done)
@@ -60,36 +60,37 @@ quorate::result<void> hold_more(quorate::client& client, std::size_t count, seco
 }
 
 int hold_leases(quorate::client client, std::size_t count, seconds ttl) {
-  constexpr std::size_t together = 100; // Less than a client has under way.
-  std::vector<quorate::lease> all;
-  while (all.size() < count)
-    if (auto held = hold_more(client, std::min(together, count - all.size()), ttl, all); !held)
+  constexpr std::size_t batch_size = 100; // Less than a client has under way.
+  std::vector<quorate::lease> leases;
+  while (leases.size() < count)
+    if (auto held = hold_more(client, std::min(batch_size, count - leases.size()), ttl, leases);
+        !held)
       return failed("lease", held.error());
-  say("holds " + std::to_string(all.size()));
-  while (reads_line()) {
-    quorate::range_options how;
-    how.count_only = true;
-    const auto found = client.range(quorate::prefix("held/"), how);
+  print_line("holds " + std::to_string(leases.size()));
+  while (read_line()) {
+    quorate::range_options options;
+    options.count_only = true;
+    const auto found = client.range(quorate::prefix("held/"), options);
     if (!found)
       return failed("range", found.error());
-    const auto alive = std::count_if(all.begin(), all.end(),
+    const auto alive = std::count_if(leases.begin(), leases.end(),
                                      [](const quorate::lease& x) { return x.left().count() > 0; });
-    say("alive " + std::to_string(alive) + ", keys " + std::to_string(found->count));
+    print_line("alive " + std::to_string(alive) + ", keys " + std::to_string(found->count));
   }
   std::_Exit(0); // The leases are left to themselves.
 }
 
 /// What only the holder may write, and the number by which a store elsewhere would know it.
 int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
-  quorate::lock_options how;
-  how.ttl = ttl;
-  how.on_lost = [](const quorate::error& why) { say("lost: " + to_string(why)); };
-  const auto lock = client.lock(name, how);
+  quorate::lock_options options;
+  options.ttl = ttl;
+  options.on_lost = [](const quorate::error& why) { print_line("lost: " + to_string(why)); };
+  const auto lock = client.lock(name, options);
   if (!lock)
     return failed("lock", lock.error());
   const auto token = std::to_string(lock->token().value);
-  say("holds " + token);
-  while (reads_line()) {
+  print_line("holds " + token);
+  while (read_line()) {
     const bool held = lock->held();
     quorate::txn write;
     write.when = {lock->still_held()};
@@ -97,7 +98,7 @@ int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
     const auto done = client.run(write);
     if (!done)
       return failed("write", done.error());
-    say(std::string{done->succeeded ? "written" : "refused"} + (held ? ", holds it" : ""));
+    print_line(std::string{done->succeeded ? "written" : "refused"} + (held ? ", holds it" : ""));
   }
   return 0;
 }
@@ -107,14 +108,14 @@ int hold_lock(quorate::client client, const std::string& name, seconds ttl) {
 int main(int argc, char** argv) {
   if (argc != 5)
     return std::cerr << "usage: lease_holder ADDRESSES leases|lock COUNT|NAME SECONDS\n", 2;
-  quorate::remote_options to;
+  quorate::remote_options options;
   const std::string addresses = argv[1];
   for (std::size_t from = 0; from < addresses.size();) {
     const auto comma = std::min(addresses.find(',', from), addresses.size());
-    to.addresses.push_back(addresses.substr(from, comma - from));
+    options.addresses.push_back(addresses.substr(from, comma - from));
     from = comma + 1;
   }
-  auto cluster = quorate::remote_cluster::connect(to);
+  auto cluster = quorate::remote_cluster::connect(options);
   if (!cluster)
     return failed("connect", cluster.error());
   const seconds ttl{std::strtoul(argv[4], nullptr, 10)};

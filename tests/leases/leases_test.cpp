@@ -21,33 +21,33 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto patience = 30s;
+constexpr auto wait_timeout = 30s;
 
 /// What a callback was told, in order.
 template <class T>
-class told {
+class callback_log {
 public:
   void add(T x) {
     const std::lock_guard guard{mutex_};
-    all_.push_back(std::move(x));
-    news_.notify_all();
+    values_.push_back(std::move(x));
+    changed_.notify_all();
   }
   /// Waits for the one with that number, from 0.
-  std::optional<T> at(std::size_t number) {
+  std::optional<T> wait_for(std::size_t number) {
     std::unique_lock lock{mutex_};
-    if (!news_.wait_for(lock, patience, [&] { return all_.size() > number; }))
+    if (!changed_.wait_for(lock, wait_timeout, [&] { return values_.size() > number; }))
       return std::nullopt;
-    return all_[number];
+    return values_[number];
   }
   std::size_t size() {
     const std::lock_guard guard{mutex_};
-    return all_.size();
+    return values_.size();
   }
 
 private:
   std::mutex mutex_;
-  std::condition_variable news_;
-  std::vector<T> all_;
+  std::condition_variable changed_;
+  std::vector<T> values_;
 };
 
 class a_store : public ::testing::Test {
@@ -74,7 +74,7 @@ protected:
 
 // -- leases ---------------------------------------------------------------------------------------
 
-TEST_F(a_store, keeps_what_hangs_on_a_lease_for_as_long_as_that_is_held) {
+TEST_F(a_store, keeps_attached_keys_while_the_lease_object_lives) {
   {
     const auto held = store->lease(3s);
     ASSERT_TRUE(held) << to_string(held.error());
@@ -89,7 +89,7 @@ TEST_F(a_store, keeps_what_hangs_on_a_lease_for_as_long_as_that_is_held) {
   EXPECT_FALSE(has("here")) << "it ends with the object";
 }
 
-TEST_F(a_store, ends_a_lease_that_nobody_keeps_alive) {
+TEST_F(a_store, expires_a_lease_without_keep_alives) {
   const auto granted = store->grant(1s, lease_id{77});
   ASSERT_TRUE(granted) << to_string(granted.error());
   EXPECT_EQ(granted->id, lease_id{77});
@@ -99,14 +99,14 @@ TEST_F(a_store, ends_a_lease_that_nobody_keeps_alive) {
   ASSERT_TRUE(shown);
   EXPECT_EQ(shown->keys, std::vector<std::string>{"here"});
   EXPECT_GT(shown->left, 0ms);
-  const auto until = std::chrono::steady_clock::now() + patience;
+  const auto until = std::chrono::steady_clock::now() + wait_timeout;
   while (has("here") && std::chrono::steady_clock::now() < until)
     std::this_thread::sleep_for(50ms);
   EXPECT_FALSE(has("here"));
   EXPECT_EQ(store->time_to_live(lease_id{77})->ttl, 0ms);
 }
 
-TEST_F(a_store, gives_leases_by_hand_their_full_time_again) {
+TEST_F(a_store, renews_lists_and_revokes_manual_leases) {
   const auto drawn = store->grant(1h);
   ASSERT_TRUE(drawn);
   EXPECT_GT(drawn->id.value, std::uint64_t{1} << 53);
@@ -124,68 +124,68 @@ TEST_F(a_store, gives_leases_by_hand_their_full_time_again) {
   EXPECT_EQ(store->leases()->size(), 1U);
 }
 
-TEST_F(a_store, tells_who_has_lost_a_lease) {
-  told<errc> lost;
+TEST_F(a_store, calls_on_lost_when_a_lease_is_lost) {
+  callback_log<errc> lost;
   const auto held = store->lease(1s, [&](const error& why) { lost.add(why.code); });
   ASSERT_TRUE(held);
   ASSERT_TRUE(store->revoke(held->id()));
-  EXPECT_EQ(lost.at(0), errc::lease_unknown);
+  EXPECT_EQ(lost.wait_for(0), errc::lease_unknown);
   EXPECT_EQ(held->left(), 0ms);
   auto other = store->lease(1h, [&](const error& why) { lost.add(why.code); });
   ASSERT_TRUE(other);
   cluster.reset();
-  EXPECT_EQ(lost.at(1), errc::shutting_down);
+  EXPECT_EQ(lost.wait_for(1), errc::shutting_down);
   EXPECT_EQ(other->left(), 0ms);
 }
 
 // -- locks ----------------------------------------------------------------------------------------
 
-TEST_F(a_store, gives_a_lock_to_one_after_the_other_in_the_order_in_which_they_came) {
+TEST_F(a_store, grants_a_lock_in_fifo_order) {
   std::optional first{store->lock("job")};
   ASSERT_TRUE(*first) << to_string(first->error());
   EXPECT_TRUE((*first)->held());
-  told<int> order;
-  told<fencing_token> tokens;
-  std::vector<lock> others;
+  callback_log<int> order;
+  callback_log<fencing_token> tokens;
+  std::vector<lock> waiters;
   for (int i = 0; i < 5; ++i) {
-    others.push_back(store->lock("job", {}, [&, i](const result<fencing_token>& x) {
+    waiters.push_back(store->lock("job", {}, [&, i](const result<fencing_token>& x) {
       tokens.add(x ? *x : fencing_token{});
       order.add(i);
     }));
-    range_options how;
-    how.count_only = true; // It stands in the queue before the next one comes.
-    while (store->range(prefix("job/"), how)->count != static_cast<std::uint64_t>(i) + 2)
+    range_options options;
+    options.count_only = true; // It stands in the queue before the next one comes.
+    while (store->range(prefix("job/"), options)->count != static_cast<std::uint64_t>(i) + 2)
       std::this_thread::sleep_for(1ms);
   }
   EXPECT_EQ(order.size(), 0U);
-  EXPECT_FALSE(others[0].held());
-  EXPECT_TRUE(others[1].release()); // It doesn't want any more.
+  EXPECT_FALSE(waiters[0].held());
+  EXPECT_TRUE(waiters[1].release()); // It doesn't want any more.
   auto last = (*first)->token();
   EXPECT_TRUE((*first)->release());
-  std::size_t turn = 0;
+  std::size_t position = 0;
   for (const int next : {0, 2, 3, 4}) {
-    ASSERT_EQ(order.at(turn), next);
-    EXPECT_GT(*tokens.at(turn), last);
-    last = *tokens.at(turn);
-    EXPECT_EQ(others[static_cast<std::size_t>(next)].token(), last);
+    ASSERT_EQ(order.wait_for(position), next);
+    EXPECT_GT(*tokens.wait_for(position), last);
+    last = *tokens.wait_for(position);
+    EXPECT_EQ(waiters[static_cast<std::size_t>(next)].token(), last);
     std::this_thread::sleep_for(20ms);
-    EXPECT_EQ(order.size(), ++turn) << "one at a time";
-    EXPECT_TRUE(others[static_cast<std::size_t>(next)].release());
+    EXPECT_EQ(order.size(), ++position) << "one at a time";
+    EXPECT_TRUE(waiters[static_cast<std::size_t>(next)].release());
   }
 }
 
-TEST_F(a_store, lets_nobody_wait_longer_than_he_wants) {
+TEST_F(a_store, times_out_waiting_for_a_lock) {
   const auto held = store->lock("job");
   ASSERT_TRUE(held);
-  lock_options how;
-  how.wait = 200ms;
-  const auto late = store->lock("job", how);
+  lock_options options;
+  options.wait = 200ms;
+  const auto late = store->lock("job", options);
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, errc::deadline_exceeded);
   EXPECT_EQ(store->range(prefix("job/"))->entries.size(), 1U) << "it doesn't stand in the queue";
 }
 
-TEST_F(a_store, gives_a_free_lock_to_whoever_only_tries) {
+TEST_F(a_store, grants_try_lock_only_if_the_lock_is_free) {
   auto first = store->try_lock("a");
   ASSERT_TRUE(first && *first);
   EXPECT_TRUE((*first)->held());
@@ -199,11 +199,11 @@ TEST_F(a_store, gives_a_free_lock_to_whoever_only_tries) {
   EXPECT_TRUE(store->lock("a", at_once));
 }
 
-TEST_F(a_store, refuses_what_an_earlier_holder_writes) {
-  told<errc> lost;
-  lock_options how;
-  how.on_lost = [&](const error& why) { lost.add(why.code); };
-  const auto first = store->lock("job", how);
+TEST_F(a_store, fences_the_writes_of_a_former_lock_holder) {
+  callback_log<errc> lost;
+  lock_options options;
+  options.on_lost = [&](const error& why) { lost.add(why.code); };
+  const auto first = store->lock("job", options);
   ASSERT_TRUE(first);
   txn write;
   write.when = {first->still_held()};
@@ -214,20 +214,20 @@ TEST_F(a_store, refuses_what_an_earlier_holder_writes) {
   ASSERT_TRUE(second);
   EXPECT_GT(second->token(), first->token());
   EXPECT_FALSE(store->run(write)->succeeded);
-  EXPECT_EQ(lost.at(0), errc::key_absent);
+  EXPECT_EQ(lost.wait_for(0), errc::key_absent);
   EXPECT_FALSE(first->held());
   EXPECT_TRUE(second->held());
 }
 
-TEST_F(a_store, lets_one_of_many_threads_do_what_only_one_may) {
+TEST_F(a_store, provides_mutual_exclusion_between_threads) {
   int inside = 0; // Not guarded by anything else.
   int done = 0;
   std::vector<std::thread> threads;
   for (int i = 0; i < 8; ++i)
     threads.emplace_back([&] {
-      auto own = cluster->client();
+      auto session = cluster->client();
       for (int turn = 0; turn < 10; ++turn) {
-        const auto held = own.lock("job");
+        const auto held = session.lock("job");
         ASSERT_TRUE(held) << to_string(held.error());
         EXPECT_EQ(++inside, 1);
         ++done;
@@ -242,31 +242,31 @@ TEST_F(a_store, lets_one_of_many_threads_do_what_only_one_may) {
 
 // -- elections ------------------------------------------------------------------------------------
 
-TEST_F(a_store, ends_all_locks_on_a_lease_of_their_users_with_it) {
+TEST_F(a_store, loses_all_locks_when_their_shared_lease_is_revoked) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
-  told<errc> lost;
-  lock_options how;
-  how.lease = lease->id;
-  how.on_lost = [&](const error& why) { lost.add(why.code); };
-  const auto first = store->lock("first", how);
-  const auto second = store->lock("second", how);
+  callback_log<errc> lost;
+  lock_options options;
+  options.lease = lease->id;
+  options.on_lost = [&](const error& why) { lost.add(why.code); };
+  const auto first = store->lock("first", options);
+  const auto second = store->lock("second", options);
   ASSERT_TRUE(first && second);
   EXPECT_TRUE(first->held() && second->held());
   ASSERT_TRUE(store->revoke(lease->id));
-  EXPECT_EQ(lost.at(0), errc::key_absent);
-  EXPECT_EQ(lost.at(1), errc::key_absent);
+  EXPECT_EQ(lost.wait_for(0), errc::key_absent);
+  EXPECT_EQ(lost.wait_for(1), errc::key_absent);
   EXPECT_FALSE(first->held() || second->held());
 }
 
-TEST_F(a_store, releases_a_lock_and_leaves_the_lease_to_its_user) {
+TEST_F(a_store, releases_a_lock_without_revoking_the_callers_lease) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
-  lock_options how;
-  how.lease = lease->id;
+  lock_options options;
+  options.lease = lease->id;
   std::string key;
   {
-    const auto held = store->lock("job", how);
+    const auto held = store->lock("job", options);
     ASSERT_TRUE(held);
     key = held->still_held().keys.from;
     EXPECT_TRUE(has(key));
@@ -276,7 +276,7 @@ TEST_F(a_store, releases_a_lock_and_leaves_the_lease_to_its_user) {
   }
   EXPECT_TRUE(store->lock("job")) << "it is free";
   EXPECT_FALSE(has(key));
-  auto again = store->lock("job", how);
+  auto again = store->lock("job", options);
   ASSERT_TRUE(again);
   EXPECT_TRUE(again->release());
   EXPECT_FALSE(has(key));
@@ -286,14 +286,14 @@ TEST_F(a_store, releases_a_lock_and_leaves_the_lease_to_its_user) {
 TEST_F(a_store, keeps_a_detached_lock_until_its_lease_ends) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
-  lock_options how;
-  how.lease = lease->id;
-  auto first = store->lock("job", how);
+  lock_options options;
+  options.lease = lease->id;
+  auto first = store->lock("job", options);
   ASSERT_TRUE(first);
   first->detach();
-  auto own = store->lock("other");
-  ASSERT_TRUE(own);
-  own->detach(); // Its lease is its own, so it is released.
+  auto self_leased = store->lock("other");
+  ASSERT_TRUE(self_leased);
+  self_leased->detach(); // Its lease is its own, so it is released.
   lock_options impatient;
   impatient.wait = 100ms;
   EXPECT_EQ(store->lock("job", impatient).error().code, errc::deadline_exceeded);
@@ -302,40 +302,40 @@ TEST_F(a_store, keeps_a_detached_lock_until_its_lease_ends) {
   EXPECT_TRUE(store->lock("job"));
 }
 
-TEST_F(a_store, leaves_no_key_of_a_lock_that_was_not_waited_for) {
+TEST_F(a_store, deletes_the_key_of_an_abandoned_lock_request) {
   const auto lease = store->grant(1h);
   ASSERT_TRUE(lease);
-  lock_options how;
-  how.lease = lease->id;
+  lock_options options;
+  options.lease = lease->id;
   const auto first = store->lock("job");
   ASSERT_TRUE(first);
   for (int i = 0; i < 20; ++i) // Its key may be there when it ends, or come later.
-    static_cast<void>(store->lock("job", how, {}));
+    static_cast<void>(store->lock("job", options, {}));
   int alone = 0; // How often in a row.
-  for (const auto until = std::chrono::steady_clock::now() + patience;
+  for (const auto until = std::chrono::steady_clock::now() + wait_timeout;
        alone < 20 && std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(10ms))
     alone = store->range(prefix("job/"))->entries.size() == 1 ? alone + 1 : 0;
   EXPECT_EQ(alone, 20);
 }
 
-TEST_F(a_store, shows_who_is_elected_and_who_follows) {
+TEST_F(a_store, reports_each_leader_of_an_election) {
   election scheduler{*store, "scheduler"};
   ASSERT_TRUE(scheduler.leader());
   EXPECT_FALSE(*scheduler.leader());
-  told<std::string> seen;
+  callback_log<std::string> seen;
   const auto follows = scheduler.observe(
     [&](const std::optional<elected>& who) { seen.add(who ? who->value : "nobody"); });
   ASSERT_TRUE(follows);
-  EXPECT_EQ(seen.at(0), "nobody");
+  EXPECT_EQ(seen.wait_for(0), "nobody");
   auto first = scheduler.campaign("n1");
   ASSERT_TRUE(first);
-  EXPECT_EQ(seen.at(1), "n1");
+  EXPECT_EQ(seen.wait_for(1), "n1");
   const auto second = scheduler.campaign("n2", {}, {});
   ASSERT_TRUE(first->announce("n1, busy"));
-  EXPECT_EQ(seen.at(2), "n1, busy");
+  EXPECT_EQ(seen.wait_for(2), "n1, busy");
   EXPECT_EQ((*scheduler.leader())->token, first->token());
   ASSERT_TRUE(first->release()); // It resigns.
-  EXPECT_EQ(seen.at(3), "n2");
+  EXPECT_EQ(seen.wait_for(3), "n2");
   EXPECT_EQ(first->announce("still n1").error().code, errc::precondition_failed);
   EXPECT_EQ((*scheduler.leader())->value, "n2");
 }

@@ -35,7 +35,7 @@ shared_bytes write(std::uint64_t sequence, kv::write what) {
 }
 
 /// If "a" has a value, it gets another, and "b" one that hangs on the lease.
-kv::txn swap() {
+kv::txn sample_txn() {
   kv::comparison is_there;
   is_there.keys = {"a", {}};
   is_there.op = kv::relation::greater;
@@ -63,7 +63,7 @@ std::vector<std::pair<std::string, shared_bytes>> commands(bool with_history) {
   if (!with_history)
     return out;
   out.emplace_back("lease_grant", change(4, kv::lease_grant{lease, 60'000}));
-  out.emplace_back("txn", change(5, swap()));
+  out.emplace_back("txn", change(5, sample_txn()));
   out.emplace_back("history_limit", change(6, kv::history_limit{1'000'000}));
   out.emplace_back("compaction", change(7, kv::compaction{revision{3}}));
   out.emplace_back("other_lease", change(8, kv::lease_grant{lease_id{78}, 60'000}));
@@ -89,14 +89,14 @@ machine state(std::uint16_t level, bool with_procedures = false) {
   build.feature_level = level;
   const membership::initial_member self{
     "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(build)};
-  const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
+  const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
   machine out;
   raft::entry first;
   first.index = log_index{1};
   first.entry_term = term{1};
   first.kind = raft::entry_kind::membership;
-  first.payload = shared_bytes{base::encode(founding)};
-  first.config = std::make_shared<const raft::configuration>(founding.config);
+  first.payload = shared_bytes{base::encode(bootstrap)};
+  first.config = std::make_shared<const raft::configuration>(bootstrap.config);
   out.apply(first);
   auto all = commands(level >= store_feature_level);
   if (with_procedures)
@@ -134,7 +134,7 @@ shared_bytes chunk_of(const kv::store& from) {
     {fingerprint{1, 2}, {from.events_from(), 0}, {revision{from.current().value + 1}, 0}, 1'000});
 }
 
-samples written() {
+samples current_encodings() {
   samples out;
   for (const auto& [name, payload] : commands(true))
     out[name] = base::hexadecimal(payload.view());
@@ -161,15 +161,16 @@ samples golden() {
   return out;
 }
 
-TEST(formats, are_written_as_they_were) {
+TEST(formats, match_the_golden_encodings) {
   std::string now;
-  for (const auto& [name, digits] : written())
+  for (const auto& [name, digits] : current_encodings())
     now += name + ' ' + digits + '\n';
-  EXPECT_EQ(written(), golden()) << "Logs and snapshots are there in the old form. As it is now:\n"
-                                 << now;
+  EXPECT_EQ(current_encodings(), golden())
+    << "Logs and snapshots are there in the old form. As it is now:\n"
+    << now;
 }
 
-TEST(formats, mean_what_they_meant) {
+TEST(formats, golden_snapshots_load_to_the_same_state) {
   for (const std::uint16_t level : {std::uint16_t{2}, store_feature_level, std::uint16_t{4}}) {
     const auto image = golden()["state_of_level_" + std::to_string(level)];
     const auto before = state(level);
@@ -182,7 +183,7 @@ TEST(formats, mean_what_they_meant) {
   }
 }
 
-TEST(formats, keep_where_the_history_on_disks_begins) {
+TEST(formats, preserve_the_archive_bounds) {
   const auto before = state_with_archive();
   const auto image = base::from_hexadecimal(golden()["state_with_archive"]);
   const auto read = machine::load(image, before.applied());
@@ -196,7 +197,7 @@ TEST(formats, keep_where_the_history_on_disks_begins) {
   EXPECT_EQ(chunk->events().front().position.at_revision, revision{3});
 }
 
-TEST(formats, keep_which_entry_of_a_procedure_was_refused) {
+TEST(formats, preserve_the_last_refused_procedure_index) {
   const auto before = state(4, true);
   const auto read = machine::load(base::from_hexadecimal(golden()["state_with_procedures"]),
                                   before.applied());

@@ -37,11 +37,11 @@ kv::txn_step erase_range(std::string from, std::string to) {
   return kv::erase_step{{std::move(from), std::move(to)}, false};
 }
 
-kv::txn all_of(std::vector<kv::txn_step> steps) {
+kv::txn txn_of(std::vector<kv::txn_step> steps) {
   return {{{{}, std::move(steps), {}}}};
 }
 
-kv::comparison is_there(const std::string& key) {
+kv::comparison key_exists(const std::string& key) {
   return {kv::single_key(key), kv::compare_target::version, kv::relation::greater, 0, {}};
 }
 
@@ -51,22 +51,25 @@ public:
   full_memory() {
     const membership::initial_member self{
       "n1", "h1", storage_id{7, 1}, {}, membership::reported_versions(membership::this_build)};
-    const auto founding = membership::make_provision({fingerprint{1, 2}, "home"}, self, {}).value();
+    const auto bootstrap = membership::make_provision({fingerprint{1, 2}, "home"}, self, {})
+                             .value();
     raft::entry first;
     first.kind = raft::entry_kind::membership;
-    first.payload = shared_bytes{base::encode(founding)};
-    first.config = std::make_shared<const raft::configuration>(founding.config);
+    first.payload = shared_bytes{base::encode(bootstrap)};
+    first.config = std::make_shared<const raft::configuration>(bootstrap.config);
     apply(std::move(first));
     session_ = std::get<kv::session_opened>(apply(kv::make_open_session())).session;
   }
 
-  shared_bytes command(kv::txn what) {
-    ++last_;
-    return kv::make_change_request({session_, last_, last_, std::move(what)}).command;
+  shared_bytes command(kv::txn request) {
+    ++last_sequence_;
+    return kv::make_change_request({session_, last_sequence_, last_sequence_, std::move(request)})
+      .command;
   }
-  shared_bytes command(kv::put what) {
-    ++last_;
-    return kv::make_write_request({session_, last_, last_, std::move(what)}).command;
+  shared_bytes command(kv::put request) {
+    ++last_sequence_;
+    return kv::make_write_request({session_, last_sequence_, last_sequence_, std::move(request)})
+      .command;
   }
 
   outcome apply(shared_bytes payload) {
@@ -77,128 +80,128 @@ public:
   }
   /// Whatever the limit is.
   void fill(const std::string& key, std::size_t bytes) {
-    apply(command(all_of({put(key, bytes)})));
+    apply(command(txn_of({put(key, bytes)})));
   }
 
   /// Whether the leader proposes it.
   template <class What>
-  bool takes(What what, std::uint64_t limit = 1) {
-    const auto why = check_memory_limit(now, command(std::move(what)), limit).code;
-    EXPECT_TRUE(why == errc::none || why == errc::memory_full) << to_string(why);
-    return why == errc::none;
+  bool accepts(What request, std::uint64_t limit = 1) {
+    const auto code = check_memory_limit(state, command(std::move(request)), limit).code;
+    EXPECT_TRUE(code == errc::none || code == errc::memory_full) << to_string(code);
+    return code == errc::none;
   }
 
   /// Keys and values twice, a place for each key, and the session.
-  std::uint64_t taken() const {
-    return 2 * now.store().bytes() + kv::store::key_overhead_bytes * now.store().size()
-           + now.sessions().memory_bytes();
+  std::uint64_t used_bytes() const {
+    return 2 * state.store().bytes() + kv::store::key_overhead_bytes * state.store().size()
+           + state.sessions().memory_bytes();
   }
 
-  machine now;
+  machine state;
 
 private:
   outcome apply(raft::entry next) {
-    next.index = log_index{now.applied().index.value + 1};
+    next.index = log_index{state.applied().index.value + 1};
     next.entry_term = term{1};
     next.log_time_ms = 1'000;
-    return now.apply(next);
+    return state.apply(next);
   }
 
   kv::session_id session_{};
-  std::uint64_t last_ = 0;
+  std::uint64_t last_sequence_ = 0;
 };
 
-TEST_F(full_memory, begins_at_the_limit) {
+TEST_F(full_memory, refuses_growth_exactly_at_the_limit) {
   fill("a", 100);
-  EXPECT_TRUE(takes(all_of({put("b", 1)}), taken() + 1));
-  EXPECT_FALSE(takes(all_of({put("b", 1)}), taken()));
-  EXPECT_TRUE(takes(all_of({put("b", 1)}), 0)) << "there is no limit";
+  EXPECT_TRUE(accepts(txn_of({put("b", 1)}), used_bytes() + 1));
+  EXPECT_FALSE(accepts(txn_of({put("b", 1)}), used_bytes()));
+  EXPECT_TRUE(accepts(txn_of({put("b", 1)}), 0)) << "there is no limit";
 }
 
-TEST_F(full_memory, takes_a_put_that_replaces_as_much) {
+TEST_F(full_memory, accepts_an_overwrite_of_the_same_size) {
   fill("a", 100);
-  EXPECT_TRUE(takes(kv::put{"a", std::string(100, 'w'), {}}));
-  EXPECT_FALSE(takes(kv::put{"a", std::string(101, 'w'), {}}));
-  EXPECT_FALSE(takes(kv::put{"b", "", {}}));
-  EXPECT_TRUE(takes(all_of({put("a", 100)})));
-  EXPECT_FALSE(takes(all_of({put("a", 101)})));
+  EXPECT_TRUE(accepts(kv::put{"a", std::string(100, 'w'), {}}));
+  EXPECT_FALSE(accepts(kv::put{"a", std::string(101, 'w'), {}}));
+  EXPECT_FALSE(accepts(kv::put{"b", "", {}}));
+  EXPECT_TRUE(accepts(txn_of({put("a", 100)})));
+  EXPECT_FALSE(accepts(txn_of({put("a", 101)})));
 }
 
-TEST_F(full_memory, takes_a_put_whose_condition_fails) {
+TEST_F(full_memory, accepts_a_put_whose_condition_fails) {
   fill("a", 100);
-  const auto at = now.store().get("a").at;
+  const auto at = state.store().get("a").at;
   const std::string longer(101, 'w');
-  EXPECT_TRUE(takes(kv::put{"a", longer, {kv::condition::absent, {}}}));
-  EXPECT_TRUE(takes(kv::put{"a", longer, {kv::condition::matches, revision{at.value + 1}}}));
-  EXPECT_FALSE(takes(kv::put{"a", longer, {kv::condition::matches, at}}));
-  EXPECT_FALSE(takes(kv::put{"b", longer, {kv::condition::absent, {}}}));
+  EXPECT_TRUE(accepts(kv::put{"a", longer, {kv::condition::absent, {}}}));
+  EXPECT_TRUE(accepts(kv::put{"a", longer, {kv::condition::matches, revision{at.value + 1}}}));
+  EXPECT_FALSE(accepts(kv::put{"a", longer, {kv::condition::matches, at}}));
+  EXPECT_FALSE(accepts(kv::put{"b", longer, {kv::condition::absent, {}}}));
 }
 
-TEST_F(full_memory, takes_a_transaction_that_frees_as_much_as_it_adds) {
+TEST_F(full_memory, accepts_a_transaction_that_frees_as_much_as_it_adds) {
   fill("old", 1'000);
-  EXPECT_TRUE(takes(all_of({erase("old"), put("new", 1'000)})));
-  EXPECT_TRUE(takes(all_of({put("new", 1'000), erase("old")})));
-  EXPECT_FALSE(takes(all_of({erase("old"), put("new", 1'001)})));
-  EXPECT_FALSE(takes(all_of({erase("absent"), put("new", 0)})));
+  EXPECT_TRUE(accepts(txn_of({erase("old"), put("new", 1'000)})));
+  EXPECT_TRUE(accepts(txn_of({put("new", 1'000), erase("old")})));
+  EXPECT_FALSE(accepts(txn_of({erase("old"), put("new", 1'001)})));
+  EXPECT_FALSE(accepts(txn_of({erase("absent"), put("new", 0)})));
 }
 
-TEST_F(full_memory, counts_the_place_of_a_key) {
+TEST_F(full_memory, counts_the_per_key_overhead) {
   fill("a", 1'000);
   // Two keys take 300 bytes more than one, and all else counts twice.
-  EXPECT_TRUE(takes(all_of({erase("a"), put("b", 849), put("c", 0)})));
-  EXPECT_FALSE(takes(all_of({erase("a"), put("b", 850), put("c", 0)})));
+  EXPECT_TRUE(accepts(txn_of({erase("a"), put("b", 849), put("c", 0)})));
+  EXPECT_FALSE(accepts(txn_of({erase("a"), put("b", 850), put("c", 0)})));
 }
 
-TEST_F(full_memory, lets_a_shorter_value_make_room_for_a_longer_one) {
+TEST_F(full_memory, offsets_a_growing_value_against_a_shrinking_value) {
   fill("a", 100);
   fill("b", 100);
-  EXPECT_TRUE(takes(all_of({put("a", 90), put("b", 110)})));
-  EXPECT_FALSE(takes(all_of({put("a", 90), put("b", 111)})));
+  EXPECT_TRUE(accepts(txn_of({put("a", 90), put("b", 110)})));
+  EXPECT_FALSE(accepts(txn_of({put("a", 90), put("b", 111)})));
 }
 
-TEST_F(full_memory, judges_a_transaction_by_the_branch_that_it_takes) {
+TEST_F(full_memory, counts_only_the_selected_branch) {
   fill("a", 100);
-  EXPECT_FALSE(takes(kv::txn{{{{is_there("a")}, {put("b", 1)}, {}}}}));
-  EXPECT_TRUE(takes(kv::txn{{{{is_there("b")}, {put("b", 1)}, {}}}}));
-  EXPECT_TRUE(takes(kv::txn{{{{is_there("a")}, {erase("a")}, {put("b", 1)}}}}));
-  EXPECT_FALSE(takes(kv::txn{{{{is_there("b")}, {erase("a")}, {put("b", 1)}}}}));
+  EXPECT_FALSE(accepts(kv::txn{{{{key_exists("a")}, {put("b", 1)}, {}}}}));
+  EXPECT_TRUE(accepts(kv::txn{{{{key_exists("b")}, {put("b", 1)}, {}}}}));
+  EXPECT_TRUE(accepts(kv::txn{{{{key_exists("a")}, {erase("a")}, {put("b", 1)}}}}));
+  EXPECT_FALSE(accepts(kv::txn{{{{key_exists("b")}, {erase("a")}, {put("b", 1)}}}}));
 }
 
 TEST_F(full_memory, adds_up_the_blocks_of_a_transaction) {
   fill("old", 1'000);
   const auto nested = [](std::size_t bytes, const std::string& needed) {
     const kv::txn_block outer{{}, {erase("old"), kv::block_step{1}}, {}};
-    return kv::txn{{outer, {{is_there(needed)}, {put("new", bytes)}, {}}}};
+    return kv::txn{{outer, {{key_exists(needed)}, {put("new", bytes)}, {}}}};
   };
-  EXPECT_TRUE(takes(nested(1'000, "old")));
-  EXPECT_FALSE(takes(nested(1'001, "old")));
-  EXPECT_TRUE(takes(nested(1'001, "absent")));
+  EXPECT_TRUE(accepts(nested(1'000, "old")));
+  EXPECT_FALSE(accepts(nested(1'001, "old")));
+  EXPECT_TRUE(accepts(nested(1'001, "absent")));
 }
 
 TEST_F(full_memory, counts_a_key_once_that_is_erased_twice) {
   fill("a", 1'000);
   fill("b", 1'000);
-  EXPECT_FALSE(takes(all_of({erase("a"), erase("a"), put("c", 1'001)})));
+  EXPECT_FALSE(accepts(txn_of({erase("a"), erase("a"), put("c", 1'001)})));
   EXPECT_FALSE(
-    takes(all_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'152)})));
+    accepts(txn_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'152)})));
   EXPECT_TRUE(
-    takes(all_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'151)})));
-  EXPECT_TRUE(takes(all_of({erase("b"), erase_range("", "c"), put("c", 2'151)})));
+    accepts(txn_of({erase_range("a", "c"), erase_range("a", "b"), erase("b"), put("c", 2'151)})));
+  EXPECT_TRUE(accepts(txn_of({erase("b"), erase_range("", "c"), put("c", 2'151)})));
 }
 
 TEST_F(full_memory, counts_ranges_without_an_end) {
   fill("b", 1'000);
   fill("c", 1'000);
-  EXPECT_TRUE(takes(all_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'151)})));
-  EXPECT_FALSE(takes(all_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'152)})));
-  EXPECT_FALSE(takes(all_of({erase_range("c", "b"), put("a", 0)}))) << "nothing lies in it";
+  EXPECT_TRUE(accepts(txn_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'151)})));
+  EXPECT_FALSE(accepts(txn_of({erase_range("b", ""), erase_range("c", ""), put("a", 2'152)})));
+  EXPECT_FALSE(accepts(txn_of({erase_range("c", "b"), put("a", 0)}))) << "nothing lies in it";
 }
 
-TEST_F(full_memory, lets_a_transaction_say_why_it_cannot_be_done) {
+TEST_F(full_memory, lets_a_failing_transaction_report_its_own_error) {
   auto lost = put("a", 1);
   std::get<kv::put_step>(lost).lease = lease_id{7};
-  ASSERT_TRUE(takes(all_of({lost})));
-  const auto said = std::get<kv::change_result>(apply(command(all_of({lost}))));
+  ASSERT_TRUE(accepts(txn_of({lost})));
+  const auto said = std::get<kv::change_result>(apply(command(txn_of({lost}))));
   EXPECT_EQ(said.outcome, errc::lease_unknown);
 }
 
@@ -206,58 +209,58 @@ TEST_F(full_memory, drains_by_transactions_that_erase_two_keys_and_put_one) {
   constexpr std::uint64_t limit = 100'000;
   int last = 0;
   const auto next = [&last] { return "k" + std::to_string(1'000 + last++); };
-  while (taken() < limit + 10'000) // Some writes were under way when it was reached.
+  while (used_bytes() < limit + 10'000) // Some writes were under way when it was reached.
     fill(next(), 1'000);
-  const auto before = now.store().size();
+  const auto before = state.store().size();
   std::size_t rounds = 0;
-  for (int first = 1'000; !takes(all_of({put("more", 1'000)}), limit); first += 2, ++rounds) {
+  for (int first = 1'000; !accepts(txn_of({put("more", 1'000)}), limit); first += 2, ++rounds) {
     ASSERT_LT(rounds, before);
-    auto move = all_of({erase("k" + std::to_string(first)), erase("k" + std::to_string(first + 1)),
+    auto move = txn_of({erase("k" + std::to_string(first)), erase("k" + std::to_string(first + 1)),
                         put(next(), 1'000)});
-    ASSERT_TRUE(takes(move, limit));
+    ASSERT_TRUE(accepts(move, limit));
     apply(command(std::move(move)));
   }
   EXPECT_GT(rounds, 0U);
-  EXPECT_EQ(now.store().size(), before - rounds);
+  EXPECT_EQ(state.store().size(), before - rounds);
 }
 
-TEST_F(full_memory, has_a_reserve_for_the_clusters_own_keys) {
-  const auto own = std::string{kv::internal_keys_v1_prefix} + 'a';
+TEST_F(full_memory, has_a_reserve_for_internal_keys) {
+  const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
   fill("old", limits::value_bytes_max);
   fill("other", limits::value_bytes_max);
-  const auto limit = taken() - limits::internal_keys_memory_bytes_min; // The reserve is just used
-                                                                       // up.
-  EXPECT_TRUE(takes(kv::put{own, "v", {}}, limit + 1));
-  EXPECT_TRUE(takes(all_of({put(own, 1)}), limit + 1));
-  EXPECT_FALSE(takes(kv::put{own, "v", {}}, limit));
-  EXPECT_FALSE(takes(all_of({put(own, 1)}), limit));
-  EXPECT_TRUE(takes(all_of({erase("old"), put(own, 1)}), limit)) << "as for any key";
+  const auto limit = used_bytes() - limits::internal_keys_memory_bytes_min; // The reserve is just
+                                                                            // used up.
+  EXPECT_TRUE(accepts(kv::put{internal_key, "v", {}}, limit + 1));
+  EXPECT_TRUE(accepts(txn_of({put(internal_key, 1)}), limit + 1));
+  EXPECT_FALSE(accepts(kv::put{internal_key, "v", {}}, limit));
+  EXPECT_FALSE(accepts(txn_of({put(internal_key, 1)}), limit));
+  EXPECT_TRUE(accepts(txn_of({erase("old"), put(internal_key, 1)}), limit)) << "as for any key";
 }
 
-TEST_F(full_memory, keeps_the_reserve_from_other_keys) {
-  const auto own = std::string{kv::internal_keys_v1_prefix} + 'a';
-  EXPECT_TRUE(takes(all_of({put(own, 1), put("_quorate/2/a", 1)})));
-  EXPECT_FALSE(takes(all_of({put(own, 1), put("a", 1)})));
-  EXPECT_FALSE(takes(all_of({put("_quorate", 1)})));
-  EXPECT_FALSE(takes(kv::put{"_quorat/1/a", "", {}}));
+TEST_F(full_memory, denies_the_reserve_to_user_keys) {
+  const auto internal_key = std::string{kv::internal_keys_v1_prefix} + 'a';
+  EXPECT_TRUE(accepts(txn_of({put(internal_key, 1), put("_quorate/2/a", 1)})));
+  EXPECT_FALSE(accepts(txn_of({put(internal_key, 1), put("a", 1)})));
+  EXPECT_FALSE(accepts(txn_of({put("_quorate", 1)})));
+  EXPECT_FALSE(accepts(kv::put{"_quorat/1/a", "", {}}));
 }
 
-TEST_F(full_memory, takes_far_above_its_limit_only_what_adds_nothing_by_itself) {
-  const auto limit = taken();
+TEST_F(full_memory, refuses_every_growing_put_far_above_the_limit) {
+  const auto limit = used_bytes();
   int last = 0;
-  const auto swap = [] { return all_of({erase("k0"), put("new", 1'000)}); };
-  while (taken() < limit + limits::memory_excess_bytes_max) {
+  const auto swap = [] { return txn_of({erase("k0"), put("new", 1'000)}); };
+  while (used_bytes() < limit + limits::memory_excess_bytes_max) {
     if (last > 0) {
-      ASSERT_TRUE(takes(swap(), limit));
+      ASSERT_TRUE(accepts(swap(), limit));
     }
     fill("k" + std::to_string(last++), limits::value_bytes_max);
   }
-  EXPECT_FALSE(takes(swap(), limit)) << "others that are under way may erase the same key";
-  EXPECT_TRUE(takes(all_of({erase("k0"), put("k1", limits::value_bytes_max)}), limit));
-  EXPECT_TRUE(takes(all_of({erase("k0")}), limit));
+  EXPECT_FALSE(accepts(swap(), limit)) << "others that are under way may erase the same key";
+  EXPECT_TRUE(accepts(txn_of({erase("k0"), put("k1", limits::value_bytes_max)}), limit));
+  EXPECT_TRUE(accepts(txn_of({erase("k0")}), limit));
 }
 
-TEST(own_keys_reserve, is_a_part_of_the_limit_but_4_mib_at_least) {
+TEST(internal_keys_reserve, scales_with_the_limit_from_4_mib) {
   constexpr std::uint64_t mib = 1 << 20;
   EXPECT_EQ(internal_keys_reserve(16 * mib), 4 * mib);
   EXPECT_EQ(internal_keys_reserve(256 * mib), 4 * mib);

@@ -9,7 +9,7 @@ namespace quorate::machine {
 
 namespace {
 
-TEST(data, may_take_what_program_and_log_leave_but_a_quarter_at_least) {
+TEST(default_memory_limit, scales_with_process_memory_within_bounds) {
   constexpr std::uint64_t mib = 1 << 20;
   EXPECT_EQ(default_memory_limit(std::nullopt), 0U);
   EXPECT_EQ(default_memory_limit(1'120 * mib), 768 * mib);

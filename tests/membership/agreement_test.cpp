@@ -13,7 +13,7 @@
 namespace quorate::membership {
 namespace {
 
-std::vector<initial_member> three() {
+std::vector<initial_member> three_members() {
   std::vector<initial_member> out;
   for (std::uint64_t i = 1; i <= 3; ++i)
     out.push_back({"n" + std::to_string(i), "host-" + std::to_string(i), storage_id{i, i},
@@ -21,17 +21,17 @@ std::vector<initial_member> three() {
   return out;
 }
 
-delta founding(bool forced = false) {
-  return make_provision({fingerprint{1, 2}, "home"}, three(), {}, forced).value();
+delta bootstrap_delta(bool forced = false) {
+  return make_provision({fingerprint{1, 2}, "home"}, three_members(), {}, forced).value();
 }
 
 shared_bytes bytes_of(const delta& x) {
   return shared_bytes{base::encode(x)};
 }
 
-TEST(agreement, is_read_as_it_was_made_and_can_be_applied) {
+TEST(bootstrap_entry, round_trips_and_can_be_applied) {
   for (const bool forced : {false, true}) {
-    const auto read = decode_bootstrap_entry(quorate::term{4}, bytes_of(founding(forced)));
+    const auto read = decode_bootstrap_entry(quorate::term{4}, bytes_of(bootstrap_delta(forced)));
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->members().size(), 3U);
     EXPECT_EQ(read->proposer().name, "n1");
@@ -50,8 +50,8 @@ TEST(agreement, is_read_as_it_was_made_and_can_be_applied) {
   }
 }
 
-TEST(agreement, has_the_level_that_all_know) {
-  auto nodes = three();
+TEST(bootstrap_entry, uses_the_lowest_feature_level_of_its_members) {
+  auto nodes = three_members();
   nodes[1].versions = {1, 1, 1, 2};
   const auto change = make_provision({fingerprint{1, 2}, "home"}, nodes, {}, false).value();
   ASSERT_TRUE(decode_bootstrap_entry(quorate::term{1}, bytes_of(change)));
@@ -60,28 +60,28 @@ TEST(agreement, has_the_level_that_all_know) {
   EXPECT_EQ(config.feature_level(), 2U);
 }
 
-TEST(agreement, is_refused_if_it_is_anything_else) {
+TEST(bootstrap_entry, is_rejected_if_modified_or_truncated) {
   const auto refused = [](const delta& x, quorate::term at = quorate::term{1}) {
     return !decode_bootstrap_entry(at, bytes_of(x));
   };
-  EXPECT_TRUE(refused(founding(), {}));
+  EXPECT_TRUE(refused(bootstrap_delta(), {}));
   EXPECT_TRUE(refused(delta{}));
-  auto x = founding();
-  x.changed[1].state = node_state::standby;
-  EXPECT_TRUE(refused(x));
-  x = founding();
-  x.changed.clear();
-  EXPECT_TRUE(refused(x));
-  x = founding();
-  x.result.value ^= 1;
-  EXPECT_TRUE(refused(x));
-  x = founding();
-  x.config.voters.pop_back();
-  EXPECT_TRUE(refused(x));
-  x = founding();
-  x.identity->cluster = {};
-  EXPECT_TRUE(refused(x));
-  const auto whole = base::encode(founding());
+  auto change = bootstrap_delta();
+  change.changed[1].state = node_state::standby;
+  EXPECT_TRUE(refused(change));
+  change = bootstrap_delta();
+  change.changed.clear();
+  EXPECT_TRUE(refused(change));
+  change = bootstrap_delta();
+  change.result.value ^= 1;
+  EXPECT_TRUE(refused(change));
+  change = bootstrap_delta();
+  change.config.voters.pop_back();
+  EXPECT_TRUE(refused(change));
+  change = bootstrap_delta();
+  change.identity->cluster = {};
+  EXPECT_TRUE(refused(change));
+  const auto whole = base::encode(bootstrap_delta());
   for (std::size_t i = 0; i < whole.size(); ++i)
     EXPECT_FALSE(decode_bootstrap_entry(quorate::term{1}, shared_bytes{whole.substr(0, i)}));
 }

@@ -18,26 +18,26 @@ namespace {
 
 using namespace situations;
 
-constexpr std::uint32_t first_of_many = 10;
+constexpr std::uint32_t first_waiting_id = 10;
 
 /// Three members, a warm spare and two parked nodes, among so many that wait. Names and addresses
 /// have their full length.
-nodes_config crowd(std::uint32_t waiting) {
+nodes_config large_config(std::uint32_t waiting) {
   auto table = written_cluster{}.members({1, 2, 3}).learners({4}).parked({5, 6}).table();
   auto row = table.rows.front();
   row.state = node_state::auto_join;
   row.address = std::string(limits::name_bytes_max, 'a');
-  for (std::uint32_t id = first_of_many; id < first_of_many + waiting; ++id) {
+  for (std::uint32_t id = first_waiting_id; id < first_waiting_id + waiting; ++id) {
     row.id = node_id{id};
     row.storage = disk(id);
     row.name = std::to_string(id) + std::string(limits::name_bytes_max - 6, 'n');
     table.rows.push_back(row);
   }
-  table.next_id = node_id{first_of_many + waiting};
+  table.next_id = node_id{first_waiting_id + waiting};
   return nodes_config::load(table).value();
 }
 
-nodes_page ask(stand_in_driver& driver, const nodes_filter& wanted) {
+nodes_page request_page(stand_in_driver& driver, const nodes_filter& wanted) {
   auto reply = std::get<ops::page_reply>(driver.ask(ops::page_request{wanted}));
   EXPECT_EQ(reply.refusal.code, errc::none) << to_string(reply.refusal);
   EXPECT_LT(base::encode(reply).size(), limits::frame_payload_bytes_min);
@@ -67,10 +67,10 @@ health_report health(stand_in_driver& driver, log_seen seen) {
 
 // -- pages ----------------------------------------------------------------------------------------
 
-TEST(a_page, has_those_that_take_part_and_counts_the_others_however_many_they_are) {
-  stand_in_driver driver{crowd(5'000)};
+TEST(a_page, lists_the_replicas_and_counts_other_nodes) {
+  stand_in_driver driver{large_config(5'000)};
   driver.lead(1);
-  const auto page = ask(driver, {});
+  const auto page = request_page(driver, {});
   EXPECT_EQ(ids_in(page), (std::vector<std::uint32_t>{1, 2, 3, 4}));
   EXPECT_EQ(page.nodes.rows.back().role, node_role::learner);
   EXPECT_EQ(page.parked, 2U);
@@ -80,44 +80,44 @@ TEST(a_page, has_those_that_take_part_and_counts_the_others_however_many_they_ar
   EXPECT_EQ(page.nodes.leader, node_id{1});
 }
 
-TEST(a_page, has_whoever_is_named_beside_them) {
-  stand_in_driver driver{crowd(100)};
+TEST(a_page, includes_nodes_requested_by_name_or_id) {
+  stand_in_driver driver{large_config(100)};
   driver.lead(1);
   nodes_filter wanted;
   wanted.names = {"node-6", "nobody"};
   wanted.ids = {node_id{50}, node_id{7}};
-  EXPECT_EQ(ids_in(ask(driver, wanted)), (std::vector<std::uint32_t>{1, 2, 3, 4, 6, 50}));
+  EXPECT_EQ(ids_in(request_page(driver, wanted)), (std::vector<std::uint32_t>{1, 2, 3, 4, 6, 50}));
   wanted.ids.resize(limits::nodes_per_query_max, node_id{50});
   const auto refused = std::get<ops::page_reply>(driver.ask(ops::page_request{wanted}));
   EXPECT_EQ(refused.refusal.code, errc::invalid_argument);
 }
 
 TEST(pages, have_each_row_once_and_fit_into_any_frame) {
-  const auto config = crowd(10'000); // Too long for a frame in one piece.
+  const auto config = large_config(10'000); // Too long for a frame in one piece.
   stand_in_driver driver{config};
   driver.lead(1);
-  nodes_filter all;
-  all.parked = all.waiting = true;
+  nodes_filter filter;
+  filter.parked = filter.waiting = true;
   std::vector<std::uint32_t> seen;
   int pages = 0;
   do {
-    const auto page = ask(driver, all);
+    const auto page = request_page(driver, filter);
     const auto here = ids_in(page);
     seen.insert(seen.end(), here.begin(), here.end());
-    all.after = page.next;
+    filter.after = page.next;
     ++pages;
-  } while (all.after && pages < 20);
+  } while (filter.after && pages < 20);
   EXPECT_EQ(pages, 11);
   EXPECT_TRUE(std::is_sorted(seen.begin(), seen.end()));
   EXPECT_EQ(seen.size(), config.rows().size());
   EXPECT_EQ(std::adjacent_find(seen.begin(), seen.end()), seen.end());
 }
 
-TEST(a_page, is_the_same_out_of_a_table_in_one_piece) {
-  const auto config = crowd(1'200);
+TEST(a_page, is_the_same_when_built_from_a_complete_table) {
+  const auto config = large_config(1'200);
   stand_in_driver driver{config};
   driver.lead(1);
-  nodes_view whole = ask(driver, {}).nodes;
+  nodes_view whole = request_page(driver, {}).nodes;
   whole.rows.clear();
   for (const auto& [id, row] : config.rows())
     whole.rows.push_back({row, config.role_of(id)});
@@ -127,7 +127,7 @@ TEST(a_page, is_the_same_out_of_a_table_in_one_piece) {
   all[3].waiting = true;
   for (auto& wanted : all)
     do {
-      const auto page = ask(driver, wanted);
+      const auto page = request_page(driver, wanted);
       EXPECT_EQ(base::encode(page_of(whole, wanted)), base::encode(page));
       wanted.after = page.next;
     } while (wanted.after);
@@ -137,14 +137,14 @@ TEST(a_page, is_the_same_out_of_a_table_in_one_piece) {
 
 TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {
   const auto room = limits::nodes_max - 6;
-  stand_in_driver driver{crowd(static_cast<std::uint32_t>(room))};
+  stand_in_driver driver{large_config(static_cast<std::uint32_t>(room))};
   driver.lead(1);
   driver.ask_to_register(request_of(200'000));
   EXPECT_FALSE(driver.proposed());
   ASSERT_EQ(driver.refusals().size(), 1U);
   EXPECT_EQ(driver.refusals().back().why.code, errc::too_many_nodes);
   EXPECT_EQ(driver.registered().back().reply.refusal.code, errc::too_many_nodes);
-  driver.ask(remove_intent{node_id{first_of_many}, false});
+  driver.ask(remove_intent{node_id{first_waiting_id}, false});
   driver.apply_all();
   driver.ask_to_register(request_of(200'000));
   driver.apply_all();
@@ -153,7 +153,7 @@ TEST(registration, has_a_limit_that_removed_nodes_dont_count_against) {
 
 // -- how the members are --------------------------------------------------------------------------
 
-TEST(health, is_good_of_whoever_has_what_the_leader_wrote_since_it_was_asked) {
+TEST(health, reports_which_members_stored_the_probe_entry) {
   stand_in_driver driver{written_cluster{}.members({1, 2, 3}).learners({4}).parked({5}).config()};
   log_seen seen;
   seen.leader_term = quorate::term{7};
@@ -162,17 +162,17 @@ TEST(health, is_good_of_whoever_has_what_the_leader_wrote_since_it_was_asked) {
   seen.replicas = {{node_id{2}, log_index{90}, 10, true, true},
                    {node_id{3}, log_index{89}, 20, true, true}, // It answers, and writes nothing.
                    {node_id{4}, log_index{40}, 0, true, false}};
-  const auto said = health(driver, seen);
-  EXPECT_EQ(said.leader_term, quorate::term{7});
-  EXPECT_EQ(said.entry, log_index{90});
-  ASSERT_EQ(said.nodes.size(), 4U);
-  EXPECT_TRUE(said.nodes[0].written);
-  EXPECT_TRUE(said.nodes[1].written);
-  EXPECT_FALSE(said.nodes[2].written);
-  EXPECT_EQ(said.nodes[2].lacks, 1U);
-  EXPECT_EQ(said.nodes[2].silent_ms, 20U);
-  EXPECT_FALSE(said.nodes[3].voter);
-  EXPECT_EQ(said.nodes[3].lacks, 50U);
+  const auto reported = health(driver, seen);
+  EXPECT_EQ(reported.leader_term, quorate::term{7});
+  EXPECT_EQ(reported.entry, log_index{90});
+  ASSERT_EQ(reported.nodes.size(), 4U);
+  EXPECT_TRUE(reported.nodes[0].written);
+  EXPECT_TRUE(reported.nodes[1].written);
+  EXPECT_FALSE(reported.nodes[2].written);
+  EXPECT_EQ(reported.nodes[2].lacks, 1U);
+  EXPECT_EQ(reported.nodes[2].silent_ms, 20U);
+  EXPECT_FALSE(reported.nodes[3].voter);
+  EXPECT_EQ(reported.nodes[3].lacks, 50U);
   seen.durable = log_index{70};
   EXPECT_FALSE(health(driver, seen).nodes[0].written) << "the leader's own disk counts, too";
 }

@@ -17,19 +17,20 @@ namespace {
 using namespace situations;
 using e = lifecycle_event;
 
-const node_versions of_release_0_1_0{1, 1, 1, 2};
-const node_versions told_by_release_0_2_0{1, 1, 3, 2};
+const node_versions versions_of_0_1_0{1, 1, 1, 2};
+const node_versions reported_by_0_2_0{1, 1, 3, 2};
 constexpr auto newest = this_build.feature_level;
 
 /// Three members, a learner and an outsider. All run this build, but for one, and the level is 2.
 written_cluster all_new_but(std::uint32_t old) {
   auto out = written_cluster{}.members({1, 2, 3}).learners({4}).outsiders({5});
   for (std::uint32_t node = 1; node <= 5; ++node)
-    out.row(node).versions = node == old ? of_release_0_1_0 : reported_versions(this_build);
+    out.row(node).versions = node == old ? versions_of_0_1_0 : reported_versions(this_build);
   return out;
 }
 
-node_news says(const nodes_config& config, std::uint32_t node, const node_versions& versions) {
+node_news make_report(const nodes_config& config, std::uint32_t node,
+                      const node_versions& versions) {
   return {node_id{node}, {9, 1}, config.find(node_id{node})->address, versions};
 }
 
@@ -41,55 +42,55 @@ stand_in_driver ready_leader(const written_cluster& cluster) {
 }
 
 /// What the leader tells its controller of itself, whenever its row isn't as that would make it.
-void observe(stand_in_driver& driver) {
-  driver.tell(says(driver.config(), 1, reported_versions(this_build)));
+void report_leader_version(stand_in_driver& driver) {
+  driver.tell(make_report(driver.config(), 1, reported_versions(this_build)));
 }
 
 } // namespace
 
-TEST(a_build, tells_older_leaders_of_no_level_that_they_dont_know) {
-  const auto said = reported_versions(this_build);
-  EXPECT_EQ(said.feature_level, 2U);
-  EXPECT_EQ(supported_level(said), this_build.feature_level);
-  EXPECT_EQ(reported_versions(of_release_0_1_0), of_release_0_1_0);
+TEST(a_build, reports_only_a_level_that_older_leaders_support) {
+  const auto reported = reported_versions(this_build);
+  EXPECT_EQ(reported.feature_level, 2U);
+  EXPECT_EQ(supported_level(reported), this_build.feature_level);
+  EXPECT_EQ(reported_versions(versions_of_0_1_0), versions_of_0_1_0);
   auto held = this_build;
   held.feature_level = 2;
-  EXPECT_EQ(reported_versions(held), of_release_0_1_0)
+  EXPECT_EQ(reported_versions(held), versions_of_0_1_0)
     << "held back by an option, it is as good as that";
   held.feature_level = 3;
-  EXPECT_EQ(reported_versions(held), told_by_release_0_2_0);
+  EXPECT_EQ(reported_versions(held), reported_by_0_2_0);
 }
 
-TEST(the_newest_feature_level, is_reached_by_way_of_that_of_release_0_2_0) {
+TEST(the_newest_feature_level, is_reached_from_the_level_of_release_0_2_0) {
   auto cluster = all_new_but(0);
   for (std::uint32_t node = 1; node <= 5; ++node)
     cluster.row(node).versions = recorded_versions(reported_versions(this_build), 3);
-  cluster.row(3).versions = recorded_versions(told_by_release_0_2_0, 3);
+  cluster.row(3).versions = recorded_versions(reported_by_0_2_0, 3);
   auto driver = ready_leader(cluster);
   ASSERT_EQ(driver.config().feature_level(), 3U);
-  observe(driver);
+  report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(says(driver.config(), 3, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 3, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed());
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
 }
 
-TEST(the_newest_feature_level, is_written_into_all_rows_at_once_by_the_news_of_the_last_node) {
+TEST(the_newest_feature_level, is_written_to_all_rows_when_the_last_node_upgrades) {
   auto driver = ready_leader(all_new_but(3));
-  observe(driver);
+  report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
   EXPECT_EQ(names_below_level(driver.config(), newest), "node-3");
-  driver.tell(says(driver.config(), 3, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 3, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().changed.size(), 4U) << "members and learners";
   EXPECT_EQ(driver.change().feature_level, newest);
   driver.apply();
   EXPECT_EQ(driver.config().feature_level(), newest);
   EXPECT_EQ(names_below_level(driver.config(), newest), "");
-  observe(driver);
+  report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
-  driver.tell(says(driver.config(), 5, reported_versions(this_build)));
+  driver.tell(make_report(driver.config(), 5, reported_versions(this_build)));
   ASSERT_TRUE(driver.proposed()) << "an outsider follows with its next heartbeat";
   driver.apply();
   EXPECT_EQ(driver.config().find(node_id{5})->versions, this_build);
@@ -103,20 +104,20 @@ TEST(the_newest_feature_level, waits_until_an_old_voter_has_left) {
   driver.apply();
   ASSERT_TRUE(driver.config().joint());
   EXPECT_EQ(driver.config().feature_level(), 2U) << "it would halt, and its vote may be needed";
-  observe(driver);
+  report_leader_version(driver);
   EXPECT_FALSE(driver.proposed());
   driver.leave();
   EXPECT_EQ(driver.config().feature_level(), 2U);
-  observe(driver);
+  report_leader_version(driver);
   driver.apply_all();
   EXPECT_EQ(driver.config().feature_level(), newest);
 }
 
-TEST(the_newest_feature_level, isnt_reached_beside_a_node_that_goes_back_in_the_same_entry) {
+TEST(the_newest_feature_level, is_not_reached_if_a_node_downgrades_in_the_same_entry) {
   auto driver = ready_leader(all_new_but(0));
   driver.ask(set_target_intent{5, false}); // Meanwhile both tell their news.
-  observe(driver);
-  driver.tell(says(driver.config(), 2, of_release_0_1_0));
+  report_leader_version(driver);
+  driver.tell(make_report(driver.config(), 2, versions_of_0_1_0));
   driver.apply();
   ASSERT_TRUE(driver.proposed());
   EXPECT_EQ(driver.change().op.event, e::update);
@@ -126,7 +127,7 @@ TEST(the_newest_feature_level, isnt_reached_beside_a_node_that_goes_back_in_the_
     EXPECT_LE(row.versions.feature_level, 2U) << id.value;
 }
 
-TEST(the_newest_feature_level, is_that_of_a_node_that_registers_later) {
+TEST(the_newest_feature_level, is_recorded_for_a_node_that_registers_later) {
   auto cluster = all_new_but(0);
   for (std::uint32_t node = 1; node <= 5; ++node)
     cluster.row(node).versions = this_build;
@@ -135,11 +136,11 @@ TEST(the_newest_feature_level, is_that_of_a_node_that_registers_later) {
   request.versions = reported_versions(this_build);
   driver.ask_to_register(request);
   request = request_of(9);
-  request.versions = of_release_0_1_0;
+  request.versions = versions_of_0_1_0;
   driver.ask_to_register(request);
   driver.apply_all();
   EXPECT_EQ(driver.config().find_name("node-8")->versions, this_build);
-  EXPECT_EQ(driver.config().find_name("node-9")->versions, of_release_0_1_0);
+  EXPECT_EQ(driver.config().find_name("node-9")->versions, versions_of_0_1_0);
 }
 
 } // namespace quorate::membership

@@ -29,7 +29,7 @@ key key_of(const fingerprint& x) {
 }
 
 /// What may go wrong beside letters and crashes.
-struct troubles {
+struct fault_options {
   std::size_t nodes = 3;
   int wipes = 0;
   bool lists_change = false;
@@ -37,13 +37,13 @@ struct troubles {
   bool operators_are_right = true; ///< Nobody whom they leave out has a log.
 };
 
-class village {
+class bootstrap_simulation {
 public:
-  village(std::uint64_t seed, const troubles& with)
-    : draw_(seed),
-      with_(with),
-      nodes_(with.nodes),
-      wipes_left_(with.wipes) {
+  bootstrap_simulation(std::uint64_t seed, const fault_options& faults)
+    : rng_(seed),
+      faults_(faults),
+      nodes_(faults.nodes),
+      wipes_left_(faults.wipes) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       replace_disk(i);
       nodes_[i].list = usual_list();
@@ -51,21 +51,22 @@ public:
   }
 
   /// Why a promise is broken, if one is.
-  std::optional<std::string> play() {
-    for (int step = 0; step < 400 && !broken_; ++step)
-      any_step();
-    for (std::size_t i = 0; i < nodes_.size() && !broken_; ++i) {
+  std::optional<std::string> run() {
+    for (int step = 0; step < 400 && !violation_; ++step)
+      random_step();
+    for (std::size_t i = 0; i < nodes_.size() && !violation_; ++i) {
       crash(i, true);
       nodes_[i].list = usual_list();
       start(i);
     }
-    for (int round = 0; round < 400 && !broken_ && !(is_served() && all_are_free()); ++round)
-      calm_round();
-    if (!broken_ && !is_served() && !has_lost_majority())
-      broken_ = "nobody founds a cluster: " + state();
-    if (!broken_ && is_served() && !all_are_free())
-      broken_ = "there is a cluster, and a node doesn't join it: " + state();
-    return broken_;
+    for (int round = 0;
+         round < 400 && !violation_ && !(has_working_cluster() && all_may_register()); ++round)
+      fault_free_round();
+    if (!violation_ && !has_working_cluster() && !has_lost_majority())
+      violation_ = "nobody founds a cluster: " + state();
+    if (!violation_ && has_working_cluster() && !all_may_register())
+      violation_ = "there is a cluster, and a node doesn't join it: " + state();
+    return violation_;
   }
 
 private:
@@ -87,7 +88,7 @@ private:
 
   struct outgoing_message {
     std::size_t from = 0;
-    bootstrapper::outgoing_message what;
+    bootstrapper::outgoing_message content;
   };
 
   static std::string name(std::size_t i) {
@@ -96,7 +97,7 @@ private:
 
   std::vector<std::size_t> usual_list() const {
     std::vector<std::size_t> out;
-    for (std::size_t i = 0; i < nodes_.size() - (with_.lists_change ? 1 : 0); ++i)
+    for (std::size_t i = 0; i < nodes_.size() - (faults_.lists_change ? 1 : 0); ++i)
       out.push_back(i);
     return out;
   }
@@ -111,26 +112,28 @@ private:
   // -- what a node does -------------------------------------------------------------------------------
 
   void start(std::size_t i) {
-    auto& x = nodes_[i];
-    if (x.process)
+    auto& member = nodes_[i];
+    if (member.process)
       return;
     bootstrap_config wants;
     wants.cluster_name = "home";
-    const bool named = std::find(x.list.begin(), x.list.end(), i) != x.list.end();
-    for (const auto other : x.list)
+    const bool named = std::find(member.list.begin(), member.list.end(), i) != member.list.end();
+    for (const auto other : member.list)
       if (named)
         wants.nodes.push_back({name(other), name(other)});
     storage::recovered found;
     found.identity = storage::marker{};
-    found.identity->id = x.durable.id;
-    found.identity->cluster = x.durable.cluster;
-    found.state.current_term = x.durable.current;
-    if (x.durable.entry)
-      found.entries = {x.durable.entry->entry()};
-    ++x.durable.boots;
-    x.process = std::make_unique<bootstrapper>(
-      wants, initial_member{name(i), name(i), x.durable.storage, {x.durable.boots, 1}, this_build},
-      found, base::random{draw_.next()}, now_ms_);
+    found.identity->id = member.durable.id;
+    found.identity->cluster = member.durable.cluster;
+    found.state.current_term = member.durable.current;
+    if (member.durable.entry)
+      found.entries = {member.durable.entry->entry()};
+    ++member.durable.boots;
+    member.process = std::make_unique<bootstrapper>(
+      wants,
+      initial_member{
+        name(i), name(i), member.durable.storage, {member.durable.boots, 1}, this_build},
+      found, base::random{rng_.next()}, now_ms_);
   }
 
   void crash(std::size_t i, bool loses_write) {
@@ -148,10 +151,10 @@ private:
       holders.erase(i);
   }
 
-  void follow(std::size_t i) {
+  void collect_outputs(std::size_t i) {
     auto& x = nodes_[i];
     for (auto& each : x.process->take_messages())
-      post_.push_back({i, std::move(each)});
+      in_flight_.push_back({i, std::move(each)});
     if (const auto* next = x.process->take_write())
       x.writes = *next;
   }
@@ -162,35 +165,35 @@ private:
     apply(i);
     nodes_[i].writes.reset();
     nodes_[i].process->written();
-    follow(i);
+    collect_outputs(i);
   }
 
   void apply(std::size_t i) {
-    auto& to = nodes_[i].durable;
-    const auto& what = *nodes_[i].writes;
-    if (what.action == bootstrap_write::kind::abandon) {
-      to.entry.reset();
+    auto& stored = nodes_[i].durable;
+    const auto& write = *nodes_[i].writes;
+    if (write.action == bootstrap_write::kind::abandon) {
+      stored.entry.reset();
       return;
     }
-    to.entry = what.entry;
-    to.current = std::max(to.current, what.entry.attempt);
-    if (what.action != bootstrap_write::kind::decide)
+    stored.entry = write.entry;
+    stored.current = std::max(stored.current, write.entry.attempt);
+    if (write.action != bootstrap_write::kind::decide)
       return;
-    to.id = what.id;
-    to.cluster = what.entry.cluster();
-    has_begun(what.entry);
+    stored.id = write.id;
+    stored.cluster = write.entry.cluster();
+    on_log_started(write.entry);
   }
 
-  void deliver(const outgoing_message& x) {
+  void deliver(const outgoing_message& sent) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      if (name(i) != x.what.address || !nodes_[i].process)
+      if (name(i) != sent.content.address || !nodes_[i].process)
         continue;
-      auto copy = x.what.message;
+      auto copy = sent.content.message;
       if (const auto* word = std::get_if<founder_word>(&copy))
-        nodes_[i].process->on(name(x.from), *word);
+        nodes_[i].process->on(name(sent.from), *word);
       else
-        nodes_[i].process->on(name(x.from), std::get<first_entry>(copy));
-      follow(i);
+        nodes_[i].process->on(name(sent.from), std::get<first_entry>(copy));
+      collect_outputs(i);
     }
   }
 
@@ -198,48 +201,48 @@ private:
     if (!nodes_[i].process)
       return;
     nodes_[i].process->tick(now_ms_);
-    follow(i);
+    collect_outputs(i);
   }
 
   void force(std::size_t i) {
-    auto& x = nodes_[i];
-    if (!x.process || x.durable.id || !x.process->has_list())
+    auto& member = nodes_[i];
+    if (!member.process || member.durable.id || !member.process->has_list())
       return;
     const bool data = std::any_of(nodes_.begin(), nodes_.end(), [](const node& other) {
       return static_cast<bool>(other.durable.id);
     });
-    if (with_.operators_are_right && data)
+    if (faults_.operators_are_right && data)
       return;
-    static_cast<void>(x.process->force());
-    follow(i);
+    static_cast<void>(member.process->force());
+    collect_outputs(i);
   }
 
   // -- what happens ---------------------------------------------------------------------------------------
 
-  void any_step() {
-    const auto i = draw_.below(nodes_.size());
-    now_ms_ += draw_.below(60);
-    switch (draw_.below(16)) {
+  void random_step() {
+    const auto i = rng_.below(nodes_.size());
+    now_ms_ += rng_.below(60);
+    switch (rng_.below(16)) {
     case 0:
-      return crash(i, draw_.chance(50));
+      return crash(i, rng_.chance(50));
     case 1:
       return start(i);
     case 2:
-      if (wipes_left_ > 0 && draw_.chance(30)) {
+      if (wipes_left_ > 0 && rng_.chance(30)) {
         --wipes_left_;
         crash(i, true);
         replace_disk(i);
       }
       return;
     case 3:
-      if (with_.lists_change && !nodes_[i].durable.id) {
+      if (faults_.lists_change && !nodes_[i].durable.id) {
         crash(i, true);
-        nodes_[i].list = draw_.chance(50) ? usual_list() : other_list();
+        nodes_[i].list = rng_.chance(50) ? usual_list() : other_list();
         start(i);
       }
       return;
     case 4:
-      if (with_.forced && draw_.chance(30))
+      if (faults_.forced && rng_.chance(30))
         force(i);
       return;
     case 5:
@@ -256,23 +259,23 @@ private:
 
   /// Any of those under way; it may come again, however late.
   void deliver_one() {
-    if (post_.empty())
+    if (in_flight_.empty())
       return;
-    const auto at = draw_.chance(60) ? draw_.below(std::min<std::size_t>(post_.size(), 6))
-                                     : draw_.below(post_.size());
-    const auto x = post_[at];
-    if (!draw_.chance(15))
-      post_.erase(post_.begin() + static_cast<std::ptrdiff_t>(at));
-    if (!draw_.chance(10))
+    const auto at = rng_.chance(60) ? rng_.below(std::min<std::size_t>(in_flight_.size(), 6))
+                                    : rng_.below(in_flight_.size());
+    const auto x = in_flight_[at];
+    if (!rng_.chance(15))
+      in_flight_.erase(in_flight_.begin() + static_cast<std::ptrdiff_t>(at));
+    if (!rng_.chance(10))
       deliver(x);
   }
 
-  void calm_round() {
+  void fault_free_round() {
     now_ms_ += 100;
     for (std::size_t i = 0; i < nodes_.size(); ++i)
       tick(i);
     for (int i = 0; i < 5; ++i) {
-      for (const auto& x : std::exchange(post_, {}))
+      for (const auto& x : std::exchange(in_flight_, {}))
         deliver(x);
       for (std::size_t n = 0; n < nodes_.size(); ++n)
         written(n);
@@ -281,7 +284,7 @@ private:
 
   // -- promises ---------------------------------------------------------------------------------------------
 
-  std::set<std::size_t> who_has(const bootstrap_entry& first) const {
+  std::set<std::size_t> nodes_with_log(const bootstrap_entry& first) const {
     std::set<std::size_t> out;
     for (std::size_t i = 0; i < nodes_.size(); ++i)
       if (nodes_[i].durable.id && nodes_[i].durable.cluster == first.cluster())
@@ -290,22 +293,22 @@ private:
   }
 
   /// Once a majority has the log, it elects a leader, and clients may write.
-  void has_begun(const bootstrap_entry& first) {
-    const auto who = who_has(first);
-    if (2 * who.size() <= first.members().size())
+  void on_log_started(const bootstrap_entry& first) {
+    const auto started = nodes_with_log(first);
+    if (2 * started.size() <= first.members().size())
       return;
-    data_[key_of(first.cluster())] = who;
+    data_[key_of(first.cluster())] = started;
     for (const auto& [cluster, holders] : data_)
       if (cluster != key_of(first.cluster()) && !holders.empty())
-        broken_ = "two clusters: " + state();
+        violation_ = "two clusters: " + state();
   }
 
-  bool is_served() const {
+  bool has_working_cluster() const {
     return std::any_of(data_.begin(), data_.end(), [](const auto& x) { return !x.second.empty(); });
   }
 
   /// Whoever has no log may register with those that have one.
-  bool all_are_free() const {
+  bool all_may_register() const {
     return std::none_of(nodes_.begin(), nodes_.end(),
                         [](const node& x) { return x.process->has_undecided_entry(); });
   }
@@ -326,44 +329,44 @@ private:
   std::string state() const {
     std::string out;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      const auto& x = nodes_[i].durable;
-      out += name(i) + " disk " + std::to_string(x.storage.high)
-             + (x.id ? " has begun " : " has accepted ")
-             + (x.entry
-                  ? std::to_string(x.entry->attempt.value)
-                      + (x.entry->forced() ? " by force of " : " of ") + x.entry->proposer().name
-                      + " with " + std::to_string(x.entry->members().size())
-                  : "nothing")
+      const auto& stored = nodes_[i].durable;
+      out += name(i) + " disk " + std::to_string(stored.storage.high)
+             + (stored.id ? " has begun " : " has accepted ")
+             + (stored.entry ? std::to_string(stored.entry->attempt.value)
+                                 + (stored.entry->forced() ? " by force of " : " of ")
+                                 + stored.entry->proposer().name + " with "
+                                 + std::to_string(stored.entry->members().size())
+                             : "nothing")
              + "; ";
     }
     return out;
   }
 
-  base::random draw_;
-  const troubles with_;
+  base::random rng_;
+  const fault_options faults_;
   std::vector<node> nodes_;
-  std::vector<outgoing_message> post_;
+  std::vector<outgoing_message> in_flight_;
   std::uint64_t now_ms_ = 1'000;
   std::uint64_t disks_ = 0;
   int wipes_left_ = 0;
   std::map<key, std::set<std::size_t>> data_; ///< Whose disks may hold what clients wrote.
-  std::optional<std::string> broken_;
+  std::optional<std::string> violation_;
 };
 
-std::string first_failure(const troubles& with, std::uint64_t seeds) {
+std::string first_failure(const fault_options& faults, std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed)
-    if (const auto why = village{seed, with}.play())
+    if (const auto why = bootstrap_simulation{seed, faults}.run())
       return "seed " + std::to_string(seed) + ": " + *why;
   return {};
 }
 
-constexpr troubles crashes{3};
-constexpr troubles lost_disks{3, 2, false, true};
-constexpr troubles all_disks_lost{3, 4, false, true};
-constexpr troubles changed_lists{4, 0, true, false};
-constexpr troubles mistaken_operators{5, 0, false, true, false};
+constexpr fault_options crashes{3};
+constexpr fault_options lost_disks{3, 2, false, true};
+constexpr fault_options all_disks_lost{3, 4, false, true};
+constexpr fault_options changed_lists{4, 0, true, false};
+constexpr fault_options mistaken_operators{5, 0, false, true, false};
 
-TEST(founders, become_one_cluster_whatever_happens) {
+TEST(bootstrapper, forms_exactly_one_cluster_despite_faults) {
   const auto seeds = base::scaled(2'000);
   EXPECT_EQ(first_failure(crashes, seeds), "");
   EXPECT_EQ(first_failure(lost_disks, seeds), "");
@@ -372,7 +375,7 @@ TEST(founders, become_one_cluster_whatever_happens) {
   EXPECT_EQ(first_failure(mistaken_operators, seeds), "");
 }
 
-TEST(founders, who_break_a_rule_become_two) {
+TEST(bootstrapper, mutants_violate_the_invariants) {
   base::set_mutant(mutant::founded_by_a_majority);
   EXPECT_NE(first_failure(lost_disks, 30'000), "");
   base::set_mutant(mutant::forced_founding_given_up);

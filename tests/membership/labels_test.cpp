@@ -18,7 +18,7 @@ using namespace situations;
 struct labels_of_a_node : testing::Test {
   static constexpr node_id node{4};
 
-  node_news news(const std::string& zone, const std::optional<std::string>& url) const {
+  node_news make_report(const std::string& zone, const std::optional<std::string>& url) const {
     const auto& row = *config.find(node);
     return {node, row.boot, row.address, row.versions, zone, url};
   }
@@ -35,9 +35,9 @@ struct labels_of_a_node : testing::Test {
 
   void record(const std::string& zone, const std::optional<std::string>& url) {
     auto request = wanted(lifecycle_event::update, initiator::node, {});
-    request.updates = {news(zone, url)};
+    request.updates = {make_report(zone, url)};
     commit(request);
-    EXPECT_FALSE(is_row_outdated(config, *config.find(node), news(zone, url)));
+    EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_report(zone, url)));
   }
 
   nodes_config config = three_members_and_a_spare().feature_level(5).config();
@@ -60,16 +60,16 @@ TEST_F(labels_of_a_node, are_removed_with_it) {
 
 TEST_F(labels_of_a_node, are_not_recorded_while_an_older_release_is_a_member) {
   config = three_members_and_a_spare().feature_level(4).config();
-  EXPECT_FALSE(is_row_outdated(config, *config.find(node), news("a", "http://n4:2379")));
+  EXPECT_FALSE(is_row_outdated(config, *config.find(node), make_report("a", "http://n4:2379")));
 }
 
 TEST_F(labels_of_a_node, are_bounded) {
-  EXPECT_FALSE(updated_labels(config, news(std::string(256, 'z'), std::string(513, 'u'))));
+  EXPECT_FALSE(updated_labels(config, make_report(std::string(256, 'z'), std::string(513, 'u'))));
   record(std::string(255, 'z'), std::string(512, 'u'));
   EXPECT_EQ(config.labels_of(node).client_url.size(), 512U);
 }
 
-TEST_F(labels_of_a_node, are_refused_twice_or_without_its_row) {
+TEST_F(labels_of_a_node, are_rejected_if_duplicated_or_the_node_is_unknown) {
   auto table = config.table();
   table.labels = {{node, "a"}, {node, "b"}};
   EXPECT_EQ(nodes_config::load(table).error().code, errc::malformed);

@@ -6,7 +6,7 @@
 
 namespace quorate::membership::situations {
 
-observing_leader& observing_leader::go_on(std::uint64_t for_ms, sight reported) {
+observing_leader& observing_leader::advance(std::uint64_t for_ms, sight reported) {
   reported.leader = seen_.leader().value;
   for (const auto end_ms = seen_.now_ms() + for_ms; seen_.now_ms() < end_ms;)
     seen_.add(report(config_, reported, seen_.now_ms() + 1 * seconds));
@@ -14,27 +14,27 @@ observing_leader& observing_leader::go_on(std::uint64_t for_ms, sight reported) 
 }
 
 std::optional<proposal> observing_leader::next() const {
-  auto want = next_transition(config_, seen_);
-  if (want) {
-    auto planned = make_plan(config_, *want, seen_);
+  auto proposed = next_transition(config_, seen_);
+  if (proposed) {
+    auto planned = make_plan(config_, *proposed, seen_);
     EXPECT_TRUE(planned) << (planned ? "" : to_string(planned.error()));
   }
-  return want;
+  return proposed;
 }
 
 std::string observing_leader::settle() {
   std::string events;
   for (auto i = 0; i < 40; ++i) {
-    auto want = next();
-    if (!want)
+    auto proposed = next();
+    if (!proposed)
       return events;
-    events += std::string{to_string(want->event)} + ' ';
-    EXPECT_TRUE(config_.apply(make_plan(config_, *want, seen_).value().change));
+    events += std::string{to_string(proposed->event)} + ' ';
+    EXPECT_TRUE(config_.apply(make_plan(config_, *proposed, seen_).value().change));
     if (config_.joint()) {
       EXPECT_TRUE(config_.apply(make_leave(config_)));
     }
     config_.check_all();
-    go_on(20 * seconds);
+    advance(20 * seconds);
   }
   ADD_FAILURE() << "the policy never comes to rest: " << events;
   return events;
@@ -46,19 +46,19 @@ sight with_dead(std::set<std::uint32_t> nodes) {
   return out;
 }
 
-sight with_behind(std::set<std::uint32_t> nodes) {
+sight with_lagging(std::set<std::uint32_t> nodes) {
   sight out;
   out.behind = std::move(nodes);
   return out;
 }
 
-void expect_wanted(const std::optional<proposal>& want, lifecycle_event event, numbers subjects,
-                   numbers incoming) {
-  ASSERT_TRUE(want) << "nothing is wanted, not even " << to_string(event);
-  EXPECT_EQ(to_string(want->event), to_string(event));
-  EXPECT_EQ(want->initiated_by, initiator::policy);
-  EXPECT_EQ(want->subjects, ids(subjects));
-  EXPECT_EQ(want->incoming, ids(incoming));
+void expect_proposal(const std::optional<proposal>& proposed, lifecycle_event event,
+                     numbers subjects, numbers incoming) {
+  ASSERT_TRUE(proposed) << "nothing is wanted, not even " << to_string(event);
+  EXPECT_EQ(to_string(proposed->event), to_string(event));
+  EXPECT_EQ(proposed->initiated_by, initiator::policy);
+  EXPECT_EQ(proposed->subjects, ids(subjects));
+  EXPECT_EQ(proposed->incoming, ids(incoming));
 }
 
 written_cluster three_members_and_a_spare() {

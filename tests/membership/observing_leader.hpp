@@ -23,7 +23,7 @@ public:
   }
 
   /// Lets that time pass, in which the leader sees this.
-  observing_leader& go_on(std::uint64_t for_ms, sight reported = {});
+  observing_leader& advance(std::uint64_t for_ms, sight reported = {});
 
   /// What the policy wants next; the table has to agree.
   std::optional<proposal> next() const;
@@ -41,10 +41,10 @@ private:
 };
 
 sight with_dead(std::set<std::uint32_t> nodes);
-sight with_behind(std::set<std::uint32_t> nodes);
+sight with_lagging(std::set<std::uint32_t> nodes);
 
-void expect_wanted(const std::optional<proposal>& want, lifecycle_event event, numbers subjects,
-                   numbers incoming = {});
+void expect_proposal(const std::optional<proposal>& proposed, lifecycle_event event,
+                     numbers subjects, numbers incoming = {});
 
 written_cluster three_members_and_a_spare();
 

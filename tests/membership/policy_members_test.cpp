@@ -19,20 +19,20 @@ using e = lifecycle_event;
 
 TEST(policy, replaces_a_member_that_was_silent_for_long_enough) {
   observing_leader leader{three_members_and_a_spare().config()};
-  leader.go_on(299 * seconds, with_dead({3}));
+  leader.advance(299 * seconds, with_dead({3}));
   EXPECT_FALSE(leader.next());
-  const auto want = leader.go_on(1 * seconds, with_dead({3})).next();
-  expect_wanted(want, e::replace, {3}, {4});
+  const auto want = leader.advance(1 * seconds, with_dead({3})).next();
+  expect_proposal(want, e::replace, {3}, {4});
   EXPECT_EQ(want->fate, replaced_fate::auto_join); // It may come back as a spare.
 }
 
 TEST(policy, replaces_nobody_without_a_learner_that_is_caught_up) {
   observing_leader alone{written_cluster{}.members({1, 2, 3}).config()};
-  EXPECT_FALSE(alone.go_on(900 * seconds, with_dead({3})).next());
+  EXPECT_FALSE(alone.advance(900 * seconds, with_dead({3})).next());
   observing_leader behind{three_members_and_a_spare().config()};
-  sight what = with_dead({3});
-  what.behind = {4};
-  behind.go_on(299 * seconds, what);
+  sight reported = with_dead({3});
+  reported.behind = {4};
+  behind.advance(299 * seconds, reported);
   EXPECT_FALSE(behind.next());
 }
 
@@ -40,11 +40,11 @@ TEST(policy, replaces_nobody_before_the_leader_has_settled) {
   auto cluster = three_members_and_a_spare();
   cluster.policy().replace_after_ms = 10 * seconds;
   observing_leader leader{cluster.config()};
-  EXPECT_FALSE(leader.go_on(29 * seconds, with_dead({3})).next());
-  expect_wanted(leader.go_on(1 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
+  EXPECT_FALSE(leader.advance(29 * seconds, with_dead({3})).next());
+  expect_proposal(leader.advance(1 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
 }
 
-TEST(policy, takes_the_row_of_a_replaced_member_with_a_lost_disk_away) {
+TEST(policy, removes_the_row_of_a_replaced_member_with_a_lost_disk) {
   auto cluster = three_members_and_a_spare().feature_level(2);
   cluster.row(3).lost = true;
   const auto config = cluster.config();
@@ -59,49 +59,49 @@ TEST(policy, takes_the_row_of_a_replaced_member_with_a_lost_disk_away) {
   EXPECT_EQ(after.members().size(), 3U);
 }
 
-TEST(policy, counts_silence_anew_with_each_leader) {
+TEST(policy, restarts_the_replacement_timeout_with_each_leader) {
   const auto config = three_members_and_a_spare().config();
   observing_leader first{config, 1};
-  expect_wanted(first.go_on(300 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
+  expect_proposal(first.advance(300 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
   observing_leader second{config, 2};
-  EXPECT_FALSE(second.go_on(299 * seconds, with_dead({3})).next());
+  EXPECT_FALSE(second.advance(299 * seconds, with_dead({3})).next());
 }
 
 TEST(policy, replaces_no_more_than_its_budget) {
   observing_leader spent{three_members_and_a_spare().evicted_one().config()};
-  EXPECT_FALSE(spent.go_on(400 * seconds, with_dead({3})).next());
+  EXPECT_FALSE(spent.advance(400 * seconds, with_dead({3})).next());
   auto generous = three_members_and_a_spare().evicted_one();
   generous.policy().eviction_budget = 2;
   observing_leader leader{generous.config()};
-  expect_wanted(leader.go_on(400 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
+  expect_proposal(leader.advance(400 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
 }
 
 // Enable with the fix: the window is only looked at when some entry is applied, so a quiet cluster
 // never replaces a second member, however long ago the first was.
 TEST(policy, has_its_budget_back_after_the_window_in_a_quiet_cluster) {
   observing_leader leader{three_members_and_a_spare().evicted_one().config()};
-  leader.go_on(700 * seconds, with_dead({3})); // The window is 600 s.
-  expect_wanted(leader.next(), e::replace, {3}, {4});
+  leader.advance(700 * seconds, with_dead({3})); // The window is 600 s.
+  expect_proposal(leader.next(), e::replace, {3}, {4});
 }
 
-TEST(policy, replaces_nobody_where_that_is_off) {
+TEST(policy, replaces_no_member_if_replacement_is_off) {
   auto cluster = three_members_and_a_spare();
   cluster.policy().replace_after_ms = 0;
   observing_leader leader{cluster.config()};
-  EXPECT_FALSE(leader.go_on(900 * seconds, with_dead({3})).next());
+  EXPECT_FALSE(leader.advance(900 * seconds, with_dead({3})).next());
 }
 
 TEST(policy, replaces_a_member_with_a_lost_disk_without_waiting) {
   auto cluster = three_members_and_a_spare().feature_level(2);
   cluster.row(3).lost = true;
   observing_leader leader{cluster.config()};
-  EXPECT_FALSE(leader.go_on(29 * seconds, with_dead({3})).next());
-  expect_wanted(leader.go_on(1 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
+  EXPECT_FALSE(leader.advance(29 * seconds, with_dead({3})).next());
+  expect_proposal(leader.advance(1 * seconds, with_dead({3})).next(), e::replace, {3}, {4});
 }
 
 TEST(policy, never_has_fewer_members_than_before_a_replacement) {
   observing_leader leader{three_members_and_a_spare().config()};
-  leader.go_on(300 * seconds, with_dead({3}));
+  leader.advance(300 * seconds, with_dead({3}));
   const auto want = leader.next();
   ASSERT_TRUE(want);
   auto config = leader.config();
@@ -116,24 +116,24 @@ TEST(policy, never_has_fewer_members_than_before_a_replacement) {
 TEST(policy, releases_dead_members_first_then_the_highest_id_and_never_the_leader) {
   const auto config = written_cluster{}.members({1, 2, 3, 4, 5}).target(3).config();
   observing_leader all_live{config, 1};
-  expect_wanted(all_live.go_on(1 * seconds).next(), e::release, {5, 4});
+  expect_proposal(all_live.advance(1 * seconds).next(), e::release, {5, 4});
   observing_leader one_dead{config, 1};
-  expect_wanted(one_dead.go_on(1 * seconds, with_dead({2})).next(), e::release, {2, 5});
+  expect_proposal(one_dead.advance(1 * seconds, with_dead({2})).next(), e::release, {2, 5});
   observing_leader high_leader{config, 5};
-  expect_wanted(high_leader.go_on(1 * seconds).next(), e::release, {4, 3});
+  expect_proposal(high_leader.advance(1 * seconds).next(), e::release, {4, 3});
 }
 
 TEST(policy, releases_two_at_once_where_that_skips_an_even_count) {
   observing_leader leader{written_cluster{}.members({1, 2, 3, 4, 5}).target(3, 0).config()};
-  EXPECT_EQ(leader.go_on(1 * seconds).settle(), "release ");
+  EXPECT_EQ(leader.advance(1 * seconds).settle(), "release ");
   EXPECT_EQ(leader.config().members().size(), 3U);
   observing_leader one_too_many{written_cluster{}.members({1, 2, 3, 4}).target(3).config()};
-  expect_wanted(one_too_many.go_on(1 * seconds).next(), e::release, {4});
+  expect_proposal(one_too_many.advance(1 * seconds).next(), e::release, {4});
 }
 
-TEST(policy, releases_down_to_a_single_member_but_not_that_one) {
+TEST(policy, releases_all_members_but_the_leader_for_a_target_of_one) {
   observing_leader leader{written_cluster{}.members({1, 2, 3}).target(1, 0).config()};
-  EXPECT_EQ(leader.go_on(1 * seconds).settle(), "release ");
+  EXPECT_EQ(leader.advance(1 * seconds).settle(), "release ");
   EXPECT_EQ(leader.config().members().size(), 1U);
   EXPECT_EQ(leader.config().position_of(node_id{1}), position::member_voter);
 }

@@ -25,46 +25,46 @@ std::string zones_of_voters(const nodes_config& config) {
 
 std::optional<proposal> next_after_ten_minutes(const written_cluster& cluster,
                                                const sight& reported = {}) {
-  return observing_leader{cluster.config()}.go_on(600 * seconds, reported).next();
+  return observing_leader{cluster.config()}.advance(600 * seconds, reported).next();
 }
 
 TEST(zones, each_get_a_voter_when_a_cluster_grows) {
   observing_leader leader{
     written_cluster{}.members({1}).outsiders({2, 3, 4, 5, 6}).zones("aabbcc").config()};
-  EXPECT_THAT(leader.go_on(60 * seconds).settle(), testing::Not(testing::HasSubstr("replace")));
+  EXPECT_THAT(leader.advance(60 * seconds).settle(), testing::Not(testing::HasSubstr("replace")));
   EXPECT_EQ(zones_of_voters(leader.config()), "abc");
 }
 
 TEST(zones, differ_within_a_promoted_pair) {
-  expect_wanted(
+  expect_proposal(
     next_after_ten_minutes(written_cluster{}.members({1}).learners({2, 3, 4}).zones("abbc")),
     lifecycle_event::promote, {2, 4});
 }
 
 TEST(zones, each_keep_a_voter_when_a_cluster_shrinks) {
-  expect_wanted(
+  expect_proposal(
     next_after_ten_minutes(written_cluster{}.members({1, 2, 3, 4, 5}).target(3).zones("aabbc")),
     lifecycle_event::release, {4, 2});
 }
 
 TEST(zones, choose_the_successor_of_a_dead_or_removed_voter) {
   const auto cluster = three_members_and_a_spare().learners({5}).target(3, 2).zones("abcac");
-  expect_wanted(next_after_ten_minutes(cluster, with_dead({3})), lifecycle_event::replace, {3},
-                {5});
+  expect_proposal(next_after_ten_minutes(cluster, with_dead({3})), lifecycle_event::replace, {3},
+                  {5});
   const auto config = cluster.config();
   EXPECT_EQ(to_proposal({{}, {}, remove_intent{node_id{3}}}, config, see(config)).incoming,
             ids({5}));
 }
 
 TEST(zones, never_prevent_a_replacement) {
-  expect_wanted(next_after_ten_minutes(three_members_and_a_spare().zones("abca"), with_dead({3})),
-                lifecycle_event::replace, {3}, {4});
+  expect_proposal(next_after_ten_minutes(three_members_and_a_spare().zones("abca"), with_dead({3})),
+                  lifecycle_event::replace, {3}, {4});
 }
 
 TEST(a_crowded_zone, gives_up_a_follower_and_explains_it) {
   const auto config = three_members_and_a_spare().zones("aabc").config();
   observing_leader leader{config, 2};
-  expect_wanted(leader.go_on(60 * seconds).next(), lifecycle_event::replace, {1}, {4});
+  expect_proposal(leader.advance(60 * seconds).next(), lifecycle_event::replace, {1}, {4});
   for (const auto id : ids({2, 4}))
     EXPECT_THAT(explain(config, see(config), id, {})->summary,
                 testing::HasSubstr("replace is what"));
@@ -74,16 +74,16 @@ TEST(a_crowded_zone, stays_unless_the_exchange_is_safe_and_useful) {
   for (const auto* letters : {"abcd", "aabb", "aaba", "aab-", "aa-c"})
     EXPECT_FALSE(next_after_ten_minutes(three_members_and_a_spare().zones(letters))) << letters;
   auto cluster = three_members_and_a_spare().zones("aabc");
-  EXPECT_FALSE(observing_leader{cluster.config()}.go_on(60 * seconds, with_dead({3})).next());
+  EXPECT_FALSE(observing_leader{cluster.config()}.advance(60 * seconds, with_dead({3})).next());
   auto in_memory = cluster;
   in_memory.row(4).versions.kind = node_kind::in_memory;
   EXPECT_FALSE(next_after_ten_minutes(in_memory));
-  EXPECT_FALSE(observing_leader{cluster.evicted_one().config()}.go_on(60 * seconds).next());
+  EXPECT_FALSE(observing_leader{cluster.evicted_one().config()}.advance(60 * seconds).next());
 }
 
 TEST(a_crowded_zone, displaces_no_spare_for_a_node_that_keeps_failing) {
   auto cluster = three_members_and_a_spare().outsiders({5}).zones("aabbc");
-  expect_wanted(next_after_ten_minutes(cluster), lifecycle_event::give_up, {4});
+  expect_proposal(next_after_ten_minutes(cluster), lifecycle_event::give_up, {4});
   cluster.row(5).give_ups = 3;
   EXPECT_FALSE(next_after_ten_minutes(cluster));
 }
@@ -94,7 +94,7 @@ TEST(zones, settle_at_one_voter_each_from_any_placement) {
     auto cluster = three_members_and_a_spare().outsiders({5, 6}).zones(letters);
     cluster.policy().eviction_budget = 100;
     observing_leader leader{cluster.config()};
-    leader.go_on(60 * seconds).settle();
+    leader.advance(60 * seconds).settle();
     EXPECT_EQ(zones_of_voters(leader.config()), "abc") << letters;
   } while (std::next_permutation(letters.begin(), letters.end()));
 }

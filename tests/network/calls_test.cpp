@@ -16,29 +16,29 @@ namespace {
 
 using namespace std::chrono_literals;
 
-shards join_work(const client& of, const std::string& name, std::uint32_t weight) {
-  shards_options how;
-  how.count = 4;
-  how.weight = weight;
+shards join_shards(const client& store, const std::string& name, std::uint32_t weight) {
+  shards_options options;
+  options.count = 4;
+  options.weight = weight;
   shard_callbacks callbacks;
   if (weight > 0)
     callbacks.on_call = [name](incoming_call x) {
       x.answer(name + " hears " + std::string{x.caller()} + " say "
                + std::to_string(x.input().size()));
     };
-  auto joined = shards::join(of, "work", std::move(callbacks), how);
+  auto joined = shards::join(store, "work", std::move(callbacks), options);
   EXPECT_TRUE(joined) << (joined ? "" : to_string(joined.error()));
   return std::move(joined).value();
 }
 
-TEST(a_call, reaches_another_node_and_a_client_may_make_one) {
+TEST(a_call, reaches_the_owner_from_another_node_and_from_a_remote_client) {
   auto nodes = joined_nodes(2);
-  const auto holds = join_work(nodes[0].client(), "n1", 1);
-  const auto asks = join_work(nodes[1].client(), "n2", 0);
-  const auto answer = asks.call("a", "four");
+  const auto owner = join_shards(nodes[0].client(), "n1", 1);
+  const auto caller = join_shards(nodes[1].client(), "n2", 0);
+  const auto answer = caller.call("a", "four");
   ASSERT_TRUE(answer) << to_string(answer.error());
   EXPECT_EQ(*answer, "n1 hears n2 say 4");
-  const auto long_one = asks.call("a", std::string(3 << 20, 'x'));
+  const auto long_one = caller.call("a", std::string(3 << 20, 'x'));
   ASSERT_TRUE(long_one) << to_string(long_one.error());
   EXPECT_EQ(*long_one, "n1 hears n2 say 3145728");
 
@@ -46,26 +46,26 @@ TEST(a_call, reaches_another_node_and_a_client_may_make_one) {
   to.work_name = "reader";
   auto outside = remote_cluster::connect(to);
   ASSERT_TRUE(outside);
-  const auto client = join_work(outside->client(), "reader", 0);
+  const auto client = join_shards(outside->client(), "reader", 0);
   const auto third = client.call("a", "");
   ASSERT_TRUE(third) << to_string(third.error());
   EXPECT_EQ(*third, "n1 hears reader say 0");
 }
 
-TEST(a_call, is_answered_while_both_ends_have_much_to_say) {
+TEST(a_call, completes_under_heavy_traffic_in_both_directions) {
   auto nodes = joined_nodes(2);
   shard_callbacks echo;
   echo.on_call = [](incoming_call x) { x.answer(std::string{x.input()}); };
-  const auto holds = shards::join(nodes[0].client(), "echo", std::move(echo));
-  ASSERT_TRUE(holds);
-  shards_options only_asks;
-  only_asks.weight = 0;
-  const auto asks = shards::join(nodes[1].client(), "echo", {}, only_asks);
-  ASSERT_TRUE(asks);
+  const auto owner = shards::join(nodes[0].client(), "echo", std::move(echo));
+  ASSERT_TRUE(owner);
+  shards_options caller_only;
+  caller_only.weight = 0;
+  const auto caller = shards::join(nodes[1].client(), "echo", {}, caller_only);
+  ASSERT_TRUE(caller);
   const std::string input(4'000'000, 'x');
   std::vector<std::future<result<std::string>>> answers;
   for (int i = 0; i < 20; ++i)
-    answers.push_back(asks->async_call("key" + std::to_string(i), input, 1min));
+    answers.push_back(caller->async_call("key" + std::to_string(i), input, 1min));
   for (auto& each : answers) {
     const auto answer = each.get();
     ASSERT_TRUE(answer) << to_string(answer.error());
@@ -73,7 +73,7 @@ TEST(a_call, is_answered_while_both_ends_have_much_to_say) {
   }
 }
 
-TEST(a_call, comes_under_the_name_that_its_caller_has_proven) {
+TEST(a_call, carries_the_name_in_the_callers_certificate) {
   const certificate_files files;
   std::vector<node> nodes;
   for (const auto* name : {"n1", "n2"}) {
@@ -89,9 +89,9 @@ TEST(a_call, comes_under_the_name_that_its_caller_has_proven) {
     nodes.push_back(std::move(*started));
     ASSERT_TRUE(nodes.back().wait_until_joined(1min));
   }
-  const auto holds = join_work(nodes[0].client(), "n1", 1);
-  const auto asks = join_work(nodes[1].client(), "n2", 0);
-  const auto answer = asks.call("a", "");
+  const auto owner = join_shards(nodes[0].client(), "n1", 1);
+  const auto caller = join_shards(nodes[1].client(), "n2", 0);
+  const auto answer = caller.call("a", "");
   ASSERT_TRUE(answer) << to_string(answer.error());
   EXPECT_EQ(*answer, "n1 hears n2 say 0");
 
@@ -100,7 +100,7 @@ TEST(a_call, comes_under_the_name_that_its_caller_has_proven) {
   to.work_name = "somebody else";
   auto outside = remote_cluster::connect(to);
   ASSERT_TRUE(outside) << to_string(outside.error());
-  const auto client = join_work(outside->client(), "", 0);
+  const auto client = join_shards(outside->client(), "", 0);
   const auto third = client.call("a", "");
   ASSERT_TRUE(third) << to_string(third.error());
   EXPECT_EQ(*third, "n1 hears billing say 0");

@@ -20,12 +20,12 @@ namespace {
 using std::chrono::milliseconds;
 
 /// A founded node whose connections for clients are all taken.
-class a_crowded_node : public ::testing::Test {
+class a_node_at_its_client_limit : public ::testing::Test {
 protected:
-  a_crowded_node() : node_(started()) {
+  a_node_at_its_client_limit() : node_(started()) {
     EXPECT_TRUE(node_.provision(quick_policy()));
     for (int i = 0; i < 16; ++i)
-      EXPECT_TRUE(std::holds_alternative<wire::hello>(greet(wire::peer_role::client)));
+      EXPECT_TRUE(std::holds_alternative<wire::hello>(connect_as(wire::peer_role::client)));
   }
 
   static node started() {
@@ -38,30 +38,30 @@ protected:
   }
 
   /// What is answered to whoever says that it is this.
-  std::variant<error, wire::hello> greet(wire::peer_role role) {
-    auto& x = peers_.emplace_back(node_.address());
-    x.say(framed(greeting(role, "g" + std::to_string(peers_.size()))));
+  std::variant<error, wire::hello> connect_as(wire::peer_role role) {
+    auto& peer = peers_.emplace_back(node_.address());
+    peer.say(framed(greeting(role, "g" + std::to_string(peers_.size()))));
     wire::frame_reader reader;
     std::optional<wire::frame> frame;
     EXPECT_TRUE(eventually([&] {
-      const auto bytes = x.hear(milliseconds{10});
+      const auto bytes = peer.hear(milliseconds{10});
       std::string_view left{bytes};
       auto read = reader.feed(left);
       EXPECT_TRUE(read);
       frame = std::move(read).value();
       return frame.has_value();
     }));
-    auto said = wire::read(*frame);
-    EXPECT_TRUE(said);
-    return std::get<wire::hello_ack>(std::move(said).value()).answer;
+    auto reply = wire::read(*frame);
+    EXPECT_TRUE(reply);
+    return std::get<wire::hello_ack>(std::move(reply).value()).answer;
   }
 
   node node_;
   std::vector<raw_peer> peers_;
 };
 
-TEST_F(a_crowded_node, tells_another_client_why_it_has_to_go) {
-  const auto answer = greet(wire::peer_role::client);
+TEST_F(a_node_at_its_client_limit, refuses_another_client_with_a_reason) {
+  const auto answer = connect_as(wire::peer_role::client);
   const auto* refusal = std::get_if<error>(&answer);
   ASSERT_NE(refusal, nullptr);
   EXPECT_EQ(refusal->code, errc::overloaded);
@@ -69,12 +69,12 @@ TEST_F(a_crowded_node, tells_another_client_why_it_has_to_go) {
   EXPECT_TRUE(peers_.back().is_closed());
 }
 
-TEST_F(a_crowded_node, takes_other_nodes) {
-  const auto answer = greet(wire::peer_role::node);
+TEST_F(a_node_at_its_client_limit, admits_other_nodes) {
+  const auto answer = connect_as(wire::peer_role::node);
   EXPECT_TRUE(std::holds_alternative<wire::hello>(answer));
 }
 
-TEST_F(a_crowded_node, answers_an_operator_and_sends_a_client_elsewhere) {
+TEST_F(a_node_at_its_client_limit, serves_operators_but_refuses_store_requests) {
   auto options = remote_to({node_.address()});
   options.deadline = milliseconds{700};
   auto operators = remote_cluster::connect(options);

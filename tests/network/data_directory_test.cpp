@@ -17,9 +17,9 @@ void put_database_of_etcd(const std::string& data_dir) {
 }
 
 TEST(a_data_directory, of_etcd_is_refused_and_left_as_it_is) {
-  const certificate_files place;
+  const certificate_files files;
   auto options = options_of("n1");
-  options.data_dir = place.directory() + "/etcd";
+  options.data_dir = files.directory() + "/etcd";
   put_database_of_etcd(options.data_dir);
   const auto started = node::start(options);
   ASSERT_FALSE(started);
@@ -30,9 +30,9 @@ TEST(a_data_directory, of_etcd_is_refused_and_left_as_it_is) {
 }
 
 TEST(a_data_directory, that_a_node_has_shared_with_etcd_still_opens) {
-  const certificate_files place;
+  const certificate_files files;
   auto options = options_of("n1");
-  options.data_dir = place.directory() + "/both";
+  options.data_dir = files.directory() + "/both";
   {
     auto first = node::start(options);
     ASSERT_TRUE(first && first->provision(quick_policy()));

@@ -12,16 +12,16 @@
 namespace quorate::network {
 namespace {
 
-TEST(a_node_that_ends_by_itself, gives_the_same_reason_to_all_who_wait_for_it) {
+TEST(a_halted_node, reports_the_same_error_to_all_waiters) {
   std::promise<void> breaks;
   auto options = options_of("n1");
   options.storage = std::make_shared<throwing_store>(breaks.get_future().share());
-  auto ends = node::start(options);
-  ASSERT_TRUE(ends);
+  auto failing = node::start(options);
+  ASSERT_TRUE(failing);
   std::vector<std::future<result<void>>> waiting;
   for (int i = 0; i < 8; ++i)
     waiting.push_back(std::async(
-      std::launch::async, [&] { return ends->wait_until_joined(std::chrono::seconds{30}); }));
+      std::launch::async, [&] { return failing->wait_until_joined(std::chrono::seconds{30}); }));
   breaks.set_value();
   for (auto& waiter : waiting) {
     const auto joined = waiter.get();

@@ -23,15 +23,15 @@ using std::chrono::milliseconds;
 class open_port {
 public:
   open_port() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    auto* generic = reinterpret_cast<sockaddr*>(&at);
+    sockaddr_in endpoint{};
+    endpoint.sin_family = AF_INET;
+    endpoint.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof endpoint;
+    auto* generic = reinterpret_cast<sockaddr*>(&endpoint);
     EXPECT_EQ(::bind(socket_, generic, size), 0);
     EXPECT_EQ(::listen(socket_, 8), 0);
     EXPECT_EQ(::getsockname(socket_, generic, &size), 0);
-    address_ = "127.0.0.1:" + std::to_string(ntohs(at.sin_port));
+    address_ = "127.0.0.1:" + std::to_string(ntohs(endpoint.sin_port));
   }
   ~open_port() {
     ::close(socket_);
@@ -52,7 +52,7 @@ private:
 };
 
 template <class T>
-std::string framed_alone(const T& x) {
+std::string encode_frame(const T& x) {
   std::string out;
   wire::frame_writer to{out};
   EXPECT_TRUE(wire::write(to, x));
@@ -70,7 +70,7 @@ std::size_t heartbeats_in(std::string_view bytes, wire::frame_reader& reader) {
   }
 }
 
-TEST(a_connection, that_a_node_has_made_says_that_it_lives) {
+TEST(a_connection, dialed_by_a_node_sends_heartbeats_while_idle) {
   open_port seed;
   auto options = options_of("n1");
   options.seeds = {seed.address()};
@@ -80,11 +80,11 @@ TEST(a_connection, that_a_node_has_made_says_that_it_lives) {
   ASSERT_TRUE(other_end.connected());
   auto self = greeting(wire::peer_role::node, "n2");
   self.address = seed.address();
-  other_end.say(framed_alone(wire::hello_ack{self}));
+  other_end.say(encode_frame(wire::hello_ack{self}));
   wire::frame_reader reader{limits::frame_payload_bytes_max};
   std::size_t heartbeats = 0;
   const auto enough = [&] {
-    other_end.say(framed_alone(wire::heartbeat{}));
+    other_end.say(encode_frame(wire::heartbeat{}));
     heartbeats += heartbeats_in(other_end.hear(milliseconds{50}), reader);
     return heartbeats >= 10;
   };

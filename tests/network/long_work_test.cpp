@@ -15,10 +15,10 @@ namespace {
 constexpr std::size_t keys_to_erase = 50'000;
 
 bool fill_for_erasure(client& store) {
-  constexpr std::size_t at_once = 100;
-  for (std::size_t first = 0; first < keys_to_erase; first += at_once) {
+  constexpr std::size_t batch_size = 100;
+  for (std::size_t first = 0; first < keys_to_erase; first += batch_size) {
     txn some;
-    for (auto key = first; key < first + at_once; ++key)
+    for (auto key = first; key < first + batch_size; ++key)
       some.then.emplace_back(put_request{"k/" + std::to_string(key), "v"});
     if (!store.run(std::move(some)))
       return false;
@@ -26,22 +26,22 @@ bool fill_for_erasure(client& store) {
   return true;
 }
 
-TEST(a_node_that_erases_very_many_keys, answers_others_meanwhile) {
+TEST(a_node_that_erases_very_many_keys, serves_status_requests_meanwhile) {
   auto all = joined_nodes(1);
   auto store = all[0].client();
   auto other = remote_cluster::connect(remote_to({all[0].address()}));
   ASSERT_TRUE(other && other->status());
-  bool saw_a_part = false;
+  bool saw_partial_state = false;
   // On a busy machine, this thread may miss a whole erasure.
-  for (int attempt = 0; attempt < 10 && !saw_a_part; ++attempt) {
+  for (int attempt = 0; attempt < 10 && !saw_partial_state; ++attempt) {
     ASSERT_TRUE(fill_for_erasure(store));
     auto erased = store.async_erase({prefix("k/")});
     while (erased.wait_for(std::chrono::seconds{0}) != std::future_status::ready)
       if (const auto now = other->status())
-        saw_a_part = saw_a_part || (now->keys != 0 && now->keys < keys_to_erase);
+        saw_partial_state = saw_partial_state || (now->keys != 0 && now->keys < keys_to_erase);
     ASSERT_TRUE(erased.get());
   }
-  EXPECT_TRUE(saw_a_part);
+  EXPECT_TRUE(saw_partial_state);
 }
 
 } // namespace

@@ -32,7 +32,7 @@ int cut_connections_to(const node& target) {
 }
 
 /// The host's thread for connections does nothing until the result is destroyed.
-std::promise<void> hold_connections_of(caf::actor_system& host) {
+std::promise<void> block_network_thread(caf::actor_system& host) {
   std::promise<void> released;
   const auto held = std::make_shared<std::promise<void>>();
   auto is_held = held->get_future();
@@ -44,7 +44,7 @@ std::promise<void> hold_connections_of(caf::actor_system& host) {
   return released;
 }
 
-TEST(a_watch, goes_on_when_its_connection_is_lost_just_as_a_request_comes) {
+TEST(a_watch, resumes_when_its_connection_is_lost_with_a_request_queued) {
   auto server = joined_nodes(1);
   caf::actor_system_config config;
   prepare(config);
@@ -59,7 +59,7 @@ TEST(a_watch, goes_on_when_its_connection_is_lost_just_as_a_request_comes) {
   auto changes = store.watch(only("k"));
   ASSERT_TRUE(changes);
   {
-    const auto held = hold_connections_of(host);
+    const auto held = block_network_thread(host);
     store.get("other", read_level::linearizable, [](const auto&) {});
     ASSERT_GT(cut_connections_to(server[0]), 0);
   }

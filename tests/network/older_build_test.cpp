@@ -21,38 +21,38 @@ namespace {
 /// Stands in front of a node, and makes it one of the build before feature level 3: its greeting
 /// says so, and a question of that level ends the connection. Serves one connection after the
 /// other.
-class older_build {
+class older_build_proxy {
 public:
-  explicit older_build(std::string node)
+  explicit older_build_proxy(std::string node)
     : node_(std::move(node)),
       listening_(platform::listen_on("127.0.0.1:0").value().release()),
       thread_([this] { serve(); }) {
     // nop
   }
-  ~older_build() {
-    ended_ = true;
+  ~older_build_proxy() {
+    stopping_ = true;
     thread_.join();
     ::close(listening_);
   }
-  older_build(const older_build&) = delete;
-  older_build& operator=(const older_build&) = delete;
+  older_build_proxy(const older_build_proxy&) = delete;
+  older_build_proxy& operator=(const older_build_proxy&) = delete;
 
   std::string address() const {
     return "127.0.0.1:" + std::to_string(platform::local_endpoint(listening_).port);
   }
-  int questions_not_understood() const {
-    return not_understood_;
+  int unsupported_queries() const {
+    return unsupported_;
   }
 
 private:
   void serve() {
-    while (!ended_)
+    while (!stopping_)
       if (ready(listening_)) {
         const int client = ::accept(listening_, nullptr, nullptr);
         const auto to = platform::parse_address(node_).value().front();
         const int node = ::socket(to.storage.ss_family, SOCK_STREAM, 0);
         if (::connect(node, reinterpret_cast<const sockaddr*>(&to.storage), to.size) == 0)
-          carry(client, node);
+          relay(client, node);
         ::close(client);
         ::close(node);
       }
@@ -64,18 +64,18 @@ private:
   }
 
   /// Frame by frame, until either end has closed or says something that isn't known.
-  void carry(int client, int node) {
+  void relay(int client, int node) {
     wire::frame_reader from_client{limits::frame_payload_bytes_max};
     wire::frame_reader from_node{limits::frame_payload_bytes_max};
-    while (!ended_) {
-      if (ready(client) && !pass_on(client, from_client, node))
+    while (!stopping_) {
+      if (ready(client) && !relay_frames(client, from_client, node))
         return;
-      if (ready(node) && !pass_on(node, from_node, client))
+      if (ready(node) && !relay_frames(node, from_node, client))
         return;
     }
   }
 
-  bool pass_on(int from, wire::frame_reader& frames, int to) {
+  bool relay_frames(int from, wire::frame_reader& frames, int to) {
     std::array<char, 65'536> piece{};
     const auto got = ::recv(from, piece.data(), piece.size(), 0);
     if (got <= 0)
@@ -87,29 +87,29 @@ private:
       const auto next = frames.feed(bytes);
       if (!next || !*next)
         break;
-      auto said = wire::read(**next).value();
-      if (auto* greeting = std::get_if<wire::hello_ack>(&said))
+      auto decoded = wire::read(**next).value();
+      if (auto* greeting = std::get_if<wire::hello_ack>(&decoded))
         std::get<wire::hello>(greeting->answer).versions.feature_level = 2;
-      const auto* asked = std::get_if<wire::call<ops::question>>(&said);
+      const auto* asked = std::get_if<wire::call<ops::question>>(&decoded);
       if (asked != nullptr && ops::feature_level_of(asked->content) > 2) {
-        ++not_understood_;
+        ++unsupported_;
         return false;
       }
-      EXPECT_TRUE(wire::write(writer, said));
+      EXPECT_TRUE(wire::write(writer, decoded));
     }
     return ::send(to, out.data(), out.size(), MSG_NOSIGNAL) >= 0;
   }
 
   std::string node_;
   int listening_;
-  std::atomic<bool> ended_{false};
-  std::atomic<int> not_understood_{0};
+  std::atomic<bool> stopping_{false};
+  std::atomic<int> unsupported_{0};
   std::thread thread_;
 };
 
-TEST(a_leader_of_an_older_build, tells_the_same_in_its_own_words) {
+TEST(a_leader_of_an_older_build, receives_only_queries_that_it_supports) {
   auto all = joined_nodes(1);
-  older_build leader{all[0].address()};
+  older_build_proxy leader{all[0].address()};
   auto remote = remote_cluster::connect(remote_to({leader.address()}));
   ASSERT_TRUE(remote) << to_string(remote.error());
   auto operators = remote->membership();
@@ -120,7 +120,7 @@ TEST(a_leader_of_an_older_build, tells_the_same_in_its_own_words) {
   const auto health = operators.check_health();
   ASSERT_FALSE(health);
   EXPECT_EQ(health.error().code, errc::feature_level_too_low) << to_string(health.error());
-  EXPECT_EQ(leader.questions_not_understood(), 0);
+  EXPECT_EQ(leader.unsupported_queries(), 0);
 }
 
 } // namespace

@@ -43,7 +43,7 @@ protected:
   std::unique_ptr<remote_cluster> cluster_;
 };
 
-TEST_F(a_slow_network, gets_each_write_once) {
+TEST_F(a_slow_network, transmits_each_write_once) {
   connect(8 * mib);
   constexpr std::size_t writes = 16;
   ASSERT_TRUE(node_.client().limit_history(64 * mib)); // Else a compaction is in the log, too.
@@ -56,11 +56,11 @@ TEST_F(a_slow_network, gets_each_write_once) {
     const auto done = x.get();
     EXPECT_TRUE(done) << to_string(done.error());
   }
-  EXPECT_LT(relay_->passed_there(), (writes + 1) * mib);
+  EXPECT_LT(relay_->bytes_to_target(), (writes + 1) * mib);
   EXPECT_EQ(node_.status()->commit.value, before.value + writes + 1) << "with the session's own";
 }
 
-TEST_F(a_slow_network, is_spared_what_nobody_waits_for) {
+TEST_F(a_slow_network, does_not_transmit_expired_requests) {
   connect(4 * mib, std::chrono::milliseconds{500});
   auto client = cluster_->client();
   std::vector<std::future<result<revision>>> all;
@@ -69,14 +69,14 @@ TEST_F(a_slow_network, is_spared_what_nobody_waits_for) {
   for (auto& x : all)
     static_cast<void>(x.get());
   ASSERT_TRUE(eventually([&] {
-    const auto before = relay_->passed_there();
+    const auto before = relay_->bytes_to_target();
     std::this_thread::sleep_for(std::chrono::milliseconds{200}); // Is the network quiet?
-    return relay_->passed_there() < before + mib / 8;
+    return relay_->bytes_to_target() < before + mib / 8;
   }));
-  EXPECT_LT(relay_->passed_there(), 12 * mib);
+  EXPECT_LT(relay_->bytes_to_target(), 12 * mib);
 }
 
-TEST_F(a_slow_network, brings_more_answers_than_may_be_under_way) {
+TEST_F(a_slow_network, delivers_replies_that_exceed_the_send_window) {
   connect(48 * mib);
   ASSERT_TRUE(node_.client().put("k", std::string(mib - 100, 'v')));
   constexpr std::size_t reads = 60;
@@ -88,7 +88,7 @@ TEST_F(a_slow_network, brings_more_answers_than_may_be_under_way) {
     const auto found = x.get();
     EXPECT_TRUE(found) << to_string(found.error());
   }
-  EXPECT_LT(relay_->passed_back(), (reads + 1) * mib);
+  EXPECT_LT(relay_->bytes_from_target(), (reads + 1) * mib);
 }
 
 } // namespace

@@ -16,14 +16,14 @@ namespace quorate::network {
 
 namespace {
 
-constexpr std::chrono::milliseconds turn{5};
+constexpr std::chrono::milliseconds relay_interval{5};
 /// What it may make up for where it was held up: else a busy machine makes the network slower.
-constexpr std::chrono::milliseconds behind_max{250};
+constexpr std::chrono::milliseconds catch_up_max{250};
 
 /// What the system holds on the way: little, or it would be a fast network with a slow end. But
 /// more than a few segments, which have 64 KiB on loopback: else the system waits for room for a
 /// whole one.
-void hold_little(int socket) {
+void limit_socket_buffers(int socket) {
   constexpr int bytes = 512 << 10;
   ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
   ::setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
@@ -37,13 +37,13 @@ slow_relay::slow_relay(std::string target, std::size_t bytes_per_second)
   auto socket = platform::listen_on("127.0.0.1:0");
   EXPECT_TRUE(socket);
   listening_ = socket->release();
-  hold_little(listening_);
+  limit_socket_buffers(listening_);
   address_ = "127.0.0.1:" + std::to_string(platform::local_endpoint(listening_).port);
-  thread_ = std::thread{[this] { work(); }};
+  thread_ = std::thread{[this] { run(); }};
 }
 
 slow_relay::~slow_relay() {
-  ends_ = true;
+  stopping_ = true;
   thread_.join();
   for (const auto& x : pairs_)
     for (const auto socket : x.ends)
@@ -51,19 +51,19 @@ slow_relay::~slow_relay() {
   ::close(listening_);
 }
 
-void slow_relay::work() {
+void slow_relay::run() {
   using clock = std::chrono::steady_clock;
   auto last = clock::now();
-  while (!ends_) {
-    take();
+  while (!stopping_) {
+    accept_one();
     const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now() - last);
     last += since;
-    const auto ms = static_cast<std::size_t>(std::min(since, behind_max).count());
+    const auto ms = static_cast<std::size_t>(std::min(since, catch_up_max).count());
     for (int from = 0; from < 2; ++from) {
       auto left = bytes_per_ms_ * ms;
       pairs_.erase(std::remove_if(pairs_.begin(), pairs_.end(),
                                   [&](pair& x) {
-                                    if (pass(x, from, left))
+                                    if (relay(x, from, left))
                                       return false;
                                     for (const auto socket : x.ends)
                                       ::close(socket);
@@ -71,17 +71,17 @@ void slow_relay::work() {
                                   }),
                    pairs_.end());
     }
-    std::this_thread::sleep_for(turn); // Of the network, not of a test.
+    std::this_thread::sleep_for(relay_interval); // Of the network, not of a test.
   }
 }
 
-void slow_relay::take() {
+void slow_relay::accept_one() {
   const auto taken = ::accept4(listening_, nullptr, nullptr, SOCK_CLOEXEC);
   if (taken < 0)
     return;
   const auto to = platform::parse_address(target_)->front();
   const auto made = ::socket(to.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  hold_little(made);
+  limit_socket_buffers(made);
   if (::connect(made, reinterpret_cast<const sockaddr*>(&to.storage), to.size) == 0) {
     pairs_.push_back({{taken, made}});
     return;
@@ -90,24 +90,24 @@ void slow_relay::take() {
   ::close(made);
 }
 
-bool slow_relay::pass(pair& x, int from, std::size_t& left) {
+bool slow_relay::relay(pair& sockets, int from, std::size_t& left) {
   static thread_local std::array<char, 64 << 10> buffer;
   while (left > 0) {
-    pollfd to{x.ends[1 - from], POLLOUT, 0};
+    pollfd to{sockets.ends[1 - from], POLLOUT, 0};
     if (::poll(&to, 1, 0) != 1)
       return true; // It doesn't read.
     // No more than the other end has room for: what was read has to be said.
-    const auto got = ::recv(x.ends[from], buffer.data(), std::min<std::size_t>(left, 4'096),
+    const auto got = ::recv(sockets.ends[from], buffer.data(), std::min<std::size_t>(left, 4'096),
                             MSG_DONTWAIT);
     if (got < 0)
       return true;
     if (got == 0)
       return false;
     const auto size = static_cast<std::size_t>(got);
-    if (::send(x.ends[1 - from], buffer.data(), size, MSG_NOSIGNAL) != got)
+    if (::send(sockets.ends[1 - from], buffer.data(), size, MSG_NOSIGNAL) != got)
       return false;
     left -= size;
-    passed_[from] += size;
+    relayed_bytes_[from] += size;
   }
   return true;
 }

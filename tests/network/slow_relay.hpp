@@ -24,11 +24,11 @@ public:
     return address_;
   }
   /// From those who connected to it.
-  std::size_t passed_there() const noexcept {
-    return passed_[0];
+  std::size_t bytes_to_target() const noexcept {
+    return relayed_bytes_[0];
   }
-  std::size_t passed_back() const noexcept {
-    return passed_[1];
+  std::size_t bytes_from_target() const noexcept {
+    return relayed_bytes_[1];
   }
 
 private:
@@ -36,18 +36,18 @@ private:
     int ends[2]; ///< Who connected, and the target.
   };
 
-  void work();
-  void take();
+  void run();
+  void accept_one();
   /// What may go that way now; false: one end has closed.
-  bool pass(pair& x, int from, std::size_t& left);
+  bool relay(pair& sockets, int from, std::size_t& left);
 
   const std::string target_;
   const std::size_t bytes_per_ms_;
   int listening_ = -1;
   std::string address_;
   std::vector<pair> pairs_;
-  std::atomic<std::size_t> passed_[2]{};
-  std::atomic<bool> ends_{false};
+  std::atomic<std::size_t> relayed_bytes_[2]{};
+  std::atomic<bool> stopping_{false};
   std::thread thread_;
 };
 

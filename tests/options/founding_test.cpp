@@ -10,7 +10,7 @@
 namespace quorate {
 namespace {
 
-node_options one_of_three() {
+node_options initial_node_options() {
   node_options x;
   x.name = "n2";
   x.insecure = true;
@@ -18,26 +18,26 @@ node_options one_of_three() {
   return x;
 }
 
-TEST(initial_nodes, are_where_the_node_listens_unless_it_is_told_otherwise) {
-  auto x = one_of_three();
-  EXPECT_TRUE(x.validate()) << x.validate().error().message;
-  EXPECT_EQ(x.listen_address(), "db2:7400");
-  EXPECT_EQ(x.advertised_address(), "db2:7400");
-  x.listen = "0.0.0.0:7400";
-  EXPECT_TRUE(x.validate()) << "the list says where it is reached";
-  EXPECT_EQ(x.listen_address(), "0.0.0.0:7400");
-  EXPECT_EQ(x.advertised_address(), "db2:7400");
-  x.advertise = "other:7400";
-  EXPECT_EQ(x.advertised_address(), "other:7400");
-  x.initial_nodes.clear();
-  x.advertise.clear();
-  x.listen = "127.0.0.1:7411";
-  EXPECT_EQ(x.listen_address(), "127.0.0.1:7411");
-  EXPECT_EQ(x.advertised_address(), "127.0.0.1:7411");
+TEST(initial_nodes, provide_the_default_listen_and_advertise_address) {
+  auto node = initial_node_options();
+  EXPECT_TRUE(node.validate()) << node.validate().error().message;
+  EXPECT_EQ(node.listen_address(), "db2:7400");
+  EXPECT_EQ(node.advertised_address(), "db2:7400");
+  node.listen = "0.0.0.0:7400";
+  EXPECT_TRUE(node.validate()) << "the list says where it is reached";
+  EXPECT_EQ(node.listen_address(), "0.0.0.0:7400");
+  EXPECT_EQ(node.advertised_address(), "db2:7400");
+  node.advertise = "other:7400";
+  EXPECT_EQ(node.advertised_address(), "other:7400");
+  node.initial_nodes.clear();
+  node.advertise.clear();
+  node.listen = "127.0.0.1:7411";
+  EXPECT_EQ(node.listen_address(), "127.0.0.1:7411");
+  EXPECT_EQ(node.advertised_address(), "127.0.0.1:7411");
 }
 
 TEST(initial_nodes, need_not_list_this_node) {
-  auto node = one_of_three();
+  auto node = initial_node_options();
   node.name = "n4";
   node.listen = "0.0.0.0:7400";
   EXPECT_FALSE(options::is_initial_node(node));
@@ -48,28 +48,28 @@ TEST(initial_nodes, need_not_list_this_node) {
   EXPECT_TRUE(node.validate());
 }
 
-TEST(initial_nodes, of_one_host_are_shown_at_ports_of_their_own) {
-  auto x = one_of_three();
-  EXPECT_EQ(presets_beside(x).http, "127.0.0.1:7401") << "each has a host of its own";
-  const auto shown = [&x](const char* name) {
-    x.name = name;
-    return presets_beside(x).http;
+TEST(initial_nodes, on_one_host_get_distinct_http_ports) {
+  auto node = initial_node_options();
+  EXPECT_EQ(presets_beside(node).http, "127.0.0.1:7401") << "each has a host of its own";
+  const auto shown = [&node](const char* name) {
+    node.name = name;
+    return presets_beside(node).http;
   };
-  x.initial_nodes = {"n1=db1:7400", "n2=db1:7402", "n3=db2:7400", "n4=db1:7500"};
+  node.initial_nodes = {"n1=db1:7400", "n2=db1:7402", "n3=db2:7400", "n4=db1:7500"};
   EXPECT_EQ(shown("n1"), "127.0.0.1:7401");
   EXPECT_EQ(shown("n2"), "127.0.0.1:7403") << "the port between is the node's own";
   EXPECT_EQ(shown("n3"), "127.0.0.1:7401");
   EXPECT_EQ(shown("n4"), "127.0.0.1:7404");
-  x.initial_nodes.clear();
+  node.initial_nodes.clear();
   EXPECT_EQ(shown("n4"), process_options{}.http);
 }
 
-TEST(initial_nodes, are_refused_with_what_is_wrong_with_them) {
-  struct wrong {
-    std::function<void(node_options&)> make;
-    std::string sentence;
+TEST(initial_nodes, are_refused_with_a_specific_message_if_invalid) {
+  struct invalid_case {
+    std::function<void(node_options&)> modify;
+    std::string message;
   };
-  const std::vector<wrong> all{
+  const std::vector<invalid_case> cases{
     {[](auto& x) {
        x.name = "n4";
        x.listen = "db3:7400";
@@ -98,24 +98,24 @@ TEST(initial_nodes, are_refused_with_what_is_wrong_with_them) {
      "tls.ca_file, tls.certificate_file and tls.key_file, or listen on 127.0.0.1, or add "
      "insecure."},
   };
-  for (const auto& each : all) {
-    auto x = one_of_three();
-    each.make(x);
+  for (const auto& each : cases) {
+    auto x = initial_node_options();
+    each.modify(x);
     const auto valid = x.validate();
-    EXPECT_EQ(valid ? "" : valid.error().message, each.sentence);
+    EXPECT_EQ(valid ? "" : valid.error().message, each.message);
   }
 }
 
-TEST(initial_policy, wants_all_initial_nodes_and_an_odd_number) {
-  auto x = one_of_three();
-  EXPECT_EQ(options::initial_policy_of(x), membership_policy{});
-  x.initial_nodes.emplace_back("n4=db4:7400");
-  EXPECT_EQ(options::initial_policy_of(x).target_members, 5U);
-  x.initial_policy = {"allow_even=true", "replace_after=10m"};
-  EXPECT_EQ(options::initial_policy_of(x).target_members, 4U);
-  EXPECT_EQ(options::initial_policy_of(x).replace_after_ms, 600'000U);
-  x.initial_policy = {"target_members=7"};
-  EXPECT_EQ(options::initial_policy_of(x).target_members, 7U);
+TEST(initial_policy, rounds_the_initial_node_count_up_to_an_odd_target) {
+  auto node = initial_node_options();
+  EXPECT_EQ(options::initial_policy_of(node), membership_policy{});
+  node.initial_nodes.emplace_back("n4=db4:7400");
+  EXPECT_EQ(options::initial_policy_of(node).target_members, 5U);
+  node.initial_policy = {"allow_even=true", "replace_after=10m"};
+  EXPECT_EQ(options::initial_policy_of(node).target_members, 4U);
+  EXPECT_EQ(options::initial_policy_of(node).replace_after_ms, 600'000U);
+  node.initial_policy = {"target_members=7"};
+  EXPECT_EQ(options::initial_policy_of(node).target_members, 7U);
 }
 
 } // namespace

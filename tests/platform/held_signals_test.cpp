@@ -15,7 +15,7 @@ bool is_blocked(int signal) {
   return sigismember(&blocked, signal) == 1;
 }
 
-TEST(held_signals, stay_away_from_threads_that_are_started_meanwhile) {
+TEST(signal_blocker, is_inherited_by_new_threads) {
   bool interrupt = false;
   bool terminate = false;
   std::thread thread;
@@ -31,12 +31,12 @@ TEST(held_signals, stay_away_from_threads_that_are_started_meanwhile) {
   EXPECT_TRUE(terminate);
 }
 
-TEST(held_signals, reach_this_thread_again_afterwards) {
+TEST(signal_blocker, restores_the_mask_on_destruction) {
   { const signal_blocker held; }
   EXPECT_FALSE(is_blocked(SIGTERM));
 }
 
-TEST(held_signals, leave_out_a_threads_own_faults_and_profilers) {
+TEST(signal_blocker, exempts_fault_and_profiler_signals) {
   const signal_blocker held;
   EXPECT_FALSE(is_blocked(SIGSEGV));
   EXPECT_FALSE(is_blocked(SIGABRT));

@@ -16,14 +16,14 @@ namespace {
 
 using ::testing::HasSubstr;
 
-descriptor listening(const std::string& address = "127.0.0.1:0") {
+descriptor make_listener(const std::string& address = "127.0.0.1:0") {
   auto socket = listen_on(address);
   EXPECT_TRUE(socket) << address;
   return socket ? std::move(*socket) : descriptor{};
 }
 
 /// Begins to connect; the system completes that without anybody who accepts.
-descriptor connecting(const descriptor& to) {
+descriptor connect_to(const descriptor& to) {
   const auto address = parse_address(to_string(local_endpoint(to.get())));
   EXPECT_TRUE(address);
   auto socket = begin_connect(address->front());
@@ -39,21 +39,21 @@ descriptor accepted_by(const descriptor& listener) {
   return std::move(*socket);
 }
 
-TEST(listening, at_localhost_is_at_the_address_that_people_write) {
-  EXPECT_EQ(local_endpoint(listening("localhost:0").get()).host, "127.0.0.1");
+TEST(listening, on_localhost_prefers_ipv4) {
+  EXPECT_EQ(local_endpoint(make_listener("localhost:0").get()).host, "127.0.0.1");
 }
 
 TEST(listening, without_a_host_is_at_all_addresses) {
-  const auto all = listening(":0");
-  EXPECT_TRUE(is_every_address(local_endpoint(all.get())));
-  const auto port = std::to_string(local_endpoint(all.get()).port);
+  const auto wildcard = make_listener(":0");
+  EXPECT_TRUE(is_every_address(local_endpoint(wildcard.get())));
+  const auto port = std::to_string(local_endpoint(wildcard.get()).port);
   const auto client = begin_connect(parse_address("127.0.0.1:" + port)->front());
   ASSERT_TRUE(client);
-  EXPECT_EQ(peer_host(accepted_by(all).get()), "::ffff:127.0.0.1");
+  EXPECT_EQ(peer_host(accepted_by(wildcard).get()), "::ffff:127.0.0.1");
 }
 
-TEST(listening, names_the_address_that_is_taken) {
-  const auto first = listening();
+TEST(listening, reports_an_address_in_use) {
+  const auto first = make_listener();
   const auto address = to_string(local_endpoint(first.get()));
   const auto second = listen_on(address);
   ASSERT_FALSE(second);
@@ -61,17 +61,17 @@ TEST(listening, names_the_address_that_is_taken) {
   EXPECT_EQ(second.error().message, "Can't listen on " + address + ": Address already in use.");
 }
 
-TEST(listening, tells_what_is_no_address_from_one_that_is_elsewhere) {
+TEST(listening, distinguishes_malformed_from_non_local_addresses) {
   EXPECT_EQ(listen_on("localhost").error().code, errc::invalid_argument);
   EXPECT_EQ(listen_on("192.0.2.1:0").error().code, errc::address_unusable); // Of documents.
 }
 
-TEST(listening, lets_many_clients_wait) {
-  const auto listener = listening();
+TEST(listening, has_a_large_backlog) {
+  const auto listener = make_listener();
   // The system's queue doesn't say how long it is: beyond it, connecting takes a second and more.
   std::vector<descriptor> clients;
   for (int i = 0; i < 300; ++i)
-    clients.push_back(connecting(listener));
+    clients.push_back(connect_to(listener));
   for (int i = 0; i < 300; ++i)
     EXPECT_TRUE(accepted_by(listener).is_open()) << i;
   EXPECT_FALSE(accept_connection(listener.get())->is_open());
@@ -84,9 +84,9 @@ TEST(local_addresses, are_those_of_this_machine) {
   EXPECT_TRUE(is_local_address("no address")) << "Nobody should wait for it.";
 }
 
-TEST(accepting, says_when_the_process_can_open_no_more_files) {
-  const auto listener = listening();
-  const auto client = connecting(listener);
+TEST(accepting, reports_descriptor_exhaustion) {
+  const auto listener = make_listener();
+  const auto client = connect_to(listener);
   pollfd readable{listener.get(), POLLIN, 0};
   ASSERT_EQ(::poll(&readable, 1, 10'000), 1);
   rlimit files{};
@@ -101,9 +101,9 @@ TEST(accepting, says_when_the_process_can_open_no_more_files) {
   EXPECT_TRUE(accept_connection(listener.get())->is_open()) << "It has waited.";
 }
 
-TEST(accepted_sockets, give_up_on_a_client_that_is_silent_for_half_a_minute) {
-  const auto listener = listening();
-  const auto client = connecting(listener);
+TEST(accepted_sockets, detect_a_dead_peer_within_30_seconds) {
+  const auto listener = make_listener();
+  const auto client = connect_to(listener);
   const auto socket = accepted_by(listener);
   enable_dead_peer_detection(socket.get());
   const auto option = [&](int name) {

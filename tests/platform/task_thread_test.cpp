@@ -23,7 +23,7 @@ void wait_for_tasks_of(task_thread& subject) {
   reached.get_future().wait();
 }
 
-TEST(task_thread, runs_tasks_in_the_order_in_which_they_came) {
+TEST(task_thread, runs_tasks_in_fifo_order) {
   std::vector<int> ran;
   task_thread subject;
   for (int i = 0; i < 1'000; ++i)
@@ -63,7 +63,7 @@ bool drops_tasks(task_thread& subject) {
   return seen.expired();
 }
 
-TEST(task_thread, stops_behind_the_running_task_and_drops_the_others) {
+TEST(task_thread, stop_waits_for_the_running_task_and_drops_the_rest) {
   task_thread subject;
   std::promise<void> begun;
   bool ended = false;

@@ -41,19 +41,20 @@ local_cluster cluster_with(procedure_table procedures, std::uint32_t nodes = 1) 
   return out;
 }
 
-std::string said(const result<procedure_result>& x) {
+std::string text_of(const result<procedure_result>& x) {
   return x ? x->answer : to_string(x.error());
 }
 
-TEST(a_procedure, answers_in_all_three_forms_with_the_revision_of_its_writes) {
+TEST(a_procedure, supports_blocking_future_and_callback_calls) {
   auto cluster = cluster_with({});
   auto client = cluster.client();
   const auto first = client.call("next_id", "");
-  ASSERT_EQ(said(first), "1");
+  ASSERT_EQ(text_of(first), "1");
   EXPECT_EQ(first->at, client.get("id")->value().revision);
-  EXPECT_EQ(said(client.async_call("next_id", "").get()), "2");
+  EXPECT_EQ(text_of(client.async_call("next_id", "").get()), "2");
   std::promise<std::string> third;
-  client.call("next_id", "", [&](const result<procedure_result>& x) { third.set_value(said(x)); });
+  client.call("next_id", "",
+              [&](const result<procedure_result>& x) { third.set_value(text_of(x)); });
   EXPECT_EQ(third.get_future().get(), "3");
 }
 
@@ -66,14 +67,14 @@ TEST(a_procedure, takes_effect_once_for_each_call_while_leaders_die) {
     callers.push_back(std::async(std::launch::async, [&, client = cluster.client()]() mutable {
       std::vector<std::string> out;
       while (!enough)
-        out.push_back(said(client.call("next_id", "")));
+        out.push_back(text_of(client.call("next_id", "")));
       return out;
     }));
   auto client = cluster.client();
   std::vector<std::string> ids;
   for (int round = 0; round < 3; ++round) {
     for (int i = 0; i < 20; ++i)
-      ids.push_back(said(client.call("next_id", "")));
+      ids.push_back(text_of(client.call("next_id", "")));
     for (const auto& name : cluster.running())
       if (cluster.status(name)->leads) {
         EXPECT_TRUE(cluster.kill(name));
@@ -90,7 +91,7 @@ TEST(a_procedure, takes_effect_once_for_each_call_while_leaders_die) {
   EXPECT_EQ(client.get("id")->value().value, std::to_string(ids.size()));
 }
 
-TEST(a_procedure, sees_its_own_writes_but_compares_what_was_before) {
+TEST(a_procedure, reads_its_own_writes_but_compares_the_previous_state) {
   const auto look = [](procedure_call& call) {
     call.put("job/2", "new");
     call.erase("job/1");
@@ -103,18 +104,18 @@ TEST(a_procedure, sees_its_own_writes_but_compares_what_was_before) {
   auto client = cluster.client();
   for (const auto* key : {"job/1", "job/3", "job/4"})
     ASSERT_TRUE(client.put(key, "old"));
-  EXPECT_EQ(said(client.call("look", "")), "gone job/2=new job/3=old held");
+  EXPECT_EQ(text_of(client.call("look", "")), "gone job/2=new job/3=old held");
   EXPECT_FALSE(*client.get("job/1"));
 }
 
-TEST(a_procedure, puts_keys_that_go_with_their_lease) {
+TEST(a_procedure, attaches_keys_to_a_lease) {
   const auto hang = [](procedure_call& call) {
     call.put("key", "x", lease_id{7});
     return "";
   };
   auto cluster = cluster_with({{"hang", hang}});
   auto client = cluster.client();
-  EXPECT_THAT(said(client.call("hang", "")), HasSubstr("lease_unknown"));
+  EXPECT_THAT(text_of(client.call("hang", "")), HasSubstr("lease_unknown"));
   ASSERT_TRUE(client.grant(1h, lease_id{7}));
   ASSERT_TRUE(client.call("hang", ""));
   EXPECT_TRUE(*client.get("key"));
@@ -125,57 +126,58 @@ TEST(a_procedure, puts_keys_that_go_with_their_lease) {
 // -- what harms its own call only -----------------------------------------------------------------
 
 /// Follows keys that name each other, with a large frame for each.
-std::string follow(procedure_call& call, const std::string& key) { // NOLINT(misc-no-recursion)
+std::string follow_links(procedure_call& call,
+                         const std::string& key) { // NOLINT(misc-no-recursion)
   volatile char frame[4'096] = {};
   const auto next = call.get(key).value_or(key);
-  const auto out = next.empty() ? key : follow(call, next);
+  const auto out = next.empty() ? key : follow_links(call, next);
   return frame[0] == 0 ? out : std::string{};
 }
 
-struct misdeed {
-  procedure does;
-  const char* is_told;
+struct failure_case {
+  procedure body;
+  const char* expected_error;
 };
 
 template <class Steps>
-procedure doing(Steps steps) {
+procedure make_procedure(Steps steps) {
   return [steps](procedure_call& call) {
     steps(call);
     return "done";
   };
 }
 
-std::vector<misdeed> beyond_limits() {
+std::vector<failure_case> limit_violations() {
   const std::string large(std::size_t{2} << 20, 'x');
   return {
-    {doing([](auto& call) { follow(call, "circle"); }),
+    {make_procedure([](auto& call) { follow_links(call, "circle"); }),
      "procedure_failed: The procedure used more"},
-    {doing([](auto& call) {
+    {make_procedure([](auto& call) {
        while (!call.get("never")) {
          // nop
        }
      }),
      "too_many_keys: A procedure looks at 10000 keys"},
-    {doing([](auto& call) {
+    {make_procedure([](auto& call) {
        for (int i = 0; i < 128; ++i)
          call.put(std::to_string(i), "");
      }),
      "too_many_keys: A procedure writes 128 keys"},
-    {doing([large](auto& call) {
+    {make_procedure([large](auto& call) {
        call.put("a", large);
        call.put("b", large);
      }),
      "value_too_large: A procedure writes"},
-    {doing([large](auto& call) {
+    {make_procedure([large](auto& call) {
        call.put("a", large);
        while (call.get("a")) {
          // nop
        }
      }),
      "answer_too_long: A procedure reads"},
-    {doing([large](auto& call) { call.put("a", large + 'x'); }), "value_too_large"},
-    {doing([](auto& call) { call.range(prefix(""), 1'001); }), "invalid_argument"},
-    {doing([](auto& call) {
+    {make_procedure([large](auto& call) { call.put("a", large + 'x'); }), "value_too_large"},
+    {make_procedure([](auto& call) { call.range(prefix(""), 1'001); }), "invalid_argument"},
+    {make_procedure([](auto& call) {
        try {
          call.put("", "x");
        } catch (...) {
@@ -187,51 +189,53 @@ std::vector<misdeed> beyond_limits() {
   };
 }
 
-TEST(a_procedure, that_goes_wrong_writes_nothing_and_harms_no_other_call) {
-  auto all = beyond_limits();
-  all.push_back({doing([](auto&) { throw std::runtime_error{"no stock"}; }),
-                 "procedure_failed: The procedure threw an exception: no stock"});
-  all.push_back({doing([](auto&) { throw 7; }), "procedure_failed"});
-  all.push_back({[](procedure_call&) { return make_error(errc::not_leader, "Its own."); },
-                 "not_leader: Its own."});
-  all.push_back({[](procedure_call&) { return make_error(errc::outcome_unknown, "It is known."); },
-                 "procedure_failed: It is known."});
-  const auto misbehave = [&all](procedure_call& call) {
+TEST(a_procedure, that_fails_writes_nothing_and_affects_no_other_call) {
+  auto cases = limit_violations();
+  cases.push_back({make_procedure([](auto&) { throw std::runtime_error{"no stock"}; }),
+                   "procedure_failed: The procedure threw an exception: no stock"});
+  cases.push_back({make_procedure([](auto&) { throw 7; }), "procedure_failed"});
+  cases.push_back({[](procedure_call&) { return make_error(errc::not_leader, "Its own."); },
+                   "not_leader: Its own."});
+  cases.push_back(
+    {[](procedure_call&) { return make_error(errc::outcome_unknown, "It is known."); },
+     "procedure_failed: It is known."});
+  const auto misbehave = [&cases](procedure_call& call) {
     call.put("written", "x");
-    return all.at(std::stoul(call.input())).does(call);
+    return cases.at(std::stoul(call.input())).body(call);
   };
   auto cluster = cluster_with({{"misbehave", misbehave}});
   auto client = cluster.client();
-  for (std::size_t i = 0; i < all.size(); ++i) {
+  for (std::size_t i = 0; i < cases.size(); ++i) {
     auto wrong = client.async_call("misbehave", std::to_string(i));
     auto right = client.async_call("next_id", "");
-    EXPECT_THAT(said(wrong.get()), testing::StartsWith(all[i].is_told));
-    EXPECT_EQ(said(right.get()), std::to_string(i + 1));
+    EXPECT_THAT(text_of(wrong.get()), testing::StartsWith(cases[i].expected_error));
+    EXPECT_EQ(text_of(right.get()), std::to_string(i + 1));
   }
   EXPECT_EQ(client.status()->keys, 1U);
 }
 
-TEST(a_procedure, is_refused_to_wait_for_a_client) {
-  std::optional<client> own;
-  const auto recurse = [&own](procedure_call&) {
-    return said(own->call("recurse", "")) + '\n' + said(own->async_call("recurse", "").get());
+TEST(a_procedure, cannot_make_blocking_client_calls) {
+  std::optional<client> inner_client;
+  const auto recurse = [&inner_client](procedure_call&) {
+    return text_of(inner_client->call("recurse", "")) + '\n'
+           + text_of(inner_client->async_call("recurse", "").get());
   };
   auto cluster = cluster_with({{"recurse", recurse}});
-  own = cluster.client();
-  EXPECT_THAT(said(own->call("recurse", "")),
+  inner_client = cluster.client();
+  EXPECT_THAT(text_of(inner_client->call("recurse", "")),
               testing::MatchesRegex(
                 "invalid_argument: A procedure must not make blocking calls.*\ninvalid_argument: A "
                 "procedure must not make blocking calls.*"));
 }
 
-TEST(a_procedure, that_is_slow_stands_in_troubles_and_metrics) {
+TEST(a_procedure, that_is_slow_appears_in_diagnostics_and_metrics) {
   node_options options;
   options.name = "n1";
   options.listen = "127.0.0.1:0";
-  options.procedures["nap"] = doing([](auto&) { std::this_thread::sleep_for(60ms); });
+  options.procedures["nap"] = make_procedure([](auto&) { std::this_thread::sleep_for(60ms); });
   auto alone = node::start(options).value();
   ASSERT_TRUE(alone.provision());
-  EXPECT_EQ(said(alone.client().call("nap", "")), "done");
+  EXPECT_EQ(text_of(alone.client().call("nap", "")), "done");
   const auto slow = alone.troubles()->slow_procedures;
   ASSERT_EQ(slow.size(), 1U);
   EXPECT_EQ(slow[0].name, "nap");
@@ -243,7 +247,7 @@ TEST(a_procedure, that_is_slow_stands_in_troubles_and_metrics) {
                                                Field(&counter::value, testing::Ge(60'000U)))));
 }
 
-TEST(procedures, have_names_that_can_be_shown_and_are_functions) {
+TEST(procedures, need_valid_names_functions_and_input_sizes) {
   local_cluster_options options;
   options.procedures = {{"two words", next_id}};
   EXPECT_THAT(options.validate().error().message, HasSubstr("procedures: each has a name of"));
@@ -251,8 +255,8 @@ TEST(procedures, have_names_that_can_be_shown_and_are_functions) {
   EXPECT_THAT(options.validate().error().message, HasSubstr("nothing is an empty function"));
   auto cluster = cluster_with({});
   auto client = cluster.client();
-  EXPECT_THAT(said(client.call("", "")), HasSubstr("invalid_argument"));
-  EXPECT_THAT(said(client.call("next_id", std::string((2 << 20) + 1, 'x'))),
+  EXPECT_THAT(text_of(client.call("", "")), HasSubstr("invalid_argument"));
+  EXPECT_THAT(text_of(client.call("next_id", std::string((2 << 20) + 1, 'x'))),
               HasSubstr("value_too_large"));
 }
 

@@ -17,12 +17,12 @@ TEST(the_dispatcher, assigns_the_highest_priority_first_and_then_the_oldest) {
   std::string order;
   for (int i = 0; i < 4; ++i) {
     auto worker = leader.new_worker("w", 1);
-    order += names_in(leader.exchange(worker)) + ',';
+    order += names_in(leader.poll_and_wait(worker)) + ',';
   }
   EXPECT_EQ(order, "urgent,old,new,,");
   leader.run_for(60'000);
   auto worker = leader.new_worker("w", 1);
-  EXPECT_EQ(names_in(leader.exchange(worker)), "delayed");
+  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "delayed");
 }
 
 TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
@@ -30,9 +30,9 @@ TEST(the_dispatcher, records_results_and_claims_the_next_jobs_in_one_entry) {
   for (int i = 0; i < 400; ++i)
     leader.add("job" + std::to_string(i));
   auto worker = leader.new_worker("w", 200);
-  for (const auto& job : leader.exchange(worker).jobs)
+  for (const auto& job : leader.poll_and_wait(worker).jobs)
     report(worker, job, attempt_outcome::done, "ok");
-  const auto reply = leader.exchange(worker);
+  const auto reply = leader.poll_and_wait(worker);
   EXPECT_EQ(reply.jobs.size(), 200U);
   EXPECT_EQ(reply.results, std::vector(200, result_status::recorded));
   EXPECT_EQ(leader.entries, 2U);
@@ -47,9 +47,9 @@ TEST(the_dispatcher, delivers_claims_again_after_a_lost_reply_and_an_election) {
   leader.add("second");
   auto worker = leader.new_worker("w", 1);
   auto unaware = worker;
-  const auto lost = leader.exchange(worker);
+  const auto lost = leader.poll_and_wait(worker);
   leader.elect();
-  const auto again = leader.exchange(unaware);
+  const auto again = leader.poll_and_wait(unaware);
   ASSERT_EQ(names_in(again), "first");
   EXPECT_EQ(again.jobs[0].claim.token, lost.jobs.at(0).claim.token);
   EXPECT_FALSE(leader.has(leader.keys.claim("second")));
@@ -61,9 +61,9 @@ TEST(the_dispatcher, ignores_a_poll_that_a_newer_poll_has_overtaken) {
   auto delayed = worker;
   ++worker.sequence;
   worker.is_draining = true;
-  leader.exchange(worker);
+  leader.poll_and_wait(worker);
   leader.add("job");
-  EXPECT_EQ(names_in(leader.exchange(delayed)), "");
+  EXPECT_EQ(names_in(leader.poll_and_wait(delayed)), "");
   EXPECT_FALSE(leader.has(leader.keys.claim("job")));
 }
 
@@ -92,7 +92,7 @@ TEST(the_dispatcher, rebuilds_its_index_if_the_store_drops_unseen_events) {
   leader.store.execute(kv::compaction{leader.store.current()});
   leader.store.free_compacted(100);
   auto worker = leader.new_worker("w", 5);
-  EXPECT_EQ(names_in(leader.exchange(worker)), "a b");
+  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "a b");
 }
 
 TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
@@ -102,19 +102,19 @@ TEST(the_dispatcher, gives_a_retry_to_another_worker_if_that_has_a_free_slot) {
   broken.policy.first_backoff_ms = 100;
   for (int i = 0; i < 4; ++i) { // At each position of the round-robin order.
     leader.add("job" + std::to_string(i));
-    report(broken, leader.exchange(broken).jobs.at(0), attempt_outcome::failed, "no");
-    leader.exchange(broken);
+    report(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
+    leader.poll_and_wait(broken);
     leader.send(broken);
-    const auto retried = leader.exchange(good);
+    const auto retried = leader.poll_and_wait(good);
     ASSERT_EQ(retried.jobs.size(), 1U);
     EXPECT_EQ(retried.jobs[0].failed_attempts, 1U);
     report(good, retried.jobs[0], attempt_outcome::done);
-    leader.exchange(good);
+    leader.poll_and_wait(good);
   }
   leader.add("alone");
-  report(broken, leader.exchange(broken).jobs.at(0), attempt_outcome::failed, "no");
-  leader.exchange(broken);
-  EXPECT_EQ(names_in(leader.exchange(broken)), "alone");
+  report(broken, leader.poll_and_wait(broken).jobs.at(0), attempt_outcome::failed, "no");
+  leader.poll_and_wait(broken);
+  EXPECT_EQ(names_in(leader.poll_and_wait(broken)), "alone");
 }
 
 TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
@@ -122,7 +122,7 @@ TEST(the_dispatcher, tells_a_waiting_worker_of_a_cancellation) {
   leader.add("kept");
   leader.add("cancelled");
   auto worker = leader.new_worker("w", 2);
-  leader.exchange(worker);
+  leader.poll_and_wait(worker);
   worker.free_slots = 0;
   const auto poll = leader.send(worker);
   leader.write(
@@ -140,7 +140,7 @@ TEST(the_dispatcher, dead_letters_a_job_after_its_crashes_without_counting_attem
   for (int crashes = 0; crashes <= 3; ++crashes) {
     auto worker = leader.new_worker("w", 1);
     worker.policy.crashes_max = 3;
-    const auto reply = leader.exchange(worker);
+    const auto reply = leader.poll_and_wait(worker);
     ASSERT_EQ(reply.jobs.size(), crashes < 3 ? 1U : 0U);
     leader.execute(kv::lease_revocation{worker.lease});
     leader.run_for(0);
@@ -158,8 +158,8 @@ TEST(the_dispatcher, removes_a_failed_job_after_its_retention_but_not_those_of_0
   leader.add("new");
   auto worker = leader.new_worker("w", 1);
   worker.policy.failed_retention_ms = 60'000;
-  report(worker, leader.exchange(worker).jobs.at(0), attempt_outcome::rejected, "one\ntwo");
-  leader.exchange(worker);
+  report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected, "one\ntwo");
+  leader.poll_and_wait(worker);
   const auto details = leader.value_of(leader.keys.details("new"));
   EXPECT_EQ(read_details(details).cause, "one\ntwo");
   EXPECT_EQ(read_details(details).failed_ms, leader.wall_ms);
@@ -178,7 +178,7 @@ TEST(the_dispatcher, removes_the_details_that_an_older_client_leaves_behind) {
   leader.write({{}, {erase(leader.keys.waiting("job"))}, {}});
   leader.add("job"); // Another job of that name, without a timeout.
   auto worker = leader.new_worker("w", 1);
-  EXPECT_EQ(leader.exchange(worker).jobs.at(0).timeout_ms, 0U);
+  EXPECT_EQ(leader.poll_and_wait(worker).jobs.at(0).timeout_ms, 0U);
   EXPECT_FALSE(leader.has(leader.keys.details("job")));
 }
 
@@ -188,9 +188,9 @@ TEST(the_dispatcher, completes_jobs_in_a_full_store_and_says_when_it_drops_a_res
   leader.add("small", {0, 0, 0, "a long value"});
   leader.is_full = true;
   auto worker = leader.new_worker("w", 2);
-  for (const auto& job : leader.exchange(worker).jobs)
+  for (const auto& job : leader.poll_and_wait(worker).jobs)
     report(worker, job, attempt_outcome::done, "result");
-  EXPECT_EQ(leader.exchange(worker).results,
+  EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{result_status::output_dropped, result_status::recorded}));
   EXPECT_EQ(leader.value_of(leader.keys.done("large")), "");
   EXPECT_EQ(leader.value_of(leader.keys.done("small")), "result");
@@ -201,8 +201,9 @@ TEST(the_dispatcher, stores_no_causes_once_the_reserve_is_used_up) {
   leader.add("job");
   leader.is_full = true;
   auto worker = leader.new_worker("w", 1);
-  report(worker, leader.exchange(worker).jobs.at(0), attempt_outcome::rejected, "a long cause");
-  leader.exchange(worker);
+  report(worker, leader.poll_and_wait(worker).jobs.at(0), attempt_outcome::rejected,
+         "a long cause");
+  leader.poll_and_wait(worker);
   EXPECT_EQ(leader.value_of(leader.keys.failed("job")), "The store was full.\n0 1 0 x");
   EXPECT_FALSE(leader.has(leader.keys.details("job")));
 }
@@ -211,10 +212,10 @@ TEST(the_dispatcher, records_only_the_first_of_two_results_for_one_claim) {
   fake_leader leader;
   leader.add("job");
   auto worker = leader.new_worker("w", 1);
-  const auto job = leader.exchange(worker).jobs.at(0);
+  const auto job = leader.poll_and_wait(worker).jobs.at(0);
   report(worker, job, attempt_outcome::done);
   worker.results.push_back({job.claim, attempt_outcome::failed, {}});
-  EXPECT_EQ(leader.exchange(worker).results,
+  EXPECT_EQ(leader.poll_and_wait(worker).results,
             (std::vector{result_status::recorded, result_status::stale}));
   EXPECT_FALSE(leader.has(leader.keys.waiting("job")));
 }
@@ -227,11 +228,11 @@ TEST(the_dispatcher, splits_failures_of_the_largest_jobs_over_several_entries) {
   for (int i = 0; i < 20; ++i)
     leader.add("job" + std::to_string(i), {0, 0, 0, value});
   while (jobs.size() < 20)
-    for (auto& job : leader.exchange(worker).jobs)
+    for (auto& job : leader.poll_and_wait(worker).jobs)
       jobs.push_back(std::move(job));
   for (const auto& job : jobs)
     report(worker, job, attempt_outcome::rejected, "no");
-  const auto reply = leader.exchange(worker);
+  const auto reply = leader.poll_and_wait(worker);
   EXPECT_EQ(std::count(reply.results.begin(), reply.results.end(), result_status::postponed), 16);
   EXPECT_FALSE(reply.lists_claims);
   EXPECT_EQ(leader.summary().failed, 4U);
@@ -244,11 +245,11 @@ TEST(the_dispatcher, assigns_nothing_while_the_queue_is_paused) {
   leader.run_for(0);
   auto worker = leader.new_worker("w", 1);
   leader.run_for(5'000);
-  EXPECT_EQ(names_in(leader.exchange(worker)), "");
+  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "");
   EXPECT_TRUE(leader.summary().is_paused);
   EXPECT_EQ(leader.summary().oldest_ready_ms, 5'000U);
   leader.write({{}, {erase(leader.keys.paused())}, {}});
-  EXPECT_EQ(names_in(leader.exchange(worker)), "job");
+  EXPECT_EQ(names_in(leader.poll_and_wait(worker)), "job");
 }
 
 } // namespace

@@ -60,7 +60,7 @@ public:
     return polls_;
   }
   /// Sends the poll, waits for its answer, and prepares the worker's next poll.
-  kv::poll_reply exchange(kv::poll_request& poll) {
+  kv::poll_reply poll_and_wait(kv::poll_request& poll) {
     const auto number = send(poll);
     while (replies.count(number) == 0)
       run_for(20);

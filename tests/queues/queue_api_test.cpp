@@ -46,7 +46,7 @@ protected:
     return queue{cluster_->client(), "mails"};
   }
 
-  bool comes_true(const std::function<bool()>& condition) {
+  bool wait_until(const std::function<bool()>& condition) {
     for (int i = 0; i < 2'000 && !condition(); ++i)
       std::this_thread::sleep_for(10ms);
     return condition();
@@ -59,7 +59,7 @@ protected:
   std::optional<local_cluster> cluster_;
 };
 
-TEST_F(queue_of_jobs, has_each_done_once_and_keeps_its_result) {
+TEST_F(queue_of_jobs, runs_each_job_once_and_keeps_its_result) {
   auto mails = jobs();
   for (int i = 0; i < 100; ++i) {
     const auto added = mails.add("job" + std::to_string(i), std::to_string(i));
@@ -68,14 +68,14 @@ TEST_F(queue_of_jobs, has_each_done_once_and_keeps_its_result) {
   }
   EXPECT_EQ(mails.add("job1", "again").value(), false);
   std::atomic<int> sum{0};
-  const auto work = [&sum](const job& x) -> result<std::string> {
+  const auto handler = [&sum](const job& x) -> result<std::string> {
     sum += std::stoi(x.value);
     return "did " + x.value;
   };
-  const auto first = jobs().work(3, work);
-  const auto second = jobs().work(3, work);
+  const auto first = jobs().work(3, handler);
+  const auto second = jobs().work(3, handler);
   ASSERT_TRUE(first && second);
-  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == 100; }));
+  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == 100; }));
   EXPECT_EQ(sum, 99 * 100 / 2);
   EXPECT_EQ(count(job_state::waiting), 0U);
   EXPECT_EQ(mails.add("job1", "again").value(), false);
@@ -85,12 +85,12 @@ TEST_F(queue_of_jobs, has_each_done_once_and_keeps_its_result) {
     EXPECT_EQ("did " + each.name.substr(3), each.value);
 }
 
-TEST_F(queue_of_jobs, tries_again_what_fails_and_puts_it_aside_in_the_end) {
+TEST_F(queue_of_jobs, retries_a_failing_job_and_then_dead_letters_it) {
   auto mails = jobs();
   ASSERT_TRUE(mails.add("bad", "value"));
-  work_options how;
-  how.attempts_max = 3;
-  how.first_pause = 10ms;
+  work_options options;
+  options.attempts_max = 3;
+  options.first_pause = 10ms;
   std::atomic<std::uint32_t> last{0};
   std::atomic<bool> works{false};
   const auto workers = mails.work(
@@ -100,9 +100,9 @@ TEST_F(queue_of_jobs, tries_again_what_fails_and_puts_it_aside_in_the_end) {
       return works ? result<std::string>{"ok"}
                    : make_error(errc::invalid_argument, "not today\n1 2 3 nor tomorrow");
     },
-    how);
+    options);
   ASSERT_TRUE(workers);
-  ASSERT_TRUE(comes_true([&] { return count(job_state::failed) == 1; }));
+  ASSERT_TRUE(wait_until([&] { return count(job_state::failed) == 1; }));
   EXPECT_EQ(last, 3U);
   const auto failed = mails.list(job_state::failed);
   EXPECT_EQ(failed->jobs.front().why, "not today");
@@ -111,10 +111,10 @@ TEST_F(queue_of_jobs, tries_again_what_fails_and_puts_it_aside_in_the_end) {
   EXPECT_EQ(failed->jobs.front().value, "value");
   works = true;
   EXPECT_TRUE(mails.retry("bad").value());
-  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == 1; }));
+  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == 1; }));
 }
 
-TEST_F(queue_of_jobs, tells_whoever_does_a_job_that_it_was_cancelled) {
+TEST_F(queue_of_jobs, notifies_the_handler_of_a_cancellation) {
   auto mails = jobs();
   ASSERT_TRUE(mails.add("long", ""));
   std::atomic<bool> began{false};
@@ -127,16 +127,16 @@ TEST_F(queue_of_jobs, tells_whoever_does_a_job_that_it_was_cancelled) {
     return "nobody wants that";
   });
   ASSERT_TRUE(workers);
-  ASSERT_TRUE(comes_true([&] { return began.load(); }));
+  ASSERT_TRUE(wait_until([&] { return began.load(); }));
   EXPECT_EQ(count(job_state::running), 1U);
   EXPECT_TRUE(mails.cancel("long").value());
-  EXPECT_TRUE(comes_true([&] { return was_told.load(); }));
+  EXPECT_TRUE(wait_until([&] { return was_told.load(); }));
   workers->drain();
   EXPECT_EQ(count(job_state::done), 0U);
   EXPECT_FALSE(mails.cancel("long").value());
 }
 
-TEST_F(queue_of_jobs, does_what_matters_first_and_what_is_due) {
+TEST_F(queue_of_jobs, runs_due_jobs_in_priority_order) {
   auto mails = jobs();
   ASSERT_TRUE(mails.add("first", ""));
   std::mutex mutex;
@@ -150,13 +150,13 @@ TEST_F(queue_of_jobs, does_what_matters_first_and_what_is_due) {
     return "";
   });
   ASSERT_TRUE(workers);
-  ASSERT_TRUE(comes_true([&] { return count(job_state::running) == 1; }));
+  ASSERT_TRUE(wait_until([&] { return count(job_state::running) == 1; }));
   ASSERT_TRUE(mails.add("later", "", {9, 500ms}));
   ASSERT_TRUE(mails.add("small", "", {1, {}}));
   ASSERT_TRUE(mails.add("large", "", {2, {}}));
   std::this_thread::sleep_for(100ms); // Until the worker knows of them all.
   goes_on = true;
-  ASSERT_TRUE(comes_true([&] { return count(job_state::done) == 4; }));
+  ASSERT_TRUE(wait_until([&] { return count(job_state::done) == 4; }));
   const std::lock_guard guard{mutex};
   EXPECT_EQ(order, "first large small later ");
 }
@@ -174,7 +174,7 @@ TEST_F(queue_of_jobs, is_filled_by_schedules) {
     return "";
   });
   ASSERT_TRUE(workers);
-  EXPECT_TRUE(comes_true([&] { return turns == 2; }));
+  EXPECT_TRUE(wait_until([&] { return turns == 2; }));
   const auto all = mails.schedules();
   ASSERT_TRUE(all);
   ASSERT_EQ(all->size(), 1U);
@@ -240,10 +240,10 @@ TEST_F(queue_of_jobs, runs_as_many_jobs_at_a_time_as_it_was_asked_to) {
       released.wait();
       return "";
     });
-  EXPECT_TRUE(comes_true([&] { return running == concurrency; }));
+  EXPECT_TRUE(wait_until([&] { return running == concurrency; }));
   EXPECT_EQ(mails.clear(job_state::waiting).value(), 1U);
   release.set_value();
-  EXPECT_TRUE(comes_true([&] { return count(job_state::done) == concurrency; }));
+  EXPECT_TRUE(wait_until([&] { return count(job_state::done) == concurrency; }));
 }
 
 TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
@@ -260,7 +260,7 @@ TEST_F(queue_of_jobs, dead_letters_rejected_jobs_and_retries_them_all) {
       return make_error(errc::job_rejected, "no such address");
     },
     options);
-  ASSERT_TRUE(comes_true([&] { return count(job_state::failed) == 2; }));
+  ASSERT_TRUE(wait_until([&] { return count(job_state::failed) == 2; }));
   const auto failed = mails.list(job_state::failed).value().jobs;
   EXPECT_EQ(failed[0].attempts, 1U);
   EXPECT_EQ(failed[1].why, "The handler threw an exception: out of stamps");
@@ -282,11 +282,11 @@ TEST_F(queue_of_jobs, has_one_worker_per_process_at_a_time) {
     ASSERT_TRUE(workers);
     EXPECT_EQ(mails.work(1, handler).error().code, errc::invalid_argument);
     ASSERT_TRUE(mails.add(std::to_string(round), ""));
-    EXPECT_TRUE(comes_true([&] { return count(job_state::done) == round; }));
+    EXPECT_TRUE(wait_until([&] { return count(job_state::done) == round; }));
   }
 }
 
-TEST_F(queue_of_jobs, lends_single_jobs_until_they_are_cancelled_or_time_out) {
+TEST_F(queue_of_jobs, keeps_manual_claims_until_cancellation_or_timeout) {
   auto mails = jobs();
   EXPECT_FALSE(mails.claim({}).value());
   ASSERT_TRUE(mails.add("cancelled", "") && mails.add("late", "", {0, {}, 1ms}));

@@ -44,40 +44,41 @@ private:
 };
 
 /// Most jobs are short, and some fail.
-quorate::result<std::string> do_job(const quorate::job& x) {
-  thread_local random_numbers draw;
+quorate::result<std::string> do_job(const quorate::job& job) {
+  thread_local random_numbers rng;
   const auto until = std::chrono::steady_clock::now()
-                     + std::chrono::milliseconds{draw.below(draw.below(100) == 0 ? 5'000 : 50)};
-  while (x.is_wanted() && std::chrono::steady_clock::now() < until)
+                     + std::chrono::milliseconds{rng.below(rng.below(100) == 0 ? 5'000 : 50)};
+  while (job.is_wanted() && std::chrono::steady_clock::now() < until)
     std::this_thread::sleep_for(5ms);
-  if (draw.below(20) == 0)
+  if (rng.below(20) == 0)
     return quorate::make_error(quorate::errc::invalid_argument, "It fails now and then.");
-  return std::to_string(x.token.value) + ' ' + std::to_string(x.attempt);
+  return std::to_string(job.token.value) + ' ' + std::to_string(job.attempt);
 }
 
 /// As long as that file is there. What isn't known to be added is added again, under its name.
-void add_jobs(quorate::queue to, const std::string& by, const po::variables_map& line,
+void add_jobs(quorate::queue jobs, const std::string& producer, const po::variables_map& line,
               const std::atomic<bool>& ends) {
   const auto file = line["adds-while"].as<std::string>();
   const std::string value(line["value-bytes"].as<std::size_t>(), 'v');
   const auto pause = std::chrono::milliseconds{line["pause-ms"].as<std::uint32_t>()};
-  random_numbers draw;
+  random_numbers rng;
   for (int number = 1; !ends; ++number) {
     if (::access(file.c_str(), F_OK) != 0) {
       std::this_thread::sleep_for(100ms);
       continue;
     }
-    const auto name = by + '.' + std::to_string(number);
-    quorate::job_options how;
-    how.priority = draw.below(3);
-    how.delay = std::chrono::milliseconds{draw.below(10) == 0 ? draw.below(2'000) : 0};
-    for (auto added = to.add(name, value, how); !ends; added = to.add(name, value, how)) {
+    const auto name = producer + '.' + std::to_string(number);
+    quorate::job_options options;
+    options.priority = rng.below(3);
+    options.delay = std::chrono::milliseconds{rng.below(10) == 0 ? rng.below(2'000) : 0};
+    for (auto added = jobs.add(name, value, options); !ends;
+         added = jobs.add(name, value, options)) {
       if (added) {
-        say_line("added " + name);
+        print_report_line("added " + name);
         break;
       }
       if (added.error().code == quorate::errc::memory_full)
-        say_line("full " + name);
+        print_report_line("full " + name);
       std::this_thread::sleep_for(100ms);
     }
     std::this_thread::sleep_for(pause);
@@ -85,26 +86,26 @@ void add_jobs(quorate::queue to, const std::string& by, const po::variables_map&
 }
 
 /// Jobs and a schedule are there for as long as that file is.
-int look_at(quorate::client store, const std::string& file, const std::atomic<bool>& ends) {
-  queue_witness all{"chaos"};
-  quorate::watch_options how;
-  how.previous = true;
-  auto events = store.watch(all.keys(), how);
+int run_witness(quorate::client store, const std::string& file, const std::atomic<bool>& ends) {
+  queue_witness witness{"chaos"};
+  quorate::watch_options options;
+  options.previous = true;
+  auto events = store.watch(witness.keys(), options);
   if (!events)
     return fail(events.error());
   quorate::queue jobs{store, "chaos"};
   quorate::schedule_options turns;
   turns.all_missed = true;
   bool is_scheduled = false;
-  say_line("looks");
+  print_report_line("looks");
   while (!ends) {
     const auto update = events->next(100ms);
     if (!update) {
-      say_line("wrong: the witness is told of nothing more: " + to_string(update.error()));
+      print_report_line("wrong: the witness is told of nothing more: " + to_string(update.error()));
       return 1;
     }
     if (*update)
-      all.see(**update);
+      witness.on_update(**update);
     const bool is_wanted = ::access(file.c_str(), F_OK) == 0;
     if (is_wanted && !is_scheduled)
       is_scheduled = static_cast<bool>(jobs.schedule("tick", "every 1s", "", turns));
@@ -115,8 +116,8 @@ int look_at(quorate::client store, const std::string& file, const std::atomic<bo
 }
 
 /// Until it is told to end.
-int work(const quorate::client& store, const std::string& name, const po::variables_map& line,
-         const sigset_t& all_signals) {
+int run_until_signal(const quorate::client& store, const std::string& name,
+                     const po::variables_map& line, const sigset_t& all_signals) {
   std::atomic<bool> ends{false};
   const auto wait_for_end = [&] {
     int signal = 0;
@@ -125,7 +126,7 @@ int work(const quorate::client& store, const std::string& name, const po::variab
   };
   if (line.count("witness") > 0) {
     std::thread waits{wait_for_end};
-    const auto result = look_at(store, line["adds-while"].as<std::string>(), ends);
+    const auto result = run_witness(store, line["adds-while"].as<std::string>(), ends);
     if (!ends)
       std::_Exit(result);
     waits.join();
@@ -134,19 +135,19 @@ int work(const quorate::client& store, const std::string& name, const po::variab
   quorate::queue jobs{store, "chaos"};
   std::optional<quorate::queue_workers> workers;
   if (const auto at_a_time = line["at-a-time"].as<std::size_t>(); at_a_time > 0) {
-    quorate::work_options how;
-    how.attempts_max = how.crashes_max = 1'000;
-    how.first_pause = 100ms;
-    auto made = jobs.work(at_a_time, do_job, how);
+    quorate::work_options options;
+    options.attempts_max = options.crashes_max = 1'000;
+    options.first_pause = 100ms;
+    auto made = jobs.work(at_a_time, do_job, options);
     for (int i = 0; !made && i < 300; ++i) { // There may be no majority for a while.
       std::this_thread::sleep_for(1s);
-      made = jobs.work(at_a_time, do_job, how);
+      made = jobs.work(at_a_time, do_job, options);
     }
     if (!made)
       return fail(made.error());
     workers.emplace(std::move(*made));
   }
-  say_line("works " + std::to_string(::getpid()));
+  print_report_line("works " + std::to_string(::getpid()));
   std::thread adds{[&] { add_jobs(jobs, name + '.' + std::to_string(::getpid()), line, ends); }};
   wait_for_end();
   adds.join();
@@ -155,29 +156,30 @@ int work(const quorate::client& store, const std::string& name, const po::variab
   return 0;
 }
 
-int work_beside(const std::string& addresses, const quorate::node_options& like,
-                const po::variables_map& line, const sigset_t& ends) {
-  quorate::remote_options to;
+int run_as_client(const std::string& addresses, const quorate::node_options& like,
+                  const po::variables_map& line, const sigset_t& ends) {
+  quorate::remote_options remote;
   for (std::size_t from = 0; from < addresses.size();) {
     const auto comma = std::min(addresses.find(',', from), addresses.size());
-    to.addresses.push_back(addresses.substr(from, comma - from));
+    remote.addresses.push_back(addresses.substr(from, comma - from));
     from = comma + 1;
   }
-  to.work_name = like.name;
-  to.work_lease = like.work_lease;
-  to.deadline = 30s;
-  auto cluster = quorate::remote_cluster::connect(to);
-  return cluster ? work(cluster->client(), like.name, line, ends) : fail(cluster.error());
+  remote.work_name = like.name;
+  remote.work_lease = like.work_lease;
+  remote.deadline = 30s;
+  auto cluster = quorate::remote_cluster::connect(remote);
+  return cluster ? run_until_signal(cluster->client(), like.name, line, ends)
+                 : fail(cluster.error());
 }
 
-int work_within(const quorate::node_options& options, const po::variables_map& line,
-                const sigset_t& ends) {
+int run_with_node(const quorate::node_options& options, const po::variables_map& line,
+                  const sigset_t& ends) {
   auto node = quorate::node::start(options);
   if (!node)
     return fail(node.error());
   if (const auto joined = node->wait_until_joined(10min); !joined)
     return fail(joined.error());
-  const auto result = work(node->client(), options.name, line, ends);
+  const auto result = run_until_signal(node->client(), options.name, line, ends);
   const auto stopped = node->stop();
   return stopped ? result : fail(stopped.error());
 }
@@ -207,6 +209,6 @@ int main(int argc, char** argv) {
   if (!options)
     return fail(options.error());
   return line->count("cluster") > 0
-           ? work_beside((*line)["cluster"].as<std::string>(), *options, *line, ends)
-           : work_within(*options, *line, ends);
+           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, ends)
+           : run_with_node(*options, *line, ends);
 }

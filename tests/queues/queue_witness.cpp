@@ -15,7 +15,7 @@ bool begins_with(const std::string& text, const std::string& with) {
 
 } // namespace
 
-void say_line(const std::string& text) {
+void print_report_line(const std::string& text) {
   std::fputs((text + '\n').c_str(), stdout);
   std::fflush(stdout);
 }
@@ -31,53 +31,54 @@ quorate::key_range queue_witness::keys() const {
   return {claims_, quorate::prefix(jobs_).to};
 }
 
-void queue_witness::see(const quorate::watch_update& x) {
-  for (const auto& each : x.events)
-    note(each);
-  if (!x.complete)
+void queue_witness::on_update(const quorate::watch_update& update) {
+  for (const auto& each : update.events)
+    record_event(each);
+  if (!update.complete)
     return;
-  judge();
+  check_write();
   for (const auto& each : std::exchange(faults_, {}))
-    say_line("wrong: " + each + ", at revision " + std::to_string(x.at.value));
-  for (const auto& [name, token] : now_.done)
-    say_line("done " + name);
-  now_ = {};
+    print_report_line("wrong: " + each + ", at revision " + std::to_string(update.at.value));
+  for (const auto& [name, token] : current_write_.done)
+    print_report_line("done " + name);
+  current_write_ = {};
 }
 
-void queue_witness::note(const quorate::key_event& x) {
-  const auto& key = x.now.key;
+void queue_witness::record_event(const quorate::key_event& event) {
+  const auto& key = event.now.key;
   const auto name = last_part(key);
   if (begins_with(key, claims_)) {
-    if (x.erased && x.before && !begins_with(key, claims_ + "busy/"))
-      now_.claims_ended[name] = std::to_string(x.before->created.value);
+    if (event.erased && event.before && !begins_with(key, claims_ + "busy/"))
+      current_write_.claims_ended[name] = std::to_string(event.before->created.value);
   } else if (!begins_with(key, jobs_)) {
     return;
   } else if (begins_with(key, jobs_ + "done/")) {
-    if (x.erased) // After ten minutes.
+    if (event.erased) // After ten minutes.
       return;
-    now_.done[name] = x.now.value.substr(0, x.now.value.find(' '));
+    current_write_.done[name] = event.now.value.substr(0, event.now.value.find(' '));
     if (!ever_done_.insert(name).second)
       faults_.push_back(name + " is done once more");
   } else if (key.find("/waiting/") != std::string::npos) {
-    if (x.erased)
-      now_.taken_out.insert(name);
-    else if (x.now.version == 1 && !ever_added_.insert(name).second)
+    if (event.erased)
+      current_write_.removed.insert(name);
+    else if (event.now.version == 1 && !ever_added_.insert(name).second)
       faults_.push_back(name + " is added once more");
   } else if (begins_with(key, jobs_ + "failed/")) {
     faults_.push_back(name + " is put aside");
   }
 }
 
-void queue_witness::judge() {
-  for (const auto& [name, token] : now_.done) {
-    const auto claim = now_.claims_ended.find(name);
-    if (claim == now_.claims_ended.end() || claim->second != token)
-      faults_.push_back(name + " is recorded under the token " + token + ", and its claim is "
-                        + (claim != now_.claims_ended.end() ? claim->second : "another one"));
-    if (now_.taken_out.count(name) == 0)
+void queue_witness::check_write() {
+  for (const auto& [name, token] : current_write_.done) {
+    const auto claim = current_write_.claims_ended.find(name);
+    if (claim == current_write_.claims_ended.end() || claim->second != token)
+      faults_.push_back(
+        name + " is recorded under the token " + token + ", and its claim is "
+        + (claim != current_write_.claims_ended.end() ? claim->second : "another one"));
+    if (current_write_.removed.count(name) == 0)
       faults_.push_back(name + " is done, and still waits");
   }
-  for (const auto& name : now_.taken_out)
-    if (now_.done.count(name) == 0)
+  for (const auto& name : current_write_.removed)
+    if (current_write_.done.count(name) == 0)
       faults_.push_back(name + " is taken out without a result");
 }

@@ -19,26 +19,26 @@ public:
 
   /// All keys of the queue.
   quorate::key_range keys() const;
-  void see(const quorate::watch_update& x);
+  void on_update(const quorate::watch_update& update);
 
 private:
   /// Of one write, by the job's name.
   struct changes {
-    std::set<std::string> taken_out;
+    std::set<std::string> removed;
     std::map<std::string, std::string> done; ///< With the token that its result names.
     std::map<std::string, std::string> claims_ended;
   };
 
-  void note(const quorate::key_event& x);
-  void judge();
+  void record_event(const quorate::key_event& event);
+  void check_write();
 
   const std::string jobs_;
   const std::string claims_;
-  changes now_; ///< Large writes come in several updates.
+  changes current_write_; ///< Large writes come in several updates.
   std::set<std::string> ever_added_;
   std::set<std::string> ever_done_;
   std::vector<std::string> faults_;
 };
 
 /// By one write, so that lines of several threads don't mix.
-void say_line(const std::string& text);
+void print_report_line(const std::string& text);

@@ -14,7 +14,7 @@ protected:
   /// Lets time pass beside a worker without a free slot, and returns the number of waiting jobs.
   std::uint64_t jobs_after(std::uint64_t ms) {
     for (const auto until = leader.now_ms + ms; leader.now_ms < until;)
-      leader.exchange(worker);
+      leader.poll_and_wait(worker);
     return leader.summary().ready + leader.summary().delayed;
   }
 
@@ -67,7 +67,7 @@ TEST_F(a_schedule, is_not_rewound_by_a_clock_that_is_behind) {
 
 TEST_F(a_schedule, reports_a_missing_time_zone_and_a_full_store) {
   declare({0, "cron * * * * * Europe/Berlin", false, false, 0, "x"}, "berlin");
-  EXPECT_NE(leader.exchange(worker).problem.find("Europe/Berlin"), std::string::npos);
+  EXPECT_NE(leader.poll_and_wait(worker).problem.find("Europe/Berlin"), std::string::npos);
   leader.write({{}, {erase(leader.keys.schedule("berlin"))}, {}});
   leader.is_full = true;
   declare({0, "every 1h", false, false, 0, "x"});

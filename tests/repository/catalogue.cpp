@@ -37,7 +37,7 @@ public:
   std::string word() {
     spaces();
     auto begin = at_;
-    while (at_ < text_.size() && is_word(text_[at_]))
+    while (at_ < text_.size() && is_identifier_char(text_[at_]))
       ++at_;
     return std::string{text_.substr(begin, at_ - begin)};
   }
@@ -101,7 +101,7 @@ bool looks_like_a_test(const std::string& code) {
   if (dot == std::string::npos || dot == 0 || dot + 1 == code.size())
     return false;
   for (std::size_t i = 0; i < code.size(); ++i)
-    if (i != dot && !is_word(code[i]))
+    if (i != dot && !is_identifier_char(code[i]))
       return false;
   return true;
 }
@@ -159,7 +159,7 @@ void collect_tests(std::string_view text, std::set<std::string>& into) {
   auto code = without_comments(text);
   for (auto at = code.find("TEST"); at != std::string::npos; at = code.find("TEST", at + 1)) {
     auto begin = at;
-    while (begin > 0 && is_word(code[begin - 1]))
+    while (begin > 0 && is_identifier_char(code[begin - 1]))
       --begin;
     reader in{code, begin};
     if (test_macros.count(in.word()) == 0 || !in.take('('))

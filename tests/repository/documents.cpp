@@ -21,9 +21,9 @@ std::vector<std::string> words_of(const std::string& text) {
 }
 
 /// All that a pattern finds in a line: its first group.
-std::vector<std::string> matches_in(const std::string& line, const std::regex& what) {
+std::vector<std::string> matches_in(const std::string& line, const std::regex& pattern) {
   std::vector<std::string> all;
-  for (std::sregex_iterator i{line.begin(), line.end(), what}, end; i != end; ++i)
+  for (std::sregex_iterator i{line.begin(), line.end(), pattern}, end; i != end; ++i)
     all.push_back((*i)[1].str());
   return all;
 }
@@ -31,17 +31,17 @@ std::vector<std::string> matches_in(const std::string& line, const std::regex& w
 // -- code spans -----------------------------------------------------------------------------------
 
 /// What follows `quorate`, if that is no verb.
-std::string unknown_verb(const std::vector<std::string>& words, std::size_t first,
-                         const tree_names& known) {
+std::string unknown_subcommand(const std::vector<std::string>& tokens, std::size_t first,
+                               const tree_names& known) {
   static const std::regex plain{"[a-z]+"};
-  if (first >= words.size() || !std::regex_match(words[first], plain)
-      || known.verbs.count(words[first]) != 0)
+  if (first >= tokens.size() || !std::regex_match(tokens[first], plain)
+      || known.subcommands.count(tokens[first]) != 0)
     return {};
-  const auto group = words[first] + ' ';
-  const bool has_verb = first + 1 < words.size() && std::regex_match(words[first + 1], plain);
-  const auto verb = has_verb ? group + words[first + 1] : group;
-  const auto found = known.verbs.lower_bound(verb);
-  const bool fits = found != known.verbs.end()
+  const auto group = tokens[first] + ' ';
+  const bool has_verb = first + 1 < tokens.size() && std::regex_match(tokens[first + 1], plain);
+  const auto verb = has_verb ? group + tokens[first + 1] : group;
+  const auto found = known.subcommands.lower_bound(verb);
+  const bool fits = found != known.subcommands.end()
                     && (has_verb ? *found == verb || starts_with(*found, verb + ' ')
                                  : starts_with(*found, group));
   return fits ? std::string{} : verb;
@@ -62,32 +62,33 @@ bool is_file(const std::string& path, std::string name, const tree_names& known)
 }
 
 /// A source file, or a path that begins with a folder of the tree.
-bool names_a_file(const std::string& word, const tree_names& known) {
+bool names_a_file(const std::string& token, const tree_names& known) {
   static const std::regex source{R"([\w./-]+\.(hpp|cpp|md|pml|cmake|py))"};
   static const std::regex in_a_folder{R"(([\w.-]+)/[\w./-]*)"};
   std::smatch match;
-  return std::regex_match(word, source)
-         || (std::regex_match(word, match, in_a_folder) && known.files.count(match[1].str()) != 0);
+  return std::regex_match(token, source)
+         || (std::regex_match(token, match, in_a_folder) && known.files.count(match[1].str()) != 0);
 }
 
-bool is_of_others(const std::string& word) {
-  return starts_with(word, "std::") || starts_with(word, "caf::");
+bool is_third_party_name(const std::string& token) {
+  return starts_with(token, "std::") || starts_with(token, "caf::");
 }
 
 /// Why a word within a code span isn't what it looks like; empty: it is.
-std::string wrong_word(const std::string& path, const std::string& word, const tree_names& known) {
+std::string check_token(const std::string& path, const std::string& token,
+                        const tree_names& known) {
   static const std::regex option{R"(\[?(--[a-z][a-z0-9-]+).*)"};
   static const std::regex member{R"((?:\w+::)*(\w+::\w+)(\(.*)?)"};
   static const std::regex snake{R"(([A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)+)(\(\)|\{.*)?)"};
   std::smatch match;
-  if (names_a_file(word, known))
-    return is_file(path, word, known) ? "" : "no such file: " + word;
-  if (std::regex_match(word, match, option))
+  if (names_a_file(token, known))
+    return is_file(path, token, known) ? "" : "no such file: " + token;
+  if (std::regex_match(token, match, option))
     return known.options.count(match[1]) != 0 ? "" : "no such option: " + match[1].str();
-  if (std::regex_match(word, match, member) && !is_of_others(word))
-    return known.members.count(match[1]) != 0 ? "" : "no such name: " + word;
-  if (std::regex_match(word, match, snake))
-    return known.words.count(match[1]) != 0 ? "" : "no such name: " + match[1].str();
+  if (std::regex_match(token, match, member) && !is_third_party_name(token))
+    return known.members.count(match[1]) != 0 ? "" : "no such name: " + token;
+  if (std::regex_match(token, match, snake))
+    return known.identifiers.count(match[1]) != 0 ? "" : "no such name: " + match[1].str();
   return {};
 }
 
@@ -98,13 +99,13 @@ public:
   }
 
   void check(int line, const std::string& span) {
-    const auto words = words_of(span);
-    for (std::size_t i = 0; i < words.size(); ++i) {
-      if (words[i] == "quorate" || words[i] == "build/release/apps/quorate/quorate")
-        if (const auto verb = unknown_verb(words, i + 1, known_); !verb.empty())
+    const auto tokens = words_of(span);
+    for (std::size_t i = 0; i < tokens.size(); ++i) {
+      if (tokens[i] == "quorate" || tokens[i] == "build/release/apps/quorate/quorate")
+        if (const auto verb = unknown_subcommand(tokens, i + 1, known_); !verb.empty())
           found.push_back({path_, line, "the command has no such verb: " + verb});
-      if (const auto why = wrong_word(path_, words[i], known_); !why.empty())
-        found.push_back({path_, line, why});
+      if (const auto problem = check_token(path_, tokens[i], known_); !problem.empty())
+        found.push_back({path_, line, problem});
     }
   }
 
@@ -175,7 +176,7 @@ findings check_named_pages(const std::string& path, std::string_view text,
 
 std::set<std::string> anchors_of(std::string_view text) {
   static const std::regex heading{"#+ (.*)"};
-  std::set<std::string> all;
+  std::set<std::string> anchors;
   std::map<std::string, int> times;
   bool in_code = false;
   for (const auto& line : lines_of(text)) {
@@ -185,9 +186,9 @@ std::set<std::string> anchors_of(std::string_view text) {
       continue;
     const auto anchor = anchor_of(match[1]);
     const auto before = times[anchor]++;
-    all.insert(before == 0 ? anchor : anchor + '-' + std::to_string(before));
+    anchors.insert(before == 0 ? anchor : anchor + '-' + std::to_string(before));
   }
-  return all;
+  return anchors;
 }
 
 findings check_anchors(const std::string& path, std::string_view text,

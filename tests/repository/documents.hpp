@@ -14,11 +14,11 @@ namespace quorate::repository {
 
 /// What a code span may name.
 struct tree_names {
-  std::set<std::string> files;   ///< With their folders, which are here, too.
-  std::set<std::string> words;   ///< Identifiers, also those within strings.
+  std::set<std::string> files;       ///< With their folders, which are here, too.
+  std::set<std::string> identifiers; ///< Identifiers, also those within strings.
   std::set<std::string> members; ///< `scope::name`, where a class, enum or namespace declares it.
   std::set<std::string> options; ///< `--name`
-  std::set<std::string> verbs;   ///< Of the command: `node explain`.
+  std::set<std::string> subcommands; ///< Of the command: `node explain`.
 };
 
 /// Adds what a file of the tree has. Of the pages, only those count that are generated from the

@@ -10,7 +10,7 @@ namespace quorate::repository {
 
 namespace {
 
-using sentences = std::vector<std::string>;
+using message_list = std::vector<std::string>;
 
 /// A small tree: a class, an enum, a script, and the page of the command.
 tree_names small_tree() {
@@ -33,53 +33,53 @@ tree_names small_tree() {
   return known;
 }
 
-sentences spans_found(const std::string& text) {
-  sentences all;
+message_list span_findings(const std::string& text) {
+  message_list all;
   for (const auto& found : check_code_spans("docs/x.md", text, small_tree()))
     all.push_back(found.what);
   return all;
 }
 
-TEST(code_spans, of_what_the_tree_has_are_left_alone) {
+TEST(code_spans, that_name_existing_things_are_accepted) {
   EXPECT_EQ(
-    spans_found("`driver::hand_over_to`, `driver::marker_`, `errc::no_leader`, `driver.hpp`,\n"
-                "`runtime/driver`, `runtime/driver/`, `raft.md`, `scripts/test --long`,\n"
-                "`quorate node explain n3`, `quorate status`, `quorate node`, `no_leader`,\n"
-                "`driver::run(x)`, `std::some_thing`, `n1.pem`, `a/b`, `word`\n"),
-    sentences{});
+    span_findings("`driver::hand_over_to`, `driver::marker_`, `errc::no_leader`, `driver.hpp`,\n"
+                  "`runtime/driver`, `runtime/driver/`, `raft.md`, `scripts/test --long`,\n"
+                  "`quorate node explain n3`, `quorate status`, `quorate node`, `no_leader`,\n"
+                  "`driver::run(x)`, `std::some_thing`, `n1.pem`, `a/b`, `word`\n"),
+    message_list{});
 }
 
 TEST(code_spans, that_name_a_missing_file_are_found) {
-  EXPECT_EQ(spans_found("see\n`store.hpp`"), sentences{"no such file: store.hpp"});
-  EXPECT_EQ(spans_found("`runtime/raft/`"), sentences{"no such file: runtime/raft/"});
+  EXPECT_EQ(span_findings("see\n`store.hpp`"), message_list{"no such file: store.hpp"});
+  EXPECT_EQ(span_findings("`runtime/raft/`"), message_list{"no such file: runtime/raft/"});
 }
 
 TEST(code_spans, that_name_a_missing_function_are_found) {
   // The type of an argument, and what is called, are no members.
-  EXPECT_EQ(spans_found("`driver::hand_over`"), sentences{"no such name: driver::hand_over"});
-  EXPECT_EQ(spans_found("`driver::other_function`"),
-            sentences{"no such name: driver::other_function"});
-  EXPECT_EQ(spans_found("`errc::no_luck`"), sentences{"no such name: errc::no_luck"});
+  EXPECT_EQ(span_findings("`driver::hand_over`"), message_list{"no such name: driver::hand_over"});
+  EXPECT_EQ(span_findings("`driver::other_function`"),
+            message_list{"no such name: driver::other_function"});
+  EXPECT_EQ(span_findings("`errc::no_luck`"), message_list{"no such name: errc::no_luck"});
 }
 
 TEST(code_spans, that_name_a_missing_error_metric_or_option_are_found) {
-  EXPECT_EQ(spans_found("`no_luck`"), sentences{"no such name: no_luck"});
-  EXPECT_EQ(spans_found("`quorate_luck_total{a=\"b\"}`"),
-            sentences{"no such name: quorate_luck_total"});
-  EXPECT_EQ(spans_found("`gone_function()`"), sentences{"no such name: gone_function"});
-  EXPECT_EQ(spans_found("`gone_option`"), sentences{"no such name: gone_option"});
-  EXPECT_EQ(spans_found("`scripts/test --short=1`"), sentences{"no such option: --short"});
+  EXPECT_EQ(span_findings("`no_luck`"), message_list{"no such name: no_luck"});
+  EXPECT_EQ(span_findings("`quorate_luck_total{a=\"b\"}`"),
+            message_list{"no such name: quorate_luck_total"});
+  EXPECT_EQ(span_findings("`gone_function()`"), message_list{"no such name: gone_function"});
+  EXPECT_EQ(span_findings("`gone_option`"), message_list{"no such name: gone_option"});
+  EXPECT_EQ(span_findings("`scripts/test --short=1`"), message_list{"no such option: --short"});
 }
 
 TEST(code_spans, that_name_a_missing_verb_are_found_in_examples_too) {
-  EXPECT_EQ(spans_found("`quorate node why n3`"),
-            sentences{"the command has no such verb: node why"});
-  EXPECT_EQ(spans_found("```sh\nquorate stats  # quorate luck\n```\n"),
-            sentences{"the command has no such verb: stats "});
-  EXPECT_EQ(spans_found("```text\nquorate stats\n```\n"), sentences{});
+  EXPECT_EQ(span_findings("`quorate node why n3`"),
+            message_list{"the command has no such verb: node why"});
+  EXPECT_EQ(span_findings("```sh\nquorate stats  # quorate luck\n```\n"),
+            message_list{"the command has no such verb: stats "});
+  EXPECT_EQ(span_findings("```text\nquorate stats\n```\n"), message_list{});
 }
 
-TEST(pages, that_code_names_and_nobody_has_are_found) {
+TEST(pages, that_code_references_must_exist) {
   const auto found = [](const std::string& text) {
     return check_named_pages("a.cpp", text, small_tree()).size();
   };
@@ -93,7 +93,7 @@ TEST(anchors, are_made_of_headings) {
             (std::set<std::string>{"a-b_c-d-e", "two", "two-1"}));
 }
 
-TEST(anchors, that_no_heading_has_are_found) {
+TEST(anchors, must_match_a_heading) {
   const auto read = [](const std::string& path) -> std::optional<std::string> {
     return path == "docs/b.md" ? std::optional<std::string>{"# There\n"} : std::nullopt;
   };
@@ -105,7 +105,7 @@ TEST(anchors, that_no_heading_has_are_found) {
   EXPECT_EQ(found("[b](b.md#gone) [c](c.md#there)\n"), 2U);
 }
 
-TEST(figures, that_their_source_does_not_have_are_found) {
+TEST(figures, must_match_their_source) {
   const std::string source = "| puts | 5,449 | 51,755 |\n| reads | 7,438 |\n";
   const auto found = [&source](const std::string& row) {
     return check_figures("README.md",
@@ -117,7 +117,7 @@ TEST(figures, that_their_source_does_not_have_are_found) {
   EXPECT_EQ(found("| puts of 64 | 51,755 | 7,438 |"), 1U); // Of two rows.
 }
 
-TEST(quantities, that_their_source_does_not_have_are_found) {
+TEST(quantities, must_match_their_source) {
   const std::string source = "A key has 1 KiB, 0.7 GB are 1,000,000 keys; 4 GiB.\n";
   const auto found = [&source](const std::string& row) {
     return check_quantities("README.md", "In 9 ms.\n" + row + "\n", source).size();

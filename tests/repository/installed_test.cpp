@@ -35,19 +35,19 @@ std::vector<finding> dead_links(const fs::path& folder) {
   const auto read = [&](const std::string& path) -> std::optional<std::string> {
     return exists(path) ? std::optional{read_file(folder / path)} : std::nullopt;
   };
-  findings all;
+  findings broken;
   for (const auto& file : fs::recursive_directory_iterator{folder}) {
     if (file.path().extension() != ".md")
       continue;
     const auto path = file.path().lexically_relative(folder).generic_string();
     const auto text = read_file(file.path());
     for (const auto& found : {check_links(path, text, exists), check_anchors(path, text, read)})
-      all.insert(all.end(), found.begin(), found.end());
+      broken.insert(broken.end(), found.begin(), found.end());
   }
-  return all;
+  return broken;
 }
 
-TEST(installed_documents, have_links_that_lead_somewhere) {
+TEST(installed_documents, have_no_broken_links) {
   const temporary_directory installed;
   install_documents(root, installed.path());
   EXPECT_TRUE(fs::exists(installed / "docs/command.md"));
@@ -55,7 +55,7 @@ TEST(installed_documents, have_links_that_lead_somewhere) {
     ADD_FAILURE() << found;
 }
 
-TEST(installed_documents, keep_links_among_themselves_and_the_text_of_others) {
+TEST(installed_documents, turn_links_to_source_files_into_plain_text) {
   const temporary_directory project;
   const temporary_directory installed;
   const fs::path from{project.path()};

@@ -12,11 +12,11 @@ namespace {
 
 /// Identifiers and single characters; `::` and `->` are one token each, strings are none.
 std::vector<std::string> tokens_of(std::string_view code) {
-  std::vector<std::string> all;
+  std::vector<std::string> tokens;
   for (std::size_t i = 0; i < code.size();) {
     auto end = i + 1;
-    if (is_word(code[i])) {
-      while (end < code.size() && is_word(code[end]))
+    if (is_identifier_char(code[i])) {
+      while (end < code.size() && is_identifier_char(code[end]))
         ++end;
     } else if (code[i] == '"') {
       while (end < code.size() && code[end] != '"' && code[end] != '\n')
@@ -27,36 +27,37 @@ std::vector<std::string> tokens_of(std::string_view code) {
       ++end;
     }
     if (std::isspace(static_cast<unsigned char>(code[i])) == 0)
-      all.emplace_back(code.substr(i, end - i));
+      tokens.emplace_back(code.substr(i, end - i));
     i = end;
   }
-  return all;
+  return tokens;
 }
 
 /// Reads which names a class, an enum or a namespace declares.
-class scopes {
+class scope_parser {
 public:
-  explicit scopes(std::set<std::string>& members) : members_(members) {
+  explicit scope_parser(std::set<std::string>& members) : members_(members) {
     // nop
   }
 
   void read(const std::vector<std::string>& tokens) {
     static const std::string none;
     for (std::size_t i = 0; i < tokens.size(); ++i)
-      take(i > 0 ? tokens[i - 1] : none, tokens[i], i + 1 < tokens.size() ? tokens[i + 1] : none);
+      consume(i > 0 ? tokens[i - 1] : none, tokens[i],
+              i + 1 < tokens.size() ? tokens[i + 1] : none);
   }
 
 private:
-  void take(const std::string& before, const std::string& token, const std::string& after) {
+  void consume(const std::string& before, const std::string& token, const std::string& after) {
     static const std::set<std::string> keywords{"class", "struct", "enum", "union", "namespace"};
     if (token == "{") {
       if (!name_.empty())
         declare(name_);
-      open_.push_back(name_);
+      open_scopes_.push_back(name_);
       end_statement();
     } else if (token == "}") {
-      if (!open_.empty())
-        open_.pop_back();
+      if (!open_scopes_.empty())
+        open_scopes_.pop_back();
       end_statement();
     } else if (token == ";" || token == "(" || token == "=" || token == ">") {
       end_statement();
@@ -64,7 +65,7 @@ private:
       in_bases_ = true;
     } else if (keywords.count(token) != 0) {
       in_type_ = true;
-    } else if (is_word(token.front())) {
+    } else if (is_identifier_char(token.front())) {
       if (in_type_ && !in_bases_ && token != "final")
         name_ = token;
       else if (declares(before, after))
@@ -78,8 +79,8 @@ private:
   }
 
   void declare(const std::string& name) {
-    if (!open_.empty() && !open_.back().empty())
-      members_.insert(open_.back() + "::" + name);
+    if (!open_scopes_.empty() && !open_scopes_.back().empty())
+      members_.insert(open_scopes_.back() + "::" + name);
   }
 
   void end_statement() {
@@ -88,8 +89,8 @@ private:
   }
 
   std::set<std::string>& members_;
-  std::vector<std::string> open_; ///< Empty: a function, an initializer.
-  std::string name_;              ///< Of the type that is about to be opened.
+  std::vector<std::string> open_scopes_; ///< Empty: a function, an initializer.
+  std::string name_;                     ///< Of the type that is about to be opened.
   bool in_type_ = false;
   bool in_bases_ = false;
 };
@@ -101,7 +102,7 @@ bool is_generated(const std::string& path) {
 }
 
 std::size_t end_of_word(std::string_view text, std::size_t at, bool with_hyphens) {
-  while (at < text.size() && (is_word(text[at]) || (with_hyphens && text[at] == '-')))
+  while (at < text.size() && (is_identifier_char(text[at]) || (with_hyphens && text[at] == '-')))
     ++at;
   return at;
 }
@@ -114,10 +115,10 @@ void collect_words(std::string_view text, tree_names& into) {
       const auto end = end_of_word(text, i + 1, true);
       into.options.insert("--" + std::string{text.substr(i + 1, end - i - 1)});
     }
-    if (!is_word(text[i]))
+    if (!is_identifier_char(text[i]))
       continue;
     const auto end = end_of_word(text, i, false);
-    into.words.emplace(text.substr(i, end - i));
+    into.identifiers.emplace(text.substr(i, end - i));
     i = end - 1;
   }
 }
@@ -130,7 +131,7 @@ void collect_targets(std::string_view text, std::set<std::string>& into) {
 }
 
 /// Of the form `## quorate node explain`.
-void collect_verbs(std::string_view text, std::set<std::string>& into) {
+void collect_subcommands(std::string_view text, std::set<std::string>& into) {
   constexpr std::string_view heading = "## quorate ";
   for (const auto& line : lines_of(text))
     if (starts_with(line, heading))
@@ -146,14 +147,14 @@ void collect_names(const std::string& path, std::string_view text, tree_names& i
   if (file.extension() == ".md" && !is_generated(path))
     return;
   if (path == "docs/command.md")
-    collect_verbs(text, into.verbs);
+    collect_subcommands(text, into.subcommands);
   if (file.extension() != ".cpp" && file.extension() != ".hpp") {
     collect_targets(text, into.members);
     return collect_words(text, into);
   }
   const auto code = without_comments(text);
   collect_words(code, into);
-  scopes{into.members}.read(tokens_of(code));
+  scope_parser{into.members}.read(tokens_of(code));
 }
 
 } // namespace quorate::repository

@@ -9,7 +9,7 @@
 
 namespace quorate::repository {
 
-inline bool is_word(char c) {
+inline bool is_identifier_char(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 

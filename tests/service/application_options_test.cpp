@@ -18,46 +18,46 @@ protected:
     std::remove(file_.c_str());
   }
 
-  result<application_settings> read(const std::vector<std::string>& words) const {
-    return read_application_options(words, own_, [this](const std::string& name) {
+  result<application_settings> read(const std::vector<std::string>& args) const {
+    return read_application_options(args, custom_options_, [this](const std::string& name) {
       const auto found = variables_.find(name);
       return found != variables_.end() ? std::optional{found->second} : std::nullopt;
     });
   }
-  std::string failure(const std::vector<std::string>& words) const {
-    const auto done = read(words);
+  std::string failure(const std::vector<std::string>& args) const {
+    const auto done = read(args);
     return done ? "" : done.error().message;
   }
 
   const std::string file_ = ::testing::TempDir() + "application_options.conf";
-  const std::vector<application_option> own_{{"web", "127.0.0.1:8080", "Where it answers."},
-                                             {"team-name", "a", "Whose it is."}};
+  const std::vector<application_option> custom_options_{
+    {"web", "127.0.0.1:8080", "Where it answers."}, {"team-name", "a", "Whose it is."}};
   std::map<std::string, std::string> variables_;
 };
 
-TEST_F(application_options, stand_beside_those_of_the_node) {
-  const auto x = read({"--name", "n1", "--web=:80", "--work-lease", "3s", "--insecure"});
-  ASSERT_TRUE(x) << to_string(x.error());
-  EXPECT_EQ(x->node.name, "n1");
-  EXPECT_EQ(x->node.work_lease, std::chrono::seconds{3});
-  EXPECT_TRUE(x->node.insecure);
-  EXPECT_EQ(x->custom.at("web"), ":80");
-  EXPECT_EQ(x->custom.at("team-name"), "a");
+TEST_F(application_options, combine_with_node_options) {
+  const auto settings = read({"--name", "n1", "--web=:80", "--work-lease", "3s", "--insecure"});
+  ASSERT_TRUE(settings) << to_string(settings.error());
+  EXPECT_EQ(settings->node.name, "n1");
+  EXPECT_EQ(settings->node.work_lease, std::chrono::seconds{3});
+  EXPECT_TRUE(settings->node.insecure);
+  EXPECT_EQ(settings->custom.at("web"), ":80");
+  EXPECT_EQ(settings->custom.at("team-name"), "a");
 }
 
-TEST_F(application_options, are_taken_from_the_line_before_variables_and_files) {
+TEST_F(application_options, prefer_arguments_to_variables_to_files) {
   std::ofstream{file_} << "name = n1\n web = in file\nteam-name = in file\nhttp = 127.0.0.1:1\n";
   variables_ = {{"QUORATE_CONFIG", file_}, {"QUORATE_WEB", "variable"}, {"QUORATE_TEAM_NAME", ""}};
-  const auto x = read({});
-  ASSERT_TRUE(x) << to_string(x.error());
-  EXPECT_EQ(x->node.name, "n1");
-  EXPECT_EQ(x->process.http, "127.0.0.1:1");
-  EXPECT_EQ(x->custom.at("web"), "variable");
-  EXPECT_EQ(x->custom.at("team-name"), "in file");
+  const auto settings = read({});
+  ASSERT_TRUE(settings) << to_string(settings.error());
+  EXPECT_EQ(settings->node.name, "n1");
+  EXPECT_EQ(settings->process.http, "127.0.0.1:1");
+  EXPECT_EQ(settings->custom.at("web"), "variable");
+  EXPECT_EQ(settings->custom.at("team-name"), "in file");
   EXPECT_EQ(read({"--web", "line"})->custom.at("web"), "line");
 }
 
-TEST_F(application_options, that_are_wrong_are_named) {
+TEST_F(application_options, report_invalid_arguments) {
   EXPECT_EQ(failure({"--nmae", "n1"}), "There is no option '--nmae'; did you mean '--name'?");
   EXPECT_EQ(failure({"--wbe", "x"}), "There is no option '--wbe'; did you mean '--web'?");
   EXPECT_EQ(failure({"--name"}), "'--name' needs a value.");
@@ -67,9 +67,9 @@ TEST_F(application_options, that_are_wrong_are_named) {
   EXPECT_NE(failure({"--config", "/nowhere"}).find("/nowhere"), std::string::npos);
 }
 
-TEST_F(application_options, are_described_for_people) {
+TEST_F(application_options, appear_in_the_help_text) {
   EXPECT_TRUE(read({"--help"})->shows_help);
-  const auto text = describe_application_options(own_);
+  const auto text = describe_application_options(custom_options_);
   EXPECT_NE(text.find("--team-name"), std::string::npos);
   EXPECT_NE(text.find("[QUORATE_TEAM_NAME]"), std::string::npos);
   EXPECT_NE(text.find("--initial-nodes"), std::string::npos);

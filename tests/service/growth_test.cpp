@@ -12,9 +12,9 @@ namespace quorate::service {
 namespace {
 
 /// A connection that leaves anything leaves its buffer, or an object of some hundred bytes.
-constexpr std::size_t bytes_of_a_request = 200;
+constexpr std::size_t growth_per_request_max = 200;
 
-struct a_node_that_many_look_at : testing::Test {
+struct monitor_memory : testing::Test {
   static result<monitor> start() {
     service_sources sources;
     sources.status = [] { return result<node_status>{good_status()}; };
@@ -24,31 +24,31 @@ struct a_node_that_many_look_at : testing::Test {
     return monitor::start(options, std::move(sources));
   }
 
-  result<monitor> watch = start();
+  result<monitor> http_monitor = start();
 };
 
-TEST_F(a_node_that_many_look_at, keeps_nothing_of_requests) {
-  ASSERT_TRUE(watch);
-  EXPECT_TRUE(web::leaves_nothing(300, 4 * bytes_of_a_request, [&] {
+TEST_F(monitor_memory, does_not_grow_with_requests) {
+  ASSERT_TRUE(http_monitor);
+  EXPECT_TRUE(web::does_not_leak(300, 4 * growth_per_request_max, [&] {
     for (const auto* path : {"/readyz", "/nodes", "/metrics", "/live/now"})
-      EXPECT_TRUE(web::get(watch->address(), path)) << path;
+      EXPECT_TRUE(web::get(http_monitor->address(), path)) << path;
   }));
 }
 
-TEST_F(a_node_that_many_look_at, keeps_nothing_of_clients_that_ask_nothing) {
-  ASSERT_TRUE(watch);
-  EXPECT_TRUE(web::leaves_nothing(2'000, bytes_of_a_request, [&] {
-    const web::http_client client{watch->address()};
-    client.say("GET /livez HT");
+TEST_F(monitor_memory, does_not_grow_with_incomplete_requests) {
+  ASSERT_TRUE(http_monitor);
+  EXPECT_TRUE(web::does_not_leak(2'000, growth_per_request_max, [&] {
+    const web::http_client client{http_monitor->address()};
+    client.send("GET /livez HT");
   }));
 }
 
-TEST_F(a_node_that_many_look_at, keeps_nothing_of_its_live_pages) {
-  ASSERT_TRUE(watch);
-  EXPECT_TRUE(web::leaves_nothing(500, bytes_of_a_request, [&] {
-    web::http_client browser{watch->address()};
-    browser.say("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
-    EXPECT_FALSE(browser.hear_some().empty());
+TEST_F(monitor_memory, does_not_grow_with_dashboard_streams) {
+  ASSERT_TRUE(http_monitor);
+  EXPECT_TRUE(web::does_not_leak(500, growth_per_request_max, [&] {
+    web::http_client browser{http_monitor->address()};
+    browser.send("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
+    EXPECT_FALSE(browser.read_some().empty());
   }));
 }
 

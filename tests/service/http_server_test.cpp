@@ -16,8 +16,8 @@ namespace quorate::service {
 namespace {
 
 using testing::HasSubstr;
-using web::heard;
 using web::http_client;
+using web::http_response;
 
 std::map<std::string, http_handler> greeting_and_more() {
   return {{"/hello",
@@ -36,16 +36,16 @@ http_server started(const http_limits& limits = {}) {
   return std::move(out).value();
 }
 
-std::optional<heard> get(const http_server& from, const std::string& path) {
+std::optional<http_response> get(const http_server& from, const std::string& path) {
   return web::get(from.address(), path);
 }
 
-std::optional<heard> ask(const http_server& of, const std::string& method) {
-  return http_client{of.address()}.ask(method, "/hello", method == "POST" ? "a=1" : "");
+std::optional<http_response> ask(const http_server& of, const std::string& method) {
+  return http_client{of.address()}.send_request(method, "/hello", method == "POST" ? "a=1" : "");
 }
 
 /// What the server says about an error.
-std::string code_in(const std::optional<heard>& x) {
+std::string code_in(const std::optional<http_response>& x) {
   EXPECT_TRUE(x);
   return x ? nlohmann::json::parse(x->body)["error"]["code"].get<std::string>() : "";
 }
@@ -69,8 +69,8 @@ TEST(http_server, looks_at_the_path_alone) {
 
 TEST(http_server, answers_no_part_of_what_is_asked_for_in_ranges) {
   const auto server = started();
-  const auto answer = http_client{server.address()}.ask("GET", "/hello", {},
-                                                        {{"Range", "bytes=0-1,0-1,0-1,0-1"}});
+  const auto answer = http_client{server.address()}.send_request(
+    "GET", "/hello", {}, {{"Range", "bytes=0-1,0-1,0-1,0-1"}});
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->status, 200);
   EXPECT_EQ(answer->body, "hello");

@@ -23,7 +23,7 @@ namespace {
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-nlohmann::json valid(const json& x) {
+nlohmann::json validated(const json& x) {
   auto out = nlohmann::json::parse(written(x));
   EXPECT_THAT(app::violations(out, "docs/schemas"), IsEmpty()) << out;
   return out;
@@ -43,12 +43,12 @@ TEST(the_live_page, shows_a_node_without_a_cluster) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.waits_for = make_error(errc::no_leader, "No seed answers.");
-  const auto sent = valid(live_json(facts));
+  const auto sent = validated(live_json(facts));
   EXPECT_TRUE(sent["cluster"].is_null());
   EXPECT_EQ(sent["self"]["trouble"], "No seed answers.");
 }
 
-TEST(the_live_page, shows_who_is_silent_and_who_leads) {
+TEST(the_live_page, shows_unresponsive_nodes_and_the_leader) {
   const auto status = good_status();
   auto overview = overview_of_table();
   overview.health.nodes.back().written = false;
@@ -56,7 +56,7 @@ TEST(the_live_page, shows_who_is_silent_and_who_leads) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = valid(live_json(facts));
+  const auto sent = validated(live_json(facts));
   int silent = 0;
   int leaders = 0;
   for (const auto& node : sent["nodes"]) {
@@ -76,11 +76,11 @@ TEST(the_live_page, counts_failures_as_the_metrics_do) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  EXPECT_EQ(valid(live_json(facts))["cluster"]["tolerance"], 1);
+  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 1);
   overview.health.nodes.back().written = false;
-  EXPECT_EQ(valid(live_json(facts))["cluster"]["tolerance"], 1) << "a learner has no vote";
+  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 1) << "a learner has no vote";
   overview.health.nodes.front().written = false;
-  EXPECT_EQ(valid(live_json(facts))["cluster"]["tolerance"], 0);
+  EXPECT_EQ(validated(live_json(facts))["cluster"]["tolerance"], 0);
 }
 
 TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
@@ -90,7 +90,7 @@ TEST(the_live_page, does_not_call_a_lagging_learner_unresponsive) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto learner = valid(live_json(facts))["nodes"].at(3);
+  const auto learner = validated(live_json(facts))["nodes"].at(3);
   EXPECT_EQ(learner["role"], "learner");
   EXPECT_EQ(learner["answers"], true);
 }
@@ -102,7 +102,7 @@ TEST(the_live_page, takes_no_health_from_a_stale_report) {
   facts.node = &status;
   facts.cluster = &overview;
   facts.cluster_age = std::chrono::seconds{20};
-  const auto sent = valid(live_json(facts));
+  const auto sent = validated(live_json(facts));
   EXPECT_EQ(sent["stale"], true);
   EXPECT_EQ(sent["age_ms"], 20'000);
   ASSERT_EQ(sent["nodes"].size(), 5U);
@@ -116,7 +116,7 @@ TEST(the_live_page, shows_members_without_any_report_from_a_leader) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.members = {{node_id{2}, "db2", "db2:1", true, false, 900}};
-  const auto node = valid(live_json(facts))["nodes"].at(0);
+  const auto node = validated(live_json(facts))["nodes"].at(0);
   EXPECT_EQ(node["name"], "db2");
   EXPECT_EQ(node["answers"], false);
 }
@@ -125,9 +125,9 @@ TEST(the_live_page, shows_the_entity_counters_that_the_node_has) {
   auto status = good_status();
   dashboard_inputs facts;
   facts.node = &status;
-  EXPECT_EQ(valid(live_json(facts))["entities"].size(), 0U);
+  EXPECT_EQ(validated(live_json(facts))["entities"].size(), 0U);
   status.counters.push_back({"entities_active", "carts", 7});
-  EXPECT_EQ(valid(live_json(facts))["entities"].dump(), R"([{"active":7,"name":"carts"}])");
+  EXPECT_EQ(validated(live_json(facts))["entities"].dump(), R"([{"active":7,"name":"carts"}])");
 }
 
 TEST(a_sample_history, has_one_sample_per_second_with_its_write_latency) {
@@ -144,9 +144,9 @@ TEST(a_sample_history, has_one_sample_per_second_with_its_write_latency) {
 
 TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
   const auto table = good_table();
-  std::atomic<int> asked{0};
+  std::atomic<int> lookups{0};
   page_addresses pages{[&](const node_record& other) -> result<std::string> {
-    ++asked;
+    ++lookups;
     if (other.id == node_id{2})
       return std::string{"10.0.0.2:7401"};
     return other.id == node_id{3} ? result<std::string>{"javascript:alert(1)//"}
@@ -154,13 +154,13 @@ TEST(the_live_page, gets_the_addresses_of_other_nodes_pages) {
   }};
   const auto now = std::chrono::steady_clock::now();
   const std::map<node_id, std::string> wanted{{node_id{2}, "10.0.0.2:7401"}};
-  while (pages.find(table.rows, node_id{1}, now) != wanted || asked < 3)
+  while (pages.find(table.rows, node_id{1}, now) != wanted || lookups < 3)
     std::this_thread::yield();
   EXPECT_EQ(pages.find(table.rows, node_id{1}, now), wanted);
-  EXPECT_EQ(asked, 3) << "neither itself, nor outsiders, nor anybody twice";
+  EXPECT_EQ(lookups, 3) << "neither itself, nor outsiders, nor anybody twice";
 }
 
-TEST(the_live_page, shows_the_first_of_many_who_wait_and_counts_the_others) {
+TEST(the_live_page, truncates_a_long_list_of_waiting_nodes) {
   const auto status = good_status();
   auto overview = overview_of_table();
   const auto before = overview.page.nodes.rows.size();
@@ -174,12 +174,12 @@ TEST(the_live_page, shows_the_first_of_many_who_wait_and_counts_the_others) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &overview;
-  const auto sent = valid(live_json(facts));
+  const auto sent = validated(live_json(facts));
   EXPECT_LE(sent["nodes"].size(), before + 24);
   EXPECT_GE(sent["waiting"].get<int>(), 5'000 - 24);
 }
 
-TEST(the_live_page, shows_who_has_how_many_shards) {
+TEST(the_live_page, shows_the_shard_count_of_each_process) {
   shard_set feeds;
   feeds.name = "feeds";
   feeds.members = {{"n1", "", 1, 0}, {"n2", "", 1, 0}};
@@ -190,7 +190,7 @@ TEST(the_live_page, shows_who_has_how_many_shards) {
   dashboard_inputs facts;
   facts.node = &status;
   facts.cluster = &cluster;
-  const auto sent = valid(live_json(facts))["shards"][0];
+  const auto sent = validated(live_json(facts))["shards"][0];
   EXPECT_EQ(sent["count"], 4);
   EXPECT_EQ(sent["moving"], 1);
   EXPECT_EQ(sent["waiting"], 1);
@@ -214,7 +214,7 @@ TEST(a_sample_history, has_rates_per_second_and_keeps_ten_minutes) {
   EXPECT_EQ(history.series()["writes"].size(), sample_history::samples_max);
 }
 
-TEST(the_live_page, gets_a_snapshot_where_no_stream_comes_through) {
+TEST(the_live_page, serves_a_snapshot_for_polling) {
   service_sources sources;
   sources.status = [] { return result<node_status>{good_status()}; };
   monitor_options options;
@@ -230,7 +230,7 @@ TEST(the_live_page, gets_a_snapshot_where_no_stream_comes_through) {
   EXPECT_TRUE(sent.contains("series"));
 }
 
-TEST(the_live_page, asks_proxies_to_hold_nothing_back) {
+TEST(the_live_page, disables_proxy_buffering) {
   service_sources sources;
   sources.status = [] { return result<node_status>{good_status()}; };
   monitor_options options;
@@ -238,13 +238,13 @@ TEST(the_live_page, asks_proxies_to_hold_nothing_back) {
   const auto watch = monitor::start(options, sources);
   ASSERT_TRUE(watch);
   web::http_client browser{watch->address()};
-  browser.say("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
-  const auto begin = browser.hear_some();
+  browser.send("GET /live HTTP/1.1\r\nHost: n1\r\n\r\n");
+  const auto begin = browser.read_some();
   EXPECT_THAT(begin, HasSubstr("X-Accel-Buffering: no\r\n"));
   EXPECT_THAT(begin, HasSubstr("no-transform"));
 }
 
-TEST(the_live_page, is_part_of_the_program) {
+TEST(the_live_page, serves_its_embedded_files) {
   service_sources sources;
   sources.status = [] { return result<node_status>{good_status()}; };
   monitor_options options;

@@ -16,28 +16,28 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-struct sampled_troubles : testing::Test {
+struct sampled_diagnostics : testing::Test {
   diagnostics_log lines{std::chrono::hours{1}};
   diagnostics_log::clock::time_point now;
-  node_troubles troubles;
+  node_troubles diagnostics;
 
   std::vector<std::string> next_second() {
     std::vector<std::string> texts;
-    for (const auto& line : lines.update(troubles, now += std::chrono::seconds{1}))
+    for (const auto& line : lines.update(diagnostics, now += std::chrono::seconds{1}))
       texts.push_back(log_text(line.fields, log_format::text));
     return texts;
   }
 };
 
-TEST_F(sampled_troubles, log_a_members_outage_once_even_across_a_lost_quorum) {
-  troubles.members = {{node_id{4}, "db2", "db2:1", true, true, 2'000}};
-  auto& reachable = troubles.members[0].reachable;
+TEST_F(sampled_diagnostics, log_a_members_outage_once_even_across_a_lost_quorum) {
+  diagnostics.members = {{node_id{4}, "db2", "db2:1", true, true, 2'000}};
+  auto& reachable = diagnostics.members[0].reachable;
   EXPECT_THAT(next_second(), IsEmpty());
   reachable = false;
   EXPECT_THAT(
     next_second(),
     ElementsAre("event=member_unreachable name=db2 node=n4 address=db2:1 role=voter silent_s=2"));
-  troubles.waits_for = make_error(errc::no_leader);
+  diagnostics.waits_for = make_error(errc::no_leader);
   reachable.reset();
   EXPECT_THAT(next_second(), IsEmpty());
   reachable = false;
@@ -49,8 +49,8 @@ TEST_F(sampled_troubles, log_a_members_outage_once_even_across_a_lost_quorum) {
   EXPECT_THAT(next_second(), IsEmpty());
 }
 
-TEST_F(sampled_troubles, log_each_audit_record_once_and_report_gaps) {
-  troubles.audit = {{3, audit_kind::auth_change, "add_user", "root", "a\nlevel=error"}};
+TEST_F(sampled_diagnostics, log_each_audit_record_once_and_report_gaps) {
+  diagnostics.audit = {{3, audit_kind::auth_change, "add_user", "root", "a\nlevel=error"}};
   EXPECT_THAT(next_second(),
               ElementsAre("event=audit_gap left_out=2",
                           R"(event=auth_change operation=add_user user="a\nlevel=error" by=root)"));

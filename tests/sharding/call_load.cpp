@@ -16,35 +16,36 @@ constexpr std::size_t calls_at_a_time = 4;
 
 struct numbered_call {
   std::string name; ///< Key, caller and number.
-  std::future<quorate::result<std::string>> answer;
+  std::future<quorate::result<std::string>> reply;
 };
 
 /// By one write, so that lines of several threads don't mix.
-void say_line(const std::string& text) {
+void write_line(const std::string& text) {
   std::fputs((text + '\n').c_str(), stdout);
   std::fflush(stdout);
 }
 
-void say_outcome(numbered_call x) {
-  const auto answer = x.answer.get();
+void print_outcome(numbered_call call) {
+  const auto answer = call.reply.get();
   if (!answer)
-    say_line(std::string{to_string(answer.error().code)} + ' ' + x.name);
+    write_line(std::string{to_string(answer.error().code)} + ' ' + call.name);
   else
-    say_line((*answer == x.name ? "answered " : "misunderstood ") + x.name);
+    write_line((*answer == call.name ? "answered " : "misunderstood ") + call.name);
 }
 
-bool has_ended(const numbered_call& x) {
-  return x.answer.wait_for(0s) == std::future_status::ready;
+bool is_complete(const numbered_call& x) {
+  return x.reply.wait_for(0s) == std::future_status::ready;
 }
 
 } // namespace
 
-void call_load::handle(quorate::incoming_call x) const {
-  const std::string name{x.input()};
-  say_line("handled " + name + ' ' + std::to_string(x.held().token.value));
-  if (const auto* all = all_.load(); all != nullptr && (x.key() == "ping" || x.key() == "pong")) {
-    const std::string other = x.key() == "ping" ? "pong" : "ping";
-    return x.answer(all->call(other, other + " asks 1", 20s));
+void call_load::handle(quorate::incoming_call call) const {
+  const std::string name{call.input()};
+  write_line("handled " + name + ' ' + std::to_string(call.held().token.value));
+  if (const auto* all = set_.load();
+      all != nullptr && (call.key() == "ping" || call.key() == "pong")) {
+    const std::string other = call.key() == "ping" ? "pong" : "ping";
+    return call.answer(all->call(other, other + " asks 1", 20s));
   }
   switch (name.back() % 3) {
   case 0:
@@ -53,41 +54,41 @@ void call_load::handle(quorate::incoming_call x) const {
     std::this_thread::sleep_for(2ms);
     break;
   default:
-    x.let_next_begin();
+    call.let_next_begin();
     std::this_thread::sleep_for(5ms);
   }
-  x.answer(name);
+  call.answer(name);
 }
 
 void call_load::start(const quorate::shards& all) {
-  all_ = &all;
-  calls_ = std::thread{[this, &all] { run(all); }};
+  set_ = &all;
+  thread_ = std::thread{[this, &all] { run(all); }};
 }
 
 void call_load::stop() {
-  ends_ = true;
-  if (calls_.joinable())
-    calls_.join();
+  should_stop_ = true;
+  if (thread_.joinable())
+    thread_.join();
 }
 
-void call_load::run(const quorate::shards& all) const {
+void call_load::run(const quorate::shards& set) const {
   std::array<std::deque<numbered_call>, 8> calls;
-  for (int number = 1; !ends_; ++number) {
+  for (int number = 1; !should_stop_; ++number) {
     for (std::size_t i = 0; i < calls.size(); ++i) {
       const auto key = "key" + std::to_string(i);
-      auto& under_way = calls[i];
-      while (!under_way.empty() && has_ended(under_way.front())) {
-        say_outcome(std::move(under_way.front()));
-        under_way.pop_front();
+      auto& in_flight = calls[i];
+      while (!in_flight.empty() && is_complete(in_flight.front())) {
+        print_outcome(std::move(in_flight.front()));
+        in_flight.pop_front();
       }
-      if (under_way.size() == calls_at_a_time)
+      if (in_flight.size() == calls_at_a_time)
         continue;
       const auto name = key + ' ' + caller_ + ' ' + std::to_string(number);
-      under_way.push_back({name, all.async_call(key, name)});
+      in_flight.push_back({name, set.async_call(key, name)});
     }
     std::this_thread::sleep_for(20ms);
   }
   for (auto& each : calls)
     for (auto& call : each)
-      say_outcome(std::move(call));
+      print_outcome(std::move(call));
 }

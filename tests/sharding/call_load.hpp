@@ -26,7 +26,7 @@ public:
   }
 
   /// Answers after a while, in one of several ways.
-  void handle(quorate::incoming_call x) const;
+  void handle(quorate::incoming_call call) const;
 
   /// `all` has to be there until it is drained.
   void start(const quorate::shards& all);
@@ -34,10 +34,10 @@ public:
   void stop();
 
 private:
-  void run(const quorate::shards& all) const;
+  void run(const quorate::shards& set) const;
 
   const std::string caller_;
-  std::atomic<const quorate::shards*> all_{nullptr};
-  std::atomic<bool> ends_{false};
-  std::thread calls_;
+  std::atomic<const quorate::shards*> set_{nullptr};
+  std::atomic<bool> should_stop_{false};
+  std::thread thread_;
 };

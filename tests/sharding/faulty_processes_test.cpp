@@ -21,8 +21,9 @@ protected:
     world_.run_for(1'000);
     return added;
   }
-  bool gets(const process& owner, std::size_t shards, std::uint64_t within_ms) {
-    return world_.run_until([&] { return owner.begun().size() == shards; }, within_ms).has_value();
+  bool reaches_shard_count(const process& owner, std::size_t shards, std::uint64_t within_ms) {
+    return world_.run_until([&] { return owner.running_shards().size() == shards; }, within_ms)
+      .has_value();
   }
 
   world world_{1, {16, 60'000, 0, {}}};
@@ -34,12 +35,12 @@ TEST_F(a_shard_set, gives_a_failing_process_single_shards_until_it_recovers) {
   auto& broken = world_.start("broken");
   broken.set_broken(true);
   world_.run_for(5'000);
-  ASSERT_EQ(healthy.begun().size(), 16U);
-  const auto begins = world_.begins();
-  EXPECT_FALSE(gets(healthy, 14, 600'000));
-  EXPECT_LE(world_.begins() - begins, 2U * 6) << "a few trials, each there and back";
+  ASSERT_EQ(healthy.running_shards().size(), 16U);
+  const auto begins = world_.shard_starts();
+  EXPECT_FALSE(reaches_shard_count(healthy, 14, 600'000));
+  EXPECT_LE(world_.shard_starts() - begins, 2U * 6) << "a few trials, each there and back";
   broken.set_broken(false);
-  EXPECT_TRUE(gets(broken, 8, 301'000));
+  EXPECT_TRUE(reaches_shard_count(broken, 8, 301'000));
 }
 
 TEST_F(a_shard_set, keeps_trying_its_only_process) {
@@ -48,7 +49,7 @@ TEST_F(a_shard_set, keeps_trying_its_only_process) {
   world_.run_for(600'000);
   only.set_broken(false);
   world_.run_for(11'000);
-  EXPECT_EQ(only.begun().size(), 16U);
+  EXPECT_EQ(only.running_shards().size(), 16U);
 }
 
 TEST_F(a_shard_set, hands_shards_off_while_its_coordinator_is_dead) {
@@ -59,16 +60,16 @@ TEST_F(a_shard_set, hands_shards_off_while_its_coordinator_is_dead) {
   world_.kill("observer");
   world_.kill("second observer");
   leaving.drain();
-  EXPECT_TRUE(gets(staying, 16, 2'200)) << world_.keys();
+  EXPECT_TRUE(reaches_shard_count(staying, 16, 2'200)) << world_.keys();
 }
 
 TEST_F(a_shard_set, moves_shards_away_from_an_unreachable_process_and_back) {
   auto& caller = add("caller");
   const auto& owner = add("owner");
-  caller.tell([&](participant& x) { x.set_reachable(caller.set(), "owner", "", false); });
-  EXPECT_TRUE(gets(caller, 16, 100));
-  caller.tell([&](participant& x) { x.set_reachable(caller.set(), "owner", "", true); });
-  EXPECT_TRUE(gets(owner, 8, 100));
+  caller.apply([&](participant& x) { x.set_reachable(caller.set(), "owner", "", false); });
+  EXPECT_TRUE(reaches_shard_count(caller, 16, 100));
+  caller.apply([&](participant& x) { x.set_reachable(caller.set(), "owner", "", true); });
+  EXPECT_TRUE(reaches_shard_count(owner, 8, 100));
 }
 
 TEST(reports_of_unreachable_owners, exclude_at_most_half_and_ignore_an_isolated_caller) {
@@ -84,23 +85,23 @@ TEST_F(a_shard_set, gives_an_evicted_process_nothing_until_it_is_readmitted) {
   const auto& evicted = add("evicted");
   const auto& other = add("other");
   world_.write(txns::put(keys_.evicted("evicted"), {}));
-  EXPECT_TRUE(gets(other, 16, 100));
-  EXPECT_FALSE(gets(evicted, 1, 600'000));
+  EXPECT_TRUE(reaches_shard_count(other, 16, 100));
+  EXPECT_FALSE(reaches_shard_count(evicted, 1, 600'000));
   world_.write(txns::erase(keys_.evicted("evicted")));
-  EXPECT_TRUE(gets(evicted, 8, 100));
+  EXPECT_TRUE(reaches_shard_count(evicted, 8, 100));
 }
 
 TEST_F(a_shard_set, replaces_fencing_tokens_only_if_a_restored_store_disagrees) {
   auto& owner = add("owner");
-  const auto before = owner.begun().at(3);
+  const auto before = owner.running_shards().at(3);
   owner.lose_history();
-  EXPECT_FALSE(gets(owner, 15, 1'000));
+  EXPECT_FALSE(reaches_shard_count(owner, 15, 1'000));
   world_.write(txns::erase(keys_.held(3)));
   world_.write(txns::put(keys_.held(3), "owner", before.lease));
   owner.lose_history();
   world_.run_for(1'000);
-  ASSERT_EQ(owner.begun().size(), 16U);
-  EXPECT_GT(owner.begun().at(3).token, before.token);
+  ASSERT_EQ(owner.running_shards().size(), 16U);
+  EXPECT_GT(owner.running_shards().at(3).token, before.token);
 }
 
 TEST_F(a_shard_set, refuses_another_layout_while_the_process_waits_for_its_name) {

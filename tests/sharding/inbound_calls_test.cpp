@@ -14,13 +14,13 @@
 namespace quorate::calls {
 namespace {
 
-class a_holder_of_shards : public ::testing::Test {
+class a_call_receiver : public ::testing::Test {
 protected:
   static constexpr caller_id ann{1};
   static constexpr caller_id bob{2};
   static constexpr std::uint64_t lease_end_ms = 10'000;
 
-  a_holder_of_shards() {
+  a_call_receiver() {
     calls_.set_valid_until(lease_end_ms);
     calls_.prepare(0, revision{70});
     calls_.begin(0, revision{70});
@@ -42,13 +42,13 @@ protected:
   }
 
   /// Takes all effects; `begun()`, `answers()` and `refusals()` say what they were.
-  void look(std::uint64_t now_ms = 0) {
+  void step(std::uint64_t now_ms = 0) {
     started_.clear();
     while (auto next = calls_.next_call(now_ms))
       started_.push_back(std::move(*next));
     last_ = calls_.take_effects();
   }
-  std::vector<std::string> begun() const {
+  std::vector<std::string> started_keys() const {
     std::vector<std::string> out;
     for (const auto& each : started_)
       out.push_back(each.content.key);
@@ -62,13 +62,13 @@ protected:
     return out;
   }
   /// None: there was another number of answers than one.
-  errc answer() const {
+  errc reply_code() const {
     if (last_.replies.size() != 1)
       return errc::malformed;
     const auto* why = std::get_if<error>(&last_.replies.front().message.content.content);
     return why != nullptr ? why->code : errc::none;
   }
-  run_id only_run() const {
+  run_id only_started_call() const {
     return started_.size() == 1 ? started_.front().id : run_id{};
   }
 
@@ -76,55 +76,55 @@ protected:
     return !last_.drained.empty();
   }
 
-  static constexpr std::uint64_t patience_ms = 50;
+  static constexpr std::uint64_t callback_timeout_ms = 50;
   static constexpr std::size_t mailbox_max = 4;
-  inbound_calls calls_{{"carts", {1}, patience_ms, mailbox_max}};
+  inbound_calls calls_{{"carts", {1}, callback_timeout_ms, mailbox_max}};
   std::vector<started_call> started_;
   inbound_calls::effects last_;
 };
 
 using texts = std::vector<std::string>;
 
-TEST_F(a_holder_of_shards, begins_calls_for_different_keys_at_once) {
+TEST_F(a_call_receiver, runs_calls_for_different_keys_concurrently) {
   receive(ann, 1, call_for("a"));
   receive(ann, 2, call_for("b"));
-  look();
-  EXPECT_EQ(begun(), (texts{"a", "b"}));
+  step();
+  EXPECT_EQ(started_keys(), (texts{"a", "b"}));
 }
 
-TEST_F(a_holder_of_shards, begins_calls_for_one_key_one_after_the_other) {
+TEST_F(a_call_receiver, runs_calls_for_one_key_sequentially) {
   receive(ann, 1, call_for("a"));
   receive(bob, 1, call_for("a"));
-  look();
-  const auto first = only_run();
+  step();
+  const auto first = only_started_call();
   ASSERT_TRUE(first);
   calls_.handled(first, {shared_bytes{"done"}}, 5);
-  look();
-  EXPECT_EQ(answer(), errc::none);
-  ASSERT_TRUE(only_run());
+  step();
+  EXPECT_EQ(reply_code(), errc::none);
+  ASSERT_TRUE(only_started_call());
   EXPECT_EQ(started_.front().caller, bob);
 }
 
-TEST_F(a_holder_of_shards, begins_the_next_call_early_if_the_one_before_lets_it) {
+TEST_F(a_call_receiver, starts_the_next_call_early_when_the_key_is_unblocked) {
   receive(ann, 1, call_for("a"));
   receive(ann, 2, call_for("a"));
   receive(ann, 3, call_for("a"));
-  look();
-  const auto first = only_run();
+  step();
+  const auto first = only_started_call();
   calls_.unblock_key(first);
   calls_.unblock_key(first); // That lets one begin, not two.
-  look();
-  const auto second = only_run();
+  step();
+  const auto second = only_started_call();
   ASSERT_TRUE(second);
   calls_.handled(first, {}, 2);
-  look();
-  EXPECT_FALSE(only_run()) << "the third one waits for the second";
+  step();
+  EXPECT_FALSE(only_started_call()) << "the third one waits for the second";
   calls_.handled(second, {}, 3);
-  look();
-  EXPECT_TRUE(only_run());
+  step();
+  EXPECT_TRUE(only_started_call());
 }
 
-TEST_F(a_holder_of_shards, refuses_calls_for_what_it_does_not_hold) {
+TEST_F(a_call_receiver, refuses_calls_for_shards_it_does_not_own) {
   auto other_shard = call_for("a");
   other_shard.number = 8;
   auto other_token = call_for("a", 2);
@@ -132,13 +132,13 @@ TEST_F(a_holder_of_shards, refuses_calls_for_what_it_does_not_hold) {
   receive(ann, 1, other_shard);
   receive(ann, 2, other_token);
   receive(bob, 3, call_for("a"), lease_end_ms);
-  look();
+  step();
   EXPECT_EQ(refusals(), (ids{1, 2, 3}));
-  EXPECT_TRUE(begun().empty());
+  EXPECT_TRUE(started_keys().empty());
 }
 
 /// Its user needs so long for the beginning that the shard is given up, or the lease ends.
-TEST_F(a_holder_of_shards, takes_no_calls_for_what_it_lost_before_it_began) {
+TEST_F(a_call_receiver, refuses_calls_for_a_shard_lost_during_on_begin) {
   calls_.prepare(8, revision{80});
   calls_.lose(8);
   calls_.begin(8, revision{80});
@@ -152,168 +152,168 @@ TEST_F(a_holder_of_shards, takes_no_calls_for_what_it_lost_before_it_began) {
     late.token = revision{10 * std::uint64_t{number}};
     receive(ann, number, late, 6);
   }
-  look();
+  step();
   EXPECT_EQ(refusals(), (ids{8, 9}));
 }
 
-TEST_F(a_holder_of_shards, refuses_the_rest_of_a_round_so_that_it_stays_in_order) {
+TEST_F(a_call_receiver, refuses_the_rest_of_a_round_so_that_it_stays_in_order) {
   receive(ann, 1, call_for("a", 1), lease_end_ms);
   calls_.set_valid_until(2 * lease_end_ms); // The lease was renewed after all.
   receive(ann, 2, call_for("a", 1), lease_end_ms);
   receive(bob, 1, call_for("b", 1));
-  look();
+  step();
   EXPECT_EQ(refusals(), (ids{1, 2}));
-  EXPECT_EQ(begun(), texts{"b"}) << "others have rounds of their own";
+  EXPECT_EQ(started_keys(), texts{"b"}) << "others have rounds of their own";
   receive(ann, 1, call_for("a", 2));
   receive(ann, 2, call_for("a", 2));
-  look();
-  EXPECT_EQ(begun(), texts{"a"});
+  step();
+  EXPECT_EQ(started_keys(), texts{"a"});
 }
 
-TEST_F(a_holder_of_shards, lets_running_calls_end_before_a_shard_moves) {
+TEST_F(a_call_receiver, lets_running_calls_finish_before_a_hand_off) {
   receive(ann, 1, call_for("a"));
   receive(ann, 2, call_for("a"));
-  look();
-  const auto running = only_run();
+  step();
+  const auto running = only_started_call();
   calls_.drain(0, stop_reason::rebalance, 5);
-  look();
+  step();
   EXPECT_EQ(refusals(), ids{2}) << "it finds the next holder";
   EXPECT_FALSE(is_drained());
   calls_.handled(running, {shared_bytes{"done"}}, 6);
-  look();
-  EXPECT_EQ(answer(), errc::none);
+  step();
+  EXPECT_EQ(reply_code(), errc::none);
   EXPECT_TRUE(is_drained());
 }
 
-TEST_F(a_holder_of_shards, tells_callers_at_once_that_a_shard_is_lost) {
+TEST_F(a_call_receiver, fails_running_calls_when_the_shard_is_lost) {
   receive(ann, 1, call_for("a"));
-  look();
-  const auto running = only_run();
+  step();
+  const auto running = only_started_call();
   calls_.drain(0, stop_reason::shard_lost, 5);
-  look();
-  EXPECT_EQ(answer(), errc::outcome_unknown);
+  step();
+  EXPECT_EQ(reply_code(), errc::outcome_unknown);
   calls_.handled(running, {shared_bytes{"done"}}, 6);
-  look();
+  step();
   EXPECT_TRUE(last_.replies.empty());
 }
 
-TEST_F(a_holder_of_shards, does_not_answer_once_its_lease_may_be_over) {
+TEST_F(a_call_receiver, withholds_the_reply_after_its_lease_expires) {
   receive(ann, 1, call_for("a"));
-  look();
-  calls_.handled(only_run(), {shared_bytes{"done"}}, lease_end_ms);
-  look();
-  EXPECT_EQ(answer(), errc::outcome_unknown);
+  step();
+  calls_.handled(only_started_call(), {shared_bytes{"done"}}, lease_end_ms);
+  step();
+  EXPECT_EQ(reply_code(), errc::outcome_unknown);
 }
 
 /// Another process has had the shard since.
-TEST_F(a_holder_of_shards, does_not_answer_by_its_next_lease_what_began_by_the_last_one) {
+TEST_F(a_call_receiver, withholds_the_reply_to_a_call_from_an_earlier_lease) {
   receive(ann, 1, call_for("a"));
-  look();
-  const auto running = only_run();
+  step();
+  const auto running = only_started_call();
   calls_.drain(0, stop_reason::rebalance, 5); // The shard moves, and waits for the call,
   calls_.set_valid_until(0);                  // which the lease doesn't.
   calls_.set_valid_until(2 * lease_end_ms);
-  look();
-  EXPECT_EQ(answer(), errc::outcome_unknown);
+  step();
+  EXPECT_EQ(reply_code(), errc::outcome_unknown);
   calls_.handled(running, {shared_bytes{"done"}}, 6);
-  look();
+  step();
   EXPECT_TRUE(last_.replies.empty());
 }
 
-TEST_F(a_holder_of_shards, drops_what_a_lost_caller_waited_for) {
+TEST_F(a_call_receiver, drops_the_calls_of_a_disconnected_caller) {
   receive(bob, 1, call_for("a"));
   receive(ann, 1, call_for("a"));
   receive(bob, 2, call_for("a"));
-  look();
-  const auto running = only_run();
+  step();
+  const auto running = only_started_call();
   calls_.on_disconnect(bob);
   calls_.handled(running, {}, 1);
-  look();
+  step();
   EXPECT_TRUE(last_.replies.empty());
-  ASSERT_TRUE(only_run());
+  ASSERT_TRUE(only_started_call());
   EXPECT_EQ(started_.front().caller, ann);
-  calls_.handled(only_run(), {}, 2);
-  look();
-  EXPECT_TRUE(begun().empty());
+  calls_.handled(only_started_call(), {}, 2);
+  step();
+  EXPECT_TRUE(started_keys().empty());
   EXPECT_EQ(calls_.in_flight(), 0U);
 }
 
-TEST_F(a_holder_of_shards, begins_no_call_that_has_waited_too_long) {
+TEST_F(a_call_receiver, does_not_start_an_expired_call) {
   receive(ann, 1, call_for("a"));
   receive(ann, 2, call_for("a"));
   auto patient = call_for("a");
   patient.timeout_ms = 5'000;
   receive(ann, 3, patient);
-  look();
-  calls_.handled(only_run(), {}, 1'000);
-  look(1'000);
+  step();
+  calls_.handled(only_started_call(), {}, 1'000);
+  step(1'000);
   ASSERT_EQ(last_.replies.size(), 2U);
   EXPECT_EQ(std::get<error>(last_.replies.back().message.content.content).code,
             errc::deadline_exceeded);
   EXPECT_TRUE(refusals().empty()) << "it would come back behind the third one";
-  EXPECT_EQ(begun(), texts{"a"});
+  EXPECT_EQ(started_keys(), texts{"a"});
 }
 
-TEST_F(a_holder_of_shards, refuses_more_than_may_wait) {
+TEST_F(a_call_receiver, rejects_calls_beyond_the_memory_budget) {
   receive(ann, 1, call_for("a"));
   auto big = call_for("a");
   big.input = shared_bytes{std::string(limits::calls_in_flight_bytes_max / 2, 'x')};
   receive(ann, 2, big);
   receive(ann, 3, big);
-  look();
-  EXPECT_EQ(answer(), errc::overloaded);
+  step();
+  EXPECT_EQ(reply_code(), errc::overloaded);
   EXPECT_TRUE(refusals().empty()) << "a refusal would delay the caller's other keys";
 }
 
-TEST_F(a_holder_of_shards, knows_the_shards_whose_calls_hang) {
+TEST_F(a_call_receiver, reports_the_keys_of_stuck_calls) {
   receive(ann, 1, call_for("a"), 100);
-  look(100);
+  step(100);
   EXPECT_TRUE(calls_.stuck_keys(149).empty());
   EXPECT_EQ(calls_.stuck_keys(150), texts{"a"});
 }
 
-TEST_F(a_holder_of_shards, bounds_each_mailbox_and_still_serves_other_keys) {
+TEST_F(a_call_receiver, bounds_each_mailbox_and_still_serves_other_keys) {
   for (std::uint64_t id = 1; id <= mailbox_max + 1; ++id)
     receive(ann, id, call_for("hot"));
   receive(ann, 9, call_for("cold"));
-  look();
-  EXPECT_EQ(answer(), errc::overloaded);
-  EXPECT_EQ(begun(), (texts{"hot", "cold"}));
+  step();
+  EXPECT_EQ(reply_code(), errc::overloaded);
+  EXPECT_EQ(started_keys(), (texts{"hot", "cold"}));
   calls_.tick(calls_.due_ms());
   EXPECT_EQ(calls_.counts().queued, 0U) << "calls also expire behind a stuck handler";
   EXPECT_EQ(calls_.counts().expired_total, mailbox_max - 1);
 }
 
-TEST_F(a_holder_of_shards, rejects_a_call_with_another_count_or_in_the_wrong_shard) {
+TEST_F(a_call_receiver, rejects_a_call_with_another_count_or_in_the_wrong_shard) {
   auto other_count = call_for("a");
   other_count.count = 12;
   receive(ann, 1, other_count);
-  look();
-  EXPECT_EQ(answer(), errc::invalid_argument);
+  step();
+  EXPECT_EQ(reply_code(), errc::invalid_argument);
   calls_.prepare(1, revision{70});
   calls_.begin(1, revision{70});
   auto without_count = call_for("a");
   without_count.number = 1;
   receive(ann, 2, without_count);
-  look();
-  EXPECT_EQ(answer(), errc::invalid_argument);
-  EXPECT_TRUE(begun().empty());
+  step();
+  EXPECT_EQ(reply_code(), errc::invalid_argument);
+  EXPECT_TRUE(started_keys().empty());
 }
 
-TEST_F(a_holder_of_shards, abandons_unanswered_calls_but_waits_for_executing_handlers) {
+TEST_F(a_call_receiver, abandons_unanswered_calls_but_waits_for_executing_handlers) {
   receive(ann, 1, call_for("long poll"));
   receive(ann, 2, call_for("blocking"));
-  look();
+  step();
   const auto blocking = started_.at(1).id;
   calls_.handler_returned(started_.at(0).id);
   calls_.drain(0, stop_reason::rebalance, 0);
-  EXPECT_EQ(calls_.due_ms(), patience_ms / 2);
-  calls_.tick(patience_ms / 2);
-  look();
-  EXPECT_EQ(answer(), errc::outcome_unknown);
+  EXPECT_EQ(calls_.due_ms(), callback_timeout_ms / 2);
+  calls_.tick(callback_timeout_ms / 2);
+  step();
+  EXPECT_EQ(reply_code(), errc::outcome_unknown);
   EXPECT_FALSE(is_drained());
   calls_.handler_returned(blocking);
-  look();
+  step();
   EXPECT_TRUE(is_drained());
 }
 

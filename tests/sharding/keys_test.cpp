@@ -11,7 +11,7 @@
 namespace quorate::sharding {
 namespace {
 
-TEST(keys_of_shared_work, are_written_as_they_were) {
+TEST(sharding_keys, have_a_stable_format) {
   const shard_keys keys{"feeds/a%b"};
   EXPECT_EQ(key_of_process("n1"), "_quorate/1/process/n1");
   EXPECT_EQ(keys.count(), "_quorate/1/shards/feeds%2Fa%25b/count");
@@ -25,7 +25,7 @@ TEST(keys_of_shared_work, are_written_as_they_were) {
   EXPECT_EQ(to_text(member_value{3, "", ""}), "3 - ");
 }
 
-TEST(keys_of_shared_work, are_read_back_and_others_are_not) {
+TEST(sharding_keys, are_parsed_only_if_well_formed) {
   const shard_keys keys{"feeds"};
   const auto assigned = keys.parse(keys.assigned("n/1", 17));
   ASSERT_TRUE(assigned);

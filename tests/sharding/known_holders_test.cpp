@@ -12,7 +12,7 @@
 namespace quorate::sharding {
 namespace {
 
-class a_reader : public ::testing::Test {
+class an_owner_table : public ::testing::Test {
 protected:
   using numbers = std::vector<std::uint32_t>;
   using change = client_side::range_cache::change;
@@ -29,43 +29,43 @@ protected:
   }
 
   shard_keys keys_{"jobs"};
-  known_owners holders_{"jobs", 8};
+  known_owners owners_{"jobs", 8};
 };
 
-TEST_F(a_reader, knows_the_holder_with_its_address_value_and_token) {
-  EXPECT_EQ(holders_.on_change({put(keys_.held(3), "n/1", 7), member("n/1", "host1:1")}),
+TEST_F(an_owner_table, has_the_owners_address_value_and_token) {
+  EXPECT_EQ(owners_.on_change({put(keys_.held(3), "n/1", 7), member("n/1", "host1:1")}),
             numbers{3});
-  const auto found = holders_.find(3);
+  const auto found = owners_.find(3);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->process, "n/1");
   EXPECT_EQ(found->address, "host1:1");
   EXPECT_EQ(found->value, "hello");
   EXPECT_EQ(found->token, revision{7});
-  EXPECT_FALSE(holders_.find(4));
+  EXPECT_FALSE(owners_.find(4));
 }
 
-TEST_F(a_reader, sees_that_a_shard_has_no_holder_any_more) {
-  holders_.on_change({put(keys_.held(3), "n1", 7)});
-  EXPECT_EQ(holders_.on_change({{keys_.held(3), std::nullopt}}), numbers{3});
-  EXPECT_FALSE(holders_.find(3));
+TEST_F(an_owner_table, removes_the_owner_of_a_released_shard) {
+  owners_.on_change({put(keys_.held(3), "n1", 7)});
+  EXPECT_EQ(owners_.on_change({{keys_.held(3), std::nullopt}}), numbers{3});
+  EXPECT_FALSE(owners_.find(3));
 }
 
-TEST_F(a_reader, hears_of_all_shards_of_a_member_that_says_something_else) {
-  holders_.on_change({member("n1", "host1:1"), put(keys_.held(1), "n1", 7),
-                      put(keys_.held(2), "n2", 8), put(keys_.held(5), "n1", 9)});
-  EXPECT_EQ(holders_.on_change({member("n1", "host1:2")}), (numbers{1, 5}));
-  EXPECT_EQ(holders_.find(5)->address, "host1:2");
+TEST_F(an_owner_table, reports_all_shards_of_a_member_whose_address_changes) {
+  owners_.on_change({member("n1", "host1:1"), put(keys_.held(1), "n1", 7),
+                     put(keys_.held(2), "n2", 8), put(keys_.held(5), "n1", 9)});
+  EXPECT_EQ(owners_.on_change({member("n1", "host1:2")}), (numbers{1, 5}));
+  EXPECT_EQ(owners_.find(5)->address, "host1:2");
 }
 
-TEST_F(a_reader, takes_a_holder_without_an_entry_for_one_that_takes_no_calls) {
-  holders_.on_change({put(keys_.held(1), "n1", 7), put(keys_.member("n1"), "nonsense", 7)});
-  ASSERT_TRUE(holders_.find(1));
-  EXPECT_EQ(holders_.find(1)->address, "");
+TEST_F(an_owner_table, has_no_address_for_an_invalid_member_value) {
+  owners_.on_change({put(keys_.held(1), "n1", 7), put(keys_.member("n1"), "nonsense", 7)});
+  ASSERT_TRUE(owners_.find(1));
+  EXPECT_EQ(owners_.find(1)->address, "");
 }
 
-TEST_F(a_reader, ignores_shards_beyond_the_count_and_keys_of_others) {
-  EXPECT_TRUE(holders_.on_change({put(keys_.held(8), "n1", 7), put("other", "n1", 7)}).empty());
-  EXPECT_FALSE(holders_.find(8));
+TEST_F(an_owner_table, ignores_out_of_range_shards_and_unrelated_keys) {
+  EXPECT_TRUE(owners_.on_change({put(keys_.held(8), "n1", 7), put("other", "n1", 7)}).empty());
+  EXPECT_FALSE(owners_.find(8));
 }
 
 } // namespace

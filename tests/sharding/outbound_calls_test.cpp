@@ -19,26 +19,26 @@ class a_caller : public ::testing::Test {
 protected:
   const owner_endpoint n2_{"n2", "host2:1", revision{20}};
   const owner_endpoint n3_{"n3", "host3:1", revision{30}};
-  const error gone_ = make_error(errc::unreachable, "The other end has closed it.");
+  const error closed_error_ = make_error(errc::unreachable, "The other end has closed it.");
   const error refused_ = make_error(errc::unreachable, "Another process holds it.");
 
   /// Asks for shard 7.
   wire::call_id start(std::uint64_t until_ms = 1'000, std::uint64_t now_ms = 0,
                       std::optional<origin> from = {}) {
     const auto out = calls_.start({7, "key", "input", until_ms, std::move(from)}, now_ms);
-    look();
+    collect_effects();
     return out ? *out : wire::call_id{};
   }
   void connect(const owner_endpoint& to, std::uint64_t now_ms = 0) {
     calls_.set_owner(7, to, now_ms);
     calls_.on_open(to.address, now_ms);
-    look();
+    collect_effects();
   }
 
-  void look() {
+  void collect_effects() {
     last_ = calls_.take_effects();
     for (const auto& each : last_.completed)
-      ends_.emplace(each.id, each.outcome ? errc::none : each.outcome.error().code);
+      outcomes_.emplace(each.id, each.outcome ? errc::none : each.outcome.error().code);
   }
   using ids = std::vector<wire::call_id>;
   ids sent() const {
@@ -47,74 +47,74 @@ protected:
       out.push_back(each.message.id);
     return out;
   }
-  bool has_ended(wire::call_id which) const {
-    return ends_.count(which) != 0;
+  bool is_complete(wire::call_id which) const {
+    return outcomes_.count(which) != 0;
   }
 
   outbound_calls calls_{{"carts", 1}};
   outbound_calls::effects last_;
-  std::map<wire::call_id, errc> ends_;
+  std::map<wire::call_id, errc> outcomes_;
 };
 
-TEST_F(a_caller, connects_to_the_holder_and_sends_what_waits_in_order) {
+TEST_F(a_caller, connects_to_the_owner_and_sends_queued_calls_in_order) {
   const auto first = start();
   const auto second = start();
   calls_.set_owner(7, n2_, 1);
-  look();
+  collect_effects();
   ASSERT_EQ(last_.connect.size(), 1U);
   EXPECT_EQ(last_.connect.front().address, n2_.address);
   EXPECT_TRUE(sent().empty());
   calls_.on_open(n2_.address, 2);
-  look();
+  collect_effects();
   EXPECT_EQ(sent(), (ids{first, second}));
   EXPECT_EQ(last_.sent.front().message.content.token, n2_.token);
   EXPECT_EQ(last_.sent.front().message.content.timeout_ms, 998U);
 }
 
-TEST_F(a_caller, hears_the_answer_once) {
+TEST_F(a_caller, ignores_a_duplicate_reply) {
   connect(n2_);
   const auto call = start();
   calls_.on_reply(call, {shared_bytes{"done"}}, 5);
   calls_.on_reply(call, {shared_bytes{"again"}}, 6);
-  look();
+  collect_effects();
   ASSERT_EQ(last_.completed.size(), 1U);
   EXPECT_EQ(last_.completed.front().outcome->view(), "done");
   EXPECT_EQ(calls_.in_flight(), 0U);
 }
 
-TEST_F(a_caller, sends_nothing_again_whose_connection_has_ended) {
+TEST_F(a_caller, does_not_resend_a_call_after_a_disconnect) {
   connect(n2_);
   const auto call = start();
-  calls_.on_closed(n2_.address, gone_, 5);
-  look();
-  EXPECT_EQ(ends_.at(call), errc::outcome_unknown);
+  calls_.on_closed(n2_.address, closed_error_, 5);
+  collect_effects();
+  EXPECT_EQ(outcomes_.at(call), errc::outcome_unknown);
   calls_.on_open(n2_.address, 6);
-  look();
+  collect_effects();
   EXPECT_TRUE(sent().empty());
 }
 
-TEST_F(a_caller, waits_for_a_holder_that_can_not_be_reached) {
+TEST_F(a_caller, retries_an_unreachable_owner_until_the_deadline) {
   calls_.set_owner(7, n2_, 0);
   const auto call = start();
-  calls_.on_closed(n2_.address, gone_, 1);
-  look();
+  calls_.on_closed(n2_.address, closed_error_, 1);
+  collect_effects();
   EXPECT_TRUE(last_.connect.empty()) << "not at once";
   const auto next_ms = calls_.due_ms();
   ASSERT_LT(next_ms, 1'000U);
   calls_.tick(next_ms);
-  look();
+  collect_effects();
   EXPECT_EQ(last_.connect.size(), 1U);
   calls_.tick(1'000);
-  look();
-  EXPECT_EQ(ends_.at(call), errc::deadline_exceeded);
+  collect_effects();
+  EXPECT_EQ(outcomes_.at(call), errc::deadline_exceeded);
 }
 
-TEST_F(a_caller, asks_the_next_holder_when_a_shard_has_moved) {
+TEST_F(a_caller, resends_to_the_new_owner_after_a_move) {
   connect(n2_);
   const auto call = start();
   calls_.on_refused(call, refused_, 1);
   calls_.set_owner(7, {}, 1);
-  look();
+  collect_effects();
   EXPECT_TRUE(sent().empty());
   connect(n3_, 2);
   EXPECT_EQ(sent(), ids{call});
@@ -130,95 +130,95 @@ TEST_F(a_caller, sends_a_refused_round_again_in_order) {
   EXPECT_TRUE(sent().empty()) << "the second one is still under way";
   calls_.on_refused(second, refused_, 2);
   calls_.tick(calls_.due_ms());
-  look();
+  collect_effects();
   EXPECT_EQ(sent(), (ids{first, second, third}));
   for (const auto& each : last_.sent)
     EXPECT_EQ(each.message.content.round, 2U);
 }
 
 /// Whoever was refused first may be late, and then nobody in front waits for the others.
-TEST_F(a_caller, waits_for_a_refused_round_also_when_its_first_call_has_ended) {
+TEST_F(a_caller, keeps_order_when_the_first_refused_call_expires) {
   connect(n2_);
   const auto first = start(50);
   const auto second = start();
   calls_.on_refused(first, refused_, 1);
   calls_.tick(50);
   const auto third = start(1'000, 50);
-  EXPECT_TRUE(has_ended(first));
+  EXPECT_TRUE(is_complete(first));
   EXPECT_TRUE(sent().empty()) << "the second one is refused, too, and would come behind";
   calls_.on_refused(second, refused_, 51);
-  look();
+  collect_effects();
   EXPECT_EQ(sent(), (ids{second, third}));
 }
 
-TEST_F(a_caller, asks_another_holder_only_when_the_one_before_has_answered) {
+TEST_F(a_caller, waits_for_the_old_owners_replies_before_calling_the_new_owner) {
   connect(n2_);
   const auto first = start();
   connect(n3_, 1);
   const auto second = start(1'000, 1);
   EXPECT_TRUE(sent().empty());
   calls_.on_reply(first, {}, 2);
-  look();
+  collect_effects();
   EXPECT_EQ(sent(), ids{second});
 }
 
-TEST_F(a_caller, says_whether_a_late_call_may_have_been_handled) {
+TEST_F(a_caller, distinguishes_sent_and_unsent_calls_on_timeout) {
   connect(n2_);
   const auto sent_one = start(50);
   calls_.set_owner(7, {}, 1);
   const auto waiting_one = start(60, 1);
   EXPECT_EQ(calls_.due_ms(), 50U);
   calls_.tick(60);
-  look();
-  EXPECT_EQ(ends_.at(sent_one), errc::outcome_unknown);
-  EXPECT_EQ(ends_.at(waiting_one), errc::deadline_exceeded);
+  collect_effects();
+  EXPECT_EQ(outcomes_.at(sent_one), errc::outcome_unknown);
+  EXPECT_EQ(outcomes_.at(waiting_one), errc::deadline_exceeded);
 }
 
 /// The process stood still, and hears of the holder before it looks at the clock.
-TEST_F(a_caller, sends_nothing_that_is_late_already) {
+TEST_F(a_caller, does_not_send_an_expired_call) {
   const auto call = start(50);
   const auto patient = start(500);
   connect(n2_, 60);
-  EXPECT_EQ(ends_.at(call), errc::deadline_exceeded);
+  EXPECT_EQ(outcomes_.at(call), errc::deadline_exceeded);
   EXPECT_EQ(sent(), ids{patient});
 }
 
-TEST_F(a_caller, fails_at_once_if_the_holder_takes_no_calls) {
+TEST_F(a_caller, fails_immediately_if_the_owner_accepts_no_calls) {
   calls_.set_owner(7, owner_endpoint{"n2", "", revision{20}}, 0);
-  EXPECT_EQ(ends_.at(start()), errc::unreachable);
+  EXPECT_EQ(outcomes_.at(start()), errc::unreachable);
 }
 
-TEST_F(a_caller, gives_calls_of_an_ending_shard_a_moment) {
+TEST_F(a_caller, shortens_the_deadlines_of_a_draining_shard) {
   const origin shard{"carts", 3};
   const auto early = start(60'000, 0, shard);
   const auto other = start(60'000, 0, origin{"carts", 4});
   calls_.shorten_deadlines_from(shard, 100);
   const auto late = start(60'000, 600, shard);
   calls_.tick(1'100);
-  look();
-  EXPECT_TRUE(has_ended(early));
-  EXPECT_TRUE(has_ended(late)) << "the moment counts from when the shard was to end";
-  EXPECT_FALSE(has_ended(other));
+  collect_effects();
+  EXPECT_TRUE(is_complete(early));
+  EXPECT_TRUE(is_complete(late)) << "the moment counts from when the shard was to end";
+  EXPECT_FALSE(is_complete(other));
   calls_.remove_origin(shard);
   const auto next_time = start(60'000, 2'000, shard);
   calls_.tick(3'100);
-  look();
-  EXPECT_FALSE(has_ended(next_time));
+  collect_effects();
+  EXPECT_FALSE(is_complete(next_time));
 }
 
-TEST_F(a_caller, ends_all_when_it_closes) {
+TEST_F(a_caller, fails_all_calls_on_close) {
   connect(n2_);
   const auto sent_one = start();
   calls_.set_owner(7, {}, 1);
   const auto waiting_one = start();
   calls_.close(make_error(errc::shutting_down));
-  look();
-  EXPECT_EQ(ends_.at(sent_one), errc::outcome_unknown);
-  EXPECT_EQ(ends_.at(waiting_one), errc::shutting_down);
+  collect_effects();
+  EXPECT_EQ(outcomes_.at(sent_one), errc::outcome_unknown);
+  EXPECT_EQ(outcomes_.at(waiting_one), errc::shutting_down);
   EXPECT_EQ(calls_.due_ms(), never);
 }
 
-TEST_F(a_caller, has_so_many_bytes_under_way_and_no_more) {
+TEST_F(a_caller, limits_the_bytes_in_flight) {
   const shared_bytes half{std::string(limits::calls_in_flight_bytes_max / 2, 'x')};
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
   EXPECT_TRUE(calls_.start({7, "", half, 1'000, {}}, 0));
@@ -242,9 +242,9 @@ TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
   std::uint64_t now_ms = 0;
   const auto fail_and_retry = [&] {
     if (!last_.connect.empty())
-      calls_.on_closed(n2_.address, gone_, now_ms);
+      calls_.on_closed(n2_.address, closed_error_, now_ms);
     calls_.tick(now_ms = calls_.due_ms());
-    look();
+    collect_effects();
   };
   while (last_.reachable.empty() && now_ms < 20'000)
     fail_and_retry();
@@ -255,7 +255,7 @@ TEST_F(a_caller, reports_an_unreachable_owner_and_probes_it_until_it_is_back) {
   fail_and_retry();
   EXPECT_EQ(last_.connect.size(), 1U);
   calls_.on_open(n2_.address, now_ms);
-  look();
+  collect_effects();
   ASSERT_EQ(last_.reachable.size(), 1U);
   EXPECT_TRUE(last_.reachable.front().is_reachable);
 }

@@ -15,160 +15,160 @@ namespace quorate::sharding {
 namespace {
 
 /// Processes that take and give back at once what the plan says.
-class service {
+class shard_set_model {
 public:
-  explicit service(std::size_t shards) : moves_(shards, 0) {
-    picture_.shards.resize(shards);
+  explicit shard_set_model(std::size_t shards) : moves_(shards, 0) {
+    input_.shards.resize(shards);
   }
 
   member_index join(std::uint64_t weight = 1) {
-    picture_.members.push_back({weight, ++now_});
-    return picture_.members.size() - 1;
+    input_.members.push_back({weight, ++now_});
+    return input_.members.size() - 1;
   }
-  void leave(member_index which) {
-    picture_.members[which].weight = 0;
-    for (auto& each : picture_.shards)
-      if (each.assigned_to == which)
+  void leave(member_index member) {
+    input_.members[member].weight = 0;
+    for (auto& each : input_.shards)
+      if (each.assigned_to == member)
         each.assigned_to = no_member;
   }
 
   /// Follows the plan until it has nothing to change. Returns how many shards have moved.
   std::size_t settle() {
     std::size_t out = 0;
-    for (auto changes = plan_shards(picture_, true); !changes.empty();
-         changes = plan_shards(picture_, true))
-      for (const auto& each : changes) {
-        auto& shard = picture_.shards[each.number];
-        shard.assigned_to = each.new_owner;
-        if (each.new_owner == no_member)
+    for (auto changes = plan_shards(input_, true); !changes.empty();
+         changes = plan_shards(input_, true))
+      for (const auto& change : changes) {
+        auto& shard = input_.shards[change.number];
+        shard.assigned_to = change.new_owner;
+        if (change.new_owner == no_member)
           continue;
         shard.moved_at = ++now_;
-        ++moves_[each.number];
+        ++moves_[change.number];
         ++out;
       }
     return out;
   }
 
-  std::size_t has(member_index which) const {
+  std::size_t shard_count(member_index member) const {
     return static_cast<std::size_t>(
-      std::count_if(picture_.shards.begin(), picture_.shards.end(),
-                    [which](const shard_in_plan& x) { return x.assigned_to == which; }));
+      std::count_if(input_.shards.begin(), input_.shards.end(),
+                    [member](const shard_in_plan& x) { return x.assigned_to == member; }));
   }
   std::size_t most_moves() const {
     return *std::max_element(moves_.begin(), moves_.end());
   }
-  void forget_moves() {
+  void reset_moves() {
     std::fill(moves_.begin(), moves_.end(), 0);
   }
-  plan_input& picture() {
-    return picture_;
+  plan_input& input() {
+    return input_;
   }
 
 private:
-  plan_input picture_;
+  plan_input input_;
   std::vector<std::size_t> moves_; ///< Of each shard.
   std::uint64_t now_ = 0;
 };
 
-TEST(a_plan, gives_each_process_its_part) {
-  service one{64};
-  const auto first = one.join();
-  EXPECT_EQ(one.settle(), 64U);
-  const auto second = one.join();
-  const auto third = one.join(2);
-  EXPECT_EQ(one.settle(), 48U);
-  EXPECT_EQ(one.has(first), 16U);
-  EXPECT_EQ(one.has(second), 16U);
-  EXPECT_EQ(one.has(third), 32U);
+TEST(a_plan, assigns_shards_in_proportion_to_weight) {
+  shard_set_model model{64};
+  const auto first = model.join();
+  EXPECT_EQ(model.settle(), 64U);
+  const auto second = model.join();
+  const auto third = model.join(2);
+  EXPECT_EQ(model.settle(), 48U);
+  EXPECT_EQ(model.shard_count(first), 16U);
+  EXPECT_EQ(model.shard_count(second), 16U);
+  EXPECT_EQ(model.shard_count(third), 32U);
 }
 
 TEST(a_plan, moves_no_more_than_a_newcomer_gets) {
-  service one{100};
+  shard_set_model model{100};
   for (std::size_t count = 1; count <= 30; ++count) {
-    one.join();
-    const auto moved = one.settle();
+    model.join();
+    const auto moved = model.settle();
     EXPECT_LE(moved, count == 1 ? 100 : 100 / count + 1) << count << " processes";
-    EXPECT_EQ(plan_shards(one.picture(), true).size(), 0U);
+    EXPECT_EQ(plan_shards(model.input(), true).size(), 0U);
   }
 }
 
-TEST(a_plan, moves_only_what_a_leaving_process_had) {
-  service one{100};
-  std::vector<member_index> all(7);
-  for (auto& each : all)
-    each = one.join();
-  one.settle();
-  const auto had = one.has(all[3]);
-  one.leave(all[3]);
-  EXPECT_EQ(one.settle(), had);
+TEST(a_plan, moves_only_the_shards_of_a_leaving_process) {
+  shard_set_model model{100};
+  std::vector<member_index> members(7);
+  for (auto& each : members)
+    each = model.join();
+  model.settle();
+  const auto had = model.shard_count(members[3]);
+  model.leave(members[3]);
+  EXPECT_EQ(model.settle(), had);
 }
 
 /// In any order, with each newcomer behind or before the one that it replaces.
 TEST(a_plan, moves_each_shard_twice_at_most_in_a_rolling_restart) {
   for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
-    base::random draw{seed};
-    service one{draw.between(1, 200)};
-    std::vector<member_index> all(draw.between(2, 14));
-    for (auto& each : all)
-      each = one.join();
-    one.settle();
-    one.forget_moves();
-    for (std::size_t i = all.size(); draw.chance(70) && i > 1; --i)
-      std::swap(all[i - 1], all[draw.below(i)]);
-    const bool comes_first = draw.chance(30);
-    for (const auto each : all) {
+    base::random rng{seed};
+    shard_set_model model{rng.between(1, 200)};
+    std::vector<member_index> members(rng.between(2, 14));
+    for (auto& each : members)
+      each = model.join();
+    model.settle();
+    model.reset_moves();
+    for (std::size_t i = members.size(); rng.chance(70) && i > 1; --i)
+      std::swap(members[i - 1], members[rng.below(i)]);
+    const bool comes_first = rng.chance(30);
+    for (const auto each : members) {
       if (comes_first)
-        one.join();
-      one.settle();
-      one.leave(each);
-      one.settle();
+        model.join();
+      model.settle();
+      model.leave(each);
+      model.settle();
       if (!comes_first)
-        one.join();
-      one.settle();
+        model.join();
+      model.settle();
     }
-    EXPECT_LE(one.most_moves(), 2U) << "seed " << seed;
+    EXPECT_LE(model.most_moves(), 2U) << "seed " << seed;
   }
 }
 
-TEST(a_plan, leaves_a_shard_to_its_holder_until_that_gives_it_back) {
-  service one{1};
-  const auto first = one.join();
-  one.picture().shards[0].held = true;
-  EXPECT_EQ(one.settle(), 0U);
-  one.picture().shards[0].held = false;
-  EXPECT_EQ(one.settle(), 1U);
-  EXPECT_EQ(one.has(first), 1U);
+TEST(a_plan, does_not_assign_a_shard_until_it_is_released) {
+  shard_set_model model{1};
+  const auto first = model.join();
+  model.input().shards[0].held = true;
+  EXPECT_EQ(model.settle(), 0U);
+  model.input().shards[0].held = false;
+  EXPECT_EQ(model.settle(), 1U);
+  EXPECT_EQ(model.shard_count(first), 1U);
 }
 
-TEST(a_plan, gives_a_shard_to_another_than_the_one_that_did_not_take_it) {
-  service one{1};
-  const auto first = one.join();
-  const auto second = one.join();
-  one.picture().shards[0].avoided_member = second;
-  one.settle();
-  EXPECT_EQ(one.has(first), 1U);
-  one.leave(first);
-  one.settle();
-  EXPECT_EQ(one.has(second), 1U) << "there is no other";
+TEST(a_plan, avoids_a_member_that_failed_to_claim_the_shard) {
+  shard_set_model model{1};
+  const auto first = model.join();
+  const auto second = model.join();
+  model.input().shards[0].avoided_member = second;
+  model.settle();
+  EXPECT_EQ(model.shard_count(first), 1U);
+  model.leave(first);
+  model.settle();
+  EXPECT_EQ(model.shard_count(second), 1U) << "there is no other";
 }
 
-TEST(a_plan, gives_a_newcomer_what_avoids_somebody_else) {
-  service one{4};
-  const auto first = one.join();
-  const auto second = one.join();
-  one.settle();
-  for (auto& each : one.picture().shards)
+TEST(a_plan, gives_a_new_member_shards_that_avoid_other_members) {
+  shard_set_model model{4};
+  const auto first = model.join();
+  const auto second = model.join();
+  model.settle();
+  for (auto& each : model.input().shards)
     each.avoided_member = each.assigned_to == first ? second : first;
-  const auto newcomer = one.join();
-  EXPECT_EQ(one.settle(), 1U);
-  EXPECT_EQ(one.has(newcomer), 1U);
+  const auto newcomer = model.join();
+  EXPECT_EQ(model.settle(), 1U);
+  EXPECT_EQ(model.shard_count(newcomer), 1U);
 }
 
-TEST(a_plan, changes_nothing_where_nobody_can_have_anything) {
-  service one{8};
-  EXPECT_EQ(one.settle(), 0U);
-  one.join(0);
-  EXPECT_EQ(one.settle(), 0U);
+TEST(a_plan, is_empty_without_eligible_members) {
+  shard_set_model model{8};
+  EXPECT_EQ(model.settle(), 0U);
+  model.join(0);
+  EXPECT_EQ(model.settle(), 0U);
 }
 
 } // namespace

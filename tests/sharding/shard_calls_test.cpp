@@ -9,12 +9,12 @@
 namespace quorate::calls {
 namespace {
 
-class a_process_that_asks_itself : public ::testing::Test {
+class a_local_shard_call : public ::testing::Test {
 protected:
-  a_process_that_asks_itself() {
+  a_local_shard_call() {
     calls_.set_owner(0, owner_endpoint{"n1", "host1:1", revision{70}}, 0);
   }
-  void hold() {
+  void acquire_shard() {
     calls_.inbound().set_valid_until(10'000);
     calls_.inbound().prepare(0, revision{70});
     calls_.inbound().begin(0, revision{70});
@@ -27,36 +27,36 @@ protected:
   shard_calls calls_{{"carts", 1}, {"carts", {1}}, "n1"};
 };
 
-TEST_F(a_process_that_asks_itself, needs_no_connection) {
-  hold();
+TEST_F(a_local_shard_call, needs_no_connection) {
+  acquire_shard();
   const auto call = start("a");
-  auto news = calls_.take_effects(0);
-  EXPECT_TRUE(news.connect.empty());
-  EXPECT_TRUE(news.sent.empty());
+  auto effects = calls_.take_effects(0);
+  EXPECT_TRUE(effects.connect.empty());
+  EXPECT_TRUE(effects.sent.empty());
   const auto started = calls_.inbound().next_call(0);
   ASSERT_TRUE(started);
   calls_.inbound().handled(started->id, {shared_bytes{"done"}}, 1);
-  news = calls_.take_effects(1);
-  EXPECT_TRUE(news.replies.empty());
-  ASSERT_EQ(news.completed.size(), 1U);
-  EXPECT_EQ(news.completed.front().id, call);
-  EXPECT_EQ(news.completed.front().outcome->view(), "done");
+  effects = calls_.take_effects(1);
+  EXPECT_TRUE(effects.replies.empty());
+  ASSERT_EQ(effects.completed.size(), 1U);
+  EXPECT_EQ(effects.completed.front().id, call);
+  EXPECT_EQ(effects.completed.front().outcome->view(), "done");
 }
 
 /// The log says that it holds the shard before its user has begun it.
-TEST_F(a_process_that_asks_itself, waits_until_its_user_has_begun_the_shard) {
+TEST_F(a_local_shard_call, waits_until_on_begin_has_returned) {
   start("a");
   start("a");
   EXPECT_TRUE(calls_.take_effects(0).completed.empty());
   EXPECT_FALSE(calls_.inbound().next_call(0));
-  hold();
+  acquire_shard();
   const auto next_ms = calls_.due_ms();
   ASSERT_LT(next_ms, 100U);
   calls_.tick(next_ms);
-  const auto news = calls_.take_effects(next_ms);
+  const auto effects = calls_.take_effects(next_ms);
   EXPECT_TRUE(calls_.inbound().next_call(next_ms));
   EXPECT_FALSE(calls_.inbound().next_call(next_ms));
-  EXPECT_TRUE(news.completed.empty());
+  EXPECT_TRUE(effects.completed.empty());
 }
 
 } // namespace

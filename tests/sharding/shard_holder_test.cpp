@@ -14,34 +14,34 @@
 namespace quorate::sharding {
 namespace {
 
-class a_holder : public ::testing::Test {
+class a_shard_owner : public ::testing::Test {
 protected:
-  static constexpr std::uint64_t patience_ms = 1'000;
+  static constexpr std::uint64_t callback_timeout_ms = 1'000;
 
-  a_holder() {
+  a_shard_owner() {
     store_.begin_history();
     store_.execute(kv::change{kv::lease_grant{lease_id{5}, 100'000}});
-    holder_.on_lease(lease_id{5}, name_state::registered, 0);
-    answer_all(0); // It joins.
+    owner_.on_lease(lease_id{5}, name_state::registered, 0);
+    serve_requests(0); // It joins.
   }
 
   static shard_options options() {
     shard_options out;
     out.name = "jobs";
-    out.callback_timeout_ms = patience_ms;
+    out.callback_timeout_ms = callback_timeout_ms;
     return out;
   }
 
   /// The request that is sent now. Its answer may come later.
-  std::optional<store_response> ask(std::uint64_t now_ms) {
-    auto wanted = holder_.next_request(now_ms);
+  std::optional<store_response> execute_next(std::uint64_t now_ms) {
+    auto wanted = owner_.next_request(now_ms);
     if (!wanted)
       return std::nullopt;
     return kv::store_reply{store_.execute(std::get<kv::change>(std::move(wanted->content)))};
   }
-  void answer_all(std::uint64_t now_ms) {
-    while (auto said = ask(now_ms))
-      holder_.on_reply(std::move(*said), now_ms);
+  void serve_requests(std::uint64_t now_ms) {
+    while (auto said = execute_next(now_ms))
+      owner_.on_reply(std::move(*said), now_ms);
   }
 
   void assign(std::uint32_t number, std::uint64_t now_ms) {
@@ -50,7 +50,7 @@ protected:
     kv::record added;
     added.key = key;
     added.created = added.modified = store_.current();
-    holder_.on_assigned({{key, added}}, store_.current(), now_ms);
+    owner_.on_assigned({{key, added}}, store_.current(), now_ms);
   }
   bool is_held(std::uint32_t number) const {
     return store_.get(keys_.held(number)).value.has_value();
@@ -58,37 +58,37 @@ protected:
 
   kv::store store_;
   shard_keys keys_{"jobs"};
-  shard_owner holder_{options(), "p1"};
+  shard_owner owner_{options(), "p1"};
 };
 
-TEST_F(a_holder, gives_a_shard_back_whose_callback_hangs) {
+TEST_F(a_shard_owner, releases_a_shard_whose_callback_times_out) {
   assign(0, 0);
-  answer_all(0);
-  ASSERT_EQ(holder_.take_events().size(), 1U);
-  answer_all(patience_ms - 1);
+  serve_requests(0);
+  ASSERT_EQ(owner_.take_events().size(), 1U);
+  serve_requests(callback_timeout_ms - 1);
   EXPECT_TRUE(is_held(0));
-  answer_all(patience_ms);
+  serve_requests(callback_timeout_ms);
   EXPECT_FALSE(is_held(0));
 }
 
 /// The process stood still, and hears late that its callback has returned.
-TEST_F(a_holder, waits_for_the_end_also_when_the_beginning_seemed_to_hang) {
+TEST_F(a_shard_owner, waits_for_on_end_even_if_on_begin_timed_out) {
   assign(0, 0);
-  answer_all(0);
-  ASSERT_EQ(holder_.take_events().size(), 1U);
+  serve_requests(0);
+  ASSERT_EQ(owner_.take_events().size(), 1U);
   assign(1, 1);
-  auto under_way = ask(1);
-  ASSERT_TRUE(under_way);
-  EXPECT_FALSE(ask(patience_ms + 1));
-  holder_.on_callback_returned(0, false, patience_ms + 1);
-  const auto calls = holder_.take_events();
+  auto in_flight = execute_next(1);
+  ASSERT_TRUE(in_flight);
+  EXPECT_FALSE(execute_next(callback_timeout_ms + 1));
+  owner_.on_callback_returned(0, false, callback_timeout_ms + 1);
+  const auto calls = owner_.take_events();
   ASSERT_EQ(calls.size(), 1U);
   EXPECT_FALSE(calls.front().is_start);
-  holder_.on_reply(std::move(*under_way), patience_ms + 2);
-  answer_all(patience_ms + 2);
+  owner_.on_reply(std::move(*in_flight), callback_timeout_ms + 2);
+  serve_requests(callback_timeout_ms + 2);
   EXPECT_TRUE(is_held(0)) << "its user is still at work";
-  holder_.on_callback_returned(0, false, patience_ms + 3);
-  answer_all(patience_ms + 3);
+  owner_.on_callback_returned(0, false, callback_timeout_ms + 3);
+  serve_requests(callback_timeout_ms + 3);
   EXPECT_FALSE(is_held(0));
 }
 

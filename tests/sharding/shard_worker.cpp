@@ -32,12 +32,12 @@ namespace po = boost::program_options;
 using namespace std::chrono_literals;
 
 /// By one write, so that lines of several threads don't mix.
-void say(const std::string& event, const quorate::shard& of) {
+void print_event(const std::string& event, const quorate::shard& shard) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto line = std::to_string(
                       std::chrono::duration_cast<std::chrono::milliseconds>(now).count())
-                    + ' ' + event + ' ' + std::to_string(of.number) + ' '
-                    + std::to_string(of.token.value) + '\n';
+                    + ' ' + event + ' ' + std::to_string(shard.number) + ' '
+                    + std::to_string(shard.token.value) + '\n';
   std::fputs(line.c_str(), stdout);
   std::fflush(stdout);
 }
@@ -50,44 +50,45 @@ int fail(const quorate::error& why) {
 /// What this process has, by what callbacks say.
 class known_shards {
 public:
-  void begin(const quorate::shard& x) {
-    say("begins", x);
+  void add(const quorate::shard& x) {
+    print_event("begins", x);
     const std::lock_guard guard{mutex_};
-    all_[x.number] = x;
+    shards_[x.number] = x;
   }
-  void end(const quorate::shard& x) {
-    say("ends", x);
+  void remove(const quorate::shard& x) {
+    print_event("ends", x);
     const std::lock_guard guard{mutex_};
-    all_.erase(x.number);
+    shards_.erase(x.number);
   }
-  std::map<std::uint32_t, quorate::shard> all() const {
+  std::map<std::uint32_t, quorate::shard> snapshot() const {
     const std::lock_guard guard{mutex_};
-    return all_;
+    return shards_;
   }
 
 private:
   mutable std::mutex mutex_;
-  std::map<std::uint32_t, quorate::shard> all_;
+  std::map<std::uint32_t, quorate::shard> shards_;
 };
 
 /// Writes for what the process had a moment ago, as slow services do. So there is always a write to
 /// come that a pause makes too late.
-void write_late(quorate::client store, const known_shards& has, const std::atomic<bool>& ends) {
-  for (auto former = has.all(); !ends;) {
-    const auto late = std::exchange(former, has.all());
+void write_late(quorate::client store, const known_shards& owned,
+                const std::atomic<bool>& stop_signal) {
+  for (auto former = owned.snapshot(); !stop_signal;) {
+    const auto late = std::exchange(former, owned.snapshot());
     std::this_thread::sleep_for(50ms);
-    for (const auto& [number, x] : late) {
+    for (const auto& [number, shard] : late) {
       const auto key = "work/" + std::to_string(number);
       const auto done = store.run(
-        {{x.still_held}, {quorate::put_request{key, std::to_string(x.token.value)}}, {}});
+        {{shard.still_held}, {quorate::put_request{key, std::to_string(shard.token.value)}}, {}});
       if (done && !done->succeeded)
-        say("refused", x);
+        print_event("refused", shard);
     }
   }
 }
 
 /// Makes one call, and says what comes of it.
-int ask(const quorate::shards& all, const std::string& key) {
+int call_once(const quorate::shards& all, const std::string& key) {
   const auto answer = all.call(key, key + " asks 1", 20s);
   if (!answer)
     return fail(answer.error());
@@ -96,71 +97,73 @@ int ask(const quorate::shards& all, const std::string& key) {
 }
 
 /// Until it is told to end.
-int work(const quorate::client& store, const std::string& name, const po::variables_map& line,
-         const sigset_t& ends) {
-  known_shards has;
-  quorate::shards_options how;
-  how.count = line["shards"].as<std::uint32_t>();
-  how.weight = line["weight"].as<std::uint32_t>();
-  how.patience = std::chrono::milliseconds{line["patience-ms"].as<std::uint32_t>()};
+int run_worker(const quorate::client& store, const std::string& name, const po::variables_map& line,
+               const sigset_t& stop_signal) {
+  known_shards owned;
+  quorate::shards_options options;
+  options.count = line["shards"].as<std::uint32_t>();
+  options.weight = line["weight"].as<std::uint32_t>();
+  options.patience = std::chrono::milliseconds{line["patience-ms"].as<std::uint32_t>()};
   const bool dies = line.count("dies") > 0;
   const bool hangs = line.count("hangs") > 0;
   std::mutex dying; // Shards begin on several threads, and each life is to leave one line.
   const auto begin = [&](const quorate::shard& x) {
     const auto alone = dies ? std::unique_lock{dying} : std::unique_lock<std::mutex>{};
-    has.begin(x);
+    owned.add(x);
     if (dies)
       std::_Exit(1);
     if (hangs)
       std::this_thread::sleep_for(1h);
   };
-  quorate::shard_callbacks callbacks{begin, [&has](const quorate::shard& x) { has.end(x); }, {}};
+  quorate::shard_callbacks callbacks{
+    begin, [&owned](const quorate::shard& x) { owned.remove(x); }, {}};
   call_load calls{name + '.' + std::to_string(::getpid())};
   const bool has_calls = line.count("calls") > 0;
   if (has_calls && line.count("cluster") == 0)
     callbacks.on_call = [&calls](quorate::incoming_call x) { calls.handle(std::move(x)); };
-  auto all = quorate::shards::join(store, "jobs", callbacks, how);
-  if (!all)
-    return fail(all.error());
+  auto set = quorate::shards::join(store, "jobs", callbacks, options);
+  if (!set)
+    return fail(set.error());
   if (line.count("ask") > 0)
-    return ask(*all, line["ask"].as<std::string>());
+    return call_once(*set, line["ask"].as<std::string>());
   if (has_calls)
-    calls.start(*all);
+    calls.start(*set);
   std::atomic<bool> has_to_end{false};
-  std::thread writes{[&] { write_late(store, has, has_to_end); }};
+  std::thread writes{[&] { write_late(store, owned, has_to_end); }};
   int signal = 0;
-  sigwait(&ends, &signal);
+  sigwait(&stop_signal, &signal);
   has_to_end = true;
   writes.join();
   calls.stop();
-  all->drain();
+  set->drain();
   return 0;
 }
 
-int work_beside(const std::string& addresses, const quorate::node_options& like,
-                const po::variables_map& line, const sigset_t& ends) {
-  quorate::remote_options to;
+int run_as_client(const std::string& addresses, const quorate::node_options& like,
+                  const po::variables_map& line, const sigset_t& stop_signal) {
+  quorate::remote_options options;
   for (std::size_t from = 0; from < addresses.size();) {
     const auto comma = std::min(addresses.find(',', from), addresses.size());
-    to.addresses.push_back(addresses.substr(from, comma - from));
+    options.addresses.push_back(addresses.substr(from, comma - from));
     from = comma + 1;
   }
-  to.work_name = like.name;
-  to.work_lease = like.work_lease;
-  to.tls = like.tls;
-  to.deadline = 30s;
-  auto cluster = quorate::remote_cluster::connect(to);
-  return cluster ? work(cluster->client(), like.name, line, ends) : fail(cluster.error());
+  options.work_name = like.name;
+  options.work_lease = like.work_lease;
+  options.tls = like.tls;
+  options.deadline = 30s;
+  auto cluster = quorate::remote_cluster::connect(options);
+  return cluster ? run_worker(cluster->client(), like.name, line, stop_signal)
+                 : fail(cluster.error());
 }
 
-int work_within(const quorate::node_options& options, const po::variables_map& line,
-                const sigset_t& ends) {
+int run_with_node(const quorate::node_options& options, const po::variables_map& line,
+                  const sigset_t& stop_signal) {
   auto node = quorate::node::start(options);
   if (!node)
     return fail(node.error());
   if (const auto joined = node->wait_until_joined(1min); !joined)
     return fail(joined.error());
-  const auto result = work(node->client(), options.name, line, ends);
+  const auto result = run_worker(node->client(), options.name, line, stop_signal);
   const auto stopped = node->stop();
   return stopped ? result : fail(stopped.error());
 }
@@ -169,10 +172,10 @@ int work_within(const quorate::node_options& options, const po::variables_map& l
 
 int main(int argc, char** argv) {
   // Before there are threads, which inherit it.
-  sigset_t ends;
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+  sigset_t stop_signal;
+  sigemptyset(&stop_signal);
+  sigaddset(&stop_signal, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &stop_signal, nullptr);
 
   auto known = quorate::node_options_description();
   auto add = known.add_options();
@@ -191,6 +194,6 @@ int main(int argc, char** argv) {
   if (!options)
     return fail(options.error());
   return line->count("cluster") > 0
-           ? work_beside((*line)["cluster"].as<std::string>(), *options, *line, ends)
-           : work_within(*options, *line, ends);
+           ? run_as_client((*line)["cluster"].as<std::string>(), *options, *line, stop_signal)
+           : run_with_node(*options, *line, stop_signal);
 }

@@ -28,8 +28,8 @@ using namespace std::chrono_literals;
 class ledger {
 public:
   shard_callbacks callbacks_of(int process) {
-    return {[this, process](const shard& x) { begin(process, x); },
-            [this, process](const shard& x) { end(process, x); }};
+    return {[this, process](const shard& x) { on_begin(process, x); },
+            [this, process](const shard& x) { on_end(process, x); }};
   }
 
   /// Waits until each process has as many.
@@ -49,17 +49,17 @@ public:
   }
 
 private:
-  void begin(int process, const shard& x) {
+  void on_begin(int process, const shard& started) {
     const std::lock_guard guard{mutex_};
-    if (owners_.count(x.number) != 0)
-      faults_.push_back("shard " + std::to_string(x.number) + " begins twice");
-    if (x.token <= newest_[x.number])
-      faults_.push_back("shard " + std::to_string(x.number) + " has an old token");
-    newest_[x.number] = x.token;
-    owners_[x.number] = {process, x.token};
+    if (owners_.count(started.number) != 0)
+      faults_.push_back("shard " + std::to_string(started.number) + " begins twice");
+    if (started.token <= newest_[started.number])
+      faults_.push_back("shard " + std::to_string(started.number) + " has an old token");
+    newest_[started.number] = started.token;
+    owners_[started.number] = {process, started.token};
     changed_.notify_all();
   }
-  void end(int process, const shard& x) {
+  void on_end(int process, const shard& x) {
     const std::lock_guard guard{mutex_};
     const auto found = owners_.find(x.number);
     if (found == owners_.end() || found->second != std::pair{process, x.token})
@@ -90,10 +90,11 @@ protected:
   }
 
   /// A process of its own.
-  shards join(int process, shards_options how = {}) {
-    how.count = 12;
-    how.value = "at " + std::to_string(process);
-    auto joined = shards::join(cluster_->client(), "jobs", ledger_.callbacks_of(process), how);
+  shards join(int process, shards_options set_options = {}) {
+    set_options.count = 12;
+    set_options.value = "at " + std::to_string(process);
+    auto joined = shards::join(cluster_->client(), "jobs", ledger_.callbacks_of(process),
+                               set_options);
     if (!joined)
       throw std::runtime_error{to_string(joined.error())};
     return std::move(*joined);
@@ -103,7 +104,7 @@ protected:
   ledger ledger_;
 };
 
-TEST_F(processes, share_what_there_is_to_do) {
+TEST_F(processes, rebalance_shards_on_join_and_leave) {
   auto first = join(1);
   ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
   {
@@ -119,7 +120,7 @@ TEST_F(processes, share_what_there_is_to_do) {
   EXPECT_EQ(ledger_.faults(), std::vector<std::string>{});
 }
 
-TEST_F(processes, know_who_has_a_key) {
+TEST_F(processes, know_the_owner_of_a_key) {
   auto first = join(1);
   ASSERT_TRUE(ledger_.wait_for({{1, 12}}));
   const auto number = first.of("customer/17");
@@ -133,7 +134,7 @@ TEST_F(processes, know_who_has_a_key) {
   EXPECT_EQ(has->token, first.mine().at(number).token);
 }
 
-TEST_F(processes, may_write_only_what_they_hold) {
+TEST_F(processes, are_fenced_after_releasing_a_shard) {
   auto client = cluster_->client();
   std::optional<shard> kept;
   {
@@ -170,16 +171,16 @@ TEST_F(processes, join_once) {
 }
 
 /// Without a majority nobody can say that it has left.
-TEST(a_process, comes_back_to_shards_that_it_couldnt_leave) {
+TEST(a_process, rejoins_a_set_that_it_failed_to_leave) {
   local_cluster_options options;
   options.nodes = 1;
   options.deadline = 500ms;
   options.work_lease = 1s;
   auto cluster = local_cluster::start(options);
   ASSERT_TRUE(cluster);
-  shards_options how;
-  how.patience = 100ms;
-  const auto join = [&] { return shards::join(cluster->client(), "jobs", {}, how); };
+  shards_options set_options;
+  set_options.patience = 100ms;
+  const auto join = [&] { return shards::join(cluster->client(), "jobs", {}, set_options); };
   {
     const auto first = join();
     ASSERT_TRUE(first);
@@ -201,9 +202,9 @@ TEST(a_process, comes_back_to_shards_that_it_couldnt_leave) {
 TEST_F(processes, lose_a_shard_whose_callback_fails_or_hangs) {
   std::atomic<int> begun{0};
   std::atomic<bool> may_return{false};
-  shards_options how;
-  how.count = 12;
-  how.patience = 100ms;
+  shards_options set_options;
+  set_options.count = 12;
+  set_options.patience = 100ms;
   const shard_callbacks bad{[&](const shard& x) {
                               ++begun;
                               if (x.number % 2 == 0)
@@ -213,7 +214,7 @@ TEST_F(processes, lose_a_shard_whose_callback_fails_or_hangs) {
                             },
                             {}};
   {
-    auto first = shards::join(cluster_->client(), "jobs", bad, how);
+    auto first = shards::join(cluster_->client(), "jobs", bad, set_options);
     ASSERT_TRUE(first);
     while (begun < 12)
       std::this_thread::sleep_for(1ms);
@@ -236,10 +237,10 @@ TEST_F(processes, see_each_other) {
     EXPECT_EQ(second->others().front().value, "10.0.0.1:80");
     EXPECT_EQ(second->others().front().name, first->name());
   }
-  const auto third = presence::announce(cluster_->client(), "10.0.0.3:80", [&](const auto& others) {
+  const auto third = presence::announce(cluster_->client(), "10.0.0.3:80", [&](const auto& peers) {
     const std::lock_guard guard{mutex};
     seen.clear();
-    for (const auto& each : others)
+    for (const auto& each : peers)
       seen.push_back(each.value);
     changed.notify_all();
   });

@@ -22,7 +22,7 @@
 namespace quorate::sharding {
 
 /// How callbacks behave.
-struct user_habits {
+struct callback_faults {
   std::uint64_t call_ms_max = 5;
   std::uint64_t hang_percent = 0; ///< They return after `patience_ms` only.
   std::uint64_t fail_percent = 0;
@@ -32,13 +32,13 @@ struct world_options {
   std::uint32_t shards = 16;
   std::uint64_t ttl_ms = 3'000;
   std::uint64_t lost_percent = 0; ///< Answers that never come.
-  user_habits users;
+  callback_faults users;
 };
 
 class world;
 
 /// What a user was told of a shard.
-struct begun_shard {
+struct running_shard {
   revision token{};
   lease_id lease{}; ///< On which it hangs.
 };
@@ -46,22 +46,22 @@ struct begun_shard {
 /// A process from its start to its end.
 class process {
 public:
-  process(world& in, std::string name, std::uint32_t weight);
+  process(world& sim, std::string name, std::uint32_t weight);
 
   /// Returns when everything that it had is given back, or the time is over.
   void drain();
   /// It does nothing for so long; what arrives waits.
   void freeze(std::uint64_t for_ms);
   /// Nothing leaves and nothing arrives for so long.
-  void cut_off(std::uint64_t for_ms);
+  void partition(std::uint64_t for_ms);
   /// Whether all of its callbacks throw.
   void set_broken(bool is_broken) noexcept {
     is_broken_ = is_broken;
   }
   /// Passes an event to the participant, and performs the effects.
-  void tell(const std::function<void(participant&)>& event) {
-    event(work_);
-    act();
+  void apply(const std::function<void(participant&)>& event) {
+    event(participant_);
+    run_effects();
   }
   /// Fails all of its watches, as a restore does.
   void lose_history();
@@ -69,12 +69,12 @@ public:
   const std::string& name() const noexcept {
     return name_;
   }
-  const participant& work() const noexcept {
-    return work_;
+  const participant& state() const noexcept {
+    return participant_;
   }
   /// The shards that its user works on.
-  const std::map<std::uint32_t, begun_shard>& begun() const noexcept {
-    return begun_;
+  const std::map<std::uint32_t, running_shard>& running_shards() const noexcept {
+    return running_;
   }
   bool is_drained() const;
   std::size_t requests() const noexcept {
@@ -88,31 +88,31 @@ private:
   friend class world;
 
   void wake();
-  void act();
-  using taker = std::function<void(process&, store_response)>;
-  void send(const request& what, const taker& then);
-  void call_user(const participant::user_callback& x);
-  void return_from(const participant::user_callback& x, bool failed);
+  void run_effects();
+  using reply_handler = std::function<void(process&, store_response)>;
+  void send(const request& sent, const reply_handler& then);
+  void call_user(const participant::user_callback& callback);
+  void finish_callback(const participant::user_callback& x, bool failed);
 
   world& world_;
   std::string name_;
-  participant work_;
+  participant participant_;
   set_id set_;
   kv::watcher_id watcher_;
-  bool exists_ = true;
-  bool drains_ = false;
+  bool is_alive_ = true;
+  bool is_draining_ = false;
   bool is_broken_ = false;
   std::set<kv::watch_id> watches_;
   std::uint64_t frozen_until_ms_ = 0;
-  std::uint64_t cut_until_ms_ = 0;
-  std::uint64_t wakes_ms_ = never;
-  std::map<std::uint32_t, begun_shard> begun_;
+  std::uint64_t partitioned_until_ms_ = 0;
+  std::uint64_t wakeup_ms_ = never;
+  std::map<std::uint32_t, running_shard> running_;
   std::size_t requests_ = 0;
 };
 
 class world {
 public:
-  world(std::uint64_t seed, world_options how);
+  world(std::uint64_t seed, world_options options);
 
   process& start(const std::string& name, std::uint32_t weight = 1);
   /// At once, without a word to anybody.
@@ -120,14 +120,14 @@ public:
   bool has(const std::string& name) const {
     return processes_.count(name) != 0;
   }
-  process& at(const std::string& name) {
+  process& process_named(const std::string& name) {
     return *processes_.at(name);
   }
   std::vector<std::string> names() const;
 
   /// From now on no answer is lost, and no callback hangs or fails.
-  void calm_down() noexcept {
-    how_.lost_percent = how_.users.hang_percent = how_.users.fail_percent = 0;
+  void stop_faults() noexcept {
+    options_.lost_percent = options_.users.hang_percent = options_.users.fail_percent = 0;
   }
   /// All keys with their values, for whoever reads about a failure.
   std::string keys() const;
@@ -137,23 +137,23 @@ public:
 
   void run_for(std::uint64_t ms);
   /// Returns how long it took; nothing if it didn't come true in time.
-  std::optional<std::uint64_t> run_until(const std::function<bool()>& is_so,
-                                         std::uint64_t at_most_ms);
+  std::optional<std::uint64_t> run_until(const std::function<bool()>& condition,
+                                         std::uint64_t timeout_ms);
   /// Whether each shard is worked on by one process, and all have their part.
   bool is_settled() const;
 
   std::uint64_t now_ms() const noexcept {
     return now_us_ / 1'000;
   }
-  base::random& draw() noexcept {
-    return draw_;
+  base::random& rng() noexcept {
+    return rng_;
   }
   kv::store& store() noexcept {
     return store_;
   }
   /// How often users were told that a shard begins.
-  std::size_t begins() const noexcept {
-    return begins_;
+  std::size_t shard_starts() const noexcept {
+    return shard_starts_;
   }
   /// Of all processes that have ever been: requests, answers and events, as they are encoded.
   std::size_t bytes() const noexcept {
@@ -166,28 +166,29 @@ public:
 private:
   friend class process;
 
-  void later(std::uint64_t about_us, std::function<void()> what);
-  void later(const process& of, std::uint64_t about_us, std::function<void(process&)> what);
-  store_response execute(const request& what);
-  store_response execute_now(const request& what);
-  void send_news();
-  void end_leases();
-  void check_begin(const process& by, std::uint32_t number, revision token);
+  void schedule(std::uint64_t delay_us, std::function<void()> action);
+  void schedule(const process& target, std::uint64_t delay_us,
+                std::function<void(process&)> action);
+  store_response execute(const request& sent);
+  store_response execute_now(const request& sent);
+  void deliver_watch_events();
+  void expire_leases();
+  void check_begin(const process& owner, std::uint32_t number, revision token);
 
-  world_options how_;
-  base::random draw_;
+  world_options options_;
+  base::random rng_;
   kv::store store_;
   kv::watches watches_;
   std::map<lease_id, std::uint64_t> leases_; ///< Until when, as the leader counts.
   std::map<std::string, std::unique_ptr<process>> processes_;
-  std::vector<std::unique_ptr<process>> former_;
+  std::vector<std::unique_ptr<process>> dead_processes_;
   std::multimap<std::uint64_t, std::function<void()>> events_;
   std::map<kv::watcher_id, process*> watchers_;
-  std::map<kv::watcher_id, std::uint64_t> news_until_us_; ///< Events arrive in order.
+  std::map<kv::watcher_id, std::uint64_t> last_delivery_us_; ///< Events arrive in order.
   std::map<std::uint32_t, revision> newest_tokens_;
   std::uint64_t now_us_ = 1'000'000;
   std::uint64_t last_watcher_ = 0;
-  std::size_t begins_ = 0;
+  std::size_t shard_starts_ = 0;
   std::size_t bytes_ = 0;
   std::size_t requests_ = 0;
 };

@@ -31,43 +31,45 @@ public:
   const char* Name() const override {
     return "limited files";
   }
-  IOStatus NewWritableFile(const std::string& path, const FileOptions& how,
+  IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
                            std::unique_ptr<rocksdb::FSWritableFile>* out,
                            IODebugContext* debug) override {
-    return opened(path, [&] { return target()->NewWritableFile(path, how, out, debug); });
+    return try_open(path, [&] { return target()->NewWritableFile(path, options, out, debug); });
   }
   IOStatus ReuseWritableFile(const std::string& path, const std::string& old,
-                             const FileOptions& how, std::unique_ptr<rocksdb::FSWritableFile>* out,
+                             const FileOptions& options,
+                             std::unique_ptr<rocksdb::FSWritableFile>* out,
                              IODebugContext* debug) override {
-    return opened(path, [&] { return target()->ReuseWritableFile(path, old, how, out, debug); });
+    return try_open(path,
+                    [&] { return target()->ReuseWritableFile(path, old, options, out, debug); });
   }
-  IOStatus NewRandomAccessFile(const std::string& path, const FileOptions& how,
+  IOStatus NewRandomAccessFile(const std::string& path, const FileOptions& options,
                                std::unique_ptr<rocksdb::FSRandomAccessFile>* out,
                                IODebugContext* debug) override {
-    return opened(path, [&] { return target()->NewRandomAccessFile(path, how, out, debug); });
+    return try_open(path, [&] { return target()->NewRandomAccessFile(path, options, out, debug); });
   }
-  IOStatus NewRandomRWFile(const std::string& path, const FileOptions& how,
+  IOStatus NewRandomRWFile(const std::string& path, const FileOptions& options,
                            std::unique_ptr<rocksdb::FSRandomRWFile>* out,
                            IODebugContext* debug) override {
-    return opened(path, [&] { return target()->NewRandomRWFile(path, how, out, debug); });
+    return try_open(path, [&] { return target()->NewRandomRWFile(path, options, out, debug); });
   }
-  IOStatus NewSequentialFile(const std::string& path, const FileOptions& how,
+  IOStatus NewSequentialFile(const std::string& path, const FileOptions& options,
                              std::unique_ptr<rocksdb::FSSequentialFile>* out,
                              IODebugContext* debug) override {
-    return opened(path, [&] { return target()->NewSequentialFile(path, how, out, debug); });
+    return try_open(path, [&] { return target()->NewSequentialFile(path, options, out, debug); });
   }
-  IOStatus NewDirectory(const std::string& path, const IOOptions& how,
+  IOStatus NewDirectory(const std::string& path, const IOOptions& options,
                         std::unique_ptr<rocksdb::FSDirectory>* out,
                         IODebugContext* debug) override {
-    return opened(path, [&] { return target()->NewDirectory(path, how, out, debug); });
+    return try_open(path, [&] { return target()->NewDirectory(path, options, out, debug); });
   }
 
-  std::atomic<int> problem{0};
+  std::atomic<int> open_errno{0};
 
 private:
   template <class Open>
-  IOStatus opened(const std::string& path, Open open) {
-    const int now = problem;
+  IOStatus try_open(const std::string& path, Open open) {
+    const int now = open_errno;
     return now != 0
              ? IOStatus::IOError("While open a file: " + path, std::generic_category().message(now))
              : open();
@@ -77,14 +79,14 @@ private:
 class a_process_without_files : public testing::TestWithParam<int> {
 public:
   a_process_without_files() {
-    how.engine.directory = "/n1";
-    how.engine.files = files;
-    how.engine.buffer_bytes = std::size_t{64} << 10;
-    how.image_piece_bytes = std::size_t{64} << 10;
-    how.reserve_bytes = 0;
+    store_options.engine.directory = "/n1";
+    store_options.engine.files = files;
+    store_options.engine.buffer_bytes = std::size_t{64} << 10;
+    store_options.image_piece_bytes = std::size_t{64} << 10;
+    store_options.reserve_bytes = 0;
   }
   recovered open() {
-    store.emplace(how);
+    store.emplace(store_options);
     auto found = store->load();
     EXPECT_TRUE(found) << to_string(found.error());
     sequence = 0;
@@ -100,18 +102,18 @@ public:
 
   std::shared_ptr<limited_files> files = std::make_shared<limited_files>(
     files_on(std::make_shared<simulated_disk>()));
-  rocksdb_store::options how;
+  rocksdb_store::options store_options;
   std::optional<rocksdb_store> store;
   std::uint64_t sequence = 0;
   std::uint64_t boots = 0;
   std::uint64_t entries = 0;
 };
 
-TEST_P(a_process_without_files, acknowledges_nothing_until_it_may_open_some) {
+TEST_P(a_process_without_files, acknowledges_nothing_until_descriptors_are_available) {
   open();
   ASSERT_TRUE(append());
   EXPECT_EQ(store->waits_for().code, errc::none);
-  files->problem = GetParam();
+  files->open_errno = GetParam();
   auto done = append();
   for (int i = 0; done && done->value == sequence && i < 2'000; ++i)
     done = append();
@@ -125,7 +127,7 @@ TEST_P(a_process_without_files, acknowledges_nothing_until_it_may_open_some) {
     ASSERT_TRUE(done) << to_string(done.error());
     EXPECT_EQ(done->value, acknowledged);
   }
-  files->problem = 0;
+  files->open_errno = 0;
   done = store->sync();
   ASSERT_TRUE(done) << to_string(done.error());
   EXPECT_EQ(done->value, sequence);
@@ -135,7 +137,7 @@ TEST_P(a_process_without_files, acknowledges_nothing_until_it_may_open_some) {
   EXPECT_EQ(open().entries.size(), entries);
 }
 
-TEST_P(a_process_without_files, puts_a_snapshot_off) {
+TEST_P(a_process_without_files, postpones_a_snapshot) {
   open();
   ASSERT_TRUE(append());
   auto image = std::make_shared<raft::snapshot>(*image_at(entries, 1));
@@ -144,11 +146,11 @@ TEST_P(a_process_without_files, puts_a_snapshot_off) {
   taken.image = image;
   ASSERT_TRUE(store->write(std::move(taken)));
   ASSERT_TRUE(store->sync());
-  files->problem = GetParam();
+  files->open_errno = GetParam();
   auto more = store->work();
   ASSERT_TRUE(more) << to_string(more.error());
   EXPECT_FALSE(*more);
-  files->problem = 0;
+  files->open_errno = 0;
   ASSERT_TRUE(store->sync());
   do {
     more = store->work();
@@ -160,16 +162,16 @@ TEST_P(a_process_without_files, puts_a_snapshot_off) {
   EXPECT_EQ(found.image->image, image->image);
 }
 
-TEST_P(a_process_without_files, begins_no_life_and_says_why) {
+TEST_P(a_process_without_files, fails_to_load_with_a_transient_error) {
   open();
   ASSERT_TRUE(append());
   store->abandon();
-  files->problem = GetParam();
-  store.emplace(how);
+  files->open_errno = GetParam();
+  store.emplace(store_options);
   const auto loaded = store->load();
   ASSERT_FALSE(loaded);
   EXPECT_EQ(loaded.error().code, errc::storage_unreadable) << "it is tried again";
-  files->problem = 0;
+  files->open_errno = 0;
   EXPECT_EQ(open().entries.size(), 1u);
 }
 

@@ -16,15 +16,15 @@ namespace {
 namespace fs = std::filesystem;
 
 /// There, and not to be opened, whoever asks: a link to itself.
-class closed_file {
+class unopenable_file {
 public:
-  explicit closed_file(std::string path) : path_(std::move(path)) {
+  explicit unopenable_file(std::string path) : path_(std::move(path)) {
     fs::rename(path_, path_ + ".aside");
     fs::create_symlink(path_, path_);
   }
-  closed_file(const closed_file&) = delete;
-  closed_file& operator=(const closed_file&) = delete;
-  ~closed_file() {
+  unopenable_file(const unopenable_file&) = delete;
+  unopenable_file& operator=(const unopenable_file&) = delete;
+  ~unopenable_file() {
     fs::remove(path_);
     fs::rename(path_ + ".aside", path_);
   }
@@ -43,7 +43,7 @@ public:
     sync();
     store.abandon();
   }
-  void expect_whole() {
+  void expect_intact() {
     open();
     EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
     ASSERT_NE(found.image, nullptr);
@@ -52,24 +52,24 @@ public:
   }
 };
 
-TEST_F(with_a_snapshot, what_cannot_be_opened_now_is_not_lost) {
+TEST_F(with_a_snapshot, an_unopenable_file_is_not_reported_as_lost) {
   for (const auto* name : {"image-1", "durable_mark", "table/CURRENT"}) {
     {
-      const closed_file now{path(name)};
+      const unopenable_file now{path(name)};
       EXPECT_EQ(load_error(), errc::storage_unreadable) << name;
     }
-    expect_whole();
+    expect_intact();
   }
 }
 
-TEST_F(with_a_snapshot, that_is_gone_is_lost) {
+TEST_F(with_a_snapshot, a_missing_snapshot_file_is_reported_as_data_loss) {
   fs::remove(path("image-1"));
   open();
   EXPECT_EQ(found.damage.code, errc::storage_amnesiac) << to_string(found.damage);
 }
 
 TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
-  expect_whole(); // Opening turns the engine's log into a table file.
+  expect_intact(); // Opening turns the engine's log into a table file.
   // A footer ends with the format version in four bytes, and a magic number in eight.
   const auto replace_version = [this](char expected, char replacement) {
     int tables = 0;
@@ -86,18 +86,18 @@ TEST_F(with_a_snapshot, a_table_of_a_newer_rocksdb_is_not_reported_as_corrupt) {
   replace_version(5, 30);
   EXPECT_EQ(load_error(), errc::storage_format_newer);
   replace_version(30, 5);
-  expect_whole();
+  expect_intact();
 }
 
 // -- logs of the engine that are gone --------------------------------------------------------------
 
 /// The engine without what a node's storage adds to it, which leaves its logs where they are.
-std::unique_ptr<rocksdb::DB> bare_table(const std::string& path) {
-  rocksdb::Options how;
-  how.avoid_flush_during_recovery = true;
-  how.avoid_flush_during_shutdown = true;
+std::unique_ptr<rocksdb::DB> open_raw_database(const std::string& path) {
+  rocksdb::Options options;
+  options.avoid_flush_during_recovery = true;
+  options.avoid_flush_during_shutdown = true;
   rocksdb::DB* out = nullptr;
-  const auto s = rocksdb::DB::Open(how, path, &out);
+  const auto s = rocksdb::DB::Open(options, path, &out);
   EXPECT_TRUE(s.ok()) << s.ToString();
   return std::unique_ptr<rocksdb::DB>{out};
 }
@@ -106,33 +106,34 @@ rocksdb::Slice slice(std::string_view x) {
   return {x.data(), x.size()};
 }
 
-std::uint64_t sum_in(rocksdb::DB& table, std::string_view key) {
+std::uint64_t stored_checksum(rocksdb::DB& table, std::string_view key) {
   std::string record;
   return table.Get({}, slice(key), &record).ok() ? checksum_of(record) : 0;
 }
 
 /// As the storage would write it, into a log of its own.
-void write_by_hand(const std::string& directory, const std::vector<raft::entry>& entries,
-                   std::uint64_t number) {
-  const auto table = bare_table(directory);
+void write_raw_batch(const std::string& directory, const std::vector<raft::entry>& entries,
+                     std::uint64_t number) {
+  const auto table = open_raw_database(directory);
   ASSERT_NE(table, nullptr);
-  const auto small = digest({sum_in(*table, identity_key), sum_in(*table, state_key),
-                             sum_in(*table, floor_key), sum_in(*table, log_start_key),
-                             sum_in(*table, snapshot_key)});
-  rocksdb::WriteBatch all;
+  const auto small = digest({stored_checksum(*table, identity_key),
+                             stored_checksum(*table, state_key), stored_checksum(*table, floor_key),
+                             stored_checksum(*table, log_start_key),
+                             stored_checksum(*table, snapshot_key)});
+  rocksdb::WriteBatch writes;
   ASSERT_TRUE(
-    all.Put(slice(entry_key(entries.front().index)), slice(seal_run(entries, 0).record)).ok());
+    writes.Put(slice(entry_key(entries.front().index)), slice(seal_run(entries, 0).record)).ok());
   const auto last = seal(last_write_key, last_write{number, entries.back().index, small});
-  ASSERT_TRUE(all.Put(slice(last_write_key), slice(last)).ok());
+  ASSERT_TRUE(writes.Put(slice(last_write_key), slice(last)).ok());
   rocksdb::WriteOptions durable;
   durable.sync = true;
-  ASSERT_TRUE(table->Write(durable, &all).ok());
+  ASSERT_TRUE(table->Write(durable, &writes).ok());
 }
 
-class with_several_logs : public on_disk {
+class with_several_wal_files : public on_disk {
 public:
   /// Entries 5 to 7 are written anew in one log, and the next one in another. Returns the first.
-  std::string write_anew() {
+  std::string overwrite_entries() {
     open();
     write(batch(1).identity("n", 1).state(2));
     for (std::uint64_t i = 1; i <= 7; ++i)
@@ -144,22 +145,22 @@ public:
     sync();
     store.abandon();
     const auto logs = files("table", ".log");
-    write_by_hand(path("table"), {entry_at(8, 2, "new")}, 3);
+    write_raw_batch(path("table"), {entry_at(8, 2, "new")}, 3);
     EXPECT_EQ(files("table", ".log").size(), 2u);
     return logs.empty() ? std::string{} : logs.back();
   }
 };
 
-TEST_F(with_several_logs, all_of_them_count) {
-  write_anew();
+TEST_F(with_several_wal_files, all_files_are_replayed) {
+  overwrite_entries();
   open();
   EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
   ASSERT_EQ(found.entries.size(), 8u);
   EXPECT_EQ(found.entries[6].entry_term, term{2});
 }
 
-TEST_F(with_several_logs, one_that_is_missing_is_damage_now_and_later) {
-  fs::remove(write_anew());
+TEST_F(with_several_wal_files, a_missing_file_is_reported_as_corruption_on_every_open) {
+  fs::remove(overwrite_entries());
   open();
   EXPECT_EQ(found.damage.code, errc::storage_corrupt)
     << "an old entry 7 stands there as if nothing had been written since";
@@ -171,22 +172,22 @@ TEST_F(with_several_logs, one_that_is_missing_is_damage_now_and_later) {
 // -- logs that the engine's table of contents names, and that are gone for good --------------------
 
 /// CRC-32C, masked, as the engine's logs have it.
-std::uint32_t engine_sum(std::string_view bytes) {
-  std::uint32_t x = ~0U;
+std::uint32_t masked_crc32c(std::string_view bytes) {
+  std::uint32_t crc = ~0U;
   for (const char byte : bytes) {
-    x ^= static_cast<unsigned char>(byte);
+    crc ^= static_cast<unsigned char>(byte);
     for (int bit = 0; bit < 8; ++bit)
-      x = (x >> 1) ^ ((x & 1) != 0 ? 0x82f63b78U : 0);
+      crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82f63b78U : 0);
   }
-  x = ~x;
-  return ((x >> 15) | (x << 17)) + 0xa282ead8U;
+  crc = ~crc;
+  return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
 }
 
 /// "Of log 9999, one byte was synced", as versions before 7.10 can note of one that was just
 /// removed.
-void name_a_removed_log(const std::string& manifest) {
+void add_deleted_wal_to_manifest(const std::string& manifest) {
   const std::string note{"\x87\x40\x05\x8f\x4e\x02\x01\x01", 8};
-  const auto sum = engine_sum(std::string(1, '\1') + note);
+  const auto sum = masked_crc32c(std::string(1, '\1') + note);
   std::string record;
   for (int i = 0; i < 4; ++i)
     record += static_cast<char>(sum >> (8 * i));
@@ -197,14 +198,14 @@ void name_a_removed_log(const std::string& manifest) {
   overwrite(manifest, bytes + record);
 }
 
-TEST_F(on_disk, a_removed_log_that_the_engine_still_names_is_not_missed) {
+TEST_F(on_disk, a_deleted_wal_in_the_manifest_is_ignored) {
   write_log(5);
   std::string manifest;
   for (const auto& x : fs::directory_iterator{path("table")})
     if (x.path().filename().string().rfind("MANIFEST-", 0) == 0)
       manifest = x.path().string();
-  name_a_removed_log(manifest);
-  for (int life = 0; life < 2; ++life) {
+  add_deleted_wal_to_manifest(manifest);
+  for (int incarnation = 0; incarnation < 2; ++incarnation) {
     open();
     EXPECT_EQ(found.damage.code, errc::none) << to_string(found.damage);
     EXPECT_EQ(found.entries.size(), 5u);

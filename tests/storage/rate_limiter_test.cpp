@@ -12,20 +12,20 @@ namespace quorate::storage {
 namespace {
 
 /// RocksDB's own limiter aborts here, or lets one of them wait for ever.
-TEST(a_rate_limiter, serves_all_threads_whatever_becomes_of_the_rate) {
+TEST(a_rate_limiter, serves_all_threads_while_the_rate_changes) {
   constexpr std::int64_t fast = std::int64_t{1} << 30;
   constexpr std::int64_t slow = std::int64_t{16} << 20;
   constexpr std::int64_t refill_us = 1'000;
   rate_limiter limiter{fast, refill_us};
-  std::atomic<int> at_work{4};
+  std::atomic<int> running{4};
   std::array<std::thread, 4> writers;
   for (auto& each : writers)
     each = std::thread{[&] {
       for (int i = 0; i < 200; ++i)
         limiter.Request(limiter.GetSingleBurstBytes(), rocksdb::Env::IO_HIGH, nullptr);
-      --at_work;
+      --running;
     }};
-  for (bool is_fast = false; at_work > 0; is_fast = !is_fast)
+  for (bool is_fast = false; running > 0; is_fast = !is_fast)
     limiter.SetBytesPerSecond(is_fast ? fast : slow);
   for (auto& each : writers)
     each.join();

@@ -8,13 +8,13 @@ namespace {
 
 constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 
-TEST(write_pace, stays_low_where_little_is_written) {
+TEST(flush_rate, stays_at_the_minimum_under_light_load) {
   flush_rate subject;
   for (std::uint64_t now_ms = 0; now_ms < 10'000; now_ms += 10)
     EXPECT_EQ(subject.on_wal_write(30'000, now_ms), std::nullopt) << now_ms; // 3 MB a second.
 }
 
-TEST(write_pace, follows_a_burst_at_once_and_lets_go_of_it_slowly) {
+TEST(flush_rate, rises_immediately_on_a_burst_and_decays_slowly) {
   flush_rate subject;
   subject.on_wal_write(0, 1'000);
   const auto during = subject.on_wal_write(50 * mib, 1'010);

@@ -35,33 +35,33 @@ bool is_legacy_version(const std::string& records, std::size_t position) {
   return false;
 }
 
-void change_a_byte(std::string& records, base::random& draw) {
-  auto position = draw.below(records.size());
+void change_a_byte(std::string& records, base::random& rng) {
+  auto position = rng.below(records.size());
   while (is_legacy_version(records, position))
-    position = draw.below(records.size());
-  records[position] ^= static_cast<char>(draw.between(1, 255));
+    position = rng.below(records.size());
+  records[position] ^= static_cast<char>(rng.between(1, 255));
 }
 
 TEST(handshakes, with_any_byte_changed_establish_nothing) {
-  base::random draw{1};
+  base::random rng{1};
   for (int round = 0; round < 300; ++round) {
-    auto x = acceptor();
-    auto y = dialer();
-    y.start();
-    auto hello = y.take_output();
+    auto server = acceptor();
+    auto initiator = dialer();
+    initiator.start();
+    auto hello = initiator.take_output();
     // A change of the first hello may only be noticed by the dialer, of the answer by both.
-    const bool early = draw.chance(50);
+    const bool early = rng.chance(50);
     auto& first = hello;
     if (early)
-      change_a_byte(first, draw);
-    static_cast<void>(x.received(first));
-    auto answer = x.take_output();
+      change_a_byte(first, rng);
+    static_cast<void>(server.received(first));
+    auto answer = server.take_output();
     if (!early)
-      change_a_byte(answer, draw);
-    static_cast<void>(y.received(answer));
-    static_cast<void>(x.received(y.take_output()));
-    EXPECT_FALSE(x.established());
-    EXPECT_FALSE(y.established());
+      change_a_byte(answer, rng);
+    static_cast<void>(initiator.received(answer));
+    static_cast<void>(server.received(initiator.take_output()));
+    EXPECT_FALSE(server.established());
+    EXPECT_FALSE(initiator.established());
   }
 }
 
@@ -73,7 +73,7 @@ TEST(handshakes, that_are_closed_by_the_peer_are_refused) {
   EXPECT_TRUE(y.closed_by_peer());
 }
 
-TEST(handshakes, that_are_ended_by_an_alert_say_which) {
+TEST(handshakes, report_the_alert_that_aborted_them) {
   auto y = dialer();
   y.start();
   EXPECT_EQ(to_string(reaction(y, std::string_view{"\x15\x03\x03\0\2\2\x28", 7})),
@@ -81,16 +81,16 @@ TEST(handshakes, that_are_ended_by_an_alert_say_which) {
 }
 
 TEST(handshakes, that_are_replayed_establish_nothing) {
-  auto x = acceptor();
-  auto y = dialer();
-  y.start();
-  const auto first = y.take_output();
-  ASSERT_TRUE(x.received(first));
-  ASSERT_TRUE(y.received(x.take_output()));
-  ASSERT_TRUE(y.write("once"));
-  const auto second = y.take_output();
-  ASSERT_TRUE(x.received(second));
-  EXPECT_EQ(read_all(x), "once");
+  auto server = acceptor();
+  auto initiator = dialer();
+  initiator.start();
+  const auto first = initiator.take_output();
+  ASSERT_TRUE(server.received(first));
+  ASSERT_TRUE(initiator.received(server.take_output()));
+  ASSERT_TRUE(initiator.write("once"));
+  const auto second = initiator.take_output();
+  ASSERT_TRUE(server.received(second));
+  EXPECT_EQ(read_all(server), "once");
   auto again = acceptor();
   ASSERT_TRUE(again.received(first));
   EXPECT_EQ(reaction(again, second).code, errc::malformed);
@@ -104,37 +104,37 @@ TEST(handshakes, that_are_sent_back_to_their_sender_are_refused) {
 }
 
 TEST(records, that_were_changed_end_the_connection) {
-  base::random draw{2};
+  base::random rng{2};
   for (int round = 0; round < 300; ++round) {
-    auto x = established();
-    ASSERT_TRUE(x.dialer.write("some words"));
-    auto bytes = x.dialer.take_output();
-    const auto at = draw.below(bytes.size());
-    bytes[at] ^= static_cast<char>(draw.between(1, 255));
-    auto found = reaction(x.acceptor, bytes);
+    auto sessions = established();
+    ASSERT_TRUE(sessions.dialer.write("some words"));
+    auto bytes = sessions.dialer.take_output();
+    const auto offset = rng.below(bytes.size());
+    bytes[offset] ^= static_cast<char>(rng.between(1, 255));
+    auto found = reaction(sessions.acceptor, bytes);
     if (found.code == errc::none) { // It announces more than there is.
-      EXPECT_TRUE(at == 3 || at == 4) << at;
-      found = reaction(x.acceptor, std::string(70'000, 'x'));
+      EXPECT_TRUE(offset == 3 || offset == 4) << offset;
+      found = reaction(sessions.acceptor, std::string(70'000, 'x'));
     }
-    EXPECT_EQ(found.code, errc::malformed) << at;
+    EXPECT_EQ(found.code, errc::malformed) << offset;
     std::string plain;
-    EXPECT_FALSE(x.acceptor.read(plain, 100));
+    EXPECT_FALSE(sessions.acceptor.read(plain, 100));
     EXPECT_EQ(plain, "");
-    EXPECT_FALSE(x.acceptor.take_output().empty()) << "the peer isn't told";
-    EXPECT_FALSE(x.acceptor.received("more")) << "an error is final";
-    EXPECT_FALSE(x.acceptor.write("more"));
+    EXPECT_FALSE(sessions.acceptor.take_output().empty()) << "the peer isn't told";
+    EXPECT_FALSE(sessions.acceptor.received("more")) << "an error is final";
+    EXPECT_FALSE(sessions.acceptor.write("more"));
   }
 }
 
 TEST(records, that_are_replayed_or_left_out_end_the_connection) {
-  auto x = established();
-  ASSERT_TRUE(x.dialer.write("first"));
-  const auto first = x.dialer.take_output();
-  ASSERT_TRUE(x.dialer.write("second"));
-  const auto second = x.dialer.take_output();
-  ASSERT_TRUE(x.acceptor.received(first));
-  EXPECT_EQ(read_all(x.acceptor), "first");
-  EXPECT_EQ(reaction(x.acceptor, first).code, errc::malformed);
+  auto sessions = established();
+  ASSERT_TRUE(sessions.dialer.write("first"));
+  const auto first = sessions.dialer.take_output();
+  ASSERT_TRUE(sessions.dialer.write("second"));
+  const auto second = sessions.dialer.take_output();
+  ASSERT_TRUE(sessions.acceptor.received(first));
+  EXPECT_EQ(read_all(sessions.acceptor), "first");
+  EXPECT_EQ(reaction(sessions.acceptor, first).code, errc::malformed);
   auto y = established();
   ASSERT_TRUE(y.dialer.write("first"));
   static_cast<void>(y.dialer.take_output());
@@ -143,20 +143,20 @@ TEST(records, that_are_replayed_or_left_out_end_the_connection) {
 }
 
 TEST(records, before_one_that_was_changed_can_be_read) {
-  auto x = established();
-  ASSERT_TRUE(x.dialer.write("good"));
-  auto bytes = x.dialer.take_output();
-  ASSERT_TRUE(x.dialer.write("bad"));
-  bytes += x.dialer.take_output();
+  auto sessions = established();
+  ASSERT_TRUE(sessions.dialer.write("good"));
+  auto bytes = sessions.dialer.take_output();
+  ASSERT_TRUE(sessions.dialer.write("bad"));
+  bytes += sessions.dialer.take_output();
   bytes.back() ^= 1;
-  ASSERT_TRUE(x.acceptor.received(bytes));
+  ASSERT_TRUE(sessions.acceptor.received(bytes));
   std::string plain;
-  EXPECT_EQ(*x.acceptor.read(plain, 100), 4U);
+  EXPECT_EQ(*sessions.acceptor.read(plain, 100), 4U);
   EXPECT_EQ(plain, "good");
-  EXPECT_EQ(x.acceptor.read(plain, 100).error().code, errc::malformed);
+  EXPECT_EQ(sessions.acceptor.read(plain, 100).error().code, errc::malformed);
 }
 
-TEST(errors, of_other_connections_are_not_taken_for_own_ones) {
+TEST(errors, left_in_the_openssl_queue_do_not_affect_a_session) {
   auto x = established();
   ASSERT_TRUE(x.dialer.write("good"));
   ERR_raise(ERR_LIB_SSL, SSL_R_BAD_LENGTH);

@@ -14,20 +14,20 @@ namespace quorate::web {
 
 class echo final : public connection_base {
 public:
-  echo(server_context& of, http2_handoff from)
-    : context_(of),
-      socket_(of.loop, from.socket.release()),
+  echo(server_context& context, http2_handoff from)
+    : context_(context),
+      socket_(context.loop, from.socket.release()),
       channel_(std::move(from.channel)),
-      heard_(std::move(from.received)) {
+      received_(std::move(from.received)) {
     // nop
   }
 
   void read_available() override {
     const auto alive = shared_from_this();
-    if (channel_.receive(heard_) == channel::progress::broken || channel_.has_ended())
+    if (channel_.receive(received_) == channel::progress::broken || channel_.has_ended())
       return close();
-    if (!heard_.empty())
-      channel_.send(std::exchange(heard_, {}));
+    if (!received_.empty())
+      channel_.send(std::exchange(received_, {}));
     if (channel_.flush() == channel::progress::broken)
       return close();
     const auto next = channel_.has_output() ? socket_.wait_write : socket_.wait_read;
@@ -47,11 +47,11 @@ private:
   server_context& context_;
   boost::asio::posix::stream_descriptor socket_;
   channel channel_;
-  std::string heard_;
+  std::string received_;
 };
 
-inline std::shared_ptr<connection_base> echoing(server_context& of, http2_handoff&& from) {
-  return std::make_shared<echo>(of, std::move(from));
+inline std::shared_ptr<connection_base> make_echo(server_context& context, http2_handoff&& from) {
+  return std::make_shared<echo>(context, std::move(from));
 }
 
 } // namespace quorate::web

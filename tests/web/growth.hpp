@@ -14,8 +14,8 @@ namespace quorate::web {
 /// after the second: caches and threads are there by then. What is let go a little later has its
 /// time, on a busy machine too; what stays, stays.
 template <class Use>
-testing::AssertionResult leaves_nothing(std::size_t count, std::size_t bytes_each_max,
-                                        const Use& use) {
+testing::AssertionResult does_not_leak(std::size_t count, std::size_t bytes_each_max,
+                                       const Use& use) {
   const auto bytes_in_use = [] { return ::mallinfo2().uordblks; };
   const auto use_all = [&] {
     for (std::size_t i = 0; i < count; ++i)

@@ -12,62 +12,62 @@ namespace {
 
 using testing::HasSubstr;
 
-struct read_so_far {
+struct parse_result {
   request_reader reader;
-  std::string left;
+  std::string unconsumed;
 };
 
 /// In pieces of so many bytes, each behind what the reader has left of those before.
-read_so_far read_in_pieces(std::string_view bytes, std::size_t piece, std::size_t head_bytes_max,
-                           std::size_t body_bytes_max) {
-  read_so_far out{request_reader{head_bytes_max, body_bytes_max}, {}};
+parse_result read_in_pieces(std::string_view bytes, std::size_t piece, std::size_t head_bytes_max,
+                            std::size_t body_bytes_max) {
+  parse_result out{request_reader{head_bytes_max, body_bytes_max}, {}};
   while (!bytes.empty() && out.reader.state() == request_reader::progress::incomplete) {
     const auto some = bytes.substr(0, piece);
     bytes.remove_prefix(some.size());
-    out.left += some;
-    out.left.erase(0, out.reader.take(out.left));
+    out.unconsumed += some;
+    out.unconsumed.erase(0, out.reader.take(out.unconsumed));
   }
-  out.left += bytes;
+  out.unconsumed += bytes;
   return out;
 }
 
-read_so_far read_all(std::string_view bytes, std::size_t head_bytes_max = 8'192,
-                     std::size_t body_bytes_max = 1'000) {
+parse_result read_all(std::string_view bytes, std::size_t head_bytes_max = 8'192,
+                      std::size_t body_bytes_max = 1'000) {
   return read_in_pieces(bytes, bytes.size(), head_bytes_max, body_bytes_max);
 }
 
-int refused_with(std::string_view bytes) {
+int error_status_of(std::string_view bytes) {
   const auto x = read_all(bytes);
   return x.reader.state() == request_reader::progress::invalid ? x.reader.status() : 0;
 }
 
-TEST(request_reader, takes_a_request_in_any_pieces) {
+TEST(request_reader, parses_arbitrarily_fragmented_input) {
   constexpr std::string_view bytes = "POST /a%20b?c=%20d HTTP/1.1\r\nHost: x\r\nX-One: 1\r\n"
                                      "Transfer-Encoding: chunked\r\n\r\n"
                                      "3\r\nabc\r\n5;more=1\r\ndefgh\r\n0\r\nX-Late: 1\r\n\r\nGET";
   for (std::size_t piece = 1; piece <= bytes.size(); ++piece) {
     auto x = read_in_pieces(bytes, piece, 8'192, 1'000);
     ASSERT_EQ(x.reader.state(), request_reader::progress::complete) << piece;
-    EXPECT_EQ(x.left, "GET");
+    EXPECT_EQ(x.unconsumed, "GET");
     EXPECT_TRUE(x.reader.keeps_alive());
-    const auto asked = x.reader.take_request();
-    EXPECT_EQ(asked.method, "POST");
-    EXPECT_EQ(asked.path, "/a b");
-    EXPECT_EQ(asked.query, "c=%20d");
-    EXPECT_EQ(asked.body, "abcdefgh");
-    EXPECT_EQ(asked.field("x-ONE"), "1");
-    EXPECT_EQ(asked.field("X-Late"), "");
+    const auto parsed = x.reader.take_request();
+    EXPECT_EQ(parsed.method, "POST");
+    EXPECT_EQ(parsed.path, "/a b");
+    EXPECT_EQ(parsed.query, "c=%20d");
+    EXPECT_EQ(parsed.body, "abcdefgh");
+    EXPECT_EQ(parsed.field("x-ONE"), "1");
+    EXPECT_EQ(parsed.field("X-Late"), "");
   }
 }
 
-TEST(request_reader, leaves_a_body_that_nobody_wants) {
+TEST(request_reader, skips_the_body_if_bodies_are_disabled) {
   const auto x = read_all("POST / HTTP/1.1\r\nContent-Length: 1000000000\r\n\r\nabc", 8'192, 0);
   EXPECT_EQ(x.reader.state(), request_reader::progress::complete);
   EXPECT_FALSE(x.reader.keeps_alive());
   EXPECT_TRUE(read_all("GET / HTTP/1.1\r\n\r\n", 8'192, 0).reader.keeps_alive());
 }
 
-TEST(request_reader, knows_what_a_client_of_1_0_wants) {
+TEST(request_reader, applies_http_1_0_defaults) {
   auto x = read_all("GET / HTTP/1.0\r\n\r\n");
   EXPECT_FALSE(x.reader.keeps_alive());
   EXPECT_FALSE(x.reader.supports_chunks());
@@ -75,13 +75,13 @@ TEST(request_reader, knows_what_a_client_of_1_0_wants) {
   EXPECT_FALSE(read_all("GET / HTTP/1.1\r\nConnection: close\r\n\r\n").reader.keeps_alive());
 }
 
-TEST(request_reader, finds_the_path_behind_a_host) {
+TEST(request_reader, accepts_absolute_request_targets) {
   EXPECT_EQ(read_all("GET http://host:80/a?b HTTP/1.1\r\n\r\n").reader.take_request().path, "/a");
   EXPECT_EQ(read_all("GET http://host HTTP/1.1\r\n\r\n").reader.take_request().path, "/");
   EXPECT_EQ(read_all("GET /a?b=http://c/d HTTP/1.1\r\n\r\n").reader.take_request().path, "/a");
 }
 
-TEST(request_reader, tells_a_client_once_that_its_body_is_wanted) {
+TEST(request_reader, asks_for_100_continue_once) {
   auto x = read_all("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
   EXPECT_TRUE(x.reader.needs_continue());
   EXPECT_FALSE(x.reader.needs_continue());
@@ -89,36 +89,36 @@ TEST(request_reader, tells_a_client_once_that_its_body_is_wanted) {
   EXPECT_EQ(x.reader.state(), request_reader::progress::complete);
 }
 
-TEST(request_reader, refuses_what_is_too_long) {
+TEST(request_reader, enforces_size_limits) {
   const auto head = [](std::size_t bytes) {
     const std::string begin = "GET / HTTP/1.1\r\nX: ";
     return begin + std::string(bytes - begin.size() - 4, 'x') + "\r\n\r\n";
   };
-  EXPECT_EQ(refused_with(head(8'192)), 0);
-  EXPECT_EQ(refused_with(head(8'193)), 431);
-  EXPECT_EQ(refused_with("GET /" + std::string(8'192, 'a')), 431);
-  EXPECT_EQ(refused_with("POST / HTTP/1.1\r\nContent-Length: 1000\r\n\r\n"), 0);
-  EXPECT_EQ(refused_with("POST / HTTP/1.1\r\nContent-Length: 1001\r\n\r\n"), 413);
+  EXPECT_EQ(error_status_of(head(8'192)), 0);
+  EXPECT_EQ(error_status_of(head(8'193)), 431);
+  EXPECT_EQ(error_status_of("GET /" + std::string(8'192, 'a')), 431);
+  EXPECT_EQ(error_status_of("POST / HTTP/1.1\r\nContent-Length: 1000\r\n\r\n"), 0);
+  EXPECT_EQ(error_status_of("POST / HTTP/1.1\r\nContent-Length: 1001\r\n\r\n"), 413);
   const std::string in_chunks = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
-  EXPECT_EQ(refused_with(in_chunks + "3E8\r\n" + std::string(1'000, 'x') + "\r\n1\r\n"), 413);
-  EXPECT_EQ(refused_with(in_chunks + "1;" + std::string(8'192, 'x')), 431);
-  EXPECT_EQ(refused_with(in_chunks + "0\r\nX: " + std::string(8'192, 'x')), 431);
-  EXPECT_EQ(refused_with(in_chunks + "0\r\n" + std::string(8'192, 'x')), 431)
+  EXPECT_EQ(error_status_of(in_chunks + "3E8\r\n" + std::string(1'000, 'x') + "\r\n1\r\n"), 413);
+  EXPECT_EQ(error_status_of(in_chunks + "1;" + std::string(8'192, 'x')), 431);
+  EXPECT_EQ(error_status_of(in_chunks + "0\r\nX: " + std::string(8'192, 'x')), 431);
+  EXPECT_EQ(error_status_of(in_chunks + "0\r\n" + std::string(8'192, 'x')), 431)
     << "no room for its end";
 }
 
-TEST(request_reader, refuses_what_others_could_read_differently) {
+TEST(request_reader, rejects_ambiguous_framing) {
   for (const auto* fields :
        {"Content-Length: 3\r\nTransfer-Encoding: chunked", "Content-Length: 3\r\nContent-Length: 4",
         "Transfer-Encoding: gzip", "Transfer-Encoding: gzip, chunked",
         "Transfer-Encoding: chunked, gzip", "Content-Length: +3", "Content-Length: 3x",
         "Content-Length : 3", "No colon"})
-    EXPECT_EQ(refused_with(std::string{"POST / HTTP/1.1\r\n"} + fields + "\r\n\r\nabc"), 400)
+    EXPECT_EQ(error_status_of(std::string{"POST / HTTP/1.1\r\n"} + fields + "\r\n\r\nabc"), 400)
       << fields;
-  EXPECT_EQ(refused_with("POST / HTTP/1.1\r\nExpect: a miracle\r\n\r\n"), 417);
+  EXPECT_EQ(error_status_of("POST / HTTP/1.1\r\nExpect: a miracle\r\n\r\n"), 417);
 }
 
-TEST(heads, have_no_lines_that_a_value_brings_with_it) {
+TEST(response_headers, prevent_header_injection) {
   const auto head = head_of({200, "text/plain\r\nX: 1", {}, {{"A", "1\r\n\r\nHTTP/1.1 200"}}},
                             body_end::by_length, 0, true);
   EXPECT_THAT(head, HasSubstr("\r\nContent-Type: text/plain  X: 1\r\n"));
@@ -131,7 +131,7 @@ TEST(chunks, have_their_size_in_front) {
   EXPECT_EQ(chunk_of(std::string(4'096, 'x')).substr(0, 6), "1000\r\n");
 }
 
-TEST(percent_decoded, leaves_what_only_looks_like_it) {
+TEST(percent_decoded, keeps_malformed_escapes) {
   EXPECT_EQ(percent_decoded("%41%zz%4%"), "A%zz%4%");
   EXPECT_EQ(percent_decoded("%2e%2E/"), "../");
 }

@@ -16,7 +16,7 @@ namespace quorate::web {
 
 namespace {
 
-constexpr std::chrono::seconds patience{10};
+constexpr std::chrono::seconds read_timeout{10};
 
 std::string lower(std::string x) {
   std::transform(x.begin(), x.end(), x.begin(),
@@ -28,10 +28,11 @@ std::map<std::string, std::string> fields_of(std::string_view head) {
   std::map<std::string, std::string> out;
   for (auto line = head.find("\r\n"); line != std::string_view::npos;) {
     const auto next = head.find("\r\n", line + 2);
-    const auto one = head.substr(line + 2, next == std::string_view::npos ? next : next - line - 2);
-    const auto colon = one.find(": ");
+    const auto header = head.substr(line + 2,
+                                    next == std::string_view::npos ? next : next - line - 2);
+    const auto colon = header.find(": ");
     if (colon != std::string_view::npos)
-      out[lower(std::string{one.substr(0, colon)})] = one.substr(colon + 2);
+      out[lower(std::string{header.substr(0, colon)})] = header.substr(colon + 2);
     line = next;
   }
   return out;
@@ -41,14 +42,14 @@ std::map<std::string, std::string> fields_of(std::string_view head) {
 
 http_client::http_client(const std::string& address) {
   const auto colon = address.rfind(':');
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address.c_str() + colon + 1)));
-  inet_pton(AF_INET, address.substr(0, colon).c_str(), &to.sin_addr);
+  sockaddr_in target{};
+  target.sin_family = AF_INET;
+  target.sin_port = htons(static_cast<std::uint16_t>(std::atoi(address.c_str() + colon + 1)));
+  inet_pton(AF_INET, address.substr(0, colon).c_str(), &target.sin_addr);
   socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int yes = 1; // Else a second packet waits for 40 ms, until the first is acknowledged.
   static_cast<void>(::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes));
-  if (::connect(socket_, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0)
+  if (::connect(socket_, reinterpret_cast<const sockaddr*>(&target), sizeof target) != 0)
     ::close(std::exchange(socket_, -1));
 }
 
@@ -57,7 +58,7 @@ http_client::~http_client() {
     ::close(socket_);
 }
 
-void http_client::say(std::string_view bytes) const {
+void http_client::send(std::string_view bytes) const {
   while (!bytes.empty()) {
     const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR)
@@ -68,93 +69,93 @@ void http_client::say(std::string_view bytes) const {
   }
 }
 
-void http_client::say_what_goes(std::string_view bytes) const {
+void http_client::send_nonblocking(std::string_view bytes) const {
   // Whether any of it goes is the other end's business.
   static_cast<void>(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
 }
 
-void http_client::end_saying() const {
+void http_client::shutdown_output() const {
   ::shutdown(socket_, SHUT_WR);
 }
 
-bool http_client::read_more(std::chrono::milliseconds within) {
-  pollfd what{socket_, POLLIN, 0};
-  if (ended_ || ::poll(&what, 1, static_cast<int>(within.count())) <= 0)
+bool http_client::read_more(std::chrono::milliseconds timeout) {
+  pollfd readable{socket_, POLLIN, 0};
+  if (is_eof_ || ::poll(&readable, 1, static_cast<int>(timeout.count())) <= 0)
     return false;
   std::array<char, 65'536> piece{};
   const auto got = ::recv(socket_, piece.data(), piece.size(), 0);
-  ended_ = got <= 0;
-  came_.append(piece.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-  return !ended_;
+  is_eof_ = got <= 0;
+  received_.append(piece.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  return !is_eof_;
 }
 
-std::string http_client::hear_some(std::size_t at_most, std::chrono::milliseconds within) {
-  if (came_.empty())
-    read_more(within);
-  auto out = came_.substr(0, at_most);
-  came_.erase(0, out.size());
+std::string http_client::read_some(std::size_t bytes_max, std::chrono::milliseconds timeout) {
+  if (received_.empty())
+    read_more(timeout);
+  auto out = received_.substr(0, bytes_max);
+  received_.erase(0, out.size());
   return out;
 }
 
-bool http_client::is_closed(std::chrono::milliseconds within) {
-  const auto until = std::chrono::steady_clock::now() + within;
-  while (!ended_) {
+bool http_client::is_closed(std::chrono::milliseconds timeout) {
+  const auto until = std::chrono::steady_clock::now() + timeout;
+  while (!is_eof_) {
     const auto left = until - std::chrono::steady_clock::now();
     if (left <= left.zero() || !read_more(std::chrono::ceil<std::chrono::milliseconds>(left)))
       break;
-    came_.clear();
+    received_.clear();
   }
-  return ended_;
+  return is_eof_;
 }
 
-bool http_client::read_chunks(std::string& to) {
+bool http_client::read_chunks(std::string& body) {
   for (;;) {
-    auto line = came_.find("\r\n");
+    auto line = received_.find("\r\n");
     while (line == std::string::npos) {
-      if (!read_more(patience))
+      if (!read_more(read_timeout))
         return false;
-      line = came_.find("\r\n");
+      line = received_.find("\r\n");
     }
-    const auto size = std::strtoul(came_.c_str(), nullptr, 16);
-    while (came_.size() < line + size + 4)
-      if (!read_more(patience))
+    const auto size = std::strtoul(received_.c_str(), nullptr, 16);
+    while (received_.size() < line + size + 4)
+      if (!read_more(read_timeout))
         return false;
-    to += came_.substr(line + 2, size);
-    came_.erase(0, line + size + 4);
+    body += received_.substr(line + 2, size);
+    received_.erase(0, line + size + 4);
     if (size == 0)
       return true;
   }
 }
 
-std::optional<heard> http_client::hear(bool to_head) {
+std::optional<http_response> http_client::read_response(bool is_head) {
   std::size_t end = 0;
-  while ((end = came_.find("\r\n\r\n")) == std::string::npos)
-    if (!read_more(patience))
+  while ((end = received_.find("\r\n\r\n")) == std::string::npos)
+    if (!read_more(read_timeout))
       return std::nullopt;
-  heard out;
-  out.status = std::atoi(came_.c_str() + std::string_view{"HTTP/1.1 "}.size());
-  out.fields = fields_of(std::string_view{came_}.substr(0, end));
-  came_.erase(0, end + 4);
-  if (to_head || out.status < 200 || out.status == 204)
+  http_response out;
+  out.status = std::atoi(received_.c_str() + std::string_view{"HTTP/1.1 "}.size());
+  out.fields = fields_of(std::string_view{received_}.substr(0, end));
+  received_.erase(0, end + 4);
+  if (is_head || out.status < 200 || out.status == 204)
     return out;
   if (out.field("transfer-encoding") == "chunked")
     return read_chunks(out.body) ? std::optional{out} : std::nullopt;
   if (out.fields.count("content-length") == 0) {
-    while (read_more(patience))
+    while (read_more(read_timeout))
       continue;
-    out.body = std::exchange(came_, {});
+    out.body = std::exchange(received_, {});
     return out;
   }
   const auto size = std::strtoul(out.field("content-length").c_str(), nullptr, 10);
-  while (came_.size() < size)
-    if (!read_more(patience))
+  while (received_.size() < size)
+    if (!read_more(read_timeout))
       return std::nullopt;
-  out.body = came_.substr(0, size);
-  came_.erase(0, size);
+  out.body = received_.substr(0, size);
+  received_.erase(0, size);
   return out;
 }
 
-std::optional<heard> http_client::ask(
+std::optional<http_response> http_client::send_request(
   const std::string& method, const std::string& path, const std::string& body,
   const std::vector<std::pair<std::string, std::string>>& fields) {
   auto head = method + ' ' + path + " HTTP/1.1\r\nHost: test\r\n";
@@ -162,12 +163,12 @@ std::optional<heard> http_client::ask(
     head.append(name).append(": ").append(value).append("\r\n");
   if (!body.empty())
     head += "Content-Length: " + std::to_string(body.size()) + "\r\n";
-  say(head + "\r\n");
-  say(body); // In a packet of its own, as many clients send it.
-  return hear(method == "HEAD");
+  send(head + "\r\n");
+  send(body); // In a packet of its own, as many clients send it.
+  return read_response(method == "HEAD");
 }
 
-std::optional<heard> get(const std::string& address, const std::string& path) {
+std::optional<http_response> get(const std::string& address, const std::string& path) {
   http_client client{address};
   return client.is_connected() ? client.get(path) : std::nullopt;
 }

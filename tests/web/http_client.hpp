@@ -12,7 +12,7 @@
 
 namespace quorate::web {
 
-struct heard {
+struct http_response {
   int status = 0;
   std::string body;
   std::map<std::string, std::string> fields; ///< By lower-case names.
@@ -30,7 +30,7 @@ public:
   explicit http_client(const std::string& address);
   http_client(http_client&& from) noexcept
     : socket_(std::exchange(from.socket_, -1)),
-      came_(std::move(from.came_)) {
+      received_(std::move(from.received_)) {
     // nop
   }
   http_client& operator=(http_client&&) = delete;
@@ -40,38 +40,38 @@ public:
     return socket_ >= 0;
   }
 
-  void say(std::string_view bytes) const;
+  void send(std::string_view bytes) const;
   /// Says as much as the other end takes at the moment.
-  void say_what_goes(std::string_view bytes) const;
+  void send_nonblocking(std::string_view bytes) const;
   /// Sends nothing more.
-  void end_saying() const;
+  void shutdown_output() const;
 
   /// The next answer, as a whole; none if the connection ends before, or after ten seconds. `HEAD`
   /// has no body, whatever its head says.
-  std::optional<heard> hear(bool to_head = false);
+  std::optional<http_response> read_response(bool is_head = false);
   /// As far as it has come: what there is within that time, up to so many bytes.
-  std::string hear_some(std::size_t at_most = 65'536,
-                        std::chrono::milliseconds within = std::chrono::seconds{10});
+  std::string read_some(std::size_t bytes_max = 65'536,
+                        std::chrono::milliseconds timeout = std::chrono::seconds{10});
   /// Whether the other end closes within that time; what it says before is skipped.
-  bool is_closed(std::chrono::milliseconds within = std::chrono::seconds{10});
+  bool is_closed(std::chrono::milliseconds timeout = std::chrono::seconds{10});
 
-  std::optional<heard> ask(const std::string& method, const std::string& path,
-                           const std::string& body = {},
-                           const std::vector<std::pair<std::string, std::string>>& fields = {});
-  std::optional<heard> get(const std::string& path) {
-    return ask("GET", path);
+  std::optional<http_response> send_request(
+    const std::string& method, const std::string& path, const std::string& body = {},
+    const std::vector<std::pair<std::string, std::string>>& fields = {});
+  std::optional<http_response> get(const std::string& path) {
+    return send_request("GET", path);
   }
 
 private:
-  bool read_more(std::chrono::milliseconds within);
-  bool read_chunks(std::string& to);
+  bool read_more(std::chrono::milliseconds timeout);
+  bool read_chunks(std::string& body);
 
   int socket_ = -1;
-  std::string came_;
-  bool ended_ = false;
+  std::string received_;
+  bool is_eof_ = false;
 };
 
 /// Of a connection of its own.
-std::optional<heard> get(const std::string& address, const std::string& path);
+std::optional<http_response> get(const std::string& address, const std::string& path);
 
 } // namespace quorate::web

@@ -18,69 +18,69 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Streams at `/stream`, requests that wait at `/lock`; all others are answered at once.
-class a_port_with_sixteen_places : public ::testing::Test {
+class port_with_sixteen_slots : public ::testing::Test {
 protected:
-  a_port_with_sixteen_places() : server_(started(options())) {
+  port_with_sixteen_slots() : server_(start_test_server(options())) {
     // nop
   }
-  ~a_port_with_sixteen_places() override {
+  ~port_with_sixteen_slots() override {
     server_.stop();
   }
 
   server_options options() {
     server_options out;
     out.limits.connections_max = 16;
-    out.on_request = [this](const exchange_ptr& x) {
-      const auto& path = x->request().path;
-      if (path == "/lock" && !x->try_keep_open())
-        return x->answer({409, "text/plain", ""});
+    out.on_request = [this](const exchange_ptr& incoming) {
+      const auto& path = incoming->request().path;
+      if (path == "/lock" && !incoming->try_keep_open())
+        return incoming->answer({409, "text/plain", ""});
       if (path != "/lock" && path != "/stream")
-        return x->answer({});
+        return incoming->answer({});
       if (path == "/stream")
-        x->begin({200, "text/plain", "begun"});
-      x->on_disconnect([this] { ++gone_; });
+        incoming->begin({200, "text/plain", "begun"});
+      incoming->on_disconnect([this] { ++disconnects_; });
       const std::lock_guard guard{mutex_};
-      kept_.push_back(x);
+      open_exchanges_.push_back(incoming);
     };
     return out;
   }
 
-  std::string ask_to_stay(const std::string& path) {
+  std::string start_long_request(const std::string& path) {
     auto& x = clients_.emplace_back(server_.address());
-    x.say("GET " + path + " HTTP/1.1\r\n\r\n");
-    return x.hear_some(12, path == "/lock" ? milliseconds{50} : milliseconds{10'000});
+    x.send("GET " + path + " HTTP/1.1\r\n\r\n");
+    return x.read_some(12, path == "/lock" ? milliseconds{50} : milliseconds{10'000});
   }
 
   std::mutex mutex_;
-  std::vector<exchange_ptr> kept_;
-  std::atomic<int> gone_{0};
+  std::vector<exchange_ptr> open_exchanges_;
+  std::atomic<int> disconnects_{0};
   std::list<http_client> clients_;
   server server_;
 };
 
-TEST_F(a_port_with_sixteen_places, leaves_some_to_short_requests) {
+TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_streams) {
   for (int i = 0; i < 14; ++i)
-    EXPECT_EQ(ask_to_stay("/stream"), "HTTP/1.1 200") << i;
+    EXPECT_EQ(start_long_request("/stream"), "HTTP/1.1 200") << i;
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(ask_to_stay("/stream"), "HTTP/1.1 503") << i;
-    const auto answer = get(server_.address(), "/");
-    ASSERT_TRUE(answer);
-    EXPECT_EQ(answer->status, 200);
+    EXPECT_EQ(start_long_request("/stream"), "HTTP/1.1 503") << i;
+    const auto reply = get(server_.address(), "/");
+    ASSERT_TRUE(reply);
+    EXPECT_EQ(reply->status, 200);
   }
-  EXPECT_TRUE(soon([&] { return gone_ == 5; })) << "whoever is at work for them hears of it";
+  EXPECT_TRUE(soon([&] { return disconnects_ == 5; })) << "whoever is at work for them hears of it";
   clients_.pop_front();
-  EXPECT_TRUE(soon([&] { return gone_ == 6; }));
+  EXPECT_TRUE(soon([&] { return disconnects_ == 6; }));
   {
     const std::lock_guard guard{mutex_};
-    kept_.erase(kept_.begin()); // As whoever is at work for it does then.
+    open_exchanges_.erase(open_exchanges_.begin()); // As whoever is at work for it does then.
   }
-  EXPECT_TRUE(soon([&] { return ask_to_stay("/stream") == "HTTP/1.1 200"; }));
+  EXPECT_TRUE(soon([&] { return start_long_request("/stream") == "HTTP/1.1 200"; }));
 }
 
-TEST_F(a_port_with_sixteen_places, leaves_some_when_its_clients_wait_for_locks) {
+TEST_F(port_with_sixteen_slots, reserves_slots_for_short_requests_despite_lock_waits) {
   for (int i = 0; i < 14; ++i)
-    EXPECT_EQ(ask_to_stay("/lock"), "") << i;
-  EXPECT_EQ(ask_to_stay("/lock"), "HTTP/1.1 409");
+    EXPECT_EQ(start_long_request("/lock"), "") << i;
+  EXPECT_EQ(start_long_request("/lock"), "HTTP/1.1 409");
   EXPECT_TRUE(get(server_.address(), "/"));
 }
 

@@ -14,14 +14,14 @@ namespace {
 using std::chrono::milliseconds;
 
 void expect_served(const server& x) {
-  const auto answer = get(x.address(), "/");
-  EXPECT_TRUE(answer && answer->status == 200);
+  const auto reply = get(x.address(), "/");
+  EXPECT_TRUE(reply && reply->status == 200);
 }
 
 /// More than the buffers of a connection take.
 constexpr std::size_t large_bytes = 16U << 20;
 
-server_options large_answers() {
+server_options with_large_responses() {
   server_options out;
   out.on_request = [](const exchange_ptr& x) {
     x->answer(
@@ -30,25 +30,25 @@ server_options large_answers() {
   return out;
 }
 
-TEST(silent_web_clients, are_closed_in_time) {
+TEST(idle_web_clients, hit_the_request_timeout) {
   server_limits limits;
   limits.request_timeout = milliseconds{50};
-  const auto server = limited(limits);
+  const auto server = start_with_limits(limits);
   http_client silent{server.address()};
   EXPECT_TRUE(silent.is_closed());
   http_client slow{server.address()};
   for (int i = 0; i < 200 && !slow.is_closed(milliseconds{5}); ++i)
-    slow.say_what_goes("G");
+    slow.send_nonblocking("G");
   EXPECT_TRUE(slow.is_closed());
   EXPECT_EQ(server.counts().timed_out, 2u);
   expect_served(server);
 }
 
-TEST(silent_web_clients, may_rest_between_requests_for_a_while) {
+TEST(idle_web_clients, stay_connected_until_the_idle_timeout) {
   server_limits limits;
   limits.request_timeout = milliseconds{20};
   limits.idle_timeout = milliseconds{200};
-  const auto server = limited(limits);
+  const auto server = start_with_limits(limits);
   http_client client{server.address()};
   EXPECT_TRUE(client.get("/"));
   std::this_thread::sleep_for(milliseconds{60});
@@ -57,7 +57,7 @@ TEST(silent_web_clients, may_rest_between_requests_for_a_while) {
   EXPECT_EQ(server.counts().timed_out, 0u);
 }
 
-TEST(silent_web_clients, give_way_and_those_that_are_served_stay) {
+TEST(idle_web_clients, are_evicted_before_active_clients) {
   server_limits limits;
   limits.connections_max = 4;
   exchange_ptr kept;
@@ -69,9 +69,9 @@ TEST(silent_web_clients, give_way_and_those_that_are_served_stay) {
     else
       x->answer({});
   };
-  const auto server = started(std::move(options));
+  const auto server = start_test_server(std::move(options));
   http_client served{server.address()};
-  served.say("GET /wait HTTP/1.1\r\n\r\n");
+  served.send("GET /wait HTTP/1.1\r\n\r\n");
   http_client resting{server.address()};
   EXPECT_TRUE(resting.get("/"));
   std::vector<http_client> silent;
@@ -82,33 +82,33 @@ TEST(silent_web_clients, give_way_and_those_that_are_served_stay) {
   EXPECT_TRUE(resting.is_closed());
   EXPECT_GE(server.counts().crowded_out, 18u);
   kept->answer({200, "text/plain", "at last"});
-  EXPECT_EQ(served.hear()->body, "at last");
+  EXPECT_EQ(served.read_response()->body, "at last");
 }
 
-TEST(deaf_web_clients, are_closed_in_time) {
-  auto options = large_answers();
+TEST(slow_web_readers, hit_the_write_timeout) {
+  auto options = with_large_responses();
   options.limits.write_timeout = milliseconds{100};
-  const auto server = started(std::move(options));
-  http_client deaf{server.address()};
-  deaf.say("GET /large HTTP/1.1\r\n\r\n");
+  const auto server = start_test_server(std::move(options));
+  http_client non_reader{server.address()};
+  non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(soon([&] { return server.counts().timed_out == 1; }));
   expect_served(server);
 }
 
-TEST(deaf_web_clients, get_more_time_by_taking_a_little) {
-  auto options = large_answers();
+TEST(slow_web_readers, restart_the_write_timeout_by_reading) {
+  auto options = with_large_responses();
   options.limits.write_timeout = milliseconds{300};
-  const auto server = started(std::move(options));
+  const auto server = start_test_server(std::move(options));
   http_client slow{server.address()};
-  slow.say("GET /large HTTP/1.1\r\n\r\n");
+  slow.send("GET /large HTTP/1.1\r\n\r\n");
   std::size_t got = 0;
   const auto from = std::chrono::steady_clock::now();
   while (std::chrono::steady_clock::now() - from < milliseconds{900}) {
-    got += slow.hear_some(1U << 20).size();
+    got += slow.read_some(1U << 20).size();
     std::this_thread::sleep_for(milliseconds{5});
   }
   while (got <= large_bytes) {
-    const auto some = slow.hear_some(1U << 20).size();
+    const auto some = slow.read_some(1U << 20).size();
     if (some == 0)
       break;
     got += some;
@@ -117,23 +117,23 @@ TEST(deaf_web_clients, get_more_time_by_taking_a_little) {
   EXPECT_EQ(server.counts().timed_out, 0u);
 }
 
-TEST(deaf_web_clients, are_asked_for_no_second_answer) {
-  std::atomic<int> asked{0};
-  auto options = large_answers();
-  options.on_request = [&, answer = options.on_request](const exchange_ptr& x) {
-    ++asked;
-    answer(x);
+TEST(slow_web_readers, get_one_pipelined_response_at_a_time) {
+  std::atomic<int> request_count{0};
+  auto options = with_large_responses();
+  options.on_request = [&, reply = options.on_request](const exchange_ptr& x) {
+    ++request_count;
+    reply(x);
   };
-  const auto server = started(std::move(options));
-  http_client deaf{server.address()};
+  const auto server = start_test_server(std::move(options));
+  http_client non_reader{server.address()};
   for (int i = 0; i < 100; ++i)
-    deaf.say("GET /large HTTP/1.1\r\n\r\n");
+    non_reader.send("GET /large HTTP/1.1\r\n\r\n");
   expect_served(server);
   std::this_thread::sleep_for(milliseconds{50});
-  EXPECT_EQ(asked, 2); // One of them was another client's.
+  EXPECT_EQ(request_count, 2); // One of them was another client's.
 }
 
-TEST(deaf_web_clients, put_off_the_next_piece) {
+TEST(slow_web_readers, apply_backpressure_to_streams) {
   std::atomic<int> taken{0};
   exchange_ptr kept;
   std::function<void()> more;
@@ -155,47 +155,47 @@ TEST(deaf_web_clients, put_off_the_next_piece) {
     };
     more();
   };
-  auto server = started(std::move(options));
-  http_client deaf{server.address()};
-  deaf.say("GET / HTTP/1.1\r\n\r\n");
+  auto server = start_test_server(std::move(options));
+  http_client non_reader{server.address()};
+  non_reader.send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_TRUE(soon([&] { return gone.load(); }));
   EXPECT_LT(taken, 16);
   EXPECT_EQ(server.counts().timed_out, 1u);
   server.stop();
 }
 
-TEST(greedy_web_clients, are_read_no_further_while_they_are_served) {
+TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
   exchange_ptr kept;
-  std::atomic<bool> asked{false};
+  std::atomic<bool> is_requested{false};
   server_options options;
   options.on_request = [&](const exchange_ptr& x) {
     kept = x;
-    asked = true;
+    is_requested = true;
   };
-  auto server = started(std::move(options));
+  auto server = start_test_server(std::move(options));
   http_client greedy{server.address()};
-  greedy.say("GET / HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(soon([&] { return asked.load(); }));
+  greedy.send("GET / HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(soon([&] { return is_requested.load(); }));
   // All of it fits into the system's buffers, or it doesn't: the server takes little.
   for (int i = 0; i < 1'000; ++i)
-    greedy.say_what_goes(std::string(65'536, 'x'));
+    greedy.send_nonblocking(std::string(65'536, 'x'));
   kept->answer({200, "text/plain", "enough"});
-  EXPECT_EQ(greedy.hear()->body, "enough");
-  EXPECT_EQ(greedy.hear()->status, 431);
+  EXPECT_EQ(greedy.read_response()->body, "enough");
+  EXPECT_EQ(greedy.read_response()->status, 431);
   server.stop();
 }
 
-TEST(web_clients_that_go, take_nothing_with_them) {
-  const auto server = started(large_answers());
+TEST(disconnecting_web_clients, do_not_affect_the_server) {
+  const auto server = start_test_server(with_large_responses());
   for (int i = 0; i < 12; ++i) { // Each second answer is a large one that nobody takes.
     const http_client gone{server.address()};
-    gone.say(i % 2 == 0 ? "GET /large HTTP/1.1\r\n\r\n" : "GET /lar");
+    gone.send(i % 2 == 0 ? "GET /large HTTP/1.1\r\n\r\n" : "GET /lar");
   }
   expect_served(server);
 }
 
-TEST(what_is_no_web_request, is_answered_as_such) {
-  const auto server = started();
+TEST(malformed_web_requests, get_status_400) {
+  const auto server = start_test_server();
   const std::string wrong[] = {"\r\n\r\n",
                                "hello\r\n\r\n",
                                "GET /\r\n\r\n",
@@ -205,10 +205,10 @@ TEST(what_is_no_web_request, is_answered_as_such) {
                                std::string{"\x16\x03\x01\x02\x01\x01"}};
   for (const auto& bytes : wrong) {
     http_client client{server.address()};
-    client.say(bytes);
-    const auto answer = client.hear();
-    ASSERT_TRUE(answer) << bytes;
-    EXPECT_EQ(answer->status, 400) << bytes;
+    client.send(bytes);
+    const auto reply = client.read_response();
+    ASSERT_TRUE(reply) << bytes;
+    EXPECT_EQ(reply->status, 400) << bytes;
     EXPECT_TRUE(client.is_closed());
   }
   expect_served(server);

@@ -31,35 +31,35 @@ public:
     : client_(address),
       session_(credentials_of(files, std::move(protocols)), tls::side::dialer) {
     session_.start();
-    while (!session_.established() && go_on())
+    while (!session_.established() && exchange_records())
       continue;
-    client_.say(session_.take_output()); // Its last word of the handshake.
+    client_.send(session_.take_output()); // Its last word of the handshake.
   }
 
-  void say(std::string_view plain) {
+  void send(std::string_view plain) {
     EXPECT_TRUE(session_.write(plain));
-    client_.say(session_.take_output());
+    client_.send(session_.take_output());
   }
 
   /// What comes until it is as long as that, or nothing more does.
-  std::string hear(std::size_t bytes) {
+  std::string read(std::size_t bytes) {
     std::string out;
     while (out.size() < bytes) {
       const auto got = session_.read(out, bytes - out.size());
-      if (!got || (*got == 0 && !go_on()))
+      if (!got || (*got == 0 && !exchange_records()))
         break;
     }
     return out;
   }
 
   /// Up to the end of this text.
-  std::string hear_until(std::string_view end) {
+  std::string read_until(std::string_view end) {
     std::string out;
     while (out.find(end) == std::string::npos) {
-      const auto one = hear(1);
-      if (one.empty())
+      const auto byte = read(1);
+      if (byte.empty())
         break;
-      out += one;
+      out += byte;
     }
     return out;
   }
@@ -68,7 +68,7 @@ public:
     return session_.established() ? std::string{session_.protocol()} : "none";
   }
   bool is_closed() {
-    hear(1);
+    read(1);
     return session_.closed_by_peer();
   }
 
@@ -82,9 +82,9 @@ private:
     return made ? std::move(*made) : nullptr;
   }
 
-  bool go_on() {
-    client_.say(session_.take_output());
-    const auto came = client_.hear_some();
+  bool exchange_records() {
+    client_.send(session_.take_output());
+    const auto came = client_.read_some();
     return !came.empty() && session_.received(came);
   }
 
@@ -110,45 +110,45 @@ struct secure_port {
 
 constexpr std::string_view hello = "GET / HTTP/1.1\r\n\r\n";
 
-TEST(secure_web_server, knows_who_asks) {
+TEST(secure_web_server, identifies_clients_by_certificate) {
   const secure_port port;
-  const auto server = started(port.options());
+  const auto server = start_test_server(port.options());
   for (const auto role : {certificate_role::client, certificate_role::operator_}) {
     secure_client client{server.address(), port.files.make(role, "ann"), {"http/1.1"}};
     for (int i = 0; i < 3; ++i) {
-      client.say(hello);
-      EXPECT_THAT(client.hear_until(" ann ."), HasSubstr(std::string{to_string(role)} + " ann ."));
+      client.send(hello);
+      EXPECT_THAT(client.read_until(" ann ."), HasSubstr(std::string{to_string(role)} + " ann ."));
     }
   }
 }
 
 TEST(secure_web_server, passes_long_bodies_in_both_directions) {
   const secure_port port;
-  const auto server = started(port.options());
+  const auto server = start_test_server(port.options());
   secure_client client{
     server.address(), port.files.make(certificate_role::client, "ann"), {"http/1.1"}};
   const std::string body(900'000, 'x');
-  client.say("POST / HTTP/1.1\r\nContent-Length: 900000\r\n\r\n");
-  client.say(body);
-  EXPECT_THAT(client.hear_until("ann "), StartsWith("HTTP/1.1 200 "));
-  EXPECT_EQ(client.hear(body.size() + 1), body + '.');
+  client.send("POST / HTTP/1.1\r\nContent-Length: 900000\r\n\r\n");
+  client.send(body);
+  EXPECT_THAT(client.read_until("ann "), StartsWith("HTTP/1.1 200 "));
+  EXPECT_EQ(client.read(body.size() + 1), body + '.');
 }
 
-TEST(secure_web_server, says_when_it_closes) {
+TEST(secure_web_server, sends_close_notify) {
   const secure_port port;
-  const auto server = started(port.options());
+  const auto server = start_test_server(port.options());
   secure_client client{
     server.address(), port.files.make(certificate_role::client, "ann"), {"http/1.1"}};
-  client.say("GET / HTTP/1.1\r\nConnection: close\r\n\r\n");
-  client.hear_until("ann .");
+  client.send("GET / HTTP/1.1\r\nConnection: close\r\n\r\n");
+  client.read_until("ann .");
   EXPECT_TRUE(client.is_closed());
 }
 
-TEST(secure_web_server, chooses_http_1_1_for_whoever_speaks_it) {
+TEST(secure_web_server, prefers_http_1_1_in_alpn) {
   const secure_port port;
   auto options = port.options();
-  options.accept_http2 = echoing;
-  const auto server = started(std::move(options));
+  options.accept_http2 = make_echo;
+  const auto server = start_test_server(std::move(options));
   const auto files = port.files.make(certificate_role::client, "ann");
   const auto chosen = [&](std::vector<std::string> offered) {
     return secure_client{server.address(), files, std::move(offered)}.protocol();
@@ -159,40 +159,40 @@ TEST(secure_web_server, chooses_http_1_1_for_whoever_speaks_it) {
   EXPECT_EQ(chosen({"quorate/1"}), "none");
 }
 
-TEST(secure_web_server, refuses_whom_it_does_not_know) {
+TEST(secure_web_server, rejects_plaintext_and_foreign_certificates) {
   const secure_port port;
-  const auto server = started(port.options());
+  const auto server = start_test_server(port.options());
   const network::certificate_files elsewhere{"elsewhere"};
   // With the right authority, so that only the server can refuse.
   auto files = elsewhere.make(certificate_role::operator_, "eve");
   http_client plain{server.address()};
-  const auto answer = plain.get("/");
-  ASSERT_TRUE(answer);
-  EXPECT_EQ(answer->status, 400);
-  EXPECT_THAT(answer->body, HasSubstr("TLS"));
+  const auto reply = plain.get("/");
+  ASSERT_TRUE(reply);
+  EXPECT_EQ(reply->status, 400);
+  EXPECT_THAT(reply->body, HasSubstr("TLS"));
   secure_client stranger{server.address(), files, {"http/1.1"}};
   EXPECT_EQ(stranger.protocol(), "none");
 }
 
-TEST(http_2_behind_tls, is_plain_for_whoever_speaks_it) {
+TEST(http_2_over_tls, is_handed_off_decrypted) {
   const secure_port port;
   auto options = port.options();
-  std::promise<std::string> who;
-  options.accept_http2 = [&](server_context& of, http2_handoff&& from) {
+  std::promise<std::string> identity;
+  options.accept_http2 = [&](server_context& context, http2_handoff&& from) {
     const auto& there = from.channel.secure()->peer();
-    who.set_value(std::string{to_string(there.role)} + ' ' + there.name);
-    return echoing(of, std::move(from));
+    identity.set_value(std::string{to_string(there.role)} + ' ' + there.name);
+    return make_echo(context, std::move(from));
   };
-  const auto server = started(std::move(options));
+  const auto server = start_test_server(std::move(options));
   secure_client client{
     server.address(), port.files.make(certificate_role::operator_, "ops"), {"h2"}};
-  client.say("PRI * HTTP/2.0");
-  EXPECT_EQ(who.get_future().get(), "operator ops");
-  EXPECT_EQ(client.hear(14), "PRI * HTTP/2.0");
+  client.send("PRI * HTTP/2.0");
+  EXPECT_EQ(identity.get_future().get(), "operator ops");
+  EXPECT_EQ(client.read(14), "PRI * HTTP/2.0");
   for (int i = 0; i < 50; ++i) {
     const std::string some(20'000, static_cast<char>('a' + i % 26));
-    client.say(some);
-    EXPECT_EQ(client.hear(some.size()), some);
+    client.send(some);
+    EXPECT_EQ(client.read(some.size()), some);
   }
 }
 

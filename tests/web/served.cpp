@@ -6,23 +6,23 @@
 
 namespace quorate::web {
 
-server started(server_options options) {
+server start_test_server(server_options options) {
   if (options.listen.empty())
     options.listen = "127.0.0.1:0";
   if (!options.on_request)
     options.on_request = [](const exchange_ptr& x) {
-      const auto& asked = x->request();
-      x->answer({200, "text/plain", asked.method + ' ' + asked.path + ' ' + asked.body});
+      const auto& received = x->request();
+      x->answer({200, "text/plain", received.method + ' ' + received.path + ' ' + received.body});
     };
   auto out = server::start(std::move(options));
   EXPECT_TRUE(out) << (out ? "" : to_string(out.error()));
   return std::move(out).value();
 }
 
-server limited(const server_limits& limits) {
+server start_with_limits(const server_limits& limits) {
   server_options options;
   options.limits = limits;
-  return started(std::move(options));
+  return start_test_server(std::move(options));
 }
 
 server_options with_bodies() {

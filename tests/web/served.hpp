@@ -12,10 +12,10 @@ namespace quorate::web {
 
 /// On a free port of this machine. Without `asked`, it answers with what it was asked:
 /// `METHOD PATH BODY`.
-server started(server_options options = {});
+server start_test_server(server_options options = {});
 
 /// With these limits.
-server limited(const server_limits& limits);
+server start_with_limits(const server_limits& limits);
 
 /// A server with bodies of up to a megabyte.
 server_options with_bodies();

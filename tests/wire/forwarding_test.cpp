@@ -16,11 +16,11 @@ enclosed_request a_read() {
   return enclose(kv::request{kv::read_request{"key", kv::consistency::linearizable}});
 }
 
-enclosed_request a_change() {
+enclosed_request a_membership_change() {
   return enclose(membership::reconfigure_request{});
 }
 
-enclosed_request a_copy() {
+enclosed_request a_backup_request() {
   return enclose(kv::store_request{kv::image_request{kv::image_id{7}, "", 0}});
 }
 
@@ -34,36 +34,37 @@ errc refusal_in(connection& x) {
   return got.empty() ? errc::none : std::get<call_refused>(got[0]).why.code;
 }
 
-errc asked_to_forward(peer_role role, enclosed_request what) {
+errc send_forward_request(peer_role role, enclosed_request request) {
   auto x = greeted(role);
-  EXPECT_TRUE(x.dialer.send(call<forward_request>{call_id{5}, {"c:7400", std::move(what)}}));
+  EXPECT_TRUE(x.dialer.send(call<forward_request>{call_id{5}, {"c:7400", std::move(request)}}));
   return refusal_in(x);
 }
 
-errc forwarded(peer_role role, enclosed_request what) {
+errc send_forwarded_request(peer_role role, enclosed_request request) {
   auto x = greeted(peer_role::node);
-  EXPECT_TRUE(x.dialer.send(call<forwarded_request>{call_id{5}, {role, "web", std::move(what)}}));
+  EXPECT_TRUE(
+    x.dialer.send(call<forwarded_request>{call_id{5}, {role, "web", std::move(request)}}));
   return refusal_in(x);
 }
 
-TEST(a_forwarded_request, is_taken_as_if_its_caller_had_connected) {
+TEST(a_forwarded_request, is_handled_like_a_direct_request) {
   auto x = greeted(peer_role::node);
   ASSERT_TRUE(
     x.dialer.send(call<forwarded_request>{call_id{5}, {peer_role::client, "web", a_read()}}));
   x.settle();
   const auto got = x.answerer.take_messages();
   ASSERT_EQ(got.size(), 1U);
-  const auto& asked = std::get<call<kv::request>>(got[0]);
-  EXPECT_EQ(asked.id, call_id{5}) << "that of this connection, not the caller's";
-  EXPECT_EQ(std::get<kv::read_request>(asked.content).key, "key");
+  const auto& request = std::get<call<kv::request>>(got[0]);
+  EXPECT_EQ(request.id, call_id{5}) << "that of this connection, not the caller's";
+  EXPECT_EQ(std::get<kv::read_request>(request.content).key, "key");
 }
 
-TEST(a_forwarded_request, is_judged_by_the_role_of_its_caller) {
-  EXPECT_EQ(forwarded(peer_role::client, a_read()), errc::none);
-  EXPECT_EQ(forwarded(peer_role::client, a_change()), errc::not_authorised);
-  EXPECT_EQ(forwarded(peer_role::client, a_copy()), errc::not_authorised);
-  EXPECT_EQ(forwarded(peer_role::operator_, a_change()), errc::none);
-  EXPECT_EQ(forwarded(peer_role::operator_, a_copy()), errc::none);
+TEST(a_forwarded_request, is_authorized_by_the_role_of_its_caller) {
+  EXPECT_EQ(send_forwarded_request(peer_role::client, a_read()), errc::none);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, a_membership_change()), errc::not_authorised);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, a_backup_request()), errc::not_authorised);
+  EXPECT_EQ(send_forwarded_request(peer_role::operator_, a_membership_change()), errc::none);
+  EXPECT_EQ(send_forwarded_request(peer_role::operator_, a_backup_request()), errc::none);
 }
 
 TEST(a_forwarded_request, comes_from_nodes_only) {
@@ -75,39 +76,39 @@ TEST(a_forwarded_request, comes_from_nodes_only) {
   }
 }
 
-TEST(a_forwarded_request, that_is_garbage_doesnt_end_the_connection_of_the_node_that_forwards_it) {
+TEST(a_forwarded_request, that_is_malformed_leaves_the_connection_open) {
   auto garbage = a_read();
   garbage.payload = shared_bytes{"garbage"};
-  EXPECT_EQ(forwarded(peer_role::client, garbage), errc::malformed);
+  EXPECT_EQ(send_forwarded_request(peer_role::client, garbage), errc::malformed);
   auto nested = a_read();
   nested.kind = static_cast<std::uint8_t>(kind::forwarded_request);
-  EXPECT_EQ(forwarded(peer_role::operator_, nested), errc::invalid_argument);
+  EXPECT_EQ(send_forwarded_request(peer_role::operator_, nested), errc::invalid_argument);
 }
 
-TEST(a_node, forwards_only_what_its_caller_may_ask_itself) {
-  EXPECT_EQ(asked_to_forward(peer_role::client, a_read()), errc::none);
-  EXPECT_EQ(asked_to_forward(peer_role::client, a_change()), errc::not_authorised);
-  EXPECT_EQ(asked_to_forward(peer_role::operator_, a_change()), errc::none);
-  auto founding = a_read();
-  founding.kind = static_cast<std::uint8_t>(kind::provision_request);
-  EXPECT_EQ(asked_to_forward(peer_role::operator_, founding), errc::invalid_argument);
+TEST(a_node, forwards_only_requests_that_the_caller_may_send) {
+  EXPECT_EQ(send_forward_request(peer_role::client, a_read()), errc::none);
+  EXPECT_EQ(send_forward_request(peer_role::client, a_membership_change()), errc::not_authorised);
+  EXPECT_EQ(send_forward_request(peer_role::operator_, a_membership_change()), errc::none);
+  auto provision = a_read();
+  provision.kind = static_cast<std::uint8_t>(kind::provision_request);
+  EXPECT_EQ(send_forward_request(peer_role::operator_, provision), errc::invalid_argument);
 }
 
-TEST(a_node, of_an_older_release_is_told_of_no_forwarding_and_named_in_the_reason) {
+TEST(a_node, of_an_older_release_gets_no_forwarding_frames_and_the_error_names_it) {
   auto older = node_named("b");
   older.versions.feature_level = 3;
-  connection x{node_named("a"), older};
-  x.settle();
-  const auto to_forward = x.dialer.send(call<forward_request>{call_id{1}, {"c:7400", a_read()}});
+  connection ends{node_named("a"), older};
+  ends.settle();
+  const auto to_forward = ends.dialer.send(call<forward_request>{call_id{1}, {"c:7400", a_read()}});
   ASSERT_FALSE(to_forward);
   EXPECT_EQ(to_forward.error().code, errc::feature_level_too_low);
   EXPECT_NE(to_forward.error().message.find("b runs release 0.2.0"), std::string::npos);
-  const auto sent = x.dialer.send(
+  const auto sent = ends.dialer.send(
     call<forwarded_request>{call_id{2}, {peer_role::client, "web", a_read()}});
   ASSERT_FALSE(sent);
   EXPECT_NE(sent.error().message.find("b runs release 0.2.0"), std::string::npos);
   EXPECT_NE(sent.error().message.find("b:7400"), std::string::npos);
-  EXPECT_EQ(x.dialer.phase(), link_phase::open);
+  EXPECT_EQ(ends.dialer.phase(), link_phase::open);
 }
 
 } // namespace

@@ -19,25 +19,25 @@ namespace {
 using namespace std::string_literals;
 
 /// A message of a release to come.
-struct grown {
+struct extended_message {
   std::uint16_t size = 3;
   bool whole = true; ///< A late field whose default isn't zero.
   std::string note;  ///< Likewise late.
 };
 
 template <class Visitor>
-void late_fields(Visitor& f, grown& x) {
+void late_fields(Visitor& f, extended_message& x) {
   f(1, x.whole);
   f(4, x.note);
 }
 
-using grown_call = call<std::variant<kv::read_request, grown>>;
+using extended_call = call<std::variant<kv::read_request, extended_message>>;
 
-grown_call a_grown_call(bool whole, std::string note) {
-  return {call_id{1}, grown{3, whole, std::move(note)}};
+extended_call make_extended_call(bool whole, std::string note) {
+  return {call_id{1}, extended_message{3, whole, std::move(note)}};
 }
 
-std::string tail_of(const grown_call& x) {
+std::string tail_of(const extended_call& x) {
   std::string out;
   write_late_fields(out, x);
   return out;
@@ -45,20 +45,20 @@ std::string tail_of(const grown_call& x) {
 
 /// `whole` and `note` as they come out, or the refusal.
 std::string read_tail(std::string_view tail) {
-  auto x = a_grown_call(true, {});
+  auto decoded = make_extended_call(true, {});
   base::decoder f{tail};
   const auto fields = late_field_reader::open(f);
   if (!fields)
     return to_string(fields.error());
-  if (const auto done = fields->read(x); !done)
+  if (const auto done = fields->read(decoded); !done)
     return to_string(done.error());
-  const auto& got = std::get<grown>(x.content);
+  const auto& got = std::get<extended_message>(decoded.content);
   return (got.whole ? "whole " : "part ") + got.note;
 }
 
-frame frame_with(const message& x, const std::string& behind) {
+frame frame_with(const message& x, const std::string& tail) {
   const auto payload = frame_of(x).substr(frame_header_bytes);
-  return {kind_of(x), version_minor, shared_bytes{payload + behind}};
+  return {kind_of(x), version_minor, shared_bytes{payload + tail}};
 }
 
 node_status waiting_status() {
@@ -68,34 +68,35 @@ node_status waiting_status() {
   return x;
 }
 
-TEST(late_fields, come_out_of_an_alternative_in_a_call_as_they_went_in) {
-  EXPECT_EQ(read_tail(tail_of(a_grown_call(false, "new"))), "part new");
-  EXPECT_EQ(read_tail(tail_of(a_grown_call(true, "new"))), "whole new");
+TEST(late_fields, round_trip_inside_a_variant_in_a_call) {
+  EXPECT_EQ(read_tail(tail_of(make_extended_call(false, "new"))), "part new");
+  EXPECT_EQ(read_tail(tail_of(make_extended_call(true, "new"))), "whole new");
   EXPECT_EQ(tail_of({call_id{1}, kv::read_request{}}), "") << "the other alternative has none";
 }
 
-TEST(late_fields, take_no_bytes_unless_they_say_something) {
-  EXPECT_EQ(tail_of(a_grown_call(true, "")), "");
-  EXPECT_EQ(tail_of(a_grown_call(false, "")), "\x01\x01\x00"s);
-  EXPECT_EQ(tail_of(a_grown_call(true, "a")), "\x04\x02\x01"s + "a");
+TEST(late_fields, take_no_bytes_at_their_default_values) {
+  EXPECT_EQ(tail_of(make_extended_call(true, "")), "");
+  EXPECT_EQ(tail_of(make_extended_call(false, "")), "\x01\x01\x00"s);
+  EXPECT_EQ(tail_of(make_extended_call(true, "a")), "\x04\x02\x01"s + "a");
   const call<node_status> blank;
   EXPECT_EQ(frame_of(blank, true), frame_of(blank, false));
 }
 
 TEST(late_fields, that_a_build_does_not_know_are_skipped) {
   EXPECT_EQ(read_tail("\x02\x01?\x04\x02\x01"s + "a" + "\xFF\x03new"), "whole a");
-  for (const auto& [name, x] : examples()) {
-    const auto greets = std::holds_alternative<hello>(x) || std::holds_alternative<hello_ack>(x);
-    const auto got = read(frame_with(x, "\xF0\x03new\xF1\x00"s));
+  for (const auto& [name, example] : examples()) {
+    const auto greets = std::holds_alternative<hello>(example)
+                        || std::holds_alternative<hello_ack>(example);
+    const auto got = read(frame_with(example, "\xF0\x03new\xF1\x00"s));
     ASSERT_EQ(static_cast<bool>(got), !greets) << name;
     if (got) {
-      EXPECT_EQ(text_of(*got), text_of(x)) << name;
+      EXPECT_EQ(text_of(*got), text_of(example)) << name;
     }
   }
 }
 
 TEST(late_fields, that_are_damaged_make_a_message_malformed) {
-  for (const auto& [tail, why] : {
+  for (const auto& [tail, expected] : {
          std::pair{"\x00\x00"s, "the late field 0 stands behind 0"},
          {"\x05"s, "ends too early"},
          {"\x05\x03no"s, "announces 3 bytes"},
@@ -107,24 +108,25 @@ TEST(late_fields, that_are_damaged_make_a_message_malformed) {
        }) {
     const auto refusal = read_tail(tail);
     EXPECT_EQ(refusal.rfind("malformed: ", 0), 0U) << refusal;
-    EXPECT_NE(refusal.find(why), std::string::npos) << refusal;
+    EXPECT_NE(refusal.find(expected), std::string::npos) << refusal;
   }
   EXPECT_FALSE(read(frame_with(call<node_status>{}, "\x01\x02no")));
 }
 
 /// What the asker makes of `status` when an end of that feature level sends it, or it asks from a
 /// build of that level.
-node_status as_received(const node_status& status, std::uint16_t asker, std::uint16_t sender) {
-  auto asks = node_named("a");
-  auto answers = node_named("b");
-  asks.versions.feature_level = asker;
-  answers.versions.feature_level = sender;
-  connection x{asks, answers};
-  x.settle();
-  EXPECT_TRUE(x.answerer.send(call<node_status>{call_id{7}, status}));
-  x.settle();
-  const auto got = x.dialer.take_messages();
-  EXPECT_EQ(got.size(), 1U) << to_string(x.dialer.close_reason());
+node_status as_received(const node_status& status, std::uint16_t requester_level,
+                        std::uint16_t sender) {
+  auto requester = node_named("a");
+  auto responder = node_named("b");
+  requester.versions.feature_level = requester_level;
+  responder.versions.feature_level = sender;
+  connection ends{requester, responder};
+  ends.settle();
+  EXPECT_TRUE(ends.answerer.send(call<node_status>{call_id{7}, status}));
+  ends.settle();
+  const auto got = ends.dialer.take_messages();
+  EXPECT_EQ(got.size(), 1U) << to_string(ends.dialer.close_reason());
   return got.empty() ? node_status{} : std::get<call<node_status>>(got[0]).content;
 }
 
@@ -139,7 +141,7 @@ TEST(late_fields, go_only_to_builds_that_read_them) {
   }
 }
 
-TEST(a_status, of_an_older_node_says_in_its_fields_what_that_has_among_its_counters) {
+TEST(a_status, of_an_older_node_gets_its_late_fields_from_its_counters) {
   auto status = waiting_status();
   base::add_legacy_counter_rows(status);
   status.waits_for = {};

@@ -21,11 +21,11 @@ namespace {
 namespace pb = ::etcdserverpb;
 
 /// A call, watch or connection that leaves anything leaves an object of some hundred bytes.
-constexpr std::size_t bytes_of_a_call = 300;
+constexpr std::size_t growth_per_rpc_bytes_max = 300;
 /// The log keeps what was written for a while, and a lease is two entries.
-constexpr std::size_t bytes_of_a_write = 1'500;
+constexpr std::size_t growth_per_write_bytes_max = 1'500;
 
-struct a_front_of_many : testing::Test {
+struct etcd_server_memory : testing::Test {
   std::vector<node> nodes = network::joined_nodes(1);
   result<front> open = start();
 
@@ -38,44 +38,44 @@ struct a_front_of_many : testing::Test {
   /// Each on a connection of its own, and all on one: fewer than 500 then, as HTTP/2 ends a
   /// connection that cancels a thousand streams at once.
   template <class Client>
-  void expect_nothing_left(std::size_t bytes_each_max, const std::function<bool(Client&)>& use) {
+  void expect_no_leak(std::size_t bytes_each_max, const std::function<bool(Client&)>& use) {
     ASSERT_TRUE(open);
-    EXPECT_TRUE(web::leaves_nothing(500, bytes_each_max,
-                                    [&] {
-                                      Client client{open->address()};
-                                      EXPECT_TRUE(use(client));
-                                    }))
+    EXPECT_TRUE(web::does_not_leak(500, bytes_each_max,
+                                   [&] {
+                                     Client client{open->address()};
+                                     EXPECT_TRUE(use(client));
+                                   }))
       << "with new connections";
     Client client{open->address()};
-    EXPECT_TRUE(web::leaves_nothing(400, bytes_each_max, [&] { EXPECT_TRUE(use(client)); }))
+    EXPECT_TRUE(web::does_not_leak(400, bytes_each_max, [&] { EXPECT_TRUE(use(client)); }))
       << "with one connection";
   }
 };
 
-TEST_F(a_front_of_many, keeps_nothing_of_calls) {
-  expect_nothing_left<grpc_client>(bytes_of_a_call, [](grpc_client& client) {
+TEST_F(etcd_server_memory, unary_rpcs_do_not_leak) {
+  expect_no_leak<grpc_client>(growth_per_rpc_bytes_max, [](grpc_client& client) {
     pb::RangeRequest x;
     x.set_key("k");
     pb::RangeResponse answer;
-    return client.ask("/etcdserverpb.KV/Range", x, answer) && answer.has_header();
+    return client.call_unary("/etcdserverpb.KV/Range", x, answer) && answer.has_header();
   });
 }
 
-TEST_F(a_front_of_many, keeps_nothing_of_watches) {
-  expect_nothing_left<grpc_client>(bytes_of_a_call, [](grpc_client& client) {
+TEST_F(etcd_server_memory, watches_do_not_leak) {
+  expect_no_leak<grpc_client>(growth_per_rpc_bytes_max, [](grpc_client& client) {
     pb::WatchRequest x;
     x.mutable_create_request()->set_key("k");
     pb::WatchResponse answer;
-    return client.look_into("/etcdserverpb.Watch/Watch", x, answer) && answer.created();
+    return client.read_first_response("/etcdserverpb.Watch/Watch", x, answer) && answer.created();
   });
 }
 
-TEST_F(a_front_of_many, keeps_nothing_of_leases) {
-  expect_nothing_left<grpc_client>(bytes_of_a_write, [](grpc_client& client) {
+TEST_F(etcd_server_memory, leases_do_not_leak) {
+  expect_no_leak<grpc_client>(growth_per_write_bytes_max, [](grpc_client& client) {
     pb::LeaseGrantRequest grant;
     grant.set_ttl(60);
     pb::LeaseGrantResponse granted;
-    if (!client.ask("/etcdserverpb.Lease/LeaseGrant", grant, granted))
+    if (!client.call_unary("/etcdserverpb.Lease/LeaseGrant", grant, granted))
       return false;
     pb::LeaseKeepAliveRequest renewal;
     renewal.set_id(granted.id());
@@ -83,26 +83,26 @@ TEST_F(a_front_of_many, keeps_nothing_of_leases) {
     pb::LeaseRevokeRequest end;
     end.set_id(granted.id());
     pb::LeaseRevokeResponse ended;
-    return client.look_into("/etcdserverpb.Lease/LeaseKeepAlive", renewal, renewed)
-           && renewed.ttl() > 0 && client.ask("/etcdserverpb.Lease/LeaseRevoke", end, ended);
+    return client.read_first_response("/etcdserverpb.Lease/LeaseKeepAlive", renewal, renewed)
+           && renewed.ttl() > 0 && client.call_unary("/etcdserverpb.Lease/LeaseRevoke", end, ended);
   });
 }
 
-TEST_F(a_front_of_many, keeps_nothing_of_questions_in_json) {
-  expect_nothing_left<web::http_client>(bytes_of_a_call, [](web::http_client& client) {
-    const auto answer = client.ask("POST", "/v3/kv/range", R"({"key":"aw=="})");
+TEST_F(etcd_server_memory, json_requests_do_not_leak) {
+  expect_no_leak<web::http_client>(growth_per_rpc_bytes_max, [](web::http_client& client) {
+    const auto answer = client.send_request("POST", "/v3/kv/range", R"({"key":"aw=="})");
     return answer && answer->status == 200;
   });
 }
 
-TEST_F(a_front_of_many, keeps_nothing_of_watches_in_json) {
+TEST_F(etcd_server_memory, json_watches_do_not_leak) {
   ASSERT_TRUE(open);
   const std::string body = R"({"create_request":{"key":"aw=="}})";
-  EXPECT_TRUE(web::leaves_nothing(1'000, bytes_of_a_call, [&] {
+  EXPECT_TRUE(web::does_not_leak(1'000, growth_per_rpc_bytes_max, [&] {
     web::http_client client{open->address()};
-    client.say("POST /v3/watch HTTP/1.1\r\nHost: test\r\nContent-Length: "
-               + std::to_string(body.size()) + "\r\n\r\n" + body);
-    EXPECT_FALSE(client.hear_some().empty());
+    client.send("POST /v3/watch HTTP/1.1\r\nHost: test\r\nContent-Length: "
+                + std::to_string(body.size()) + "\r\n\r\n" + body);
+    EXPECT_FALSE(client.read_some().empty());
   }));
 }
 

@@ -27,14 +27,14 @@ grpc_client::grpc_client(const std::string& address) : connection_(address) {
     callbacks, [](nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* bytes,
                   std::size_t length, void* me) {
       auto& self = *static_cast<grpc_client*>(me);
-      if (id == self.id_) // Not of a call that was cancelled.
-        self.answers_.append(reinterpret_cast<const char*>(bytes), length);
+      if (id == self.stream_id_) // Not of a call that was cancelled.
+        self.received_.append(reinterpret_cast<const char*>(bytes), length);
       return 0;
     });
   nghttp2_session_callbacks_set_on_stream_close_callback(
     callbacks, [](nghttp2_session*, std::int32_t id, std::uint32_t, void* me) {
       auto& self = *static_cast<grpc_client*>(me);
-      self.is_over_ = self.is_over_ || id == self.id_;
+      self.is_closed_ = self.is_closed_ || id == self.stream_id_;
       return 0;
     });
   nghttp2_session_client_new(&session_, callbacks, this);
@@ -46,12 +46,12 @@ grpc_client::~grpc_client() {
   nghttp2_session_del(session_);
 }
 
-bool grpc_client::call(const std::string& path, const google::protobuf::MessageLite& question,
-                       google::protobuf::MessageLite& answer, bool is_stream) {
-  unsent_ = frame_message(question);
-  answers_.clear();
+bool grpc_client::call(const std::string& path, const google::protobuf::MessageLite& request,
+                       google::protobuf::MessageLite& response, bool is_stream) {
+  unsent_ = frame_message(request);
+  received_.clear();
   is_stream_ = is_stream;
-  is_over_ = false;
+  is_closed_ = false;
   const std::array<nghttp2_nv, 6> head{field(":method", "POST"),
                                        field(":scheme", "http"),
                                        field(":path", path),
@@ -59,30 +59,30 @@ bool grpc_client::call(const std::string& path, const google::protobuf::MessageL
                                        field("content-type", "application/grpc"),
                                        field("te", "trailers")};
   nghttp2_data_provider body{};
-  body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t bytes,
+  body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* buffer, std::size_t bytes,
                           std::uint32_t* flags, nghttp2_data_source*, void* me) {
     auto& self = *static_cast<grpc_client*>(me);
     if (self.unsent_.empty()) // A stream stays open, as there might be more questions.
       return ssize_t{NGHTTP2_ERR_DEFERRED};
-    const auto length = self.unsent_.copy(reinterpret_cast<char*>(to), bytes);
+    const auto length = self.unsent_.copy(reinterpret_cast<char*>(buffer), bytes);
     self.unsent_.erase(0, length);
     if (self.unsent_.empty() && !self.is_stream_)
       *flags |= NGHTTP2_DATA_FLAG_EOF;
     return static_cast<ssize_t>(length);
   };
-  id_ = nghttp2_submit_request(session_, nullptr, head.data(), head.size(), &body, nullptr);
+  stream_id_ = nghttp2_submit_request(session_, nullptr, head.data(), head.size(), &body, nullptr);
   message_reader reader{std::make_shared<incomplete_messages>()};
   bool is_answered = false;
-  while (!is_over_ && !(is_stream && is_answered) && exchange_bytes()) {
-    const auto read = reader.read(answers_, [&](std::string_view x) {
-      is_answered = is_answered || answer.ParseFromArray(x.data(), static_cast<int>(x.size()));
+  while (!is_closed_ && !(is_stream && is_answered) && exchange_bytes()) {
+    const auto read = reader.read(received_, [&](std::string_view x) {
+      is_answered = is_answered || response.ParseFromArray(x.data(), static_cast<int>(x.size()));
     });
-    answers_.clear();
+    received_.clear();
     if (!read)
       return false;
   }
-  if (!is_over_)
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id_, NGHTTP2_CANCEL);
+  if (!is_closed_)
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream_id_, NGHTTP2_CANCEL);
   return is_answered;
 }
 
@@ -91,8 +91,8 @@ bool grpc_client::exchange_bytes() {
   const std::uint8_t* bytes = nullptr;
   for (auto length = nghttp2_session_mem_send(session_, &bytes); length > 0;
        length = nghttp2_session_mem_send(session_, &bytes))
-    connection_.say({reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(length)});
-  const auto came = connection_.hear_some();
+    connection_.send({reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(length)});
+  const auto came = connection_.read_some();
   return !came.empty()
          && nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(came.data()),
                                      came.size())

@@ -22,28 +22,28 @@ public:
   ~grpc_client();
 
   /// Calls a method that has one answer. False: there is none.
-  bool ask(const std::string& path, const google::protobuf::MessageLite& question,
-           google::protobuf::MessageLite& answer) {
-    return call(path, question, answer, false);
+  bool call_unary(const std::string& path, const google::protobuf::MessageLite& request,
+                  google::protobuf::MessageLite& response) {
+    return call(path, request, response, false);
   }
   /// Opens a stream, waits for its first answer, and cancels it.
-  bool look_into(const std::string& path, const google::protobuf::MessageLite& question,
-                 google::protobuf::MessageLite& answer) {
-    return call(path, question, answer, true);
+  bool read_first_response(const std::string& path, const google::protobuf::MessageLite& request,
+                           google::protobuf::MessageLite& response) {
+    return call(path, request, response, true);
   }
 
 private:
-  bool call(const std::string& path, const google::protobuf::MessageLite& question,
-            google::protobuf::MessageLite& answer, bool is_stream);
+  bool call(const std::string& path, const google::protobuf::MessageLite& request,
+            google::protobuf::MessageLite& response, bool is_stream);
   bool exchange_bytes();
 
   web::http_client connection_;
   nghttp2_session* session_ = nullptr;
-  std::int32_t id_ = 0; ///< Of the call under way.
-  std::string unsent_;  ///< Of the question.
-  std::string answers_; ///< With their heads.
+  std::int32_t stream_id_ = 0; ///< Of the call under way.
+  std::string unsent_;         ///< Of the question.
+  std::string received_;       ///< With their heads.
   bool is_stream_ = false;
-  bool is_over_ = false;
+  bool is_closed_ = false;
 };
 
 } // namespace quorate::etcd

@@ -31,20 +31,20 @@ struct recording_listener final : grpc_listener {
     received += '.';
   }
   void on_closed() override {
-    is_gone = true;
+    is_closed = true;
   }
 
   std::int32_t call = 0;
-  grpc_request asked;
+  grpc_request request;
   std::string received;
-  bool is_gone = false;
+  bool is_closed = false;
 };
 
 /// What a client has received of one call.
-struct answer {
+struct received_response {
   std::map<std::string, std::string> fields;
   std::string body;
-  bool is_over = false;
+  bool is_closed = false;
 };
 
 class grpc_sessions : public testing::Test {
@@ -56,19 +56,20 @@ public:
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
                     std::size_t name_bytes, const std::uint8_t* value, std::size_t value_bytes,
                     std::uint8_t, void* me) {
-        of(me, frame->hd.stream_id).fields[{reinterpret_cast<const char*>(name), name_bytes}] = {
+        response_of(me, frame->hd.stream_id)
+          .fields[{reinterpret_cast<const char*>(name), name_bytes}] = {
           reinterpret_cast<const char*>(value), value_bytes};
         return 0;
       });
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
       callbacks, [](nghttp2_session*, std::uint8_t, std::int32_t call, const std::uint8_t* bytes,
                     std::size_t length, void* me) {
-        of(me, call).body.append(reinterpret_cast<const char*>(bytes), length);
+        response_of(me, call).body.append(reinterpret_cast<const char*>(bytes), length);
         return 0;
       });
     nghttp2_session_callbacks_set_on_stream_close_callback(
       callbacks, [](nghttp2_session*, std::int32_t call, std::uint32_t, void* me) {
-        of(me, call).is_over = true;
+        response_of(me, call).is_closed = true;
         return 0;
       });
     nghttp2_session_client_new(&client_, callbacks, this);
@@ -79,12 +80,12 @@ public:
     nghttp2_session_del(client_);
   }
 
-  static answer& of(void* me, std::int32_t call) {
-    return static_cast<grpc_sessions*>(me)->answers[call];
+  static received_response& response_of(void* me, std::int32_t call) {
+    return static_cast<grpc_sessions*>(me)->responses[call];
   }
 
-  std::int32_t ask(const std::string& path, const std::string& body,
-                   const std::string& type = "application/grpc") {
+  std::int32_t start_rpc(const std::string& path, const std::string& body,
+                         const std::string& type = "application/grpc") {
     const std::vector<std::pair<std::string, std::string>> fields{
       {":method", "POST"}, {":scheme", "http"},    {":path", path},
       {":authority", "x"}, {"content-type", type}, {"hasleader", "true"}};
@@ -96,12 +97,12 @@ public:
     bodies_.push_back(std::make_unique<std::string>(body));
     nghttp2_data_provider from{};
     from.source.ptr = bodies_.back().get();
-    from.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t bytes,
+    from.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t* buffer, std::size_t bytes,
                             std::uint32_t* flags, nghttp2_data_source* source, void* me) {
       auto& left = *static_cast<std::string*>(source->ptr);
       if (left.empty() && static_cast<grpc_sessions*>(me)->sends_more_later)
         return ssize_t{NGHTTP2_ERR_DEFERRED};
-      const auto some = left.copy(reinterpret_cast<char*>(to), bytes);
+      const auto some = left.copy(reinterpret_cast<char*>(buffer), bytes);
       left.erase(0, some);
       if (left.empty())
         *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -109,14 +110,14 @@ public:
     };
     const auto call = nghttp2_submit_request(client_, nullptr, head.data(), head.size(), &from,
                                              nullptr);
-    talk();
+    pump();
     return call;
   }
 
   bool sends_more_later = false; ///< The client, in each call.
 
   /// Until nobody has more to say.
-  void talk() {
+  void pump() {
     for (bool more = true; more;) {
       const std::uint8_t* some = nullptr;
       const auto length = nghttp2_session_mem_send(client_, &some);
@@ -136,19 +137,19 @@ public:
 
   void cancel(std::int32_t call) {
     nghttp2_submit_rst_stream(client_, NGHTTP2_FLAG_NONE, call, NGHTTP2_CANCEL);
-    talk();
+    pump();
   }
 
-  std::vector<std::shared_ptr<recording_listener>> called;
-  std::map<std::int32_t, answer> answers;
+  std::vector<std::shared_ptr<recording_listener>> listeners;
+  std::map<std::int32_t, received_response> responses;
   grpc_session server{
-    [this](std::int32_t call, grpc_request asked) -> std::shared_ptr<grpc_listener> {
-      if (asked.method != "/a.B/C")
+    [this](std::int32_t call, grpc_request request) -> std::shared_ptr<grpc_listener> {
+      if (request.method != "/a.B/C")
         return nullptr;
-      called.push_back(std::make_shared<recording_listener>());
-      called.back()->call = call;
-      called.back()->asked = std::move(asked);
-      return called.back();
+      listeners.push_back(std::make_shared<recording_listener>());
+      listeners.back()->call = call;
+      listeners.back()->request = std::move(request);
+      return listeners.back();
     }};
 
 private:
@@ -158,51 +159,51 @@ private:
 
 TEST_F(grpc_sessions, outlive_thousands_of_cancelled_calls) {
   for (int i = 0; i < 3'000; ++i)
-    cancel(ask("/a.B/C", "question"));
-  ask("/a.B/C", "one more");
-  EXPECT_EQ(called.back()->received, "one more.");
+    cancel(start_rpc("/a.B/C", "question"));
+  start_rpc("/a.B/C", "one more");
+  EXPECT_EQ(listeners.back()->received, "one more.");
 }
 
-TEST_F(grpc_sessions, carry_a_question_and_its_answer) {
-  const auto call = ask("/a.B/C", "question");
-  ASSERT_EQ(called.size(), 1U);
-  EXPECT_EQ(called[0]->received, "question.");
-  EXPECT_TRUE(called[0]->asked.needs_leader);
+TEST_F(grpc_sessions, deliver_a_request_and_its_response) {
+  const auto call = start_rpc("/a.B/C", "question");
+  ASSERT_EQ(listeners.size(), 1U);
+  EXPECT_EQ(listeners[0]->received, "question.");
+  EXPECT_TRUE(listeners[0]->request.needs_leader);
   server.send(call, "answer", {});
   server.finish(call, {});
-  talk();
-  const auto& got = answers[call];
+  pump();
+  const auto& got = responses[call];
   EXPECT_EQ(got.body, "answer");
   EXPECT_EQ(got.fields.at(":status"), "200");
   EXPECT_EQ(got.fields.at("content-type"), "application/grpc");
   EXPECT_EQ(got.fields.at("grpc-status"), "0");
-  EXPECT_TRUE(got.is_over && called[0]->is_gone);
+  EXPECT_TRUE(got.is_closed && listeners[0]->is_closed);
   EXPECT_EQ(server.open_rpc_count(), 0U);
 }
 
-TEST_F(grpc_sessions, say_what_was_wrong) {
-  const auto call = ask("/a.B/C", "");
+TEST_F(grpc_sessions, report_error_statuses) {
+  const auto call = start_rpc("/a.B/C", "");
   server.finish(call, {status_code::not_found, "100 % d\u00e9j\u00e0"});
-  talk();
-  EXPECT_EQ(answers[call].fields.at("grpc-status"), "5");
-  EXPECT_EQ(answers[call].fields.at("grpc-message"), "100 %25 d%C3%A9j%C3%A0");
-  const auto unknown = ask("/a.B/D", "");
-  EXPECT_EQ(answers[unknown].fields.at("grpc-status"), "12");
-  EXPECT_EQ(answers[unknown].fields.at("grpc-message"), "unknown method D for service a.B");
-  const auto page = ask("/a.B/C", "", "text/html");
-  EXPECT_EQ(answers[page].fields.at(":status"), "415");
-  EXPECT_EQ(called.size(), 1U);
+  pump();
+  EXPECT_EQ(responses[call].fields.at("grpc-status"), "5");
+  EXPECT_EQ(responses[call].fields.at("grpc-message"), "100 %25 d%C3%A9j%C3%A0");
+  const auto unknown = start_rpc("/a.B/D", "");
+  EXPECT_EQ(responses[unknown].fields.at("grpc-status"), "12");
+  EXPECT_EQ(responses[unknown].fields.at("grpc-message"), "unknown method D for service a.B");
+  const auto page = start_rpc("/a.B/C", "", "text/html");
+  EXPECT_EQ(responses[page].fields.at(":status"), "415");
+  EXPECT_EQ(listeners.size(), 1U);
 }
 
-TEST_F(grpc_sessions, end_calls_whose_clients_have_more_to_say) {
+TEST_F(grpc_sessions, close_a_completed_rpc_while_the_client_is_still_sending) {
   sends_more_later = true;
-  const auto call = ask("/a.B/D", "");
-  EXPECT_EQ(answers[call].fields.at("grpc-status"), "12");
+  const auto call = start_rpc("/a.B/D", "");
+  EXPECT_EQ(responses[call].fields.at("grpc-status"), "12");
   EXPECT_EQ(server.open_rpc_count(), 0U);
 }
 
 TEST_F(grpc_sessions, wait_for_a_client_that_does_not_read) {
-  const auto call = ask("/a.B/C", "");
+  const auto call = start_rpc("/a.B/C", "");
   std::vector<int> taken;
   // More than a client takes without being asked.
   server.send(call, std::string(50'000, 'a'), [&](bool there) { taken.push_back(there ? 1 : 0); });
@@ -212,34 +213,34 @@ TEST_F(grpc_sessions, wait_for_a_client_that_does_not_read) {
   EXPECT_THAT(taken, ElementsAre(1));
   server.close();
   EXPECT_THAT(taken, ElementsAre(1, -2));
-  EXPECT_TRUE(called[0]->is_gone);
+  EXPECT_TRUE(listeners[0]->is_closed);
 }
 
-TEST_F(grpc_sessions, go_on_when_there_is_more) {
-  const auto call = ask("/a.B/C", "");
+TEST_F(grpc_sessions, resume_a_stream_when_more_messages_are_queued) {
+  const auto call = start_rpc("/a.B/C", "");
   for (const char* each : {"one ", "two ", "three"}) {
     server.send(call, each, {});
-    talk();
+    pump();
   }
-  EXPECT_EQ(answers[call].body, "one two three");
-  EXPECT_FALSE(answers[call].is_over);
+  EXPECT_EQ(responses[call].body, "one two three");
+  EXPECT_FALSE(responses[call].is_closed);
   server.finish(call, {status_code::unavailable, "stopped"});
-  talk();
-  EXPECT_EQ(answers[call].fields.at("grpc-status"), "14");
-  EXPECT_TRUE(answers[call].is_over);
+  pump();
+  EXPECT_EQ(responses[call].fields.at("grpc-status"), "14");
+  EXPECT_TRUE(responses[call].is_closed);
 }
 
-TEST_F(grpc_sessions, tell_when_a_client_cancels) {
-  const auto call = ask("/a.B/C", "");
+TEST_F(grpc_sessions, notify_the_listener_when_a_client_cancels) {
+  const auto call = start_rpc("/a.B/C", "");
   cancel(call);
-  EXPECT_TRUE(called[0]->is_gone);
+  EXPECT_TRUE(listeners[0]->is_closed);
   bool there = true;
   server.send(call, "late", [&](bool x) { there = x; });
   EXPECT_FALSE(there);
 }
 
 /// The bytes of a client that makes one call, and sends nothing more.
-std::string one_call() {
+std::string encode_single_rpc() {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);
   nghttp2_session* client = nullptr;
@@ -265,7 +266,7 @@ std::string one_call() {
   return out;
 }
 
-TEST(a_grpc_connection, that_was_answered_gives_way_to_the_next) {
+TEST(a_grpc_connection, is_evicted_for_a_new_connection_once_idle) {
   const grpc_handler answers = [](const grpc_exchange_ptr& x) {
     x->respond(frame_message(etcdserverpb::PutResponse{}));
     return std::make_shared<recording_listener>();
@@ -275,57 +276,57 @@ TEST(a_grpc_connection, that_was_answered_gives_way_to_the_next) {
   options.accept_http2 = [&](web::server_context& context, web::http2_handoff&& handoff) {
     return std::make_shared<grpc_connection>(context, std::move(handoff), answers);
   };
-  const auto server = web::started(std::move(options));
+  const auto server = web::start_test_server(std::move(options));
   web::http_client first{server.address()};
-  first.say(one_call());
-  EXPECT_FALSE(first.hear_some().empty());
+  first.send(encode_single_rpc());
+  EXPECT_FALSE(first.read_some().empty());
   EXPECT_TRUE(web::soon([&] { return web::get(server.address(), "/").has_value(); }));
 }
 
-std::shared_ptr<incomplete_messages> all_messages() {
+std::shared_ptr<incomplete_messages> make_message_budget() {
   return std::make_shared<incomplete_messages>();
 }
 
-TEST(grpc_messages, come_in_any_pieces) {
+TEST(grpc_messages, are_reassembled_from_chunks_of_any_size) {
   etcdserverpb::PutRequest put;
   put.set_key(std::string(300, 'k'));
-  const auto one = frame_message(put);
-  const auto all = one + frame_message(etcdserverpb::PutRequest{}) + one;
-  for (std::size_t size = 1; size < all.size(); ++size) {
-    message_reader reader{all_messages()};
+  const auto frame = frame_message(put);
+  const auto input = frame + frame_message(etcdserverpb::PutRequest{}) + frame;
+  for (std::size_t size = 1; size < input.size(); ++size) {
+    message_reader reader{make_message_budget()};
     std::vector<std::size_t> lengths;
-    for (std::size_t i = 0; i < all.size(); i += size)
-      EXPECT_TRUE(reader.read(std::string_view{all}.substr(i, size),
+    for (std::size_t i = 0; i < input.size(); i += size)
+      EXPECT_TRUE(reader.read(std::string_view{input}.substr(i, size),
                               [&](std::string_view x) { lengths.push_back(x.size()); }));
-    ASSERT_THAT(lengths, ElementsAre(one.size() - 5, 0, one.size() - 5)) << size;
+    ASSERT_THAT(lengths, ElementsAre(frame.size() - 5, 0, frame.size() - 5)) << size;
   }
 }
 
-TEST(grpc_messages, are_refused_by_their_head) {
+TEST(grpc_messages, are_refused_if_compressed_or_too_long) {
   const auto nobody = [](std::string_view) { ADD_FAILURE(); };
-  EXPECT_EQ(message_reader{all_messages()}.read({"\1\0\0\0\1x", 6}, nobody).code,
+  EXPECT_EQ(message_reader{make_message_budget()}.read({"\1\0\0\0\1x", 6}, nobody).code,
             status_code::unimplemented);
-  const auto how = message_reader{all_messages()}.read({"\0\1\0\0\0", 5}, nobody);
-  EXPECT_EQ(how.code, status_code::resource_exhausted);
-  EXPECT_THAT(how.message, HasSubstr("16777216"));
+  const auto status = message_reader{make_message_budget()}.read({"\0\1\0\0\0", 5}, nobody);
+  EXPECT_EQ(status.code, status_code::resource_exhausted);
+  EXPECT_THAT(status.message, HasSubstr("16777216"));
 }
 
-TEST(grpc_messages, that_are_not_whole_are_bounded_together) {
-  const auto all = all_messages();
-  all->bytes_max = 1'000;
+TEST(grpc_messages, share_a_memory_budget_while_incomplete) {
+  const auto budget = make_message_budget();
+  budget->bytes_max = 1'000;
   const auto take = [](message_reader& by, std::size_t bytes) {
     return by.read(std::string(bytes, '\0').replace(0, 5, std::string_view{"\0\0\0\3\xE8", 5}),
                    [](std::string_view) {});
   };
-  std::optional<message_reader> first{all};
-  message_reader second{all};
+  std::optional<message_reader> first{budget};
+  message_reader second{budget};
   EXPECT_TRUE(take(*first, 600));
-  const auto how = take(second, 600);
-  EXPECT_EQ(how.code, status_code::resource_exhausted);
+  const auto status = take(second, 600);
+  EXPECT_EQ(status.code, status_code::resource_exhausted);
   first.reset();
-  EXPECT_EQ(all->bytes, 600U);
+  EXPECT_EQ(budget->bytes, 600U);
   EXPECT_TRUE(second.read(std::string(405, 'x'), [](std::string_view) {})) << "it is whole";
-  EXPECT_EQ(all->bytes, 0U);
+  EXPECT_EQ(budget->bytes, 0U);
 }
 
 } // namespace

@@ -15,32 +15,33 @@ namespace pb = ::etcdserverpb;
 template <class Message>
 Message read(const std::string& text) {
   Message out;
-  const auto how = read_json(text, out);
-  EXPECT_TRUE(how) << how.message;
+  const auto status = read_json(text, out);
+  EXPECT_TRUE(status) << status.message;
   return out;
 }
 
 TEST(json, has_long_numbers_as_strings_and_bytes_in_base64) {
-  pb::RangeResponse x;
-  x.mutable_header()->set_cluster_id(15875391935852295136U);
-  x.mutable_header()->set_revision(7);
-  auto& pair = *x.add_kvs();
+  pb::RangeResponse response;
+  response.mutable_header()->set_cluster_id(15875391935852295136U);
+  response.mutable_header()->set_revision(7);
+  auto& pair = *response.add_kvs();
   pair.set_key("hk");
   pair.set_value(std::string{"\0\xFF\xFE", 3});
   pair.set_lease(1353510433780988128);
-  x.set_count(1);
-  EXPECT_EQ(json_of(x), R"({"header":{"cluster_id":"15875391935852295136","revision":"7"},)"
-                        R"("kvs":[{"key":"aGs=","value":"AP/+","lease":"1353510433780988128"}],)"
-                        R"("count":"1"})");
+  response.set_count(1);
+  EXPECT_EQ(json_of(response),
+            R"({"header":{"cluster_id":"15875391935852295136","revision":"7"},)"
+            R"("kvs":[{"key":"aGs=","value":"AP/+","lease":"1353510433780988128"}],)"
+            R"("count":"1"})");
 }
 
-TEST(json, leaves_out_what_has_its_default_value) {
-  pb::WatchResponse x;
-  x.set_created(false);
-  x.set_watch_id(0);
-  x.add_events()->set_type(mvccpb::Event::PUT);
-  x.add_events()->set_type(mvccpb::Event::DELETE);
-  EXPECT_EQ(json_of(x), R"({"events":[{},{"type":"DELETE"}]})");
+TEST(json, omits_default_values) {
+  pb::WatchResponse response;
+  response.set_created(false);
+  response.set_watch_id(0);
+  response.add_events()->set_type(mvccpb::Event::PUT);
+  response.add_events()->set_type(mvccpb::Event::DELETE);
+  EXPECT_EQ(json_of(response), R"({"events":[{},{"type":"DELETE"}]})");
   pb::LeaseKeepAliveResponse expired;
   expired.set_id(12345);
   EXPECT_EQ(json_of(expired), R"({"ID":"12345"})");
@@ -69,7 +70,7 @@ TEST(json, is_read_by_both_forms_of_names_and_of_enums) {
   }
 }
 
-TEST(json, may_say_nothing_and_what_is_unknown) {
+TEST(json, accepts_empty_input_and_unknown_fields) {
   for (const char* text : {"", " \r\n", "{}", R"({"nofield":1,"other":{"a":[1,2]}})"})
     EXPECT_EQ(read<pb::PutRequest>(text).ByteSizeLong(), 0U) << text;
 }
@@ -83,13 +84,13 @@ TEST(json, that_cannot_be_read_is_an_invalid_argument) {
   for (const char* text :
        {"{bad", R"({"key":"a*"})", R"({"lease":"x"})", "[1]", R"({"key":"aGs="}{)"}) {
     pb::PutRequest x;
-    const auto how = read_json(text, x);
-    EXPECT_EQ(how.code, status_code::invalid_argument) << text;
-    EXPECT_FALSE(how.message.empty()) << text;
+    const auto status = read_json(text, x);
+    EXPECT_EQ(status.code, status_code::invalid_argument) << text;
+    EXPECT_FALSE(status.message.empty()) << text;
   }
 }
 
-TEST(json, of_errors_is_what_clients_of_both_kinds_look_at) {
+TEST(json, formats_unary_and_stream_errors) {
   const outcome why{status_code::not_found, "etcdserver: \"x\"\n"};
   EXPECT_EQ(json_of(why),
             R"({"error":"etcdserver: \"x\"\u000a","message":"etcdserver: \"x\"\u000a",)"

@@ -26,14 +26,14 @@ public:
   void respond(int x) {
     {
       const std::lock_guard guard{mutex_};
-      answers_.push_back(x);
+      responses_.push_back(x);
     }
     on_ready_();
   }
   void finish(outcome x) {
     {
       const std::lock_guard guard{mutex_};
-      over_ = std::move(x);
+      final_status_ = std::move(x);
     }
     on_ready_();
   }
@@ -46,15 +46,15 @@ public:
   }
   std::optional<int> take() override {
     const std::lock_guard guard{mutex_};
-    if (answers_.empty())
+    if (responses_.empty())
       return std::nullopt;
-    const int next = answers_.front();
-    answers_.pop_front();
+    const int next = responses_.front();
+    responses_.pop_front();
     return next;
   }
   std::optional<outcome> final_outcome() const override {
     const std::lock_guard guard{mutex_};
-    return answers_.empty() ? over_ : std::nullopt;
+    return responses_.empty() ? final_status_ : std::nullopt;
   }
   void on_disconnect() override {
     // nop
@@ -63,8 +63,8 @@ public:
 private:
   const ready_callback on_ready_;
   mutable std::mutex mutex_;
-  std::deque<int> answers_;
-  std::optional<outcome> over_;
+  std::deque<int> responses_;
+  std::optional<outcome> final_status_;
 };
 
 class slow_client final : public stream_sender<int, int> {
@@ -75,8 +75,8 @@ public:
     });
   }
 
-  void takes(bool there = true) {
-    on_sent(there);
+  void complete_write(bool arrived = true) {
+    on_sent(arrived);
   }
 
   std::shared_ptr<scripted_stream> stream;
@@ -92,27 +92,27 @@ private:
   }
 };
 
-TEST(stream_sender, brings_the_next_answer_when_the_client_has_taken_the_last) {
+TEST(stream_sender, sends_the_next_response_after_the_previous_one_completes) {
   slow_client client;
   EXPECT_TRUE(client.written.empty());
   for (int i = 1; i <= 3; ++i)
     client.stream->respond(i);
   EXPECT_EQ(client.written, (std::vector{1}));
-  client.takes();
-  client.takes();
+  client.complete_write();
+  client.complete_write();
   EXPECT_EQ(client.written, (std::vector{1, 2, 3}));
-  client.takes();
+  client.complete_write();
   client.stream->respond(4);
   EXPECT_EQ(client.written, (std::vector{1, 2, 3, 4}));
   EXPECT_TRUE(client.finished.empty());
 }
 
-TEST(stream_sender, ends_once_all_answers_are_taken) {
+TEST(stream_sender, finishes_after_the_last_response) {
   slow_client client;
   client.stream->respond(1);
   client.stream->finish({});
   EXPECT_TRUE(client.finished.empty());
-  client.takes();
+  client.complete_write();
   ASSERT_EQ(client.finished.size(), 1U);
   EXPECT_TRUE(client.finished[0]);
   client.stream->respond(2);
@@ -121,14 +121,14 @@ TEST(stream_sender, ends_once_all_answers_are_taken) {
   EXPECT_EQ(client.finished.size(), 1U);
 }
 
-TEST(stream_sender, is_ended_from_outside_behind_the_answer_that_is_on_its_way) {
+TEST(stream_sender, cancellation_waits_for_the_response_in_flight) {
   slow_client client;
   client.stream->respond(1);
   client.stream->respond(2);
   client.cancel({status_code::unavailable, "stopped"});
   client.cancel({status_code::cancelled, "gone"});
   EXPECT_TRUE(client.finished.empty());
-  client.takes();
+  client.complete_write();
   EXPECT_EQ(client.written, (std::vector{1}));
   ASSERT_EQ(client.finished.size(), 1U);
   EXPECT_EQ(client.finished[0].message, "stopped");
@@ -138,11 +138,11 @@ TEST(stream_sender, is_ended_from_outside_behind_the_answer_that_is_on_its_way) 
   EXPECT_EQ(idle.finished.size(), 1U);
 }
 
-TEST(stream_sender, ends_when_the_client_has_gone) {
+TEST(stream_sender, finishes_when_the_client_disconnects) {
   slow_client client;
   client.stream->respond(1);
   client.stream->respond(2);
-  client.takes(false);
+  client.complete_write(false);
   EXPECT_EQ(client.written, (std::vector{1}));
   ASSERT_EQ(client.finished.size(), 1U);
   EXPECT_EQ(client.finished[0].code, status_code::cancelled);
@@ -157,7 +157,7 @@ public:
     });
     thread_ = std::thread{[this] {
       while (!finished)
-        if (has_.exchange(false))
+        if (write_pending_.exchange(false))
           on_sent(true);
         else
           std::this_thread::yield();
@@ -174,17 +174,17 @@ public:
 private:
   void write(int x) override {
     written.push_back(x);
-    has_ = true;
+    write_pending_ = true;
   }
   void finish(outcome) override {
     finished = true;
   }
 
-  std::atomic<bool> has_{false};
+  std::atomic<bool> write_pending_{false};
   std::thread thread_;
 };
 
-TEST(stream_sender, loses_and_doubles_nothing_whoever_calls_at_the_same_time) {
+TEST(stream_sender, neither_loses_nor_duplicates_responses_under_concurrency) {
   constexpr int count = 20'000;
   quick_client client;
   for (int i = 0; i < count; ++i)

@@ -29,7 +29,7 @@ public:
     return out;
   }
 
-  static std::string refusal_of_a_put(rpc_service& endpoint) {
+  static std::string put_error(rpc_service& endpoint) {
     pb::PutRequest x;
     x.set_key("a");
     return call_at<pb::PutResponse>(endpoint, x).status.message;
@@ -41,46 +41,46 @@ TEST_F(etcd_alarms, refuse_puts_until_the_last_one_is_disarmed) {
   EXPECT_EQ(alarm(pb::AlarmRequest::ACTIVATE, 0), "0;");
   EXPECT_EQ(alarm(pb::AlarmRequest::GET, 0, pb::NONE), "0;7;");
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 0), "0;");
-  EXPECT_EQ(refusal_of_a_put(subject), no_space);
+  EXPECT_EQ(put_error(subject), no_space);
   EXPECT_TRUE(subject.cached_state().is_full);
   EXPECT_EQ(call<pb::StatusResponse>(pb::StatusRequest{})->errors_size(), 1);
   EXPECT_EQ(alarm(pb::AlarmRequest::DEACTIVATE, 7), "7;");
   EXPECT_EQ(get(std::string(1, '\0'), std::string(1, '\0'))->count(), 0);
-  EXPECT_EQ(refusal_of_a_put(subject), "");
+  EXPECT_EQ(put_error(subject), "");
   EXPECT_FALSE(subject.cached_state().is_full);
 }
 
-TEST_F(etcd_alarms, refuse_all_that_adds_to_the_data_and_nothing_else) {
+TEST_F(etcd_alarms, refuse_only_requests_that_add_data) {
   put("a", "1");
   alarm(pb::AlarmRequest::ACTIVATE);
   EXPECT_EQ(call<pb::LeaseGrantResponse>(pb::LeaseGrantRequest{}).status.message, no_space);
   stream_reader<locks::LockRequest, locks::LockResponse> waiting{
     [this](ready_callback on_ready) { return subject.lock(std::move(on_ready)); }};
-  locks::LockRequest wish;
-  wish.set_name("lock");
-  waiting.send(wish);
+  locks::LockRequest acquire;
+  acquire.set_name("lock");
+  waiting.send(acquire);
   EXPECT_FALSE(waiting.next());
   EXPECT_EQ(waiting.source().final_outcome().value_or(outcome{}).message, no_space);
-  pb::TxnRequest x;
-  x.add_success()->mutable_request_delete_range()->set_key("a");
-  auto& first = *x.add_failure()->mutable_request_txn();
-  auto& second = *x.add_failure()->mutable_request_txn();
-  EXPECT_TRUE(call<pb::TxnResponse>(x).status);
+  pb::TxnRequest request;
+  request.add_success()->mutable_request_delete_range()->set_key("a");
+  auto& first = *request.add_failure()->mutable_request_txn();
+  auto& second = *request.add_failure()->mutable_request_txn();
+  EXPECT_TRUE(call<pb::TxnResponse>(request).status);
   EXPECT_EQ(get("a")->count(), 0);
   for (auto* nested : {&first, &second}) {
     nested->add_success()->mutable_request_txn()->add_failure()->mutable_request_put()->set_key(
       "b");
-    EXPECT_EQ(call<pb::TxnResponse>(x).status.message, no_space);
+    EXPECT_EQ(call<pb::TxnResponse>(request).status.message, no_space);
     nested->Clear();
   }
 }
 
-TEST_F(etcd_alarms, hold_at_an_endpoint_that_begins_later_and_end_there_at_once) {
+TEST_F(etcd_alarms, apply_and_clear_immediately_at_a_newly_started_endpoint) {
   alarm(pb::AlarmRequest::ACTIVATE);
   rpc_service later{cluster_of(nodes, "n1")};
-  EXPECT_EQ(refusal_of_a_put(later), no_space);
+  EXPECT_EQ(put_error(later), no_space);
   alarm(pb::AlarmRequest::DEACTIVATE);
-  EXPECT_EQ(refusal_of_a_put(later), "");
+  EXPECT_EQ(put_error(later), "");
 }
 
 TEST_F(etcd_alarms, cost_no_revision_unless_one_is_raised) {

@@ -28,7 +28,7 @@ inline cluster cluster_of(local_cluster& nodes, const std::string& name, std::si
 }
 
 template <class Response>
-struct call_result {
+struct rpc_result {
   outcome status;
   Response response;
 
@@ -55,13 +55,13 @@ public:
   }
 
   template <class Response, class Request>
-  call_result<Response> call(const Request& request) {
+  rpc_result<Response> call(const Request& request) {
     return call_at<Response>(subject, request);
   }
 
   template <class Response, class Request>
-  static call_result<Response> call_at(rpc_service& endpoint, const Request& request) {
-    call_result<Response> out;
+  static rpc_result<Response> call_at(rpc_service& endpoint, const Request& request) {
+    rpc_result<Response> out;
     std::promise<outcome> promise;
     endpoint.handle(request, out.response,
                     [&](outcome result) { promise.set_value(std::move(result)); });
@@ -69,8 +69,8 @@ public:
     return out;
   }
 
-  call_result<pb::PutResponse> put(const std::string& key, const std::string& value,
-                                   std::int64_t lease = 0) {
+  rpc_result<pb::PutResponse> put(const std::string& key, const std::string& value,
+                                  std::int64_t lease = 0) {
     pb::PutRequest request;
     request.set_key(key);
     request.set_value(value);
@@ -78,7 +78,7 @@ public:
     return call<pb::PutResponse>(request);
   }
 
-  call_result<pb::RangeResponse> get(const std::string& key, const std::string& end = {}) {
+  rpc_result<pb::RangeResponse> get(const std::string& key, const std::string& end = {}) {
     pb::RangeRequest request;
     request.set_key(key);
     request.set_range_end(end);

@@ -20,14 +20,14 @@ TEST_F(etcd_kv, counts_revisions_as_etcd_does) {
   EXPECT_EQ(found->count(), 1);
 }
 
-TEST_F(etcd_kv, names_cluster_member_and_term_in_each_answer) {
+TEST_F(etcd_kv, sets_cluster_member_and_term_in_each_header) {
   const auto header = put("a", "1")->header();
   EXPECT_NE(header.cluster_id(), 0u);
   EXPECT_NE(header.member_id(), 0u);
   EXPECT_NE(header.raft_term(), 0u);
 }
 
-TEST_F(etcd_kv, says_the_present_revision_of_a_range_at_an_earlier_one) {
+TEST_F(etcd_kv, historical_range_reports_the_current_revision) {
   put("a", "1");
   put("a", "2");
   pb::RangeRequest x;
@@ -38,7 +38,7 @@ TEST_F(etcd_kv, says_the_present_revision_of_a_range_at_an_earlier_one) {
   EXPECT_EQ(found->kvs(0).value(), "1");
 }
 
-TEST_F(etcd_kv, takes_keys_as_long_as_a_request) {
+TEST_F(etcd_kv, accepts_keys_up_to_the_request_size_limit) {
   const std::string key(1'500'000, 'k');
   EXPECT_TRUE(put(key, "1").status);
   EXPECT_EQ(get(key)->kvs(0).value(), "1");

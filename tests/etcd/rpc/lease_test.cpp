@@ -19,7 +19,7 @@ public:
     return call<pb::LeaseGrantResponse>(x)->id();
   }
 
-  call_result<pb::LeaseTimeToLiveResponse> left_of(std::int64_t id) {
+  rpc_result<pb::LeaseTimeToLiveResponse> time_to_live(std::int64_t id) {
     pb::LeaseTimeToLiveRequest x;
     x.set_id(id);
     x.set_keys(true);
@@ -27,11 +27,11 @@ public:
   }
 };
 
-TEST_F(etcd_leases, have_ids_that_no_program_takes_for_a_small_number) {
+TEST_F(etcd_leases, get_large_generated_ids) {
   EXPECT_GT(grant(60), std::int64_t{1} << 53);
 }
 
-TEST_F(etcd_leases, of_the_same_time_are_listed_in_the_order_of_their_grants) {
+TEST_F(etcd_leases, with_equal_ttl_are_listed_in_grant_order) {
   std::vector<std::int64_t> granted(100);
   for (auto& each : granted)
     each = grant(60);
@@ -42,24 +42,24 @@ TEST_F(etcd_leases, of_the_same_time_are_listed_in_the_order_of_their_grants) {
   EXPECT_EQ(listed, granted);
 }
 
-TEST_F(etcd_leases, hold_what_was_put_on_them_until_they_are_revoked) {
+TEST_F(etcd_leases, keep_attached_keys_until_revoked) {
   const auto id = grant(60);
   put("a", "1", id);
-  EXPECT_EQ(left_of(id)->keys(0), "a");
-  pb::LeaseRevokeRequest x;
-  x.set_id(id);
-  EXPECT_TRUE(call<pb::LeaseRevokeResponse>(x).status);
+  EXPECT_EQ(time_to_live(id)->keys(0), "a");
+  pb::LeaseRevokeRequest request;
+  request.set_id(id);
+  EXPECT_TRUE(call<pb::LeaseRevokeResponse>(request).status);
   EXPECT_EQ(get("a")->count(), 0);
-  EXPECT_EQ(left_of(id)->ttl(), -1);
-  EXPECT_EQ(call<pb::LeaseRevokeResponse>(x).status.message,
+  EXPECT_EQ(time_to_live(id)->ttl(), -1);
+  EXPECT_EQ(call<pb::LeaseRevokeResponse>(request).status.message,
             "etcdserver: requested lease not found");
 }
 
-TEST_F(etcd_leases, are_let_go_by_a_put_without_one) {
+TEST_F(etcd_leases, are_detached_by_a_put_without_a_lease) {
   const auto id = grant(60);
   put("a", "1", id);
   put("a", "2");
-  EXPECT_EQ(left_of(id)->keys_size(), 0);
+  EXPECT_EQ(time_to_live(id)->keys_size(), 0);
   EXPECT_EQ(get("a")->kvs(0).lease(), 0);
 }
 

@@ -18,13 +18,13 @@ using std::chrono::seconds;
 
 /// A call whose response may take long. It is cancelled when this is destroyed.
 template <class Request, class Response>
-class pending_call : public stream_reader<Request, Response> {
+class pending_rpc : public stream_reader<Request, Response> {
 public:
   using method = stream_ptr<Request, Response> (rpc_service::*)(ready_callback, bool);
 
-  pending_call(rpc_service& of, method open, const Request& request)
+  pending_rpc(rpc_service& service, method open, const Request& request)
     : stream_reader<Request, Response>(
-      [&](ready_callback on_ready) { return (of.*open)(std::move(on_ready), false); }) {
+      [&](ready_callback on_ready) { return (service.*open)(std::move(on_ready), false); }) {
     this->send(request);
     this->source().on_half_close();
   }
@@ -34,11 +34,11 @@ public:
   }
 };
 
-using pending_lock = pending_call<locks::LockRequest, locks::LockResponse>;
-using campaign = pending_call<elections::CampaignRequest, elections::CampaignResponse>;
-using observer = pending_call<elections::LeaderRequest, elections::LeaderResponse>;
+using pending_lock = pending_rpc<locks::LockRequest, locks::LockResponse>;
+using campaign = pending_rpc<elections::CampaignRequest, elections::CampaignResponse>;
+using observer = pending_rpc<elections::LeaderRequest, elections::LeaderResponse>;
 
-constexpr milliseconds a_moment{150};
+constexpr milliseconds short_wait{150};
 
 class etcd_locks : public cluster_fixture {
 public:
@@ -58,21 +58,23 @@ public:
     EXPECT_TRUE(call<locks::UnlockResponse>(request).status);
   }
 
-  static locks::LockRequest lock_by(std::int64_t lease, const std::string& name = "door") {
+  static locks::LockRequest make_lock_request(std::int64_t lease,
+                                              const std::string& name = "door") {
     locks::LockRequest out;
     out.set_name(name);
     out.set_lease(lease);
     return out;
   }
-  static elections::CampaignRequest campaign_by(std::int64_t lease, const std::string& value,
-                                                const std::string& name = "chair") {
+  static elections::CampaignRequest make_campaign_request(std::int64_t lease,
+                                                          const std::string& value,
+                                                          const std::string& name = "chair") {
     elections::CampaignRequest out;
     out.set_name(name);
     out.set_value(value);
     out.set_lease(lease);
     return out;
   }
-  static elections::LeaderRequest chair() {
+  static elections::LeaderRequest make_leader_request() {
     elections::LeaderRequest out;
     out.set_name("chair");
     return out;
@@ -80,11 +82,11 @@ public:
 };
 
 TEST_F(etcd_locks, are_held_by_one_client_after_the_other) {
-  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
+  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
-  EXPECT_FALSE(second.next(a_moment));
+  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
+  EXPECT_FALSE(second.next(short_wait));
   unlock(held->key());
   EXPECT_TRUE(second.next());
 }
@@ -92,7 +94,7 @@ TEST_F(etcd_locks, are_held_by_one_client_after_the_other) {
 TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
   const auto lease = grant();
   const auto before = put("a", "1")->header().revision();
-  pending_lock call{subject, &rpc_service::lock, lock_by(lease)};
+  pending_lock call{subject, &rpc_service::lock, make_lock_request(lease)};
   const auto held = call.next();
   ASSERT_TRUE(held);
   char digits[17];
@@ -105,22 +107,22 @@ TEST_F(etcd_locks, have_the_keys_and_revisions_of_etcd) {
   EXPECT_EQ(key->kvs(0).create_revision(), before + 1);
 }
 
-TEST_F(etcd_locks, are_kept_when_the_call_that_took_them_is_over) {
+TEST_F(etcd_locks, stay_held_after_the_rpc_completes) {
   {
-    pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
+    pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
     ASSERT_TRUE(first.next());
   }
-  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
-  EXPECT_FALSE(second.next(a_moment));
+  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
+  EXPECT_FALSE(second.next(short_wait));
 }
 
-TEST_F(etcd_locks, are_lost_by_a_client_that_goes_while_it_waits) {
-  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
+TEST_F(etcd_locks, drop_a_waiter_that_disconnects) {
+  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
   const auto held = first.next();
   ASSERT_TRUE(held);
-  pending_lock second{subject, &rpc_service::lock, lock_by(grant())};
-  pending_lock third{subject, &rpc_service::lock, lock_by(grant())};
-  EXPECT_FALSE(third.next(a_moment));
+  pending_lock second{subject, &rpc_service::lock, make_lock_request(grant())};
+  pending_lock third{subject, &rpc_service::lock, make_lock_request(grant())};
+  EXPECT_FALSE(third.next(short_wait));
   second.cancel();
   unlock(held->key());
   EXPECT_TRUE(third.next()) << "it waits for one that has gone";
@@ -128,59 +130,60 @@ TEST_F(etcd_locks, are_lost_by_a_client_that_goes_while_it_waits) {
 
 TEST_F(etcd_locks, end_with_their_lease) {
   const auto lease = grant();
-  pending_lock first{subject, &rpc_service::lock, lock_by(lease)};
+  pending_lock first{subject, &rpc_service::lock, make_lock_request(lease)};
   ASSERT_TRUE(first.next());
-  pending_lock second{subject, &rpc_service::lock, lock_by(0)};
-  EXPECT_FALSE(second.next(a_moment));
+  pending_lock second{subject, &rpc_service::lock, make_lock_request(0)};
+  EXPECT_FALSE(second.next(short_wait));
   revoke(lease);
   EXPECT_TRUE(second.next());
 }
 
 TEST_F(etcd_locks, tell_a_waiting_client_that_its_lease_has_ended) {
-  pending_lock first{subject, &rpc_service::lock, lock_by(grant())};
+  pending_lock first{subject, &rpc_service::lock, make_lock_request(grant())};
   ASSERT_TRUE(first.next());
   const auto lease = grant();
-  pending_lock second{subject, &rpc_service::lock, lock_by(lease)};
-  EXPECT_FALSE(second.next(a_moment));
+  pending_lock second{subject, &rpc_service::lock, make_lock_request(lease)};
+  EXPECT_FALSE(second.next(short_wait));
   revoke(lease);
   unlock(get("door/", "door0")->kvs(0).key());
   EXPECT_FALSE(second.next());
   ASSERT_TRUE(second.source().final_outcome());
   EXPECT_EQ(second.source().final_outcome()->message, "mutex: session is expired");
-  pending_lock third{subject, &rpc_service::lock, lock_by(lease)};
+  pending_lock third{subject, &rpc_service::lock, make_lock_request(lease)};
   EXPECT_FALSE(third.next());
   EXPECT_EQ(third.source().final_outcome()->message, "etcdserver: requested lease not found");
 }
 
-TEST_F(etcd_locks, do_not_wait_for_names_within_their_own) {
-  pending_lock inner{subject, &rpc_service::lock, lock_by(grant(), "door/inner")};
+TEST_F(etcd_locks, ignore_locks_with_nested_names) {
+  pending_lock inner{subject, &rpc_service::lock, make_lock_request(grant(), "door/inner")};
   ASSERT_TRUE(inner.next());
-  pending_lock outer{subject, &rpc_service::lock, lock_by(grant())};
+  pending_lock outer{subject, &rpc_service::lock, make_lock_request(grant())};
   EXPECT_TRUE(outer.next());
 }
 
 TEST_F(etcd_locks, exclude_clients_of_the_store) {
   auto client = nodes.client();
-  auto own = client.lock("door");
-  ASSERT_TRUE(own) << to_string(own.error());
-  pending_lock other{subject, &rpc_service::lock, lock_by(grant())};
-  EXPECT_FALSE(other.next(a_moment));
-  EXPECT_TRUE(own->release());
+  auto native_lock = client.lock("door");
+  ASSERT_TRUE(native_lock) << to_string(native_lock.error());
+  pending_lock other{subject, &rpc_service::lock, make_lock_request(grant())};
+  EXPECT_FALSE(other.next(short_wait));
+  EXPECT_TRUE(native_lock->release());
   EXPECT_TRUE(other.next());
 }
 
 TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
-  EXPECT_EQ(call<elections::LeaderResponse>(chair()).status.message, "election: no leader");
-  observer sees{subject, &rpc_service::observe, chair()};
-  EXPECT_FALSE(sees.next(a_moment));
-  campaign anna{subject, &rpc_service::campaign, campaign_by(grant(), "anna")};
+  EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request()).status.message,
+            "election: no leader");
+  observer sees{subject, &rpc_service::observe, make_leader_request()};
+  EXPECT_FALSE(sees.next(short_wait));
+  campaign anna{subject, &rpc_service::campaign, make_campaign_request(grant(), "anna")};
   const auto won = anna.next();
   ASSERT_TRUE(won);
-  EXPECT_EQ(call<elections::LeaderResponse>(chair())->kv().value(), "anna");
+  EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request())->kv().value(), "anna");
   EXPECT_EQ(sees.next()->kv().value(), "anna");
 
-  campaign ben{subject, &rpc_service::campaign, campaign_by(grant(), "ben")};
-  EXPECT_FALSE(ben.next(a_moment));
+  campaign ben{subject, &rpc_service::campaign, make_campaign_request(grant(), "ben")};
+  EXPECT_FALSE(ben.next(short_wait));
   elections::ProclaimRequest proclaims;
   *proclaims.mutable_leader() = won->leader();
   proclaims.set_value("anna says");
@@ -195,28 +198,30 @@ TEST_F(etcd_locks, elect_a_leader_whom_all_see) {
   EXPECT_EQ(call<elections::ProclaimResponse>(proclaims).status.message, "election: not leader");
 }
 
-TEST_F(etcd_locks, keep_the_place_of_a_candidate_who_asks_again) {
+TEST_F(etcd_locks, keep_the_position_of_a_candidate_that_campaigns_again) {
   const auto lease = grant();
-  campaign first{subject, &rpc_service::campaign, campaign_by(lease, "anna")};
+  campaign first{subject, &rpc_service::campaign, make_campaign_request(lease, "anna")};
   const auto won = first.next();
   ASSERT_TRUE(won);
-  campaign other{subject, &rpc_service::campaign, campaign_by(grant(), "ben")};
-  EXPECT_FALSE(other.next(a_moment));
-  campaign again{subject, &rpc_service::campaign, campaign_by(lease, "anna again")};
+  campaign other{subject, &rpc_service::campaign, make_campaign_request(grant(), "ben")};
+  EXPECT_FALSE(other.next(short_wait));
+  campaign again{subject, &rpc_service::campaign, make_campaign_request(lease, "anna again")};
   const auto still = again.next();
   ASSERT_TRUE(still);
   EXPECT_EQ(still->leader().rev(), won->leader().rev());
-  EXPECT_EQ(call<elections::LeaderResponse>(chair())->kv().value(), "anna again");
+  EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request())->kv().value(), "anna again");
 }
 
-TEST_F(etcd_locks, elect_nobody_by_names_within_their_own) {
-  campaign inner{subject, &rpc_service::campaign, campaign_by(grant(), "inner", "chair/inner")};
+TEST_F(etcd_locks, ignore_candidates_of_nested_election_names) {
+  campaign inner{subject, &rpc_service::campaign,
+                 make_campaign_request(grant(), "inner", "chair/inner")};
   ASSERT_TRUE(inner.next());
-  EXPECT_EQ(call<elections::LeaderResponse>(chair()).status.message, "election: no leader");
-  campaign outer{subject, &rpc_service::campaign, campaign_by(grant(), "outer")};
+  EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request()).status.message,
+            "election: no leader");
+  campaign outer{subject, &rpc_service::campaign, make_campaign_request(grant(), "outer")};
   ASSERT_TRUE(outer.next());
-  EXPECT_EQ(call<elections::LeaderResponse>(chair())->kv().value(), "outer");
-  observer sees{subject, &rpc_service::observe, chair()};
+  EXPECT_EQ(call<elections::LeaderResponse>(make_leader_request())->kv().value(), "outer");
+  observer sees{subject, &rpc_service::observe, make_leader_request()};
   EXPECT_EQ(sees.next()->kv().value(), "outer");
 }
 

@@ -39,23 +39,24 @@ struct etcd_cluster : cluster_fixture {
 };
 
 TEST_F(etcd_cluster, lists_each_member_with_its_own_url) {
-  const auto all = call<pb::MemberListResponse>(pb::MemberListRequest{});
-  ASSERT_EQ(all->members_size(), 3);
-  for (const auto& each : all->members()) {
-    EXPECT_NE(each.id(), 0u);
-    EXPECT_FALSE(each.islearner());
-    ASSERT_EQ(each.clienturls_size(), each.name() == "n3" ? 0 : 1);
-    if (each.name() == "n3")
+  const auto listed = call<pb::MemberListResponse>(pb::MemberListRequest{});
+  ASSERT_EQ(listed->members_size(), 3);
+  for (const auto& member : listed->members()) {
+    EXPECT_NE(member.id(), 0u);
+    EXPECT_FALSE(member.islearner());
+    ASSERT_EQ(member.clienturls_size(), member.name() == "n3" ? 0 : 1);
+    if (member.name() == "n3")
       continue;
-    EXPECT_EQ(each.clienturls(0), each.name() == "n2" ? "http://n2:2379" : "http://127.0.0.1:2379");
+    EXPECT_EQ(member.clienturls(0),
+              member.name() == "n2" ? "http://n2:2379" : "http://127.0.0.1:2379");
   }
-  const auto own = all->header().member_id();
-  EXPECT_TRUE(std::any_of(all->members().begin(), all->members().end(),
-                          [&](const auto& x) { return x.id() == own && x.name() == "n1"; }));
-  EXPECT_EQ(all->header().revision(), 0);
+  const auto local_id = listed->header().member_id();
+  EXPECT_TRUE(std::any_of(listed->members().begin(), listed->members().end(),
+                          [&](const auto& x) { return x.id() == local_id && x.name() == "n1"; }));
+  EXPECT_EQ(listed->header().revision(), 0);
 }
 
-TEST_F(etcd_cluster, says_who_leads) {
+TEST_F(etcd_cluster, status_reports_the_leader) {
   const auto found = call<pb::StatusResponse>(pb::StatusRequest{});
   EXPECT_EQ(found->leader(), leader());
   EXPECT_EQ(found->errors_size(), 0);
@@ -75,24 +76,25 @@ TEST_F(etcd_cluster, has_a_size_that_grows_with_its_history_until_that_is_compac
   EXPECT_LT(size(), puts * value_bytes / 2);
 }
 
-TEST_F(etcd_cluster, has_another_one_lead) {
+TEST_F(etcd_cluster, transfers_leadership) {
   ASSERT_EQ(leader(), id_of("n1"));
-  pb::MoveLeaderRequest x;
-  x.set_targetid(etcd_member_id(node_id{99}));
-  EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: bad leader transferee");
-  x.set_targetid(id_of("n2"));
-  EXPECT_TRUE(call<pb::MoveLeaderResponse>(x).status);
+  pb::MoveLeaderRequest request;
+  request.set_targetid(etcd_member_id(node_id{99}));
+  EXPECT_EQ(call<pb::MoveLeaderResponse>(request).status.message,
+            "etcdserver: bad leader transferee");
+  request.set_targetid(id_of("n2"));
+  EXPECT_TRUE(call<pb::MoveLeaderResponse>(request).status);
   EXPECT_EQ(leader(), id_of("n2"));
-  EXPECT_EQ(call<pb::MoveLeaderResponse>(x).status.message, "etcdserver: not leader");
+  EXPECT_EQ(call<pb::MoveLeaderResponse>(request).status.message, "etcdserver: not leader");
 }
 
-TEST_F(etcd_cluster, lets_one_of_three_members_go) {
+TEST_F(etcd_cluster, removes_one_of_three_members) {
   pb::MemberRemoveRequest x;
   x.set_id(id_of("n3"));
   EXPECT_EQ(call<pb::MemberRemoveResponse>(x)->members_size(), 2);
 }
 
-TEST_F(etcd_cluster, has_one_hash_for_each_revision_whatever_else_happens) {
+TEST_F(etcd_cluster, hash_depends_only_on_the_revision) {
   const auto hash_at = [this](std::int64_t at) {
     pb::HashKVRequest x;
     x.set_revision(at);
@@ -100,16 +102,16 @@ TEST_F(etcd_cluster, has_one_hash_for_each_revision_whatever_else_happens) {
   };
   for (int i = 0; i < 300; ++i) // More than a page.
     put(std::to_string(i), "first");
-  const auto at = put("last", "first")->header().revision();
+  const auto written_at = put("last", "first")->header().revision();
   const auto first = hash_at(0);
   ASSERT_TRUE(nodes.client().grant(std::chrono::seconds{60}));
   EXPECT_EQ(hash_at(0), first);
   put("last", "second");
   EXPECT_NE(hash_at(0), first);
-  EXPECT_EQ(hash_at(at), first);
+  EXPECT_EQ(hash_at(written_at), first);
 }
 
-TEST_F(etcd_cluster, lists_first_the_lease_that_ends_first) {
+TEST_F(etcd_cluster, lists_leases_in_expiry_order) {
   for (const std::uint64_t id : {1, 2, 3})
     ASSERT_TRUE(nodes.client().grant(std::chrono::minutes{id == 2 ? 1 : 9 - id}, lease_id{id}));
   const auto all = call<pb::LeaseLeasesResponse>(pb::LeaseLeasesRequest{});
@@ -161,7 +163,7 @@ TEST_F(etcd_cluster, removes_only_a_dead_voter_while_an_added_member_has_no_vote
   EXPECT_EQ(nodes.membership().nodes()->policy.target_members, 3U);
 }
 
-TEST_F(etcd_cluster, loses_no_member_that_is_added_beside_another) {
+TEST_F(etcd_cluster, keeps_both_of_two_concurrently_added_members) {
   const auto add = [this](const std::string& url) {
     rpc_service endpoint{cluster_of(nodes, "n2")};
     pb::MemberAddRequest x;
@@ -188,29 +190,30 @@ TEST_F(etcd_cluster, adds_no_member_beyond_the_highest_target) {
 }
 
 TEST_F(etcd_cluster, promotes_a_warm_spare_but_no_member) {
-  pb::MemberPromoteRequest x;
-  x.set_id(id_of("n1"));
-  EXPECT_EQ(call<pb::MemberPromoteResponse>(x).status.message,
+  pb::MemberPromoteRequest request;
+  request.set_id(id_of("n1"));
+  EXPECT_EQ(call<pb::MemberPromoteResponse>(request).status.message,
             "etcdserver: can only promote a learner member");
   const auto name = nodes.start_node();
   ASSERT_TRUE(name && nodes.wait_until_joined({*name}, std::chrono::seconds{10}));
-  x.set_id(id_of(*name));
-  ASSERT_TRUE(network::eventually([&] { return bool{call<pb::MemberPromoteResponse>(x).status}; }));
+  request.set_id(id_of(*name));
+  ASSERT_TRUE(
+    network::eventually([&] { return bool{call<pb::MemberPromoteResponse>(request).status}; }));
   const auto after = nodes.membership().nodes();
   EXPECT_EQ(after->rows.back().role, node_role::voter);
   EXPECT_EQ(after->policy.target_members, 4U);
 }
 
-TEST_F(etcd_cluster, lists_where_a_member_is_going_to_be) {
-  pb::MemberUpdateRequest x;
-  x.set_id(id_of("n1"));
-  x.add_peerurls("http://n9:2380");
-  EXPECT_EQ(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0), "http://n9:2380");
-  x.set_peerurls(0, "http://" + nodes.status("n1")->address);
-  EXPECT_THAT(call<pb::MemberUpdateResponse>(x)->members(0).peerurls(0),
+TEST_F(etcd_cluster, lists_updated_peer_urls) {
+  pb::MemberUpdateRequest request;
+  request.set_id(id_of("n1"));
+  request.add_peerurls("http://n9:2380");
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(request)->members(0).peerurls(0), "http://n9:2380");
+  request.set_peerurls(0, "http://" + nodes.status("n1")->address);
+  EXPECT_THAT(call<pb::MemberUpdateResponse>(request)->members(0).peerurls(0),
               HasSubstr(nodes.status("n1")->address));
-  x.set_id(etcd_member_id(node_id{99}));
-  EXPECT_EQ(call<pb::MemberUpdateResponse>(x).status.message, "etcdserver: member not found");
+  request.set_id(etcd_member_id(node_id{99}));
+  EXPECT_EQ(call<pb::MemberUpdateResponse>(request).status.message, "etcdserver: member not found");
 }
 
 TEST_F(etcd_cluster, says_how_a_parked_node_is_promoted) {
@@ -236,34 +239,34 @@ TEST_F(etcd_cluster, adds_a_parked_node_and_removes_it) {
   EXPECT_TRUE(added.status) << added.status.message;
   EXPECT_EQ(call<pb::MemberAddResponse>(add).status.message,
             "etcdserver: Peer URLs already exists");
-  pb::MemberRemoveRequest x;
-  x.set_id(id_of(*name));
-  const auto removed = call<pb::MemberRemoveResponse>(x);
+  pb::MemberRemoveRequest request;
+  request.set_id(id_of(*name));
+  const auto removed = call<pb::MemberRemoveResponse>(request);
   EXPECT_TRUE(removed.status) << removed.status.message;
   EXPECT_EQ(removed->members_size(), 3);
-  x.set_id(etcd_member_id(node_id{99}));
-  EXPECT_EQ(call<pb::MemberRemoveResponse>(x).status.message, "etcdserver: member not found");
+  request.set_id(etcd_member_id(node_id{99}));
+  EXPECT_EQ(call<pb::MemberRemoveResponse>(request).status.message, "etcdserver: member not found");
 }
 
 /// Each write says what the one before it has left, so one that happens twice, or not at all,
 /// shows.
-TEST_F(etcd_cluster, writes_once_whoever_leads) {
+TEST_F(etcd_cluster, writes_exactly_once_across_failovers) {
   std::atomic<bool> over{false};
   std::uint64_t counted = 0;
   std::thread counts{[&] {
-    for (std::int64_t at = 0; !over; ++counted) {
-      pb::TxnRequest x;
-      auto& when = *x.add_compare();
-      when.set_key("count");
-      when.set_target(pb::Compare::MOD);
-      when.set_mod_revision(at);
-      auto& put = *x.add_success()->mutable_request_put();
+    for (std::int64_t written_at = 0; !over; ++counted) {
+      pb::TxnRequest request;
+      auto& condition = *request.add_compare();
+      condition.set_key("count");
+      condition.set_target(pb::Compare::MOD);
+      condition.set_mod_revision(written_at);
+      auto& put = *request.add_success()->mutable_request_put();
       put.set_key("count");
       put.set_value(std::to_string(counted + 1));
-      const auto done = call<pb::TxnResponse>(x);
+      const auto done = call<pb::TxnResponse>(request);
       ASSERT_TRUE(done.status) << done.status.message;
       ASSERT_TRUE(done->succeeded());
-      at = done->header().revision();
+      written_at = done->header().revision();
     }
   }};
   for (int i = 0; i < 3; ++i) {
@@ -280,7 +283,7 @@ TEST_F(etcd_cluster, writes_once_whoever_leads) {
   EXPECT_EQ(get("count")->kvs(0).value(), std::to_string(counted));
 }
 
-TEST_F(etcd_cluster, tells_streams_that_want_to_know_that_nobody_leads) {
+TEST_F(etcd_cluster, closes_streams_that_require_a_leader_when_there_is_none) {
   stream_reader<pb::WatchRequest, pb::WatchResponse> patient{
     [this](ready_callback on_ready) { return subject.watch(std::move(on_ready)); }};
   stream_reader<pb::WatchRequest, pb::WatchResponse> other{

@@ -19,14 +19,15 @@ namespace {
 using testing::Contains;
 using testing::UnorderedElementsAre;
 
-std::vector<std::string> listed(rpc_service& by) {
-  pb::MemberListResponse all;
+std::vector<std::string> list_members(rpc_service& service) {
+  pb::MemberListResponse response;
   std::promise<outcome> promise;
-  by.handle(pb::MemberListRequest{}, all, [&](outcome x) { promise.set_value(std::move(x)); });
+  service.handle(pb::MemberListRequest{}, response,
+                 [&](outcome x) { promise.set_value(std::move(x)); });
   const auto status = promise.get_future().get();
   EXPECT_TRUE(status) << status.message;
   std::vector<std::string> out;
-  for (const auto& each : all.members())
+  for (const auto& each : response.members())
     out.push_back(each.name() + ' ' + (each.clienturls().empty() ? "-" : each.clienturls(0)));
   return out;
 }
@@ -35,16 +36,16 @@ TEST(etcd_endpoints, learn_of_each_other_from_the_nodes) {
   auto all = network::joined_nodes(3);
   rpc_service first{cluster_of(all[0], "http://one:2379")};
   rpc_service second{cluster_of(all[1], "http://two:2379")};
-  EXPECT_TRUE(network::eventually([&] { return listed(first).size() == 3; }));
-  EXPECT_THAT(listed(first),
+  EXPECT_TRUE(network::eventually([&] { return list_members(first).size() == 3; }));
+  EXPECT_THAT(list_members(first),
               UnorderedElementsAre("n1 http://one:2379", "n2 http://two:2379", "n3 -"))
     << "the third has no endpoint";
-  EXPECT_THAT(listed(second), Contains("n1 http://one:2379"));
+  EXPECT_THAT(list_members(second), Contains("n1 http://one:2379"));
 }
 
-TEST(etcd_endpoints, answer_in_the_term_that_their_node_is_in) {
-  auto all = network::joined_nodes(1);
-  auto backend = cluster_of(all[0], "http://one:2379");
+TEST(etcd_endpoints, report_the_current_term_of_their_node) {
+  auto nodes = network::joined_nodes(1);
+  auto backend = cluster_of(nodes[0], "http://one:2379");
   backend.status = [] { return node_status{}; }; // The last look at the node is older.
   pb::PutRequest put;
   put.set_key("k");
@@ -52,19 +53,19 @@ TEST(etcd_endpoints, answer_in_the_term_that_their_node_is_in) {
     rpc_service endpoint{std::move(backend)};
     return cluster_fixture::call_at<pb::PutResponse>(endpoint, put);
   }();
-  const auto wanted = all[0].status()->current_term;
+  const auto wanted = nodes[0].status()->current_term;
   ASSERT_TRUE(wanted);
   EXPECT_EQ(done->header().raft_term(), wanted.value);
-  const auto source = all[0].term_source();
-  all.clear();
+  const auto source = nodes[0].term_source();
+  nodes.clear();
   EXPECT_EQ(source(), wanted) << "after the node's end";
 }
 
-TEST(nodes, say_what_others_serve_and_why_one_does_not_answer) {
-  auto all = network::joined_nodes(2);
-  const std::chrono::seconds patience{5};
-  all[1].serves("etcd", "http://two:2379");
-  const auto found = all[0].status_of(all[1].address(), patience);
+TEST(nodes, report_the_urls_of_peers_and_fail_for_a_stopped_peer) {
+  auto nodes = network::joined_nodes(2);
+  const std::chrono::seconds timeout{5};
+  nodes[1].serves("etcd", "http://two:2379");
+  const auto found = nodes[0].status_of(nodes[1].address(), timeout);
   ASSERT_TRUE(found) << to_string(found.error());
   EXPECT_EQ(found->name, "n2");
   EXPECT_EQ(served_at(*found, "etcd"), "http://two:2379");
@@ -72,13 +73,13 @@ TEST(nodes, say_what_others_serve_and_why_one_does_not_answer) {
   EXPECT_THAT(found->counters, Contains(testing::Field(&counter::label, "etcd http://two:2379")))
     << "where programs of release 0.2.0 look for it";
   EXPECT_EQ(served_at(*found, "etc"), "");
-  all[1].serves("etcd", "");
-  EXPECT_EQ(served_at(*all[0].status_of(all[1].address(), patience), "etcd"), "");
-  EXPECT_EQ(all[0].status_of(all[0].address(), patience)->name, "n1");
-  const auto gone = all[1].address();
-  ASSERT_TRUE(all[1].stop());
-  all.pop_back();
-  EXPECT_FALSE(all[0].status_of(gone, patience));
+  nodes[1].serves("etcd", "");
+  EXPECT_EQ(served_at(*nodes[0].status_of(nodes[1].address(), timeout), "etcd"), "");
+  EXPECT_EQ(nodes[0].status_of(nodes[0].address(), timeout)->name, "n1");
+  const auto gone = nodes[1].address();
+  ASSERT_TRUE(nodes[1].stop());
+  nodes.pop_back();
+  EXPECT_FALSE(nodes[0].status_of(gone, timeout));
 }
 
 } // namespace

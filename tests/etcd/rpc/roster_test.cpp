@@ -26,31 +26,32 @@ struct a_roster : testing::Test {
 
   a_roster() {
     for (const std::uint32_t id : {1, 2, 3})
-      becomes(id, node_role::voter);
+      set_node(id, node_role::voter);
   }
 
   /// The cluster changes, and the roster is read again, by way of its text.
   template <class Change>
-  void happens(Change change) {
-    auto nodes = all.nodes();
+  void change_nodes(Change change) {
+    auto nodes = members.nodes();
     change(nodes.rows);
-    all = roster{nodes, parse_announcements(to_text(all.announced(), 1), 1)};
+    members = roster{nodes, parse_announcements(to_text(members.announced(), 1), 1)};
   }
-  void becomes(std::uint32_t id, node_role role, const std::string& address = {}) {
+  void set_node(std::uint32_t id, node_role role, const std::string& address = {}) {
     node_row row{{node_id{id}, "n" + std::to_string(id)}, role};
     row.record.address = address.empty() ? row.record.name + ":2380" : address;
     row.record.state = role == node_role::voter ? node_state::member : node_state::auto_join;
     row.record.learner = role == node_role::learner;
-    happens([&](auto& rows) { (id > rows.size() ? rows.emplace_back() : rows[id - 1]) = row; });
+    change_nodes(
+      [&](auto& rows) { (id > rows.size() ? rows.emplace_back() : rows[id - 1]) = row; });
   }
-  void last_one_goes() {
-    happens([](auto& rows) { rows.pop_back(); });
+  void remove_last_node() {
+    change_nodes([](auto& rows) { rows.pop_back(); });
   }
 
   /// Those from the third on.
   std::vector<std::string> listed() const {
     std::vector<std::string> out;
-    for (const auto& each : members_of(all, {}))
+    for (const auto& each : members_of(members, {}))
       out.push_back((each.name().empty() ? "unstarted" : each.name()) + ' ' + each.peerurls(0)
                     + (each.islearner() ? " learner" : ""));
     out.erase(out.begin(), out.begin() + 2);
@@ -58,146 +59,146 @@ struct a_roster : testing::Test {
   }
 
   static constexpr auto third = "n3 http://n3:2380";
-  roster all;
+  roster members;
 };
 
 TEST_F(a_roster, lists_an_added_member_before_and_after_it_starts) {
-  ASSERT_TRUE(all.add(added, {"http://other:1", "https://n4:2380"}, false));
+  ASSERT_TRUE(members.add(added, {"http://other:1", "https://n4:2380"}, false));
   EXPECT_THAT(listed(), ElementsAre(third, "unstarted http://other:1"));
-  becomes(4, node_role::outsider);
+  set_node(4, node_role::outsider);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380 learner"));
-  becomes(4, node_role::voter);
+  set_node(4, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380"));
-  EXPECT_EQ(all.find_node(added), all.find_node(etcd_member_id(node_id{4})));
-  last_one_goes();
-  EXPECT_THAT(all.announced(), IsEmpty());
+  EXPECT_EQ(members.find_node(added), members.find_node(etcd_member_id(node_id{4})));
+  remove_last_node();
+  EXPECT_THAT(members.announced(), IsEmpty());
 }
 
 TEST_F(a_roster, grows_by_one_for_each_member_that_is_added) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
-  EXPECT_EQ(all.target(), 4U);
-  becomes(4, node_role::learner);
-  ASSERT_TRUE(all.add(next_added, {"http://n5:2380"}, false));
-  EXPECT_EQ(all.target(), 5U);
-  ASSERT_TRUE(all.withdraw(next_added));
-  EXPECT_EQ(all.target(), 4U);
-  EXPECT_EQ(all.withdraw(next_added).message, texts::member_unknown);
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
+  EXPECT_EQ(members.target(), 4U);
+  set_node(4, node_role::learner);
+  ASSERT_TRUE(members.add(next_added, {"http://n5:2380"}, false));
+  EXPECT_EQ(members.target(), 5U);
+  ASSERT_TRUE(members.withdraw(next_added));
+  EXPECT_EQ(members.target(), 4U);
+  EXPECT_EQ(members.withdraw(next_added).message, texts::member_unknown);
 }
 
 TEST_F(a_roster, keeps_its_target_while_a_member_is_replaced) {
-  last_one_goes();
-  ASSERT_TRUE(all.add(added, {"http://n3:2380"}, false));
-  EXPECT_EQ(all.target(), 3U);
-  ASSERT_TRUE(all.withdraw(added));
-  EXPECT_EQ(all.target(), 3U);
+  remove_last_node();
+  ASSERT_TRUE(members.add(added, {"http://n3:2380"}, false));
+  EXPECT_EQ(members.target(), 3U);
+  ASSERT_TRUE(members.withdraw(added));
+  EXPECT_EQ(members.target(), 3U);
 }
 
 TEST_F(a_roster, keeps_its_live_voters_until_an_added_member_votes) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
   for (const auto role : {node_role::outsider, node_role::learner, node_role::voter}) {
-    EXPECT_FALSE(all.check_removal_of_live(node_id{1}));
-    becomes(4, role);
-    EXPECT_TRUE(all.check_removal_of_live(node_id{4}));
-    EXPECT_EQ(all.target_without(node_id{4}), 3U);
+    EXPECT_FALSE(members.check_removal_of_live(node_id{1}));
+    set_node(4, role);
+    EXPECT_TRUE(members.check_removal_of_live(node_id{4}));
+    EXPECT_EQ(members.target_without(node_id{4}), 3U);
   }
-  EXPECT_TRUE(all.check_removal_of_live(node_id{1}));
+  EXPECT_TRUE(members.check_removal_of_live(node_id{1}));
 }
 
 TEST_F(a_roster, undoes_one_raise_of_the_target_with_each_removal) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
-  becomes(4, node_role::voter);
-  ASSERT_TRUE(all.add(next_added, {"http://n5:2380"}, true));
-  becomes(5, node_role::learner);
-  EXPECT_EQ(all.target_without(node_id{5}), 4U) << "a learner has no place";
-  ASSERT_TRUE(all.promote(next_added));
-  becomes(5, node_role::voter);
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
+  set_node(4, node_role::voter);
+  ASSERT_TRUE(members.add(next_added, {"http://n5:2380"}, true));
+  set_node(5, node_role::learner);
+  EXPECT_EQ(members.target_without(node_id{5}), 4U) << "a learner has no place";
+  ASSERT_TRUE(members.promote(next_added));
+  set_node(5, node_role::voter);
   for (const std::uint32_t id : {1, 2}) {
-    all.lower_target(node_id{id}, all.target_without(node_id{id}));
-    happens([](auto& rows) { rows.erase(rows.begin()); });
-    EXPECT_EQ(all.target(), 5 - id);
+    members.lower_target(node_id{id}, members.target_without(node_id{id}));
+    change_nodes([](auto& rows) { rows.erase(rows.begin()); });
+    EXPECT_EQ(members.target(), 5 - id);
   }
-  EXPECT_EQ(all.target_without(node_id{3}), 3U);
+  EXPECT_EQ(members.target_without(node_id{3}), 3U);
 }
 
 TEST_F(a_roster, completes_a_replacement_in_which_a_spare_took_the_new_place) {
-  ASSERT_TRUE(all.add(added, {"http://n5:2380"}, false));
-  becomes(4, node_role::voter);
-  becomes(5, node_role::learner);
-  EXPECT_TRUE(all.check_removal_of_live(node_id{1}));
-  EXPECT_EQ(all.target_without(node_id{1}), 3U);
+  ASSERT_TRUE(members.add(added, {"http://n5:2380"}, false));
+  set_node(4, node_role::voter);
+  set_node(5, node_role::learner);
+  EXPECT_TRUE(members.check_removal_of_live(node_id{1}));
+  EXPECT_EQ(members.target_without(node_id{1}), 3U);
 }
 
-TEST_F(a_roster, takes_no_place_back_that_a_spare_has_filled) {
-  becomes(4, node_role::learner);
-  ASSERT_TRUE(all.add(added, {"http://n5:2380"}, false));
-  becomes(4, node_role::voter);
-  ASSERT_TRUE(all.withdraw(added));
-  EXPECT_EQ(all.target(), 4U);
+TEST_F(a_roster, keeps_the_target_on_withdrawal_if_a_spare_filled_the_vacancy) {
+  set_node(4, node_role::learner);
+  ASSERT_TRUE(members.add(added, {"http://n5:2380"}, false));
+  set_node(4, node_role::voter);
+  ASSERT_TRUE(members.withdraw(added));
+  EXPECT_EQ(members.target(), 4U);
 }
 
 TEST_F(a_roster, grows_for_a_learner_when_that_is_promoted) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, true));
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, true));
   EXPECT_THAT(listed(), ElementsAre(third, "unstarted http://n4:2380 learner"));
-  EXPECT_EQ(all.promote(added).message, texts::learner_not_ready);
-  becomes(4, node_role::outsider);
-  EXPECT_EQ(all.promote(added).message, texts::learner_not_ready);
-  becomes(4, node_role::learner);
-  EXPECT_EQ(all.target(), 3U);
+  EXPECT_EQ(members.promote(added).message, texts::learner_not_ready);
+  set_node(4, node_role::outsider);
+  EXPECT_EQ(members.promote(added).message, texts::learner_not_ready);
+  set_node(4, node_role::learner);
+  EXPECT_EQ(members.target(), 3U);
   for (int times = 0; times < 2; ++times) {
-    EXPECT_TRUE(all.promote(added));
-    EXPECT_EQ(all.target(), 4U);
+    EXPECT_TRUE(members.promote(added));
+    EXPECT_EQ(members.target(), 4U);
   }
-  becomes(4, node_role::voter);
-  EXPECT_EQ(all.promote(added).message, texts::not_a_learner);
+  set_node(4, node_role::voter);
+  EXPECT_EQ(members.promote(added).message, texts::not_a_learner);
 }
 
-TEST_F(a_roster, promotes_once_a_learner_that_has_taken_a_free_place_by_itself) {
-  last_one_goes();
-  ASSERT_TRUE(all.add(added, {"http://n3:2380"}, true));
-  becomes(3, node_role::voter);
-  EXPECT_TRUE(all.promote(etcd_member_id(node_id{3})));
-  EXPECT_EQ(all.promote(added).message, texts::not_a_learner);
-  EXPECT_EQ(all.target(), 3U);
+TEST_F(a_roster, accepts_one_promote_for_a_learner_that_already_votes) {
+  remove_last_node();
+  ASSERT_TRUE(members.add(added, {"http://n3:2380"}, true));
+  set_node(3, node_role::voter);
+  EXPECT_TRUE(members.promote(etcd_member_id(node_id{3})));
+  EXPECT_EQ(members.promote(added).message, texts::not_a_learner);
+  EXPECT_EQ(members.target(), 3U);
 }
 
 TEST_F(a_roster, has_as_many_learners_as_warm_spares) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, true));
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, true));
   for (const auto role : {node_role::outsider, node_role::learner}) {
-    EXPECT_EQ(all.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
-    becomes(4, role);
+    EXPECT_EQ(members.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
+    set_node(4, role);
   }
-  EXPECT_EQ(all.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
-  becomes(5, node_role::outsider);
-  EXPECT_THAT(all.promote(etcd_member_id(node_id{5})).message, HasSubstr("quorate target"));
+  EXPECT_EQ(members.add(next_added, {"http://n5:2380"}, true).message, texts::too_many_learners);
+  set_node(5, node_role::outsider);
+  EXPECT_THAT(members.promote(etcd_member_id(node_id{5})).message, HasSubstr("quorate target"));
 }
 
-TEST_F(a_roster, lists_an_update_until_the_node_has_moved_wherever) {
-  ASSERT_TRUE(all.update(etcd_member_id(node_id{3}), {"http://new:1"}));
-  becomes(3, node_role::voter);
+TEST_F(a_roster, lists_updated_urls_until_the_address_changes) {
+  ASSERT_TRUE(members.update(etcd_member_id(node_id{3}), {"http://new:1"}));
+  set_node(3, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre("n3 http://new:1"));
-  becomes(3, node_role::voter, "elsewhere:1");
+  set_node(3, node_role::voter, "elsewhere:1");
   EXPECT_THAT(listed(), ElementsAre("n3 http://elsewhere:1"));
-  EXPECT_THAT(all.announced(), IsEmpty());
+  EXPECT_THAT(members.announced(), IsEmpty());
 }
 
-TEST_F(a_roster, awaits_a_member_where_it_was_updated_to) {
-  ASSERT_TRUE(all.add(added, {"http://typo:2380"}, false));
-  ASSERT_TRUE(all.update(added, {"http://n4:2380"}));
-  becomes(4, node_role::voter);
+TEST_F(a_roster, matches_an_unstarted_member_by_its_updated_url) {
+  ASSERT_TRUE(members.add(added, {"http://typo:2380"}, false));
+  ASSERT_TRUE(members.update(added, {"http://n4:2380"}));
+  set_node(4, node_role::voter);
   EXPECT_THAT(listed(), ElementsAre(third, "n4 http://n4:2380"));
 }
 
-TEST_F(a_roster, gives_no_address_twice) {
-  ASSERT_TRUE(all.add(added, {"http://n4:2380"}, false));
+TEST_F(a_roster, rejects_duplicate_addresses) {
+  ASSERT_TRUE(members.add(added, {"http://n4:2380"}, false));
   for (const auto* url : {"http://n1:2380", "https://n4:2380"}) {
-    EXPECT_EQ(all.add(next_added, {url}, false).message, texts::peer_urls_exist);
-    EXPECT_EQ(all.update(etcd_member_id(node_id{2}), {url}).message, texts::peer_urls_exist);
+    EXPECT_EQ(members.add(next_added, {url}, false).message, texts::peer_urls_exist);
+    EXPECT_EQ(members.update(etcd_member_id(node_id{2}), {url}).message, texts::peer_urls_exist);
   }
-  EXPECT_EQ(all.announced().size(), 1U);
-  EXPECT_EQ(all.target(), 4U);
+  EXPECT_EQ(members.announced().size(), 1U);
+  EXPECT_EQ(members.target(), 4U);
 }
 
-TEST_F(a_roster, takes_only_urls_of_peers) {
+TEST_F(a_roster, rejects_invalid_peer_urls) {
   std::vector<std::vector<std::string>> refused{
     {}, std::vector<std::string>(9, "http://a:1"), {"http://" + std::string(300, 'a') + ":1"}};
   for (const auto* url : {"", "http", "a:1", "://a:1", "mailto://a:1", "http://a", "http://:1",
@@ -205,11 +206,11 @@ TEST_F(a_roster, takes_only_urls_of_peers) {
                           "http://a b:1", "http://a\n:1", "http://\xff:1"})
     refused.push_back({url});
   for (const auto& urls : refused) {
-    EXPECT_EQ(all.add(added, urls, false).message, texts::peer_urls_invalid);
-    EXPECT_EQ(all.update(etcd_member_id(node_id{1}), urls).message, texts::peer_urls_invalid);
+    EXPECT_EQ(members.add(added, urls, false).message, texts::peer_urls_invalid);
+    EXPECT_EQ(members.update(etcd_member_id(node_id{1}), urls).message, texts::peer_urls_invalid);
   }
-  EXPECT_EQ(all.target(), 3U);
-  EXPECT_TRUE(all.add(added, {"https://[::1]:2380"}, false));
+  EXPECT_EQ(members.target(), 3U);
+  EXPECT_TRUE(members.add(added, {"https://[::1]:2380"}, false));
 }
 
 constexpr auto announcements_of_format_1 = "1 77\n"
@@ -217,7 +218,7 @@ constexpr auto announcements_of_format_1 = "1 77\n"
                                            "8589934600 4 learner -\n"
                                            "0 2 member old:1 http://new:1\n";
 
-TEST(announcements, are_written_as_they_were) {
+TEST(announcements, keep_their_storage_format) {
   const std::vector<announcement> all{
     {provisional_member_id(7), {}, added_as::extra_member, {}, {"http://a:1", "https://b:2"}},
     {provisional_member_id(8), node_id{4}, added_as::learner, {}, {}},
@@ -227,11 +228,11 @@ TEST(announcements, are_written_as_they_were) {
             announcements_of_format_1);
 }
 
-TEST(announcements, are_none_of_a_restored_clusters_business) {
+TEST(announcements, are_ignored_by_a_restored_cluster) {
   EXPECT_THAT(parse_announcements(announcements_of_format_1, 7), IsEmpty());
 }
 
-TEST(announcements, outlive_lines_that_are_none) {
+TEST(announcements, skip_malformed_lines) {
   for (const std::string line :
        {"", "words", "0 0 member - http://a:1", "8589934601 0 member -", "8589934601 5 other -",
         "8589934601 0 member - \xff", "4294967297 2 member -"})

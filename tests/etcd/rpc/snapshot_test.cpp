@@ -19,7 +19,7 @@ public:
       EXPECT_TRUE(put(key, std::string(1 << 20, *key)).status);
   }
 
-  std::unique_ptr<snapshot_reader> ask() {
+  std::unique_ptr<snapshot_reader> request_snapshot() {
     auto out = std::make_unique<snapshot_reader>(
       [this](ready_callback on_ready) { return subject.snapshot(std::move(on_ready)); });
     out->send({});
@@ -27,25 +27,25 @@ public:
   }
 };
 
-TEST_F(a_snapshot_stream, says_with_each_piece_how_much_is_left) {
-  const auto reader = ask();
+TEST_F(a_snapshot_stream, reports_remaining_bytes_with_each_chunk) {
+  const auto reader = request_snapshot();
   std::string file;
-  std::uint64_t all = 0;
+  std::uint64_t total_bytes = 0;
   while (const auto next = reader->next()) {
     file += next->blob();
-    all = all != 0 ? all : file.size() + next->remaining_bytes();
-    EXPECT_EQ(file.size() + next->remaining_bytes(), all);
+    total_bytes = total_bytes != 0 ? total_bytes : file.size() + next->remaining_bytes();
+    EXPECT_EQ(file.size() + next->remaining_bytes(), total_bytes);
     EXPECT_LT(next->blob().size(), 1U << 20);
   }
   EXPECT_TRUE(reader->source().final_outcome().value());
-  EXPECT_EQ(file.size(), all);
+  EXPECT_EQ(file.size(), total_bytes);
   EXPECT_NE(file.find(std::string(1 << 20, 'e')), std::string::npos);
 }
 
-TEST_F(a_snapshot_stream, that_nobody_reads_holds_up_no_write_and_ends_with_its_client) {
-  auto first = ask();
+TEST_F(a_snapshot_stream, does_not_block_writes_while_unread_and_stops_on_disconnect) {
+  auto first = request_snapshot();
   ASSERT_TRUE(first->next());
-  const auto second = ask();
+  const auto second = request_snapshot();
   EXPECT_TRUE(put("meanwhile", "written").status);
   first.reset();
   std::string file;

@@ -40,39 +40,39 @@ TEST(etcd_ranges, end_where_the_request_says) {
   EXPECT_EQ(keys_of("a", "c").to, "c");
 }
 
-TEST(etcd_ranges, are_sorted_by_the_first_keys_where_no_order_is_wanted) {
-  pb::RangeRequest x;
-  x.set_key("a");
-  x.set_range_end("z");
-  x.set_sort_target(pb::RangeRequest::CREATE);
-  x.set_limit(2);
-  const auto asked = to_store(x);
-  EXPECT_EQ(asked.how.limit, 3u);
-  EXPECT_EQ(asked.how.order, sort_by::key);
+TEST(etcd_ranges, sort_only_the_first_keys_if_the_order_is_none) {
+  pb::RangeRequest request;
+  request.set_key("a");
+  request.set_range_end("z");
+  request.set_sort_target(pb::RangeRequest::CREATE);
+  request.set_limit(2);
+  const auto converted = to_store(request);
+  EXPECT_EQ(converted.how.limit, 3u);
+  EXPECT_EQ(converted.how.order, sort_by::key);
   range_result found;
   found.entries = {entry("a", 9), entry("b", 5), entry("c", 7)};
   found.more = true;
   pb::RangeResponse to;
-  fill(to, x, found);
+  fill(to, request, found);
   EXPECT_THAT(keys_in(to), ElementsAre("b", "c"));
   EXPECT_TRUE(to.more());
 }
 
-TEST(etcd_ranges, are_sorted_by_the_store_where_a_limit_follows_an_order) {
-  pb::RangeRequest x;
-  x.set_key("a");
-  x.set_range_end("z");
-  x.set_sort_target(pb::RangeRequest::VERSION);
-  x.set_sort_order(pb::RangeRequest::DESCEND);
-  x.set_limit(2);
-  const auto asked = to_store(x);
-  EXPECT_EQ(asked.how.limit, 2u);
-  EXPECT_EQ(asked.how.order, sort_by::version);
-  EXPECT_TRUE(asked.how.descending);
-  EXPECT_TRUE(asked.how.counted) << "the count is that of all keys";
+TEST(etcd_ranges, are_sorted_by_the_store_given_a_limit_and_an_order) {
+  pb::RangeRequest request;
+  request.set_key("a");
+  request.set_range_end("z");
+  request.set_sort_target(pb::RangeRequest::VERSION);
+  request.set_sort_order(pb::RangeRequest::DESCEND);
+  request.set_limit(2);
+  const auto converted = to_store(request);
+  EXPECT_EQ(converted.how.limit, 2u);
+  EXPECT_EQ(converted.how.order, sort_by::version);
+  EXPECT_TRUE(converted.how.descending);
+  EXPECT_TRUE(converted.how.counted) << "the count is that of all keys";
 }
 
-TEST(etcd_ranges, refuse_an_order_that_there_is_not) {
+TEST(etcd_ranges, reject_an_invalid_sort_target) {
   pb::RangeRequest x;
   x.set_key("a");
   x.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(9));
@@ -83,31 +83,31 @@ void add_put(pb::TxnRequest& to, const std::string& key) {
   to.add_success()->mutable_request_put()->set_key(key);
 }
 
-TEST(etcd_transactions, have_as_many_operations_as_those_around_leave_to_them) {
-  pb::TxnRequest x;
+TEST(etcd_transactions, share_the_operation_limit_with_nested_transactions) {
+  pb::TxnRequest request;
   for (int i = 0; i < 100; ++i)
-    add_put(x, "k" + std::to_string(i));
-  auto& inner = *x.add_success()->mutable_request_txn();
+    add_put(request, "k" + std::to_string(i));
+  auto& inner = *request.add_success()->mutable_request_txn();
   for (int i = 0; i < 27; ++i)
     add_put(inner, "i" + std::to_string(i));
-  EXPECT_TRUE(check(x));
+  EXPECT_TRUE(check(request));
   add_put(inner, "one more");
-  EXPECT_EQ(check(x).message, "etcdserver: too many operations in txn request");
+  EXPECT_EQ(check(request).message, "etcdserver: too many operations in txn request");
 }
 
-TEST(etcd_transactions, refuse_an_operation_that_is_none) {
+TEST(etcd_transactions, reject_an_empty_operation) {
   pb::TxnRequest x;
   x.add_failure();
   EXPECT_EQ(check(x).message, "etcdserver: key not found");
 }
 
 TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
-  pb::TxnRequest x;
-  x.add_success()->mutable_request_range()->set_key("a");
-  auto& inner = *x.add_success()->mutable_request_txn();
+  pb::TxnRequest request;
+  request.add_success()->mutable_request_range()->set_key("a");
+  auto& inner = *request.add_success()->mutable_request_txn();
   inner.add_failure()->mutable_request_range()->set_key("a");
-  add_put(x, "a");
-  x.add_success()->mutable_request_range()->set_key("a");
+  add_put(request, "a");
+  request.add_success()->mutable_request_range()->set_key("a");
   txn_result within;
   within.steps = {range_result{}};
   txn_result found;
@@ -115,37 +115,38 @@ TEST(etcd_transactions, tell_the_revision_that_each_operation_saw) {
   found.at = revision{7};
   found.steps = {range_result{}, std::make_shared<const txn_result>(within), put_result{},
                  range_result{}};
-  pb::TxnResponse to;
-  fill(to, x, found);
-  ASSERT_EQ(to.responses_size(), 4);
-  EXPECT_EQ(to.responses(0).response_range().header().revision(), 6);
-  EXPECT_EQ(to.responses(1).response_txn().responses(0).response_range().header().revision(), 6);
-  EXPECT_EQ(to.responses(2).response_put().header().revision(), 7);
-  EXPECT_EQ(to.responses(3).response_range().header().revision(), 7);
+  pb::TxnResponse response;
+  fill(response, request, found);
+  ASSERT_EQ(response.responses_size(), 4);
+  EXPECT_EQ(response.responses(0).response_range().header().revision(), 6);
+  EXPECT_EQ(response.responses(1).response_txn().responses(0).response_range().header().revision(),
+            6);
+  EXPECT_EQ(response.responses(2).response_put().header().revision(), 7);
+  EXPECT_EQ(response.responses(3).response_range().header().revision(), 7);
 }
 
 TEST(etcd_transactions, compare_with_numbers_below_zero) {
-  pb::TxnRequest x;
-  for (const auto how : {pb::Compare::GREATER, pb::Compare::LESS}) {
-    auto& each = *x.add_compare();
+  pb::TxnRequest request;
+  for (const auto op : {pb::Compare::GREATER, pb::Compare::LESS}) {
+    auto& each = *request.add_compare();
     each.set_key("a");
-    each.set_result(how);
+    each.set_result(op);
     each.set_version(-1);
   }
-  const auto change = to_store(x);
+  const auto change = to_store(request);
   EXPECT_EQ(change.when[0].how, relation::unequal) << "which all versions are";
   EXPECT_EQ(change.when[1].how, relation::equal) << "which none is";
 }
 
-TEST(etcd_watches, are_of_one_key_or_of_all_behind_it) {
-  pb::WatchCreateRequest x;
-  EXPECT_EQ(to_store(x).keys.from, std::string(1, '\0')) << "without a key";
-  x.set_key("b");
-  x.set_range_end("a");
-  EXPECT_EQ(to_store(x).keys.to, "a");
-  x.add_filters(pb::WatchCreateRequest::NOPUT);
-  EXPECT_FALSE(to_store(x).options.puts);
-  EXPECT_TRUE(to_store(x).options.erasures);
+TEST(etcd_watches, convert_key_ranges_and_filters) {
+  pb::WatchCreateRequest request;
+  EXPECT_EQ(to_store(request).keys.from, std::string(1, '\0')) << "without a key";
+  request.set_key("b");
+  request.set_range_end("a");
+  EXPECT_EQ(to_store(request).keys.to, "a");
+  request.add_filters(pb::WatchCreateRequest::NOPUT);
+  EXPECT_FALSE(to_store(request).options.puts);
+  EXPECT_TRUE(to_store(request).options.erasures);
 }
 
 TEST(etcd_watches, say_that_a_fragment_follows) {
@@ -166,12 +167,13 @@ node_row row_of(std::uint32_t id, node_role role) {
 }
 
 TEST(etcd_members, are_listed_with_their_own_url_or_none) {
-  nodes_view x;
-  x.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter), row_of(3, node_role::learner),
-            row_of(4, node_role::outsider), row_of(5, node_role::outsider)};
-  x.labels = {{node_id{2}, "", "http://b"}};
+  nodes_view view;
+  view.rows = {row_of(1, node_role::voter), row_of(2, node_role::voter),
+               row_of(3, node_role::learner), row_of(4, node_role::outsider),
+               row_of(5, node_role::outsider)};
+  view.labels = {{node_id{2}, "", "http://b"}};
   const auto all = members_of(
-    roster{x, {}},
+    roster{view, {}},
     {node_id{1}, "http://a", {{node_id{2}, "http://outdated"}, {node_id{5}, "http://e"}}});
   std::vector<std::string> shown;
   for (const auto& each : all)
@@ -195,7 +197,7 @@ TEST(etcd_headers, are_complete_once_the_node_knows_its_term) {
   EXPECT_TRUE(known.is_complete());
 }
 
-TEST(etcd_refusals, let_clients_ask_again_where_nobody_was_reached) {
+TEST(etcd_refusals, map_unreachable_errors_to_unavailable) {
   for (const auto each : all_errcs())
     if (kind_of(each) == error_kind::unreachable) {
       EXPECT_EQ(outcome_of(make_error(each)).code, status_code::unavailable) << to_string(each);

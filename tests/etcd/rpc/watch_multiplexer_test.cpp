@@ -18,7 +18,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-std::string at(revision x) {
+std::string revision_suffix(revision x) {
   return " at " + std::to_string(x.value);
 }
 
@@ -30,7 +30,7 @@ struct describe_action {
 
   std::string operator()(const open_watch& x) const {
     opened[x.source.id] = x.source;
-    return "open " + std::to_string(x.source.id) + at(x.options.from);
+    return "open " + std::to_string(x.source.id) + revision_suffix(x.options.from);
   }
   std::string operator()(const start_timer& x) const {
     timer = x.timer;
@@ -45,7 +45,7 @@ struct describe_action {
     return "acknowledge " + std::to_string(x.source.id);
   }
   std::string operator()(const request_progress& x) const {
-    return "progress " + std::to_string(x.source.id) + at(x.target);
+    return "progress " + std::to_string(x.source.id) + revision_suffix(x.target);
   }
   std::string operator()(const query_newest_revision& x) const {
     return x.purpose == progress_purpose::request ? "newest" : "newest for reports";
@@ -60,12 +60,12 @@ protected:
   void cancel(std::int64_t id) {
     subject.on_request(watch_cancellation{id});
   }
-  void ask_progress() {
+  void send_progress_request() {
     subject.on_request(progress_request{});
   }
   /// With the store's answer.
-  void ask_progress(std::uint64_t newest) {
-    ask_progress();
+  void send_progress_request(std::uint64_t newest) {
+    send_progress_request();
     subject.on_newest_revision(progress_purpose::request, revision{newest});
   }
   void report(std::uint64_t newest) {
@@ -84,12 +84,13 @@ protected:
     constexpr const char* kinds[] = {"created", "empty",    "taken",   "refused",
                                      "events",  "progress", "canceled"};
     std::vector<std::string> out;
-    for (const auto& x : subject.take_responses()) {
-      out.push_back(
-        std::to_string(x.id) + ' ' + (x.events.empty() ? "" : std::to_string(x.events.size()) + ' ')
-        + kinds[static_cast<std::size_t>(x.kind)]
-        + (x.resume_revision ? at(*x.resume_revision) : "") + (x.is_fragment ? " and" : ""));
-      subject.on_taken(x.bytes);
+    for (const auto& response : subject.take_responses()) {
+      out.push_back(std::to_string(response.id) + ' '
+                    + (response.events.empty() ? "" : std::to_string(response.events.size()) + ' ')
+                    + kinds[static_cast<std::size_t>(response.kind)]
+                    + (response.resume_revision ? revision_suffix(*response.resume_revision) : "")
+                    + (response.is_fragment ? " and" : ""));
+      subject.on_taken(response.bytes);
     }
     return out;
   }
@@ -108,7 +109,7 @@ protected:
   }
 
   /// With more bytes than may wait for the client.
-  static watch_update huge(std::uint64_t at) {
+  static watch_update oversized_update(std::uint64_t at) {
     auto out = events(at, 1);
     out.events[0].now.value.resize(std::size_t{5} << 20);
     return out;
@@ -164,7 +165,7 @@ TEST_F(watches_of_one_client, are_closed_when_they_open_after_they_were_canceled
   EXPECT_THAT(responses(), IsEmpty());
 }
 
-TEST_F(watches_of_one_client, are_canceled_behind_their_creation_if_another_one_delays_it) {
+TEST_F(watches_of_one_client, send_canceled_after_a_delayed_created_response) {
   create(1);
   create(2, 5);
   actions();
@@ -192,7 +193,7 @@ TEST_F(watches_of_one_client, send_the_events_of_a_large_write_together) {
   EXPECT_THAT(responses(), ElementsAre("1 5 events at 9"));
 }
 
-TEST_F(watches_of_one_client, cut_what_is_long_where_the_client_wants_it) {
+TEST_F(watches_of_one_client, fragment_large_responses_on_request) {
   subject.on_request(watch_creation{1, {"k", "l"}, {}, true});
   actions();
   subject.on_opened(sources.at(1), revision{8});
@@ -206,7 +207,7 @@ TEST_F(watches_of_one_client, cut_what_is_long_where_the_client_wants_it) {
 
 TEST_F(watches_of_one_client, pause_while_their_client_reads_nothing) {
   open(1, 8);
-  update(1, {huge(8), events(9, 1, false)});
+  update(1, {oversized_update(8), events(9, 1, false)});
   actions();
   update(1, {events(9, 1)});
   EXPECT_THAT(actions(), ElementsAre("close 1"));
@@ -219,10 +220,10 @@ TEST_F(watches_of_one_client, pause_while_their_client_reads_nothing) {
   EXPECT_THAT(responses(), ElementsAre("1 2 events at 9"));
 }
 
-TEST_F(watches_of_one_client, need_no_history_of_their_silence_after_a_pause) {
+TEST_F(watches_of_one_client, resume_at_the_first_unsent_event_after_a_pause) {
   open(1, 3);
   open(2, 3);
-  update(1, {huge(900)});
+  update(1, {oversized_update(900)});
   update(2, {events(901, 1)});
   actions();
   responses();
@@ -255,7 +256,7 @@ TEST_F(watches_of_one_client, are_opened_again_until_there_is_a_leader) {
   EXPECT_THAT(responses(), ElementsAre("1 created at 2"));
 }
 
-TEST_F(watches_of_one_client, end_where_history_is_gone) {
+TEST_F(watches_of_one_client, are_canceled_by_compaction) {
   auto compacted = make_error(errc::compacted);
   compacted.at = revision{6};
   create(1, 2);
@@ -270,11 +271,11 @@ TEST_F(watches_of_one_client, end_where_history_is_gone) {
   EXPECT_THAT(actions(), ElementsAre("close 2"));
 }
 
-TEST_F(watches_of_one_client, have_one_progress_when_none_is_behind) {
+TEST_F(watches_of_one_client, report_progress_once_all_have_caught_up) {
   open(1, 3);
   open(2, 8);
-  ask_progress();
-  ask_progress();
+  send_progress_request();
+  send_progress_request();
   EXPECT_THAT(actions(), ElementsAre("newest"));
   subject.on_newest_revision(progress_purpose::request, revision{7});
   EXPECT_THAT(actions(), ElementsAre("progress 1 at 7"));
@@ -290,16 +291,16 @@ TEST_F(watches_of_one_client, have_one_progress_when_none_is_behind) {
 
 TEST_F(watches_of_one_client, do_not_wait_for_the_progress_of_a_canceled_one) {
   open(1, 3);
-  ask_progress();
+  send_progress_request();
   subject.on_newest_revision(progress_purpose::request, revision{7});
   EXPECT_THAT(responses(), IsEmpty());
   cancel(1);
   EXPECT_THAT(responses(), ElementsAre("1 canceled", "-1 progress at 7"));
 }
 
-TEST_F(watches_of_one_client, have_no_progress_ahead_of_one_that_began_after_the_request) {
+TEST_F(watches_of_one_client, delay_progress_for_a_watch_created_after_the_request) {
   open(1, 3);
-  ask_progress(7);
+  send_progress_request(7);
   create(2, 5);
   actions();
   subject.on_opened(sources.at(2), revision{5});
@@ -309,18 +310,18 @@ TEST_F(watches_of_one_client, have_no_progress_ahead_of_one_that_began_after_the
   EXPECT_THAT(responses(), ElementsAre("2 1 events at 6", "-1 progress at 7"));
 }
 
-TEST_F(watches_of_one_client, have_their_progress_as_soon_as_the_last_one_is_open) {
+TEST_F(watches_of_one_client, report_progress_once_the_last_watch_opens) {
   create(1);
-  ask_progress(7);
+  send_progress_request(7);
   actions();
   subject.on_opened(sources.at(1), revision{8});
   EXPECT_THAT(responses(), ElementsAre("1 created at 7", "-1 progress at 7"));
 }
 
-TEST_F(watches_of_one_client, meet_at_their_latest_event_for_their_progress) {
+TEST_F(watches_of_one_client, raise_the_progress_target_to_the_latest_sent_event) {
   open(1, 3);
   open(2, 3);
-  ask_progress(7);
+  send_progress_request(7);
   update(1, {events(9, 1)});
   actions();
   update(2, {progress(7)});
@@ -333,11 +334,11 @@ TEST_F(watches_of_one_client, meet_at_their_latest_event_for_their_progress) {
                                        "2 1 events at 11"));
 }
 
-TEST_F(watches_of_one_client, wait_for_each_other_only_for_a_moment) {
+TEST_F(watches_of_one_client, release_held_events_after_the_hold_timeout) {
   open(1, 3);
   open(2, 8);
   update(1, {events(9, 1)});
-  ask_progress(7);
+  send_progress_request(7);
   update(1, {events(10, 1)});
   actions();
   EXPECT_THAT(responses(), ElementsAre("1 1 events at 9"));
@@ -347,15 +348,15 @@ TEST_F(watches_of_one_client, wait_for_each_other_only_for_a_moment) {
   EXPECT_THAT(responses(), ElementsAre("-1 progress at 10"));
 }
 
-TEST_F(watches_of_one_client, have_no_progress_before_the_store_is_where_they_begin) {
+TEST_F(watches_of_one_client, report_no_progress_before_their_start_revision) {
   create(1, 50, true);
   actions();
   subject.on_opened(sources.at(1), revision{50});
   report(48);
-  ask_progress(48);
+  send_progress_request(48);
   EXPECT_THAT(responses(), ElementsAre("1 created"));
   report(49);
-  ask_progress(49);
+  send_progress_request(49);
   EXPECT_THAT(responses(), ElementsAre("1 progress at 49", "-1 progress at 49"));
 }
 
@@ -373,7 +374,7 @@ TEST_F(watches_of_one_client, report_nothing_before_they_are_created) {
 TEST_F(watches_of_one_client, queue_no_reports_for_a_client_that_reads_nothing) {
   open(1, 8, true);
   open(2, 8);
-  update(2, {huge(8)});
+  update(2, {oversized_update(8)});
   update(1, {progress(8)});
   report(8);
   EXPECT_THAT(responses(), ElementsAre("2 1 events at 8"));
@@ -389,7 +390,7 @@ TEST_F(watches_of_one_client, all_report_even_if_that_fills_the_queue) {
   EXPECT_THAT(responses(), ElementsAre("1 progress at 7", "2 progress at 7"));
 }
 
-TEST_F(watches_of_one_client, ask_the_store_nothing_once_none_wants_reports) {
+TEST_F(watches_of_one_client, stop_polling_the_store_when_no_watch_needs_progress) {
   open(1, 8, true);
   cancel(1);
   subject.on_timer(timer);

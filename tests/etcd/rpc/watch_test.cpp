@@ -20,13 +20,13 @@ struct etcd_watch : cluster_fixture {
     [this](ready_callback on_ready) { return subject.watch(std::move(on_ready)); }};
 
   void watch(const std::string& key, std::int64_t from = 0, std::int64_t id = 0) {
-    pb::WatchRequest x;
-    auto& wanted = *x.mutable_create_request();
+    pb::WatchRequest request;
+    auto& wanted = *request.mutable_create_request();
     wanted.set_key(key);
     wanted.set_range_end(std::string(1, '\0'));
     wanted.set_start_revision(from);
     wanted.set_watch_id(id);
-    stream.send(x);
+    stream.send(request);
   }
 
   pb::WatchResponse next() {
@@ -48,7 +48,7 @@ struct etcd_watch : cluster_fixture {
   }
 };
 
-TEST_F(etcd_watch, tells_what_happens_after_it_has_begun) {
+TEST_F(etcd_watch, reports_changes_after_its_creation) {
   put("a", "1");
   watch("a");
   const auto first = next();
@@ -61,7 +61,7 @@ TEST_F(etcd_watch, tells_what_happens_after_it_has_begun) {
   EXPECT_EQ(event.header().revision(), 3);
 }
 
-TEST_F(etcd_watch, brings_the_history_in_one_answer) {
+TEST_F(etcd_watch, delivers_history_in_one_response) {
   for (int i = 0; i < 10; ++i)
     put("a", std::to_string(i));
   watch("a", 2);
@@ -74,16 +74,16 @@ TEST_F(etcd_watch, answers_requests_for_watches_in_their_order) {
     watch("a", i % 3 == 0 ? 0 : 1, i % 10 == 5 ? 1 : 0);
   std::int64_t expected = 0;
   for (int i = 0; i < 100; ++i) {
-    const auto answer = next();
-    EXPECT_TRUE(answer.created());
+    const auto response = next();
+    EXPECT_TRUE(response.created());
     if (i % 10 == 5)
-      EXPECT_EQ(answer.watch_id(), -1) << "that id is taken";
+      EXPECT_EQ(response.watch_id(), -1) << "that id is taken";
     else
-      EXPECT_EQ(answer.watch_id(), expected++);
+      EXPECT_EQ(response.watch_id(), expected++);
   }
 }
 
-TEST_F(etcd_watch, is_heard_no_more_once_it_is_canceled) {
+TEST_F(etcd_watch, sends_no_events_after_cancellation) {
   watch("a");
   next();
   cancel(0);
@@ -92,7 +92,7 @@ TEST_F(etcd_watch, is_heard_no_more_once_it_is_canceled) {
   EXPECT_FALSE(stream.next(milliseconds{100}));
 }
 
-TEST_F(etcd_watch, is_created_and_canceled_once_each_whenever_that_comes) {
+TEST_F(etcd_watch, sends_created_and_canceled_exactly_once) {
   constexpr std::int64_t watches = 200;
   for (std::int64_t id = 1; id <= watches; ++id) {
     watch("a", 0, 2 * id);
@@ -102,17 +102,17 @@ TEST_F(etcd_watch, is_created_and_canceled_once_each_whenever_that_comes) {
   }
   std::map<std::int64_t, std::string> responses;
   for (std::int64_t i = 0; i < 4 * watches; ++i) {
-    const auto answer = next();
-    responses[answer.watch_id()] += answer.created()    ? "created "
-                                    : answer.canceled() ? "canceled"
-                                                        : "?";
+    const auto response = next();
+    responses[response.watch_id()] += response.created()    ? "created "
+                                      : response.canceled() ? "canceled"
+                                                            : "?";
   }
   for (const auto& [id, all] : responses)
     EXPECT_EQ(all, "created canceled") << id;
   EXPECT_EQ(responses.size(), 2U * watches);
 }
 
-TEST_F(etcd_watch, says_from_where_on_there_is_history) {
+TEST_F(etcd_watch, reports_the_compact_revision) {
   for (int i = 0; i < 5; ++i)
     put("a", std::to_string(i));
   pb::CompactionRequest x;
@@ -128,7 +128,7 @@ TEST_F(etcd_watch, says_from_where_on_there_is_history) {
   EXPECT_EQ(next().events_size(), 3);
 }
 
-TEST_F(etcd_watch, tells_progress_when_all_watches_have_come_so_far) {
+TEST_F(etcd_watch, reports_progress_when_all_watches_have_caught_up) {
   watch("a");
   watch("q");
   next();
@@ -136,9 +136,9 @@ TEST_F(etcd_watch, tells_progress_when_all_watches_have_come_so_far) {
   for (int i = 0; i < 3; ++i) {
     const auto written = put("0", "1")->header().revision();
     request_progress();
-    const auto answer = next();
-    EXPECT_EQ(answer.watch_id(), -1);
-    EXPECT_EQ(answer.header().revision(), written);
+    const auto response = next();
+    EXPECT_EQ(response.watch_id(), -1);
+    EXPECT_EQ(response.header().revision(), written);
   }
   const auto written = put("b", "1")->header().revision();
   request_progress();
@@ -146,7 +146,7 @@ TEST_F(etcd_watch, tells_progress_when_all_watches_have_come_so_far) {
   EXPECT_EQ(next().header().revision(), written);
 }
 
-TEST_F(etcd_watch, costs_little_where_nobody_reads_and_loses_nothing) {
+TEST_F(etcd_watch, loses_no_events_while_the_client_does_not_read) {
   constexpr std::size_t writes = 40;
   const std::string large(1'000'000, 'v');
   watch("a");
@@ -157,11 +157,11 @@ TEST_F(etcd_watch, costs_little_where_nobody_reads_and_loses_nothing) {
     ASSERT_TRUE(put("a", large + std::to_string(i)).status);
   std::size_t received[2]{};
   while (received[0] + received[1] < 2 * writes) {
-    const auto answer = next();
-    ASSERT_GT(answer.events_size(), 0) << answer.ShortDebugString();
-    for (const auto& each : answer.events())
+    const auto response = next();
+    ASSERT_GT(response.events_size(), 0) << response.ShortDebugString();
+    for (const auto& each : response.events())
       EXPECT_EQ(each.kv().value().substr(large.size()),
-                std::to_string(received[answer.watch_id()]++));
+                std::to_string(received[response.watch_id()]++));
   }
 }
 

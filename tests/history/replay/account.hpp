@@ -40,8 +40,8 @@ enum class relation : std::uint8_t { equal, unequal, less, greater };
 
 struct comparison {
   interval keys;
-  compared what = compared::version;
-  relation how = relation::equal;
+  compared field = compared::version;
+  relation op = relation::equal;
   std::uint64_t number = 0;
   std::string value;
 };
@@ -49,7 +49,7 @@ struct comparison {
 enum class step_kind : std::uint8_t { put, erase, range };
 
 struct step {
-  step_kind what = step_kind::range;
+  step_kind kind = step_kind::range;
   interval keys; ///< Of a put: `from` is its key.
   std::string value;
   bool previous = false;
@@ -58,13 +58,13 @@ struct step {
   std::uint64_t limit = 0;
 };
 
-struct step_answer {
+struct step_result {
   std::vector<entry> entries; ///< Found, or there before.
   std::uint64_t count = 0;    ///< Of keys erased or found.
   bool more = false;          ///< The limit has left some out, and `count` means nothing.
 };
 
-enum class form : std::uint8_t { get, put, erase, txn };
+enum class request_kind : std::uint8_t { get, put, erase, txn };
 
 /// A range is a transaction of one step. A put or erase of one key has its condition as a
 /// comparison, too.
@@ -74,38 +74,38 @@ struct request {
   std::uint64_t revision = 0; ///< As in `operation`; of a transaction: of the store after it.
   std::uint32_t client = 0;
   std::uint32_t line = 0;
-  form what = form::txn;
+  request_kind kind = request_kind::txn;
   outcome result = outcome::ok;
   bool succeeded = true;
 
-  std::vector<comparison> when;
+  std::vector<comparison> conditions;
   std::vector<step> then;
   std::vector<step> otherwise;
-  std::vector<step_answer> answers;
+  std::vector<step_result> results;
 
   std::string key;   ///< If it is of one key.
   std::string value; ///< Read by a get; empty: none.
 
-  const std::vector<step>& taken() const {
+  const std::vector<step>& executed_steps() const {
     return succeeded ? then : otherwise;
   }
 };
 
-struct told_event {
+struct observed_event {
   bool erased = false;
   entry now; ///< Of an erasure: the key alone.
 };
 
-inline bool operator==(const told_event& a, const told_event& b) {
+inline bool operator==(const observed_event& a, const observed_event& b) {
   return a.erased == b.erased && (a.erased ? a.now.key == b.now.key : a.now == b.now);
 }
 
 /// What a watch heard of one revision; without events: all up to that one is compacted.
-struct told {
+struct notification {
   std::uint64_t revision = 0;
-  std::int64_t at = 0;
+  std::int64_t received_at = 0;
   std::uint32_t line = 0;
-  std::vector<told_event> events;
+  std::vector<observed_event> events;
 };
 
 struct watch {
@@ -115,10 +115,10 @@ struct watch {
   std::uint64_t first = 0; ///< The first revision that it looks at.
   std::uint64_t until = 0; ///< It was asked to hear everything up to this one.
   std::uint32_t line = 0;
-  std::vector<told> all;
+  std::vector<notification> notifications;
 };
 
-struct account {
+struct txn_history {
   std::vector<request> requests;
   std::vector<watch> watches;
 };

@@ -14,10 +14,10 @@ namespace {
 using nlohmann::json;
 
 template <class Enum>
-Enum word_in(std::initializer_list<std::string_view> words, const json& from) {
+Enum parse_enum(std::initializer_list<std::string_view> names, const json& from) {
   const auto text = from.get<std::string>();
   std::uint8_t i = 0;
-  for (const auto word : words) {
+  for (const auto word : names) {
     if (word == text)
       return static_cast<Enum>(i);
     ++i;
@@ -26,11 +26,11 @@ Enum word_in(std::initializer_list<std::string_view> words, const json& from) {
 }
 
 /// A value, or nothing.
-std::string text_in(const json& from) {
+std::string string_or_empty(const json& from) {
   return from.is_null() ? std::string{} : from.get<std::string>();
 }
 
-std::int64_t time_in(const json& from) {
+std::int64_t time_or_never(const json& from) {
   return from.is_null() ? never : from.get<std::int64_t>();
 }
 
@@ -47,17 +47,18 @@ interval only(const std::string& key) {
 }
 
 entry entry_of(const json& from) {
-  return {from.at(0).get<std::string>(), text_in(from.at(1)), from.at(2).get<std::uint64_t>(),
-          from.at(3).get<std::uint64_t>(), from.at(4).get<std::uint64_t>()};
+  return {from.at(0).get<std::string>(), string_or_empty(from.at(1)),
+          from.at(2).get<std::uint64_t>(), from.at(3).get<std::uint64_t>(),
+          from.at(4).get<std::uint64_t>()};
 }
 
 comparison comparison_of(const json& from) {
   comparison out;
   out.keys = interval_of(from.at("keys"));
-  out.what = word_in<compared>({"value", "version", "created", "modified", "lease"},
-                               from.at("field"));
-  out.how = word_in<relation>({"equal", "unequal", "less", "greater"}, from.at("how"));
-  if (out.what == compared::value)
+  out.field = parse_enum<compared>({"value", "version", "created", "modified", "lease"},
+                                   from.at("field"));
+  out.op = parse_enum<relation>({"equal", "unequal", "less", "greater"}, from.at("how"));
+  if (out.field == compared::value)
     out.value = from.at("value").get<std::string>();
   else
     out.number = from.at("number").get<std::uint64_t>();
@@ -71,11 +72,11 @@ step step_of(const json& from) {
   out.keys_only = from.value("keys_only", false);
   out.limit = from.value("limit", std::uint64_t{0});
   if (const auto put = from.find("put"); put != from.end()) {
-    out.what = step_kind::put;
+    out.kind = step_kind::put;
     out.keys = only(put->get<std::string>());
     out.value = from.at("value").get<std::string>();
   } else if (const auto erase = from.find("erase"); erase != from.end()) {
-    out.what = step_kind::erase;
+    out.kind = step_kind::erase;
     out.keys = interval_of(*erase);
   } else {
     out.keys = interval_of(from.at("range"));
@@ -83,8 +84,8 @@ step step_of(const json& from) {
   return out;
 }
 
-step_answer answer_of(const json& from) {
-  step_answer out;
+step_result step_result_of(const json& from) {
+  step_result out;
   for (const auto& each : from.at("entries"))
     out.entries.push_back(entry_of(each));
   out.count = from.at("count").get<std::uint64_t>();
@@ -92,65 +93,67 @@ step_answer answer_of(const json& from) {
   return out;
 }
 
-void read_txn(request& to, const json& from) {
+void read_txn(request& parsed, const json& from) {
   for (const auto& each : from.at("when"))
-    to.when.push_back(comparison_of(each));
+    parsed.conditions.push_back(comparison_of(each));
   for (const auto& each : from.at("then"))
-    to.then.push_back(step_of(each));
+    parsed.then.push_back(step_of(each));
   for (const auto& each : from.at("otherwise"))
-    to.otherwise.push_back(step_of(each));
-  if (to.result != outcome::ok)
+    parsed.otherwise.push_back(step_of(each));
+  if (parsed.result != outcome::ok)
     return;
-  to.succeeded = from.at("succeeded").get<bool>();
+  parsed.succeeded = from.at("succeeded").get<bool>();
   for (const auto& each : from.at("answers"))
-    to.answers.push_back(answer_of(each));
-  if (to.answers.size() != to.taken().size())
+    parsed.results.push_back(step_result_of(each));
+  if (parsed.results.size() != parsed.executed_steps().size())
     throw bad_history{"there isn't one answer for each step"};
 }
 
-void read_plain(request& to, const json& from) {
-  to.key = from.at("key").get<std::string>();
-  if (to.what == form::get) {
-    to.value = text_in(from.at("value"));
+void read_single_key_request(request& parsed, const json& from) {
+  parsed.key = from.at("key").get<std::string>();
+  if (parsed.kind == request_kind::get) {
+    parsed.value = string_or_empty(from.at("value"));
     return;
   }
-  const auto pre = word_in<condition>({"none", "absent", "matches"}, from.at("pre"));
+  const auto pre = parse_enum<condition>({"none", "absent", "matches"}, from.at("pre"));
   if (pre != condition::none)
-    to.when.push_back({only(to.key),
-                       compared::modified,
-                       relation::equal,
-                       pre == condition::absent ? 0 : from.at("expect").get<std::uint64_t>(),
-                       {}});
+    parsed.conditions.push_back(
+      {only(parsed.key),
+       compared::modified,
+       relation::equal,
+       pre == condition::absent ? 0 : from.at("expect").get<std::uint64_t>(),
+       {}});
   step todo;
-  todo.what = to.what == form::put ? step_kind::put : step_kind::erase;
-  todo.keys = only(to.key);
-  todo.value = to.what == form::put ? from.at("value").get<std::string>() : std::string{};
-  to.then.push_back(std::move(todo));
+  todo.kind = parsed.kind == request_kind::put ? step_kind::put : step_kind::erase;
+  todo.keys = only(parsed.key);
+  todo.value = parsed.kind == request_kind::put ? from.at("value").get<std::string>()
+                                                : std::string{};
+  parsed.then.push_back(std::move(todo));
 }
 
 request request_of(const std::string& op, const json& from) {
   request out;
   out.client = from.at("client").get<std::uint32_t>();
   out.call = from.at("call").get<std::int64_t>();
-  out.ret = time_in(from.at("return"));
+  out.ret = time_or_never(from.at("return"));
   out.revision = from.at("revision").get<std::uint64_t>();
-  out.result = word_in<outcome>({"ok", "precondition_failed", "rejected", "unknown"},
-                                from.at("outcome"));
+  out.result = parse_enum<outcome>({"ok", "precondition_failed", "rejected", "unknown"},
+                                   from.at("outcome"));
   if ((out.ret == never) != (out.result == outcome::unknown) || out.ret < out.call)
     throw bad_history{"its outcome and its times contradict each other"};
   if (op == "txn" || op == "range") {
     read_txn(out, from);
   } else {
-    out.what = word_in<form>({"get", "put", "erase"}, from.at("op"));
-    read_plain(out, from);
+    out.kind = parse_enum<request_kind>({"get", "put", "erase"}, from.at("op"));
+    read_single_key_request(out, from);
   }
   return out;
 }
 
-told told_of(const json& from) {
-  told out;
+notification notification_of(const json& from) {
+  notification out;
   out.revision = from.at("revision").get<std::uint64_t>();
-  out.at = from.at("at").get<std::int64_t>();
+  out.received_at = from.at("at").get<std::int64_t>();
   const auto events = from.find("events");
   if (events == from.end())
     return out;
@@ -163,29 +166,29 @@ told told_of(const json& from) {
   return out;
 }
 
-class account_lines {
+class txn_history_parser {
 public:
   void add(const std::string& text, std::uint32_t line) {
     const auto from = json::parse(text);
     const auto op = from.at("op").get<std::string>();
     if (const auto number = from.find("watch"); number != from.end())
-      return add_watched(op, number->get<std::uint32_t>(), from, line);
+      return add_watch_line(op, number->get<std::uint32_t>(), from, line);
     out.requests.push_back(request_of(op, from));
     auto& x = out.requests.back();
     x.line = line;
     for (const auto* steps : {&x.then, &x.otherwise})
       for (const auto& each : *steps)
-        if (each.what == step_kind::put)
-          if (const auto [first, fresh] = put_in_.try_emplace(each.value, line); !fresh)
+        if (each.kind == step_kind::put)
+          if (const auto [first, fresh] = line_by_value_.try_emplace(each.value, line); !fresh)
             throw bad_history{"its value was put in line " + std::to_string(first->second)
                               + " already"};
   }
 
-  account out;
+  txn_history out;
 
 private:
-  void add_watched(const std::string& op, std::uint32_t number, const json& from,
-                   std::uint32_t line) {
+  void add_watch_line(const std::string& op, std::uint32_t number, const json& from,
+                      std::uint32_t line) {
     if (op == "watch") {
       watch fresh;
       fresh.keys = interval_of(from.at("keys"));
@@ -193,29 +196,29 @@ private:
       fresh.ret = from.at("return").get<std::int64_t>();
       fresh.first = from.at("revision").get<std::uint64_t>();
       fresh.line = line;
-      if (!places_.emplace(number, out.watches.size()).second)
+      if (!watch_indexes_.emplace(number, out.watches.size()).second)
         throw bad_history{"there is another watch of that number"};
       out.watches.push_back(std::move(fresh));
       return;
     }
-    const auto place = places_.find(number);
-    if (place == places_.end())
+    const auto position = watch_indexes_.find(number);
+    if (position == watch_indexes_.end())
       throw bad_history{"that watch hasn't begun"};
-    auto& its = out.watches[place->second];
+    auto& target = out.watches[position->second];
     if (op == "end") {
-      its.until = from.at("revision").get<std::uint64_t>();
+      target.until = from.at("revision").get<std::uint64_t>();
     } else if (op == "told" || op == "compacted") {
-      its.all.push_back(told_of(from));
-      its.all.back().line = line;
-      if (its.all.back().events.empty() == (op == "told"))
+      target.notifications.push_back(notification_of(from));
+      target.notifications.back().line = line;
+      if (target.notifications.back().events.empty() == (op == "told"))
         throw bad_history{"exactly what is told has events"};
     } else {
       throw bad_history{"'" + op + "' is an unknown word"};
     }
   }
 
-  std::unordered_map<std::string, std::uint32_t> put_in_;
-  std::unordered_map<std::uint32_t, std::size_t> places_;
+  std::unordered_map<std::string, std::uint32_t> line_by_value_;
+  std::unordered_map<std::uint32_t, std::size_t> watch_indexes_;
 };
 
 } // namespace
@@ -228,15 +231,15 @@ bool has_transactions(std::istream& in) {
   return false;
 }
 
-account read_account(std::istream& in) {
-  account_lines all;
+txn_history read_txn_history(std::istream& in) {
+  txn_history_parser parser;
   std::string text;
   for (std::uint32_t line = 1; std::getline(in, text); ++line) {
     const auto fail = [line](const char* why) {
       throw bad_history{"line " + std::to_string(line) + ": " + why};
     };
     try {
-      all.add(text, line);
+      parser.add(text, line);
     } catch (const bad_history& wrong) {
       fail(wrong.what());
     } catch (const json::exception& wrong) {
@@ -245,7 +248,7 @@ account read_account(std::istream& in) {
   }
   if (in.bad())
     throw bad_history{"the file cannot be read to its end"};
-  return std::move(all.out);
+  return std::move(parser.out);
 }
 
 } // namespace quorate::history

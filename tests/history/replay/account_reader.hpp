@@ -26,6 +26,6 @@ namespace quorate::history {
 bool has_transactions(std::istream& in);
 
 /// Throws `bad_history`, naming the first line that is none.
-account read_account(std::istream& in);
+txn_history read_txn_history(std::istream& in);
 
 } // namespace quorate::history

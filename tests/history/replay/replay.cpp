@@ -15,17 +15,17 @@ namespace {
 
 /// Thrown where several writes may have made a revision.
 struct undecidable {
-  std::string why;
+  std::string reason;
 };
 
-using changes = std::vector<told_event>;
+using changes = std::vector<observed_event>;
 
 std::string text_of(const entry& x) {
   return x.key + " = '" + x.value + "' (created " + std::to_string(x.created) + ", written "
          + std::to_string(x.modified) + ", version " + std::to_string(x.version) + ')';
 }
 
-std::string text_of(const told_event& x) {
+std::string text_of(const observed_event& x) {
   return x.erased ? x.now.key + " erased" : text_of(x.now);
 }
 
@@ -46,46 +46,50 @@ changes within(const interval& keys, const changes& all) {
   return out;
 }
 
-bool may_change(const request& x, const std::string& key) {
+bool may_change(const request& req, const std::string& key) {
   const auto does = [&](const step& each) {
-    return each.what != step_kind::range && each.keys.contains(key);
+    return each.kind != step_kind::range && each.keys.contains(key);
   };
-  return std::any_of(x.then.begin(), x.then.end(), does)
-         || std::any_of(x.otherwise.begin(), x.otherwise.end(), does);
+  return std::any_of(req.then.begin(), req.then.end(), does)
+         || std::any_of(req.otherwise.begin(), req.otherwise.end(), does);
 }
 
 changes sorted(changes all) {
-  std::stable_sort(all.begin(), all.end(),
-                   [](const told_event& a, const told_event& b) { return a.now.key < b.now.key; });
+  std::stable_sort(all.begin(), all.end(), [](const observed_event& a, const observed_event& b) {
+    return a.now.key < b.now.key;
+  });
   return all;
 }
 
-class replayed {
+class replay_checker {
 public:
-  explicit replayed(const account& of) : about_(of), known_(of), log_(known_.last + 1) {
+  explicit replay_checker(const txn_history& of)
+    : history_(of),
+      writers_(of),
+      log_(writers_.last + 1) {
     // nop
   }
 
   void run() {
-    take_others(revision_of_nothing);
-    for (auto now = revision_of_nothing + 1; now <= known_.last; ++now) {
-      known_.of[now] = find_writer(now);
-      write(about_.requests[known_.of[now]], now);
-      take_others(now);
+    check_non_writers(empty_store_revision);
+    for (auto now = empty_store_revision + 1; now <= writers_.last; ++now) {
+      writers_.by_revision[now] = find_writer(now);
+      write(history_.requests[writers_.by_revision[now]], now);
+      check_non_writers(now);
     }
-    for (const auto& x : about_.requests)
+    for (const auto& x : history_.requests)
       if (x.result == outcome::precondition_failed
-          || (x.what == form::get && x.result == outcome::ok))
-        take_key(x);
-    for (const auto& x : about_.watches) {
-      times_.watched(x);
+          || (x.kind == request_kind::get && x.result == outcome::ok))
+        check_key_observation(x);
+    for (const auto& x : history_.watches) {
+      times_.record_watch(x);
       check_watch(x);
     }
     times_.check();
   }
 
   std::uint64_t revisions() const {
-    return known_.last;
+    return writers_.last;
   }
   std::uint64_t gaps() const {
     return gaps_;
@@ -93,17 +97,17 @@ public:
 
 private:
   std::uint32_t find_writer(std::uint64_t now) const;
-  std::vector<std::uint32_t> able_to_write(std::uint64_t now, changes& has_to) const;
-  bool is_as_told(const changes& all, std::uint64_t now) const;
-  void write(const request& x, std::uint64_t now);
-  void take_others(std::uint64_t now);
-  void take_key(const request& x);
-  static void compare(const request& x, const table::done& found);
-  void check_watch(const watch& one) const;
+  std::vector<std::uint32_t> candidate_writers(std::uint64_t now, changes& required) const;
+  bool matches_watch_events(const changes& events, std::uint64_t now) const;
+  void write(const request& req, std::uint64_t now);
+  void check_non_writers(std::uint64_t now);
+  void check_key_observation(const request& req);
+  static void compare(const request& req, const store_model::execution& found);
+  void check_watch(const watch& watched) const;
 
-  const account& about_;
-  writers known_;
-  table store_;
+  const txn_history& history_;
+  writers writers_;
+  store_model store_;
   std::vector<changes> log_; ///< By revision.
   timeline times_;
   std::uint64_t gaps_ = 0;
@@ -112,169 +116,177 @@ private:
 /// Whoever may have made a revision that nobody claims: a write of unknown outcome, or an erase,
 /// which doesn't say whether there was something to erase. What those erases found is gone by then
 /// in any case, as is what watches have told of.
-std::vector<std::uint32_t> replayed::able_to_write(std::uint64_t now, changes& has_to) const {
+std::vector<std::uint32_t> replay_checker::candidate_writers(std::uint64_t now,
+                                                             changes& required) const {
   std::vector<std::uint32_t> out;
-  for (const auto i : known_.others[now])
-    if (const auto& x = about_.requests[i];
-        x.what == form::erase && x.when.empty() && store_.has(x.key)) {
+  for (const auto i : writers_.reported_by[now])
+    if (const auto& x = history_.requests[i];
+        x.kind == request_kind::erase && x.conditions.empty() && store_.has(x.key)) {
       out.push_back(i);
-      has_to.push_back({true, {x.key, {}, 0, 0, 0}});
+      required.push_back({true, {x.key, {}, 0, 0, 0}});
     }
-  if (const auto found = known_.told_at.find(now); found != known_.told_at.end())
-    for (const auto& [by, what] : found->second)
-      has_to.insert(has_to.end(), what->events.begin(), what->events.end());
-  for (const auto i : known_.open)
-    if (has_to.empty() || may_change(about_.requests[i], has_to.front().now.key))
+  if (const auto found = writers_.notifications_at.find(now);
+      found != writers_.notifications_at.end())
+    for (const auto& [by, recorded] : found->second)
+      required.insert(required.end(), recorded->events.begin(), recorded->events.end());
+  for (const auto i : writers_.unobserved_writes)
+    if (required.empty() || may_change(history_.requests[i], required.front().now.key))
       out.push_back(i);
   return out;
 }
 
 /// Equal changes come to the same, so the one that was called first will do. It isn't used up,
 /// because another of its kind may take its place elsewhere.
-std::uint32_t replayed::find_writer(std::uint64_t now) const {
-  if (known_.of[now] != nothing)
-    return known_.of[now];
+std::uint32_t replay_checker::find_writer(std::uint64_t now) const {
+  if (writers_.by_revision[now] != nothing)
+    return writers_.by_revision[now];
   std::uint32_t out = nothing;
-  changes its;
-  changes has_to;
-  for (const auto i : able_to_write(now, has_to)) {
-    const auto& x = about_.requests[i];
+  changes chosen_changes;
+  changes required;
+  for (const auto i : candidate_writers(now, required)) {
+    const auto& req = history_.requests[i];
     auto trial = store_;
-    auto all = trial.run(x, now).changes;
-    const auto is_done = [&](const told_event& each) {
-      return std::find(all.begin(), all.end(), each) != all.end();
+    auto events = trial.run(req, now).changes;
+    const auto is_done = [&](const observed_event& each) {
+      return std::find(events.begin(), events.end(), each) != events.end();
     };
-    if (all.empty() || !is_as_told(all, now) || !std::all_of(has_to.begin(), has_to.end(), is_done))
+    if (events.empty() || !matches_watch_events(events, now)
+        || !std::all_of(required.begin(), required.end(), is_done))
       continue;
-    if (out != nothing && !(its == all))
+    if (out != nothing && !(chosen_changes == events))
       throw undecidable{"revision " + std::to_string(now) + " was made by either of "
-                        + described(about_.requests[out]) + " and " + described(x)
+                        + describe_request(history_.requests[out]) + " and " + describe_request(req)
                         + ", and no watch has told of it"};
-    if (out == nothing || x.call < about_.requests[out].call)
+    if (out == nothing || req.call < history_.requests[out].call)
       out = i;
-    its = std::move(all);
+    chosen_changes = std::move(events);
   }
   if (out == nothing)
     refute("revision " + std::to_string(now) + " was made by nobody: no write explains it", {});
   return out;
 }
 
-bool replayed::is_as_told(const changes& all, std::uint64_t now) const {
-  const auto found = known_.told_at.find(now);
-  return found == known_.told_at.end()
+bool replay_checker::matches_watch_events(const changes& events, std::uint64_t now) const {
+  const auto found = writers_.notifications_at.find(now);
+  return found == writers_.notifications_at.end()
          || std::all_of(found->second.begin(), found->second.end(), [&](const auto& each) {
-              const auto& [by, what] = each;
-              return what->events.empty() || within(by->keys, all) == sorted(what->events);
+              const auto& [by, recorded] = each;
+              return recorded->events.empty()
+                     || within(by->keys, events) == sorted(recorded->events);
             });
 }
 
-void replayed::write(const request& x, std::uint64_t now) {
-  auto done = store_.run(x, now);
-  if (x.result == outcome::ok)
-    compare(x, done);
+void replay_checker::write(const request& req, std::uint64_t now) {
+  auto done = store_.run(req, now);
+  if (req.result == outcome::ok)
+    compare(req, done);
   else
     ++gaps_;
   if (done.changes.empty())
-    refute(described(x) + " made revision " + std::to_string(now)
+    refute(describe_request(req) + " made revision " + std::to_string(now)
              + ", though it had nothing to change",
-           {x.line});
+           {req.line});
   for (const auto& each : done.changes)
-    times_.changed(each.now.key, now, each.erased ? std::string{} : each.now.value);
-  times_.wrote(x, now);
+    times_.record_change(each.now.key, now, each.erased ? std::string{} : each.now.value);
+  times_.record_write(req, now);
   log_[now] = std::move(done.changes);
 }
 
 /// All that was answered at that revision and hasn't made it.
-void replayed::take_others(std::uint64_t now) {
-  for (const auto i : known_.others[now]) {
-    if (i == known_.of[now])
+void replay_checker::check_non_writers(std::uint64_t now) {
+  for (const auto i : writers_.reported_by[now]) {
+    if (i == writers_.by_revision[now])
       continue;
-    const auto& x = about_.requests[i];
-    const auto done = store_.run(x, now);
+    const auto& req = history_.requests[i];
+    const auto done = store_.run(req, now);
     if (!done.changes.empty())
-      refute(described(x) + " changed nothing, though it had to change " + text_of(done.changes),
-             {x.line});
-    compare(x, done);
-    times_.saw(x, now);
+      refute(describe_request(req) + " changed nothing, though it had to change "
+               + text_of(done.changes),
+             {req.line});
+    compare(req, done);
+    times_.record_read(req, now);
   }
 }
 
 /// What a read or a refused write says of its key.
-void replayed::take_key(const request& x) {
-  if (x.what == form::get && x.value.empty() != (x.revision == 0))
-    refute(described(x) + " has a value without a revision, or the other way round", {x.line});
-  if (x.what != form::get && (x.when.empty() || x.when.front().number == x.revision))
-    refute(described(x) + " failed its precondition without cause", {x.line});
-  times_.saw_key(x);
+void replay_checker::check_key_observation(const request& req) {
+  if (req.kind == request_kind::get && req.value.empty() != (req.revision == 0))
+    refute(describe_request(req) + " has a value without a revision, or the other way round",
+           {req.line});
+  if (req.kind != request_kind::get
+      && (req.conditions.empty() || req.conditions.front().number == req.revision))
+    refute(describe_request(req) + " failed its precondition without cause", {req.line});
+  times_.record_key_read(req);
 }
 
-void replayed::compare(const request& x, const table::done& found) {
-  if (x.succeeded != found.succeeded)
-    refute(described(x)
-             + (x.succeeded ? " took effect though its comparisons didn't hold"
-                            : " took the other branch though its comparisons held"),
-           {x.line});
-  if (x.what != form::txn)
+void replay_checker::compare(const request& req, const store_model::execution& found) {
+  if (req.succeeded != found.succeeded)
+    refute(describe_request(req)
+             + (req.succeeded ? " took effect though its comparisons didn't hold"
+                              : " took the other branch though its comparisons held"),
+           {req.line});
+  if (req.kind != request_kind::txn)
     return;
   for (std::size_t i = 0; i < found.answers.size(); ++i) {
-    const auto& was = x.answers[i];
+    const auto& was = req.results[i];
     const auto& is = found.answers[i];
-    const bool counts = x.taken()[i].what != step_kind::put && !is.more;
+    const bool counts = req.executed_steps()[i].kind != step_kind::put && !is.more;
     if (was.entries == is.entries && was.more == is.more && (!counts || was.count == is.count))
       continue;
-    refute(described(x) + ", step " + std::to_string(i + 1) + ", was told " + text_of(was.entries)
-             + ", " + std::to_string(was.count) + " keys; there was " + text_of(is.entries) + ", "
-             + std::to_string(is.count) + " keys",
-           {x.line});
+    refute(describe_request(req) + ", step " + std::to_string(i + 1) + ", was told "
+             + text_of(was.entries) + ", " + std::to_string(was.count) + " keys; there was "
+             + text_of(is.entries) + ", " + std::to_string(is.count) + " keys",
+           {req.line});
   }
 }
 
 /// It hears every change of its keys once and in order, and nothing else.
-void replayed::check_watch(const watch& one) const {
-  const auto who = "the watch of line " + std::to_string(one.line);
-  auto next = one.all.begin();
-  const auto end = one.all.end();
-  for (auto now = one.first; now <= known_.last; ++now) {
+void replay_checker::check_watch(const watch& watched) const {
+  const auto label = "the watch of line " + std::to_string(watched.line);
+  auto next = watched.notifications.begin();
+  const auto end = watched.notifications.end();
+  for (auto now = watched.first; now <= writers_.last; ++now) {
     if (next != end && next->revision < now)
-      refute(who + " heard of revision " + std::to_string(next->revision) + " again, or too late",
-             {one.line, next->line});
+      refute(label + " heard of revision " + std::to_string(next->revision) + " again, or too late",
+             {watched.line, next->line});
     if (next != end && next->events.empty()) {
       now = next++->revision; // Compacted up to there.
       continue;
     }
-    const auto due = within(one.keys, log_[now]);
-    const bool heard = next != end && next->revision == now;
-    if (!heard && !due.empty() && now <= one.until)
-      refute(who + " missed revision " + std::to_string(now) + ": " + text_of(due), {one.line});
-    if (!heard)
+    const auto due = within(watched.keys, log_[now]);
+    const bool received = next != end && next->revision == now;
+    if (!received && !due.empty() && now <= watched.until)
+      refute(label + " missed revision " + std::to_string(now) + ": " + text_of(due),
+             {watched.line});
+    if (!received)
       continue;
     if (!(sorted(next->events) == due))
-      refute(who + " was told " + text_of(next->events) + " of revision " + std::to_string(now)
+      refute(label + " was told " + text_of(next->events) + " of revision " + std::to_string(now)
                + ", and it changed " + text_of(due),
-             {one.line, next->line});
+             {watched.line, next->line});
     ++next;
   }
   if (next != end)
-    refute(who + " heard of revision " + std::to_string(next->revision) + " again, or too late",
-           {one.line, next->line});
+    refute(label + " heard of revision " + std::to_string(next->revision) + " again, or too late",
+           {watched.line, next->line});
 }
 
 } // namespace
 
-verdict check(const account& what) {
+verdict check(const txn_history& recorded) {
   verdict out;
   try {
-    replayed all{what};
+    replay_checker all{recorded};
     out.revisions = all.revisions();
     all.run();
     out.gaps = all.gaps();
-  } catch (refutation& why) {
+  } catch (refutation& failure) {
     out.result = decision::not_linearizable;
-    out.reason = std::move(why.reason);
-    out.lines = std::move(why.lines);
-  } catch (undecidable& why) {
+    out.reason = std::move(failure.reason);
+    out.lines = std::move(failure.lines);
+  } catch (undecidable& failure) {
     out.result = decision::undecided;
-    out.reason = std::move(why.why);
+    out.reason = std::move(failure.reason);
   }
   return out;
 }

@@ -21,6 +21,6 @@
 namespace quorate::history {
 
 /// O(n log n). The store was empty at revision 1 before.
-verdict check(const account& what);
+verdict check(const txn_history& recorded);
 
 } // namespace quorate::history

@@ -18,7 +18,7 @@ using testing::HasSubstr;
 
 /// A put of `a`, a transaction that sees it and puts `b`, one that takes its other branch and
 /// erases both; then a put and an erase that were never answered; and a watch of it all.
-const std::vector<std::string> everything{
+const std::vector<std::string> valid_history{
   R"({"op":"watch","watch":0,"keys":["k","l"],"call":1,"return":2,"revision":2})",
   R"({"client":0,"op":"put","key":"k1","value":"a","pre":"none","expect":0,"call":10,"return":20,"outcome":"ok","revision":2})",
   R"({"client":1,"op":"txn","call":30,"return":40,"outcome":"ok","revision":3,"succeeded":true,)"
@@ -46,154 +46,161 @@ const std::vector<std::string> everything{
   R"({"op":"told","watch":0,"at":180,"revision":7,"events":[["k1","d",7,7,1]]})",
   R"({"op":"end","watch":0,"revision":7})"};
 
-verdict judged(const std::vector<std::string>& lines) {
+verdict check_lines(const std::vector<std::string>& lines) {
   std::stringstream file;
   for (const auto& x : lines)
     file << x << '\n';
-  return check(read_account(file));
+  return check(read_txn_history(file));
 }
 
-std::vector<std::string> with(std::size_t line, const std::string& from, const std::string& to) {
-  auto out = everything;
+std::vector<std::string> with_replacement(std::size_t line, const std::string& from,
+                                          const std::string& to) {
+  auto out = valid_history;
   auto& text = out.at(line - 1);
-  const auto place = text.rfind(from);
-  EXPECT_NE(place, std::string::npos) << from;
-  text.replace(place, from.size(), to);
+  const auto position = text.rfind(from);
+  EXPECT_NE(position, std::string::npos) << from;
+  text.replace(position, from.size(), to);
   return out;
 }
 
-std::vector<std::string> without(std::size_t line) {
-  auto out = everything;
+std::vector<std::string> without_line(std::size_t line) {
+  auto out = valid_history;
   out.erase(out.begin() + static_cast<std::ptrdiff_t>(line) - 1);
   return out;
 }
 
-void expect_found(const std::vector<std::string>& lines, const std::string& why) {
-  const auto found = judged(lines);
-  EXPECT_EQ(found.result, decision::not_linearizable) << why;
-  EXPECT_THAT(found.reason, HasSubstr(why));
+void expect_violation(const std::vector<std::string>& lines, const std::string& reason) {
+  const auto found = check_lines(lines);
+  EXPECT_EQ(found.result, decision::not_linearizable) << reason;
+  EXPECT_THAT(found.reason, HasSubstr(reason));
 }
 
-TEST(replay, explains_all_that_a_store_may_answer) {
-  const auto found = judged(everything);
+TEST(replay, accepts_a_valid_history) {
+  const auto found = check_lines(valid_history);
   EXPECT_EQ(found.result, decision::linearizable) << found.reason;
   EXPECT_EQ(found.revisions, 7u);
   EXPECT_EQ(found.gaps, 2u);
-  EXPECT_TRUE(judged({}));
+  EXPECT_TRUE(check_lines({}));
 }
 
 TEST(replay, finds_a_wrong_branch) {
-  expect_found(
-    with(3, R"("number":2)", R"("number":3)"),
+  expect_violation(
+    with_replacement(3, R"("number":2)", R"("number":3)"),
     "line 3 (txn of client 1, revision 3) took effect though its comparisons didn't hold");
-  expect_found(with(4, R"("value":"a"}])", R"("value":""}])"),
-               "took the other branch though its comparisons held");
+  expect_violation(with_replacement(4, R"("value":"a"}])", R"("value":""}])"),
+                   "took the other branch though its comparisons held");
 }
 
 TEST(replay, finds_a_wrong_answer_of_a_step) {
-  expect_found(with(3, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,2])"), "step 2, was told");
-  expect_found(with(3, R"(["k1","a",2,2,1],)", ""), "step 2, was told k2 = 'b'");
-  expect_found(with(3, R"("entries":[],)", R"("entries":[["k2","a",2,2,1]],)"), "step 1, was told");
-  expect_found(with(4, R"("count":2)", R"("count":3)"), "3 keys; there was");
-  expect_found(with(7, R"("count":1)", R"("count":0)"), "step 2, was told");
+  expect_violation(with_replacement(3, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,2])"),
+                   "step 2, was told");
+  expect_violation(with_replacement(3, R"(["k1","a",2,2,1],)", ""), "step 2, was told k2 = 'b'");
+  expect_violation(with_replacement(3, R"("entries":[],)", R"("entries":[["k2","a",2,2,1]],)"),
+                   "step 1, was told");
+  expect_violation(with_replacement(4, R"("count":2)", R"("count":3)"), "3 keys; there was");
+  expect_violation(with_replacement(7, R"("count":1)", R"("count":0)"), "step 2, was told");
 }
 
-TEST(replay, finds_a_range_of_another_state) {
-  expect_found(with(7, R"("revision":5)", R"("revision":4)"), "there was nothing");
+TEST(replay, finds_a_stale_range) {
+  expect_violation(with_replacement(7, R"("revision":5)", R"("revision":4)"), "there was nothing");
   // One that names its revision honestly has to be new enough.
-  auto old = with(7, R"([["k3",null,5,5,1]],"count":1)", R"([],"count":0)");
+  auto old = with_replacement(7, R"([["k3",null,5,5,1]],"count":1)", R"([],"count":0)");
   const auto replace = [&](const std::string& from, const std::string& to) {
     old[6].replace(old[6].find(from), from.size(), to);
   };
   replace(R"("revision":5)", R"("revision":4)");
-  EXPECT_TRUE(judged(old)) << judged(old).reason;
+  EXPECT_TRUE(check_lines(old)) << check_lines(old).reason;
   replace(R"("call":80,"return":90)", R"("call":135,"return":137)");
-  expect_found(old, "though the store had come to 7 before it began");
+  expect_violation(old, "though the store had come to 7 before it began");
 }
 
 TEST(replay, finds_writes_out_of_order) {
-  expect_found(with(2, R"("call":10,"return":20)", R"("call":43,"return":44)"),
-               "though the store had come to 3 before it began");
+  expect_violation(with_replacement(2, R"("call":10,"return":20)", R"("call":43,"return":44)"),
+                   "though the store had come to 3 before it began");
 }
 
-TEST(replay, finds_what_a_watch_told_before_it_was_there) {
-  expect_found(with(17, R"("at":180)", R"("at":115)"), "before it began: line 17 (a watch)");
+TEST(replay, finds_an_event_received_before_its_write) {
+  expect_violation(with_replacement(17, R"("at":180)", R"("at":115)"),
+                   "before it began: line 17 (a watch)");
 }
 
 TEST(replay, finds_an_unknown_write_with_two_revisions) {
-  expect_found(with(15, R"(["k3","c",5,5,1])", R"(["k3","c",5,5,1],["k4","c",6,6,1])"),
-               "too: line 5");
+  expect_violation(
+    with_replacement(15, R"(["k3","c",5,5,1])", R"(["k3","c",5,5,1],["k4","c",6,6,1])"),
+    "too: line 5");
 }
 
 TEST(replay, finds_a_lost_write) {
-  auto lost = with(8, R"("key":"k3")", R"("key":"k1")");
+  auto lost = with_replacement(8, R"("key":"k3")", R"("key":"k1")");
   lost[7].replace(lost[7].find(R"("call":100,"return":110)"), 23, R"("call":135,"return":137)");
-  expect_found(lost, "found no value where there was one");
+  expect_violation(lost, "found no value where there was one");
 }
 
 TEST(replay, finds_stale_reads_of_one_key) {
-  expect_found(
-    with(
+  expect_violation(
+    with_replacement(
       8,
       R"("value":null,"pre":"none","expect":0,"call":100,"return":110,"outcome":"ok","revision":0)",
       R"("value":"c","pre":"none","expect":0,"call":135,"return":137,"outcome":"ok","revision":5)"),
     "saw a stale value: the key was written again at revision 6");
-  expect_found(with(11, R"("revision":7)", R"("revision":5)"), "saw what its key never was");
+  expect_violation(with_replacement(11, R"("revision":7)", R"("revision":5)"),
+                   "saw what its key never was");
 }
 
-TEST(replay, finds_what_an_erase_left_behind) {
-  expect_found(with(10, R"("key":"k9")", R"("key":"k1")"),
-               "changed nothing, though it had to change");
+TEST(replay, finds_an_erase_that_left_its_key) {
+  expect_violation(with_replacement(10, R"("key":"k9")", R"("key":"k1")"),
+                   "changed nothing, though it had to change");
 }
 
 TEST(replay, finds_events_that_a_watch_missed) {
   for (const std::size_t line : {12, 13, 14, 17})
-    expect_found(without(line), "the watch of line 1 missed revision");
-  expect_found(with(14, R"(["k1"],)", ""), "was told k2 erased of revision 4");
+    expect_violation(without_line(line), "the watch of line 1 missed revision");
+  expect_violation(with_replacement(14, R"(["k1"],)", ""), "was told k2 erased of revision 4");
 }
 
-TEST(replay, finds_events_that_a_watch_heard_again) {
-  auto lines = everything;
+TEST(replay, finds_duplicate_watch_events) {
+  auto lines = valid_history;
   lines.insert(lines.begin() + 13, lines[12]);
-  expect_found(lines, "heard of revision 3 again, or too late");
-  lines = everything;
+  expect_violation(lines, "heard of revision 3 again, or too late");
+  lines = valid_history;
   std::swap(lines[11], lines[12]);
-  expect_found(lines, "missed revision 2");
+  expect_violation(lines, "missed revision 2");
 }
 
-TEST(replay, finds_events_of_other_keys_and_of_nothing) {
-  expect_found(with(13, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,1],["k7"])"),
-               "k7 erased of revision 3, and it changed k2");
-  expect_found(with(12, R"(["k1","a",2,2,1])", R"(["k1","a",2,2,7])"), "of revision 2");
+TEST(replay, finds_spurious_watch_events) {
+  expect_violation(with_replacement(13, R"(["k2","b",3,3,1])", R"(["k2","b",3,3,1],["k7"])"),
+                   "k7 erased of revision 3, and it changed k2");
+  expect_violation(with_replacement(12, R"(["k1","a",2,2,1])", R"(["k1","a",2,2,7])"),
+                   "of revision 2");
 }
 
 TEST(replay, lets_a_watch_miss_what_is_compacted) {
-  auto lines = without(13);
+  auto lines = without_line(13);
   lines[12] = R"({"op":"compacted","watch":0,"at":65,"revision":4})";
-  EXPECT_TRUE(judged(lines)) << judged(lines).reason;
+  EXPECT_TRUE(check_lines(lines)) << check_lines(lines).reason;
   lines[12] = R"({"op":"compacted","watch":0,"at":65,"revision":3})";
-  expect_found(lines, "missed revision 4");
+  expect_violation(lines, "missed revision 4");
 }
 
-TEST(replay, is_undecided_where_several_writes_may_have_been_it) {
+TEST(replay, is_undecided_if_the_writer_of_a_revision_is_ambiguous) {
   const std::vector<std::string> lines{
     R"({"client":0,"op":"put","key":"k1","value":"a","pre":"none","expect":0,"call":1,"return":null,"outcome":"unknown","revision":0})",
     R"({"client":1,"op":"put","key":"k2","value":"b","pre":"none","expect":0,"call":1,"return":null,"outcome":"unknown","revision":0})",
     R"({"client":2,"op":"put","key":"k3","value":"c","pre":"none","expect":0,"call":1,"return":9,"outcome":"ok","revision":3})"};
-  EXPECT_EQ(judged(lines).result, decision::undecided);
-  EXPECT_EQ(judged({lines[0], lines[2]}).result, decision::linearizable);
-  expect_found({lines[2]}, "revision 3 was seen after at most 1 writes");
+  EXPECT_EQ(check_lines(lines).result, decision::undecided);
+  EXPECT_EQ(check_lines({lines[0], lines[2]}).result, decision::linearizable);
+  expect_violation({lines[2]}, "revision 3 was seen after at most 1 writes");
 }
 
-TEST(replay, names_the_line_that_is_none) {
+TEST(replay, reports_the_number_of_an_invalid_line) {
   for (const auto* line :
        {"", "{", "[]", "7", "{}", R"({"op":"told","watch":7,"revision":1,"at":1})",
         R"({"op":"txn","client":1})"}) {
-    std::stringstream file{everything[0] + '\n' + line + '\n'};
+    std::stringstream file{valid_history[0] + '\n' + line + '\n'};
     EXPECT_THROW(
       {
         try {
-          read_account(file);
+          read_txn_history(file);
         } catch (const bad_history& wrong) {
           EXPECT_THAT(wrong.what(), HasSubstr("line 2: "));
           throw;

@@ -8,7 +8,7 @@ namespace quorate::history {
 namespace {
 
 template <class T>
-bool is_so(relation how, const T& a, const T& b) {
+bool satisfies(relation how, const T& a, const T& b) {
   switch (how) {
   case relation::equal:
     return a == b;
@@ -22,92 +22,92 @@ bool is_so(relation how, const T& a, const T& b) {
 }
 
 /// Numbers of a key that isn't there are zero, and nothing is true of its value.
-bool holds_for(const comparison& x, const entry& has) {
-  switch (x.what) {
+bool holds_for(const comparison& test, const entry& has) {
+  switch (test.field) {
   case compared::value:
-    return has.version != 0 && is_so(x.how, has.value, x.value);
+    return has.version != 0 && satisfies(test.op, has.value, test.value);
   case compared::version:
-    return is_so(x.how, has.version, x.number);
+    return satisfies(test.op, has.version, test.number);
   case compared::created:
-    return is_so(x.how, has.created, x.number);
+    return satisfies(test.op, has.created, test.number);
   case compared::modified:
-    return is_so(x.how, has.modified, x.number);
+    return satisfies(test.op, has.modified, test.number);
   default:
-    return is_so(x.how, std::uint64_t{0}, x.number);
+    return satisfies(test.op, std::uint64_t{0}, test.number);
   }
 }
 
 } // namespace
 
-table::map::const_iterator table::end_of(const interval& keys) const {
-  return keys.to ? all_.lower_bound(*keys.to) : all_.end();
+store_model::map::const_iterator store_model::end_of(const interval& keys) const {
+  return keys.to ? entries_.lower_bound(*keys.to) : entries_.end();
 }
 
-bool table::holds(const comparison& x) const {
-  const auto first = all_.lower_bound(x.keys.from);
-  const auto end = end_of(x.keys);
+bool store_model::holds(const comparison& test) const {
+  const auto first = entries_.lower_bound(test.keys.from);
+  const auto end = end_of(test.keys);
   if (first == end)
-    return holds_for(x, {});
-  return std::all_of(first, end, [&](const auto& each) { return holds_for(x, each.second); });
+    return holds_for(test, {});
+  return std::all_of(first, end, [&](const auto& each) { return holds_for(test, each.second); });
 }
 
-step_answer table::put(const step& x, std::uint64_t at) {
-  step_answer out;
-  auto& its = all_[x.keys.from];
-  if (x.previous && its.version != 0)
-    out.entries.push_back(its);
-  its.key = x.keys.from;
-  its.value = x.value;
-  its.created = its.version == 0 ? at : its.created;
-  its.modified = at;
-  ++its.version;
+step_result store_model::put(const step& op, std::uint64_t rev) {
+  step_result out;
+  auto& stored = entries_[op.keys.from];
+  if (op.previous && stored.version != 0)
+    out.entries.push_back(stored);
+  stored.key = op.keys.from;
+  stored.value = op.value;
+  stored.created = stored.version == 0 ? rev : stored.created;
+  stored.modified = rev;
+  ++stored.version;
   return out;
 }
 
-step_answer table::erase(const step& x, std::vector<told_event>& changes) {
-  step_answer out;
-  const auto end = end_of(x.keys);
-  for (auto next = all_.lower_bound(x.keys.from); next != end; next = all_.erase(next)) {
+step_result store_model::erase(const step& op, std::vector<observed_event>& changes) {
+  step_result out;
+  const auto end = end_of(op.keys);
+  for (auto next = entries_.lower_bound(op.keys.from); next != end; next = entries_.erase(next)) {
     changes.push_back({true, {next->first, {}, 0, 0, 0}});
-    if (x.previous)
+    if (op.previous)
       out.entries.push_back(next->second);
     ++out.count;
   }
   return out;
 }
 
-step_answer table::range(const step& x) const {
-  step_answer out;
-  for (auto next = all_.lower_bound(x.keys.from); next != end_of(x.keys); ++next) {
+step_result store_model::range(const step& op) const {
+  step_result out;
+  for (auto next = entries_.lower_bound(op.keys.from); next != end_of(op.keys); ++next) {
     out.entries.push_back(next->second);
-    if (x.keys_only)
+    if (op.keys_only)
       out.entries.back().value.clear();
   }
-  if (x.descending)
+  if (op.descending)
     std::reverse(out.entries.begin(), out.entries.end());
   out.count = out.entries.size();
-  out.more = x.limit != 0 && x.limit < out.count;
+  out.more = op.limit != 0 && op.limit < out.count;
   if (out.more)
-    out.entries.resize(x.limit);
+    out.entries.resize(op.limit);
   return out;
 }
 
-table::done table::run(const request& what, std::uint64_t at) {
-  done out;
-  out.succeeded = std::all_of(what.when.begin(), what.when.end(),
+store_model::execution store_model::run(const request& req, std::uint64_t rev) {
+  execution out;
+  out.succeeded = std::all_of(req.conditions.begin(), req.conditions.end(),
                               [this](const comparison& x) { return holds(x); });
-  for (const auto& each : out.succeeded ? what.then : what.otherwise) {
-    if (each.what == step_kind::put) {
-      out.answers.push_back(put(each, at));
-      out.changes.push_back({false, all_[each.keys.from]});
-    } else if (each.what == step_kind::erase) {
-      out.answers.push_back(erase(each, out.changes));
+  for (const auto& op : out.succeeded ? req.then : req.otherwise) {
+    if (op.kind == step_kind::put) {
+      out.answers.push_back(put(op, rev));
+      out.changes.push_back({false, entries_[op.keys.from]});
+    } else if (op.kind == step_kind::erase) {
+      out.answers.push_back(erase(op, out.changes));
     } else {
-      out.answers.push_back(range(each));
+      out.answers.push_back(range(op));
     }
   }
   std::sort(out.changes.begin(), out.changes.end(),
-            [](const told_event& a, const told_event& b) { return a.now.key < b.now.key; });
+            [](const observed_event& a, const observed_event& b) { return a.now.key < b.now.key; });
   return out;
 }
 

@@ -10,32 +10,32 @@
 
 namespace quorate::history {
 
-class table {
+class store_model {
 public:
-  struct done {
+  struct execution {
     bool succeeded = false;
-    std::vector<step_answer> answers;
-    std::vector<told_event> changes; ///< By key.
+    std::vector<step_result> answers;
+    std::vector<observed_event> changes; ///< By key.
   };
 
   /// All comparisons come before the first step; steps see what those before them did. What changes
   /// is of revision `at`.
-  done run(const request& what, std::uint64_t at);
+  execution run(const request& req, std::uint64_t rev);
 
   bool has(const std::string& key) const {
-    return all_.count(key) != 0;
+    return entries_.count(key) != 0;
   }
 
 private:
   using map = std::map<std::string, entry>;
 
-  bool holds(const comparison& x) const;
-  step_answer put(const step& x, std::uint64_t at);
-  step_answer erase(const step& x, std::vector<told_event>& changes);
-  step_answer range(const step& x) const;
+  bool holds(const comparison& test) const;
+  step_result put(const step& op, std::uint64_t rev);
+  step_result erase(const step& op, std::vector<observed_event>& changes);
+  step_result range(const step& op) const;
   map::const_iterator end_of(const interval& keys) const;
 
-  map all_;
+  map entries_;
 };
 
 } // namespace quorate::history

@@ -11,36 +11,38 @@
 namespace quorate::history {
 
 /// The first revision: the empty store's.
-constexpr std::uint64_t revision_of_nothing = 1;
+constexpr std::uint64_t empty_store_revision = 1;
 
 /// `line 7 (txn of client 2, revision 9)`.
-std::string described(const request& x);
+std::string describe_request(const request& req);
 
 /// Throws a `refutation` of that text, with the lines.
-[[noreturn]] void refute(const std::string& why, std::vector<std::uint32_t> lines);
+[[noreturn]] void refute(const std::string& reason, std::vector<std::uint32_t> lines);
 
 class writers {
 public:
   /// Throws a `refutation` where two things that were seen exclude each other.
-  explicit writers(const account& of);
+  explicit writers(const txn_history& recorded);
 
-  std::uint64_t last = revision_of_nothing; ///< The highest revision that anybody saw.
-  std::vector<std::uint32_t> of;            ///< By revision; `nothing`: it isn't known yet.
+  std::uint64_t last = empty_store_revision; ///< The highest revision that anybody saw.
+  std::vector<std::uint32_t> by_revision;    ///< By revision; `nothing`: it isn't known yet.
   /// By revision: what was answered at it, and isn't its writer for sure.
-  std::vector<std::vector<std::uint32_t>> others;
-  std::vector<std::uint32_t> open; ///< Of unknown outcome, and no value of theirs was seen.
+  std::vector<std::vector<std::uint32_t>> reported_by;
+  std::vector<std::uint32_t> unobserved_writes; ///< Of unknown outcome, and no value of theirs was
+                                                ///< seen.
   /// By revision: what the watches told of it.
-  std::unordered_map<std::uint64_t, std::vector<std::pair<const watch*, const told*>>> told_at;
+  std::unordered_map<std::uint64_t, std::vector<std::pair<const watch*, const notification*>>>
+    notifications_at;
 
 private:
-  void find_last();
-  void find_values();
-  void see_all();
-  void see(const entry& x, std::uint32_t line);
-  void name(std::uint64_t revision, std::uint32_t writer);
+  void find_last_revision();
+  void index_values();
+  void observe_all();
+  void observe(const entry& observed, std::uint32_t line);
+  void set_writer(std::uint64_t revision, std::uint32_t writer);
 
-  const account& about_;
-  std::unordered_map<std::string, std::uint32_t> put_by_;
+  const txn_history& history_;
+  std::unordered_map<std::string, std::uint32_t> writer_by_value_;
   std::vector<std::uint64_t> seen_at_; ///< By request: the revision of its values.
 };
 

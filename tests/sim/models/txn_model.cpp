@@ -41,8 +41,8 @@ kv::range_result range_of(const store_model::table& in, const kv::range_query& w
     return out;
   auto all = what;
   all.limit = 0;
-  out.records = kv::found_in(in, what);
-  out.more = out.records.size() < kv::found_in(in, all).size();
+  out.records = kv::expected_records(in, what);
+  out.more = out.records.size() < kv::expected_records(in, all).size();
   if (out.more && !what.with_count && what.sort_by == kv::ordering::key)
     out.count = 0;
   return out;
