@@ -51,7 +51,7 @@ inspected<Inspector, fail> inspect(Inspector& f, fail& x) {
 
 } // namespace quorate::entity_tests
 
-QUORATE_MESSAGES_AFTER(shared_work, entity_tests)
+QUORATE_MESSAGES_AFTER(worker_environment, entity_tests)
 QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_to)
 QUORATE_MESSAGE(entity_tests, quorate::entity_tests::ask_sum)
 QUORATE_MESSAGE(entity_tests, quorate::entity_tests::add_later)

@@ -18,44 +18,44 @@ namespace {
 
 /// What may go wrong beside crashes and cuts. Not all at once: an operator who is wrong about lost
 /// disks has lost them.
-enum class trouble : std::uint8_t { lost_disks, changed_lists, mistaken_operators };
+enum class bootstrap_fault : std::uint8_t { lost_disks, changed_lists, mistaken_operators };
 
-using names = std::vector<std::size_t>;
+using node_list = std::vector<std::size_t>;
 
-class founding {
+class bootstrap_run {
 public:
-  founding(std::uint64_t seed, trace& lines, coverage& situations)
-    : draw_(base::random{seed}.fork(4'711)),
+  bootstrap_run(std::uint64_t seed, trace& lines, coverage& situations)
+    : rng_(base::random{seed}.fork(4'711)),
       world_(seed, conditions(), lines, situations),
-      kind_(static_cast<trouble>(draw_.below(3))) {
-    const std::size_t nodes = kind_ == trouble::lost_disks      ? 3
-                              : kind_ == trouble::changed_lists ? 4
-                                                                : 5;
+      kind_(static_cast<bootstrap_fault>(rng_.below(3))) {
+    const std::size_t nodes = kind_ == bootstrap_fault::lost_disks      ? 3
+                              : kind_ == bootstrap_fault::changed_lists ? 4
+                                                                        : 5;
     for (std::size_t i = 0; i < nodes; ++i) {
       auto o = quick_options();
       o.name = name_of(i);
       world_.add(std::move(o));
     }
-    first_list_ = list_of(kind_ == trouble::changed_lists ? 3 : nodes);
-    other_list_ = kind_ == trouble::changed_lists ? list_of(3) : first_list_;
+    first_list_ = random_node_list(kind_ == bootstrap_fault::changed_lists ? 3 : nodes);
+    other_list_ = kind_ == bootstrap_fault::changed_lists ? random_node_list(3) : first_list_;
     for (std::size_t i = 0; i < nodes; ++i)
-      give(i, first_list_);
+      set_initial_nodes(i, first_list_);
     auto& net = world_.net().conditions;
     net.latency_min = 100;
-    net.latency_max = draw_.between(200, 20'000);
-    net.drop_percent = draw_.below(20);
-    net.duplicate_percent = draw_.below(10);
-    net.replay_permille = draw_.below(50);
-    net.replay_delay_max = ms(draw_.between(10, 2'000));
+    net.latency_max = rng_.between(200, 20'000);
+    net.drop_percent = rng_.below(20);
+    net.duplicate_percent = rng_.below(10);
+    net.replay_permille = rng_.below(50);
+    net.replay_delay_max = ms(rng_.between(10, 2'000));
   }
 
   void play() {
     for (std::size_t i = 0; i < world_.size(); ++i)
-      if (draw_.chance(70))
+      if (rng_.chance(70))
         world_.start(i);
-    for (auto left = draw_.between(10, 50); left > 0; --left) {
-      run(draw_.chance(50) ? draw_.below(3'000) : draw_.below(ms(300)));
-      strike(draw_.below(world_.size()));
+    for (auto left = rng_.between(10, 50); left > 0; --left) {
+      run(rng_.chance(50) ? rng_.below(3'000) : rng_.below(ms(300)));
+      inject_fault(rng_.below(world_.size()));
     }
     heal();
   }
@@ -70,15 +70,15 @@ private:
   }
 
   /// Some of the nodes, in any order.
-  names list_of(std::size_t count) {
-    names all(world_.size());
+  node_list random_node_list(std::size_t count) {
+    node_list all(world_.size());
     for (std::size_t i = 0; i < all.size(); ++i)
-      std::swap(all[i] = i, all[draw_.below(i + 1)]);
+      std::swap(all[i] = i, all[rng_.below(i + 1)]);
     all.resize(count);
     return all;
   }
 
-  void give(std::size_t i, const names& list) {
+  void set_initial_nodes(std::size_t i, const node_list& list) {
     auto& o = world_.at(i).options;
     o.initial_nodes.clear();
     o.seeds.clear();
@@ -97,21 +97,21 @@ private:
 
   // -- faults -------------------------------------------------------------------------------------
 
-  void strike(std::size_t i) {
+  void inject_fault(std::size_t i) {
     auto& p = world_.at(i);
-    switch (draw_.below(8)) {
+    switch (rng_.below(8)) {
     case 0:
     case 1:
-      world_.crash(i, draw_.chance(50));
+      world_.crash(i, rng_.chance(50));
       break;
     case 2:
-      world_.net().cut(i, draw_.below(world_.size()));
+      world_.net().cut(i, rng_.below(world_.size()));
       break;
     case 3:
       world_.net().mend();
       break;
     case 4:
-      trouble_with(i);
+      inject_bootstrap_fault(i);
       break;
     default:
       if (!p.running())
@@ -119,39 +119,39 @@ private:
     }
   }
 
-  void trouble_with(std::size_t i) {
+  void inject_bootstrap_fault(std::size_t i) {
     switch (kind_) {
-    case trouble::lost_disks:
-      if (draw_.chance(50) && may_lose()) {
+    case bootstrap_fault::lost_disks:
+      if (rng_.chance(50) && may_lose_disk()) {
         world_.crash(i, true);
         world_.wipe(i);
       } else if (clusters_on_disks().empty()) {
-        force(i); // It is true that nobody has data.
+        force_bootstrap(i); // It is true that nobody has data.
       }
       break;
-    case trouble::changed_lists:
+    case bootstrap_fault::changed_lists:
       world_.crash(i, true);
-      give(i, draw_.chance(50) ? first_list_ : other_list_);
+      set_initial_nodes(i, rng_.chance(50) ? first_list_ : other_list_);
       break;
-    case trouble::mistaken_operators:
-      force(i);
+    case bootstrap_fault::mistaken_operators:
+      force_bootstrap(i);
       break;
     }
   }
 
-  void force(std::size_t i) {
+  void force_bootstrap(std::size_t i) {
     world_.ask(i,
                membership::forced_provision_request{{"sim", world_.at(i).options.initial_policy}},
                [](const driver::reply_body&) {});
   }
 
   /// Of a cluster that there is, one disk at most, and none of two members that have nobody else.
-  bool may_lose() {
+  bool may_lose_disk() {
     for (const auto& [cluster, disks] : clusters_on_disks())
-      if (lost_of_a_cluster_ || world_.at(disks.front()).disk.durable().entries().empty()
+      if (has_lost_member_disk_ || world_.at(disks.front()).disk.durable().entries().empty()
           || members_of(world_.at(disks.front())) < 3)
         return false;
-    lost_of_a_cluster_ |= !clusters_on_disks().empty();
+    has_lost_member_disk_ |= !clusters_on_disks().empty();
     return true;
   }
 
@@ -179,7 +179,7 @@ private:
     return disk.identity() && disk.identity()->id && (disk.snapshot() || !disk.entries().empty());
   }
 
-  using clusters = std::map<std::pair<std::uint64_t, std::uint64_t>, names>;
+  using clusters = std::map<std::pair<std::uint64_t, std::uint64_t>, node_list>;
 
   /// Of which clusters there are logs, and where.
   clusters clusters_on_disks() const {
@@ -197,10 +197,10 @@ private:
   void run(micros duration) {
     const auto until = world_.now() + duration;
     while (world_.time().step(until))
-      look();
+      check_invariants();
   }
 
-  void look() {
+  void check_invariants() {
     for (std::size_t i = 0; i < world_.size(); ++i) {
       const auto& p = world_.at(i);
       if (!p.running() || !p.node->leads())
@@ -228,13 +228,13 @@ private:
     world_.net().conditions.drop_percent = 0;
     for (std::size_t i = 0; i < world_.size(); ++i) {
       world_.crash(i, true);
-      give(i, first_list_);
+      set_initial_nodes(i, first_list_);
       world_.start(i);
     }
     const auto until = world_.now() + seconds(60);
-    while (!is_one() && world_.now() < until)
+    while (!has_converged() && world_.now() < until)
       run(ms(100));
-    require_in_time(is_one() || has_lost_majority(),
+    require_in_time(has_converged() || has_lost_majority(),
                     "nodes that know each other become one cluster", "kind",
                     static_cast<int>(kind_), "clusters", clusters_on_disks().size());
   }
@@ -263,34 +263,34 @@ private:
 
   /// All belong to the cluster of the leader, or to one that never had clients: their disks say so
   /// for ever, and an operator has to empty them.
-  bool is_one() const {
+  bool has_converged() const {
     const auto leader = world_.leader();
     if (!leader)
       return false;
     const auto cluster = world_.at(*leader).node->identity().cluster;
     for (std::size_t i = 0; i < world_.size(); ++i) {
-      const auto& own = world_.at(i).node->identity();
-      const bool stranded = own.id && own.cluster != cluster
-                            && served_.count(key_of(own.cluster)) == 0;
-      if (!stranded && (!own.id || own.cluster != cluster))
+      const auto& identity = world_.at(i).node->identity();
+      const bool stranded = identity.id && identity.cluster != cluster
+                            && served_.count(key_of(identity.cluster)) == 0;
+      if (!stranded && (!identity.id || identity.cluster != cluster))
         return false;
     }
     return true;
   }
 
-  base::random draw_;
+  base::random rng_;
   world world_;
-  trouble kind_;
-  names first_list_;
-  names other_list_;
-  bool lost_of_a_cluster_ = false;
+  bootstrap_fault kind_;
+  node_list first_list_;
+  node_list other_list_;
+  bool has_lost_member_disk_ = false;
   std::set<std::pair<std::uint64_t, std::uint64_t>> served_;
 };
 
 } // namespace
 
-void found_as_equals(std::uint64_t seed, trace& lines, coverage& situations) {
-  founding{seed, lines, situations}.play();
+void simulate_bootstrap(std::uint64_t seed, trace& lines, coverage& situations) {
+  bootstrap_run{seed, lines, situations}.play();
 }
 
 } // namespace quorate::sim

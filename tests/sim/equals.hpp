@@ -14,6 +14,6 @@
 namespace quorate::sim {
 
 /// Throws `violation`, or `stall` if they aren't one cluster in the end.
-void found_as_equals(std::uint64_t seed, trace& lines, coverage& situations);
+void simulate_bootstrap(std::uint64_t seed, trace& lines, coverage& situations);
 
 } // namespace quorate::sim

@@ -16,35 +16,35 @@ namespace quorate::sim {
 namespace {
 
 /// What breaks with that seed, if anything does.
-std::optional<std::string> broken_by(std::uint64_t seed, trace& lines) {
+std::optional<std::string> violation_for_seed(std::uint64_t seed, trace& lines) {
   coverage situations;
   try {
-    found_as_equals(seed, lines, situations);
+    simulate_bootstrap(seed, lines, situations);
   } catch (const violation& broken) {
     return broken.what();
   }
   return std::nullopt;
 }
 
-TEST(equals, become_one_cluster_whatever_happens) {
+TEST(simulated_bootstrap, converges_to_one_cluster_despite_faults) {
   const auto seeds = base::scaled(1'000);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     trace silent{trace::mode::off};
-    if (!broken_by(seed, silent))
+    if (!violation_for_seed(seed, silent))
       continue;
     trace lines{trace::mode::keep};
-    const auto why = broken_by(seed, lines);
+    const auto why = violation_for_seed(seed, lines);
     FAIL() << lines.tail() << "\nseed " << seed << ": " << why.value_or("only without a trace");
   }
 }
 
 /// The seed of the first founding that shows the planted bug; nothing if none of so many does.
-std::optional<std::uint64_t> first_that_shows(base::mutant planted, std::uint64_t seeds) {
+std::optional<std::uint64_t> first_seed_exposing(base::mutant planted, std::uint64_t seeds) {
   base::set_mutant(planted);
   std::optional<std::uint64_t> out;
   for (std::uint64_t seed = 1; seed <= seeds && !out; ++seed) {
     trace silent{trace::mode::off};
-    if (broken_by(seed, silent))
+    if (violation_for_seed(seed, silent))
       out = seed;
   }
   base::set_mutant(base::mutant::none);
@@ -52,11 +52,11 @@ std::optional<std::uint64_t> first_that_shows(base::mutant planted, std::uint64_
 }
 
 // Whole runs seldom begin with a founding by equals, so they would take minutes to find these.
-TEST(equals, show_the_planted_bugs_of_a_founding) {
+TEST(simulated_bootstrap, exposes_the_bootstrap_mutants) {
   if (!base::hunts_planted_bugs)
     GTEST_SKIP() << "hunted in the plain build";
-  EXPECT_TRUE(first_that_shows(base::mutant::founded_by_a_majority, 2'000));
-  EXPECT_TRUE(first_that_shows(base::mutant::forced_founding_given_up, 60'000));
+  EXPECT_TRUE(first_seed_exposing(base::mutant::founded_by_a_majority, 2'000));
+  EXPECT_TRUE(first_seed_exposing(base::mutant::forced_founding_given_up, 60'000));
 }
 
 } // namespace

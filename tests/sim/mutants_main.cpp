@@ -78,7 +78,7 @@ bool parse(int argc, char** argv, arguments& out) {
       return false;
   }
   if (out.order.planted.empty())
-    out.order.planted = quorate::sim::mutants_in_reach();
+    out.order.planted = quorate::sim::quickly_found_mutants();
   auto& all = out.order.planted;
   for (auto one : out.without)
     all.erase(std::remove(all.begin(), all.end(), one), all.end());

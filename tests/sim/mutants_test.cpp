@@ -45,7 +45,7 @@ TEST_P(mutants, are_found) {
   RecordProperty("promise", found.promise);
 }
 
-INSTANTIATE_TEST_SUITE_P(planted, mutants, testing::ValuesIn(mutants_in_reach()),
+INSTANTIATE_TEST_SUITE_P(planted, mutants, testing::ValuesIn(quickly_found_mutants()),
                          [](const auto& one) { return name_of(one.param); });
 
 TEST(hunted, is_read_back_from_a_state_file) {

@@ -69,9 +69,10 @@ public:
     if (watch_)
       consensus_.answered_by_lease(p, said);
   }
-  void answered(const process& p, const asked_at& asked, const kv::store_reply& said, micros now) {
+  void answered(const process& p, const arrival_time& asked, const kv::store_reply& said,
+                micros now) {
     if (watch_)
-      leases_.answered(p, asked, said, now);
+      leases_.on_reply(p, asked, said, now);
   }
   /// Before it is heard.
   void received(const process& p, const node_mail& mail) {

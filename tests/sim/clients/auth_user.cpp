@@ -24,19 +24,19 @@ void auth_user::stop() {
     world_.hang_up(watcher);
 }
 
-principal auth_user::draw_user() {
+principal auth_user::random_user() {
   constexpr const char* names[] = {"", "ann", "bob"};
   const std::string name = names[draw_.below(3)];
   return {name.empty() ? proof::none : proof::certificate, name};
 }
 
-std::string auth_user::draw_key() {
+std::string auth_user::random_auth_key() {
   return "auth/" + std::to_string(draw_.below(2));
 }
 
 // -- changes and writes: the ledger checks their outcome ------------------------------------------
 
-auth::change auth_user::draw_change() {
+auth::change auth_user::random_change() {
   using auth::operation;
   const auto& registry = world_.log().state().auth_registry();
   const std::string name = draw_.chance(50) ? "ann" : "bob";
@@ -55,7 +55,7 @@ auth::change auth_user::draw_change() {
   if (draw_.chance(10))
     return {draw_.chance(50) ? operation::remove_user : operation::set_password, name};
   const auth::grant permission{static_cast<auth::mode>(draw_.between(1, 3)),
-                               kv::single_key(draw_key())};
+                               kv::single_key(random_auth_key())};
   return {
     draw_.chance(70) ? operation::grant_keys : operation::revoke_keys, {}, name, {}, permission};
 }
@@ -76,7 +76,7 @@ void auth_user::administer() {
   }
   ++sequence_;
   world_.ask(*leader,
-             kv::store_request{auth::session_change{session_, sequence_, 1, draw_change()}},
+             kv::store_request{auth::session_change{session_, sequence_, 1, random_change()}},
              nullptr);
   write(*leader); // While the change is in flight.
   if (draw_.chance(30))
@@ -84,10 +84,10 @@ void auth_user::administer() {
 }
 
 void auth_user::write(std::size_t leader) {
-  const auto who = draw_user();
-  const kv::put put{draw_key(), value_naming(who, ++sequence_), {}};
+  const auto user = random_user();
+  const kv::put put{random_auth_key(), value_with_writer(user, ++sequence_), {}};
   world_.ask(leader, kv::request{kv::make_write_request({session_, sequence_, 1, put})}, nullptr,
-             who);
+             user);
 }
 
 // -- local reads ----------------------------------------------------------------------------------
@@ -99,8 +99,8 @@ void auth_user::read_everywhere() {
   for (std::size_t node = 0; node < world_.size(); ++node) {
     if (world_.at(node).core() == nullptr || world_.now() < world_.at(node).paused_until)
       continue;
-    const auto who = draw_user();
-    const auto key = draw_key();
+    const auto user = random_user();
+    const auto key = random_auth_key();
     kv::range_request range;
     range.query.keys = kv::single_key(key);
     range.level = kv::consistency::local;
@@ -108,12 +108,12 @@ void auth_user::read_everywhere() {
       node,
       draw_.chance(50) ? world::question{kv::store_request{range}}
                        : world::question{kv::request{kv::read_request{key, range.level}}},
-      [this, node, who, key,
-       asked = world_.at(node).core()->current().applied](const driver::reply_body& reply) {
+      [this, node, user, key,
+       request_index = world_.at(node).core()->current().applied](const driver::reply_body& reply) {
         const auto* refusal = refusal_in(reply);
-        check_read(node, asked, who, key, refusal != nullptr ? refusal->code : errc::none);
+        check_read(node, request_index, user, key, refusal != nullptr ? refusal->code : errc::none);
       },
-      who);
+      user);
   }
 }
 
@@ -127,25 +127,25 @@ log_index auth_user::admission_of(const process& node) const {
 }
 
 /// The node has decided somewhere between the index at the request and that at the reply.
-void auth_user::check_read(std::size_t node, log_index asked, const principal& who,
+void auth_user::check_read(std::size_t node, log_index request_index, const principal& user,
                            const std::string& key, errc outcome) {
   const auto& process = world_.at(node);
   if (!world_.watched() || process.core() == nullptr
       || (outcome != errc::none && !is_denial(outcome)))
     return;
   auto& enforced = enforced_[process.storage()];
-  const auto from = std::max({asked, enforced, admission_of(process)});
+  const auto from = std::max({request_index, enforced, admission_of(process)});
   const auto to = std::max(from, process.node->state()->applied().index);
   // A denial by an older state is safe.
-  const auto first = outcome == errc::none ? from : std::min(asked, from);
+  const auto first = outcome == errc::none ? from : std::min(request_index, from);
   bool is_right = false;
   for (auto index = first; index <= to && !is_right; ++index.value)
-    is_right = world_.log().auth().allows(index, who, auth::mode::read, key)
+    is_right = world_.log().auth().allows(index, user, auth::mode::read, key)
                == (outcome == errc::none);
   require(is_right, "a local read is authorized by all that its node has enforced before",
-          process.options.name, "user", who.user, key, to_string(outcome), "from index",
+          process.options.name, "user", user.user, key, to_string(outcome), "from index",
           from.value);
-  enforced = std::max(enforced, asked);
+  enforced = std::max(enforced, request_index);
   if (outcome != errc::none)
     world_.situations().hit(situation::local_read_denied);
 }
@@ -160,8 +160,8 @@ void auth_user::watch() {
   }
   kv::watch_begin request;
   request.id = kv::watch_id{1};
-  request.keys = kv::single_key(draw_key());
-  request.caller = draw_user();
+  request.keys = kv::single_key(random_auth_key());
+  request.caller = random_user();
   const auto watcher = std::make_shared<kv::watcher_id>();
   const auto on_news = [this, watcher, request](const kv::watch_notification& news) {
     const auto* batch = std::get_if<kv::watch_batch>(&news);

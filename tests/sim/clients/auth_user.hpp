@@ -16,7 +16,7 @@ namespace quorate::sim {
 
 class auth_user final : public caller {
 public:
-  auth_user(world& in, base::random draw, workload& shared) : caller(in, draw), shared_(shared) {
+  auth_user(world& in, base::random rng, workload& shared) : caller(in, rng), shared_(shared) {
     // nop
   }
 
@@ -25,13 +25,13 @@ public:
 
 private:
   void administer();
-  auth::change draw_change();
-  principal draw_user();
-  std::string draw_key();
+  auth::change random_change();
+  principal random_user();
+  std::string random_auth_key();
   void write(std::size_t leader);
   void read_everywhere();
-  void check_read(std::size_t node, log_index asked, const principal& who, const std::string& key,
-                  errc outcome);
+  void check_read(std::size_t node, log_index request_index, const principal& user,
+                  const std::string& key, errc outcome);
   log_index admission_of(const process& node) const;
   void watch();
 

@@ -16,31 +16,31 @@ constexpr std::uint64_t change_attempts_max = 12;
 
 } // namespace
 
-const error* refusal_in(const driver::reply_body& said) {
-  if (const auto* plain = std::get_if<kv::reply>(&said))
+const error* refusal_in(const driver::reply_body& reply) {
+  if (const auto* plain = std::get_if<kv::reply>(&reply))
     return std::get_if<error>(plain);
-  const auto* refusal = std::get_if<kv::refusal>(&std::get<kv::store_reply>(said));
+  const auto* refusal = std::get_if<kv::refusal>(&std::get<kv::store_reply>(reply));
   return refusal != nullptr ? &refusal->reason : nullptr;
 }
 
-void changer::change(kv::change what, result_handler then) {
-  content_ = std::move(what);
-  then_ = std::move(then);
+void change_client::change(kv::change content, result_handler then) {
+  content_ = std::move(content);
+  on_result_ = std::move(then);
   if (session_)
     begin_change();
   else
-    open();
+    open_session();
 }
 
-void changer::open() {
+void change_client::open_session() {
   attempt(
     kv::request{kv::open_session_request{}}, shared_.patience,
-    [this](const driver::reply_body& said) {
-      if (const auto* refusal = refusal_in(said)) {
+    [this](const driver::reply_body& reply) {
+      if (const auto* refusal = refusal_in(reply)) {
         follow(*refusal);
         return finish(nullptr);
       }
-      session_ = std::get<kv::session_opened>(std::get<kv::reply>(said)).session;
+      session_ = std::get<kv::session_opened>(std::get<kv::reply>(reply)).session;
       sequence_ = 0;
       begin_change();
     },
@@ -50,21 +50,21 @@ void changer::open() {
     });
 }
 
-void changer::begin_change() {
+void change_client::begin_change() {
   ++sequence_;
   attempts_ = 0;
-  maybe_done_ = false;
-  at_least_ = shared_.newest_acknowledged;
+  maybe_applied_ = false;
+  revision_min_ = shared_.newest_acknowledged;
   attempt_change();
 }
 
-void changer::attempt_change() {
+void change_client::attempt_change() {
   ++attempts_;
   attempt(
     kv::store_request{kv::make_change_request({session_, sequence_, sequence_, content_})},
-    shared_.patience, [this](const driver::reply_body& said) { answered(said); },
+    shared_.patience, [this](const driver::reply_body& reply) { on_reply(reply); },
     [this] {
-      maybe_done_ = true;
+      maybe_applied_ = true;
       ask_another();
       if (attempts_ >= change_attempts_max || draw_.chance(10))
         return give_up();
@@ -72,11 +72,11 @@ void changer::attempt_change() {
     });
 }
 
-void changer::answered(const driver::reply_body& said) {
-  const auto* refusal = refusal_in(said);
+void change_client::on_reply(const driver::reply_body& reply) {
+  const auto* refusal = refusal_in(reply);
   if (refusal == nullptr)
-    return done(std::get<kv::change_result>(std::get<kv::store_reply>(said)));
-  maybe_done_ |= !is_definite(refusal->code);
+    return check_result(std::get<kv::change_result>(std::get<kv::store_reply>(reply)));
+  maybe_applied_ |= !is_definite(refusal->code);
   if (refusal->code == errc::feature_level_too_low) {
     world_.situations().hit(situation::change_below_its_level);
     return give_up();
@@ -87,7 +87,7 @@ void changer::answered(const driver::reply_body& said) {
   after(ms(60), [this] { attempt_change(); });
 }
 
-void changer::done(const kv::change_result& result) {
+void change_client::check_result(const kv::change_result& result) {
   if (result.outcome == errc::session_expired && world_.log().expired() != 0) {
     session_ = {};
     return finish(nullptr);
@@ -99,25 +99,25 @@ void changer::done(const kv::change_result& result) {
           "session", session_.value, "sequence", sequence_);
   ++shared_.acknowledged;
   if (result.outcome == errc::none) {
-    require(result.at_revision > at_least_
-              || (!committed->wrote && result.at_revision >= at_least_),
+    require(result.at_revision > revision_min_
+              || (!committed->wrote && result.at_revision >= revision_min_),
             "a change comes after all that was acknowledged before it began", "at",
-            result.at_revision.value, "acknowledged", at_least_.value);
+            result.at_revision.value, "acknowledged", revision_min_.value);
     shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, result.at_revision);
   }
   finish(&result);
 }
 
-void changer::give_up() {
-  if (!maybe_done_)
+void change_client::give_up() {
+  if (!maybe_applied_)
     world_.log().forbid(session_, sequence_); // Every attempt failed for certain.
   if (draw_.chance(50))
     session_ = {};
   finish(nullptr);
 }
 
-void changer::finish(const kv::change_result* result) {
-  const auto then = std::exchange(then_, nullptr);
+void change_client::finish(const kv::change_result* result) {
+  const auto then = std::exchange(on_result_, nullptr);
   then(result);
 }
 

@@ -9,15 +9,15 @@ namespace quorate::sim {
 void hasty_caller::begin() {
   after(2 * shared_.pause, [this] {
     if (!stopped_)
-      session_ ? call() : open();
+      session_ ? send_reordered_calls() : open_session();
   });
 }
 
-void hasty_caller::open() {
+void hasty_caller::open_session() {
   attempt(
     kv::request{kv::open_session_request{}}, shared_.patience,
-    [this](const driver::reply_body& said) {
-      const auto& reply = std::get<kv::reply>(said);
+    [this](const driver::reply_body& body) {
+      const auto& reply = std::get<kv::reply>(body);
       if (const auto* opened = std::get_if<kv::session_opened>(&reply))
         session_ = opened->session;
       else
@@ -31,11 +31,11 @@ void hasty_caller::open() {
 }
 
 /// The ledger judges what comes of them.
-void hasty_caller::call() {
+void hasty_caller::send_reordered_calls() {
   if (const auto leader = world_.leader()) {
     sequence_ += 2;
     for (const auto number : {sequence_, sequence_ - 1}) {
-      const auto what = draw_script(draw_, shared_, world_.log().store());
+      const auto what = random_script(draw_, shared_, world_.log().store());
       world_.ask(*leader, kv::store_request{kv::procedure_request{session_, number, number, what}},
                  nullptr);
     }

@@ -13,7 +13,7 @@ namespace quorate::sim {
 
 class hasty_caller final : public caller {
 public:
-  hasty_caller(world& in, base::random draw, workload& shared) : caller(in, draw), shared_(shared) {
+  hasty_caller(world& in, base::random rng, workload& shared) : caller(in, rng), shared_(shared) {
     // nop
   }
 
@@ -23,8 +23,8 @@ public:
   }
 
 private:
-  void open();
-  void call();
+  void open_session();
+  void send_reordered_calls();
 
   workload& shared_;
   kv::session_id session_{};

@@ -15,37 +15,37 @@ constexpr std::size_t known_leases_max = 6;
 
 } // namespace
 
-void holder::begin() {
+void lease_holder::begin() {
   ask_another();
-  after(shared_.pause, [this] { next(); });
+  after(shared_.pause, [this] { next_action(); });
 }
 
 /// It renews a lease three times in its life.
-void holder::go_on() {
-  after(lease_ ? ms(ttl_ms_) / 3 : shared_.pause, [this] { next(); });
+void lease_holder::schedule_next() {
+  after(lease_ ? ms(ttl_ms_) / 3 : shared_.pause, [this] { next_action(); });
 }
 
-void holder::next() {
+void lease_holder::next_action() {
   if (stopped_)
     return;
   ++shared_.operations;
   if (!lease_)
     return grant();
-  const auto mood = draw_.below(100);
-  if (mood < 8) {
+  const auto roll = draw_.below(100);
+  if (roll < 8) {
     lease_ = {}; // It forgets it.
-    return go_on();
+    return schedule_next();
   }
-  if (mood < 12)
+  if (roll < 12)
     return revoke();
-  if (mood < 20)
-    return look();
-  if (mood < 45)
-    return hang_a_key();
+  if (roll < 20)
+    return query_lease();
+  if (roll < 45)
+    return attach_key();
   keep_alive();
 }
 
-void holder::grant() {
+void lease_holder::grant() {
   const kv::lease_grant asked{lease_id{draw_.next() | 1}, draw_.between(500, 3'000)};
   change(asked, [this](const kv::change_result* result) {
     if (result != nullptr && result->outcome == errc::none) {
@@ -56,72 +56,72 @@ void holder::grant() {
       if (all.size() > known_leases_max)
         all.erase(all.begin());
     }
-    go_on();
+    schedule_next();
   });
 }
 
-void holder::hang_a_key() {
+void lease_holder::attach_key() {
   kv::put_step put;
-  put.key = draw_key(draw_, shared_);
+  put.key = random_key(draw_, shared_);
   put.value = "l" + std::to_string(shared_.next_value++);
   put.lease = lease_;
-  kv::txn what;
-  what.blocks.push_back({{}, {std::move(put)}, {}});
-  change(std::move(what), [this](const kv::change_result* result) {
+  kv::txn transaction;
+  transaction.blocks.push_back({{}, {std::move(put)}, {}});
+  change(std::move(transaction), [this](const kv::change_result* result) {
     if (result != nullptr && result->outcome == errc::lease_unknown)
       lease_ = {};
-    go_on();
+    schedule_next();
   });
 }
 
-void holder::revoke() {
+void lease_holder::revoke() {
   change(kv::lease_revocation{lease_}, [this](const kv::change_result* result) {
     if (result != nullptr) {
       world_.situations().hit(situation::lease_revoked);
       lease_ = {};
     }
-    go_on();
+    schedule_next();
   });
 }
 
-void holder::keep_alive() {
+void lease_holder::keep_alive() {
   attempt(
     kv::store_request{kv::keep_alive_request{{lease_}}}, shared_.patience,
-    [this](const driver::reply_body& said) {
-      if (const auto* refusal = refusal_in(said)) {
+    [this](const driver::reply_body& reply) {
+      if (const auto* refusal = refusal_in(reply)) {
         follow(*refusal);
-        return after(ms(60), [this] { next(); });
+        return after(ms(60), [this] { next_action(); });
       }
-      kept(std::get<kv::lease_reply>(std::get<kv::store_reply>(said)));
+      on_keep_alive_reply(std::get<kv::lease_reply>(std::get<kv::store_reply>(reply)));
     },
     [this] {
       ask_another();
-      next();
+      next_action();
     });
 }
 
-void holder::kept(const kv::lease_reply& said) {
-  require(said.leases.size() == 1 && said.leases.front().lease == lease_
-            && (said.leases.front().ttl_ms == 0 || said.leases.front().ttl_ms == ttl_ms_),
+void lease_holder::on_keep_alive_reply(const kv::lease_reply& reply) {
+  require(reply.leases.size() == 1 && reply.leases.front().lease == lease_
+            && (reply.leases.front().ttl_ms == 0 || reply.leases.front().ttl_ms == ttl_ms_),
           "a keep-alive is answered for its lease", lease_.value);
-  if (said.leases.front().ttl_ms == 0) {
+  if (reply.leases.front().ttl_ms == 0) {
     world_.situations().hit(situation::lease_lost);
     lease_ = {};
   }
-  go_on();
+  schedule_next();
 }
 
-void holder::look() {
+void lease_holder::query_lease() {
   attempt(
     kv::store_request{kv::lease_request{lease_, true}}, shared_.patience,
-    [this](const driver::reply_body& said) {
-      if (const auto* refusal = refusal_in(said))
+    [this](const driver::reply_body& reply) {
+      if (const auto* refusal = refusal_in(reply))
         follow(*refusal);
-      go_on();
+      schedule_next();
     },
     [this] {
       ask_another();
-      go_on();
+      schedule_next();
     });
 }
 

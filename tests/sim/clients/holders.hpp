@@ -9,9 +9,9 @@
 
 namespace quorate::sim {
 
-class holder final : public changer {
+class lease_holder final : public change_client {
 public:
-  holder(world& in, base::random draw, workload& shared) : changer(in, draw, shared) {
+  lease_holder(world& in, base::random rng, workload& shared) : change_client(in, rng, shared) {
     // nop
   }
 
@@ -22,14 +22,14 @@ public:
   }
 
 private:
-  void next();
-  void go_on();
+  void next_action();
+  void schedule_next();
   void grant();
-  void hang_a_key();
+  void attach_key();
   void revoke();
   void keep_alive();
-  void kept(const kv::lease_reply& said);
-  void look();
+  void on_keep_alive_reply(const kv::lease_reply& reply);
+  void query_lease();
 
   lease_id lease_{}; ///< None: it has none, or lets it end.
   std::uint64_t ttl_ms_ = 0;

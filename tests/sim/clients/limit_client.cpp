@@ -20,8 +20,8 @@ kv::put_step put_of_size(std::string key, std::size_t value_bytes) {
 }
 
 /// `steps` are encoded and checked, but not executed.
-kv::change_request untaken(kv::session_id session, std::uint64_t sequence,
-                           std::vector<kv::txn_step> steps) {
+kv::change_request request_with_untaken_steps(kv::session_id session, std::uint64_t sequence,
+                                              std::vector<kv::txn_step> steps) {
   kv::txn transaction;
   transaction.blocks.push_back({{}, {}, std::move(steps)});
   return kv::make_change_request({session, sequence, 1, std::move(transaction)});
@@ -54,10 +54,10 @@ kv::change_request request_of_size(kv::session_id session, std::uint64_t sequenc
   // The last value takes the rest, with a length that is encoded in the same number of bytes.
   for (auto left = bytes; left > value_bytes / 2; left -= std::min(left, value_bytes))
     steps.emplace_back(put_of_size("large/" + std::to_string(steps.size()), value_bytes));
-  const auto draft_bytes = untaken(session, sequence, steps).command.size();
+  const auto draft_bytes = request_with_untaken_steps(session, sequence, steps).command.size();
   steps.back() = put_of_size("large/" + std::to_string(steps.size() - 1),
                              value_bytes + bytes - draft_bytes);
-  return untaken(session, sequence, std::move(steps));
+  return request_with_untaken_steps(session, sequence, std::move(steps));
 }
 
 void limit_client::begin() {
@@ -83,13 +83,13 @@ void limit_client::send(std::size_t leader) {
   ++sequence_;
   switch (draw_.below(5)) {
   case 0:
-    request = untaken(session_, sequence_,
-                      {put_of_size(std::string(limits::key_bytes_max + beyond, 'k'), 1)});
+    request = request_with_untaken_steps(
+      session_, sequence_, {put_of_size(std::string(limits::key_bytes_max + beyond, 'k'), 1)});
     expected = beyond != 0 ? errc::key_too_large : errc::none;
     break;
   case 1:
-    request = untaken(session_, sequence_,
-                      {put_of_size("large", limits::value_bytes_max + beyond)});
+    request = request_with_untaken_steps(session_, sequence_,
+                                         {put_of_size("large", limits::value_bytes_max + beyond)});
     break;
   case 2: // A client's frame carries this, but an append doesn't.
     request = request_of_size(session_, sequence_,

@@ -21,7 +21,7 @@ kv::change_request request_of_size(kv::session_id session, std::uint64_t sequenc
 
 class limit_client final : public caller {
 public:
-  limit_client(world& in, base::random draw, workload&) : caller(in, draw) {
+  limit_client(world& in, base::random rng, workload&) : caller(in, rng) {
     // nop
   }
 

@@ -35,69 +35,69 @@ inspected<Inspector, script> inspect(Inspector& f, script& x) {
 }
 
 /// Long values differ at their ends.
-std::string end_of(const shared_bytes& value) {
+std::string value_suffix(const shared_bytes& value) {
   constexpr std::size_t shown_max = 16;
   return std::string{value.view().substr(value.size() - std::min(value.size(), shown_max))};
 }
 
 template <class Store>
-result<std::string> play_script(const script& what, Store& on) {
+result<std::string> interpret_script(const script& program, Store& on) {
   std::string seen;
-  for (const auto& step : what.steps) {
+  for (const auto& step : program.steps) {
     if (const auto* put = std::get_if<kv::put_step>(&step)) {
       base::hasher sum;
       sum.add(seen);
       on.put(put->key,
-             "p" + std::to_string(what.number) + ':' + std::to_string(sum.value() % 1'000),
+             "p" + std::to_string(program.number) + ':' + std::to_string(sum.value() % 1'000),
              put->lease);
     } else if (const auto* erase = std::get_if<kv::erase_step>(&step)) {
       on.erase(erase->keys.from);
     } else if (const auto& read = std::get<kv::range_query>(step); read.limit == 0) {
-      seen += end_of(on.get(read.keys.from).value_or("-")) + ' ';
+      seen += value_suffix(on.get(read.keys.from).value_or("-")) + ' ';
     } else {
       for (const auto& [key, value] : on.range(read.keys, read.limit))
-        seen += key + '=' + end_of(value) + ' ';
+        seen += key + '=' + value_suffix(value) + ' ';
     }
   }
-  for (const auto& each : what.comparisons)
+  for (const auto& each : program.comparisons)
     seen += on.holds(each) ? '1' : '0';
-  for (std::uint64_t i = 0; i < what.more_keys; ++i)
+  for (std::uint64_t i = 0; i < program.more_keys; ++i)
     on.put("more" + std::to_string(i), "x", {});
-  return what.refuses ? result<std::string>{make_error(errc::procedure_failed, seen)} : seen;
+  return program.refuses ? result<std::string>{make_error(errc::procedure_failed, seen)} : seen;
 }
 
 /// A run on a copy of all there is.
-class plain_turn {
+class model_context {
 public:
-  explicit plain_turn(const store_model& on) : on_(on), now_(on.now()) {
+  explicit model_context(const store_model& on) : model_(on), records_(on.now()) {
     // nop
   }
 
   std::optional<shared_bytes> get(const std::string& key) const {
-    const auto found = now_.find(key);
-    return found != now_.end() ? std::optional{found->second.value} : std::nullopt;
+    const auto found = records_.find(key);
+    return found != records_.end() ? std::optional{found->second.value} : std::nullopt;
   }
   std::vector<std::pair<std::string, shared_bytes>> range(const kv::key_range& keys,
                                                           std::size_t limit) const {
     std::vector<std::pair<std::string, shared_bytes>> out;
-    for (const auto& [key, has] : now_)
+    for (const auto& [key, has] : records_)
       if (kv::in_range(keys, key) && out.size() < limit)
         out.emplace_back(key, has.value);
     return out;
   }
-  bool holds(const kv::comparison& what) const {
-    return on_.read({{{{what}, {}, {}}}}, {}).blocks.front().succeeded;
+  bool holds(const kv::comparison& condition) const {
+    return model_.read({{{{condition}, {}, {}}}}, {}).blocks.front().succeeded;
   }
   void put(const std::string& key, const shared_bytes& value, lease_id lease) {
-    if (lease && on_.leases().count(lease) == 0 && failure == errc::none)
+    if (lease && model_.leases().count(lease) == 0 && failure == errc::none)
       failure = errc::lease_unknown;
-    now_[key].value = value;
+    records_[key].value = value;
     steps[key] = kv::put_step{key, value, lease, false, false, false};
     if (steps.size() > limits::txn_steps_max && failure == errc::none)
       failure = errc::too_many_keys;
   }
   void erase(const std::string& key) {
-    now_.erase(key);
+    records_.erase(key);
     steps[key] = kv::erase_step{kv::single_key(key), false};
   }
 
@@ -105,24 +105,24 @@ public:
   errc failure = errc::none;
 
 private:
-  const store_model& on_;
-  store_model::table now_;
+  const store_model& model_;
+  store_model::table records_;
 };
 
-kv::txn_step draw_script_step(base::random& from, workload& in) {
-  const auto kind = from.below(100);
+kv::txn_step random_script_step(base::random& rng, workload& load) {
+  const auto kind = rng.below(100);
   if (kind < 10)
-    return kv::erase_step{kv::single_key(draw_key(from, in)), false};
+    return kv::erase_step{kv::single_key(random_key(rng, load)), false};
   if (kind < 50) {
     kv::put_step put;
-    put.key = draw_key(from, in);
-    if (!in.leases.empty() && from.chance(30))
-      put.lease = in.leases[from.below(in.leases.size())];
+    put.key = random_key(rng, load);
+    if (!load.leases.empty() && rng.chance(30))
+      put.lease = load.leases[rng.below(load.leases.size())];
     return put;
   }
   kv::range_query read;
-  read.limit = kind < 85 ? 0 : from.between(1, 4);
-  read.keys = read.limit == 0 ? kv::single_key(draw_key(from, in)) : draw_keys(from, in);
+  read.limit = kind < 85 ? 0 : rng.between(1, 4);
+  read.keys = read.limit == 0 ? kv::single_key(random_key(rng, load)) : random_key_range(rng, load);
   return read;
 }
 
@@ -130,42 +130,42 @@ kv::txn_step draw_script_step(base::random& from, workload& in) {
 
 std::shared_ptr<const procedures::table> script_procedures() {
   const auto run = [](procedures::execution_context& in) {
-    const auto what = base::decode<script>(in.input()).value();
-    return procedures::timed_result{play_script(what, in), what.takes_us};
+    const auto program = base::decode<script>(in.input()).value();
+    return procedures::timed_result{interpret_script(program, in), program.takes_us};
   };
   return std::make_shared<procedures::table>(procedures::table{{"script", run}});
 }
 
-kv::invocation draw_script(base::random& from, workload& in, const store_model& store) {
+kv::invocation random_script(base::random& rng, workload& load, const store_model& store) {
   script out;
-  out.number = in.next_value++;
-  for (auto left = from.between(1, 4); left > 0; --left)
-    out.steps.push_back(draw_script_step(from, in));
-  if (from.chance(25))
-    out.comparisons.push_back(draw_comparison(from, in, store));
-  if (from.chance(15)) // Whether that was written after some of the entries that are under way.
-    out.comparisons.push_back({kv::single_key(draw_key(from, in)),
+  out.number = load.next_value++;
+  for (auto left = rng.between(1, 4); left > 0; --left)
+    out.steps.push_back(random_script_step(rng, load));
+  if (rng.chance(25))
+    out.comparisons.push_back(random_comparison(rng, load, store));
+  if (rng.chance(15)) // Whether that was written after some of the entries that are under way.
+    out.comparisons.push_back({kv::single_key(random_key(rng, load)),
                                kv::compare_target::modified,
                                kv::relation::greater,
-                               store.current().value + from.below(4),
+                               store.current().value + rng.below(4),
                                {}});
-  out.more_keys = from.chance(1) ? limits::txn_steps_max + 1 : 0;
-  out.refuses = from.chance(5);
-  out.takes_us = from.chance(5) ? 5'000 : 1; // Then the next ones wait for another turn.
+  out.more_keys = rng.chance(1) ? limits::txn_steps_max + 1 : 0;
+  out.refuses = rng.chance(5);
+  out.takes_us = rng.chance(5) ? 5'000 : 1; // Then the next ones wait for another turn.
   return {"script", base::encode(out)};
 }
 
 kv::procedure_reply run_script(const std::string& input, store_model& on) {
-  plain_turn turn{on};
-  const auto said = play_script(base::decode<script>(input).value(), turn);
-  if (turn.failure != errc::none)
-    return {errc::none, on.current(), {turn.failure, {}}};
-  if (!said)
-    return {errc::none, on.current(), {said.error().code, said.error().message}};
+  model_context context{on};
+  const auto output = interpret_script(base::decode<script>(input).value(), context);
+  if (context.failure != errc::none)
+    return {errc::none, on.current(), {context.failure, {}}};
+  if (!output)
+    return {errc::none, on.current(), {output.error().code, output.error().message}};
   kv::txn writes{{{}}};
-  for (const auto& each : turn.steps)
+  for (const auto& each : context.steps)
     writes.blocks.front().then.push_back(each.second);
-  return {errc::none, on.execute(writes).at_revision, {errc::none, *said}};
+  return {errc::none, on.execute(writes).at_revision, {errc::none, *output}};
 }
 
 } // namespace quorate::sim

@@ -21,7 +21,7 @@ struct workload;
 std::shared_ptr<const procedures::table> script_procedures();
 
 /// A call of it that is like no other.
-kv::invocation draw_script(base::random& from, workload& in, const store_model& store);
+kv::invocation random_script(base::random& rng, workload& load, const store_model& store);
 
 /// Runs the script alone on the model, and says what it has to be answered with.
 kv::procedure_reply run_script(const std::string& input, store_model& on);

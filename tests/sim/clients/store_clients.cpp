@@ -12,42 +12,43 @@ namespace quorate::sim {
 
 void store_client::begin() {
   ask_another();
-  pause();
+  schedule_next();
 }
 
-void store_client::pause() {
-  after(shared_.pause, [this] { next(); });
+void store_client::schedule_next() {
+  after(shared_.pause, [this] { next_operation(); });
 }
 
-void store_client::next() {
+void store_client::next_operation() {
   if (stopped_)
     return;
   ++shared_.operations;
   if (shared_.archive && draw_.chance(5))
-    return change(kv::history_limit{draw_.between(200, 5'000)}, [this](const auto*) { pause(); });
+    return change(kv::history_limit{draw_.between(200, 5'000)},
+                  [this](const auto*) { schedule_next(); });
   if (draw_.chance(shared_.archive ? 1 : 3))
     return compact();
   if (draw_.chance(45))
     return write();
-  kv::range_request asked;
-  asked.query = draw_query(draw_, shared_, world_.log().store());
-  asked.level = draw_.chance(70) ? kv::consistency::linearizable : kv::consistency::local;
-  if (asked.level == kv::consistency::local)
+  kv::range_request request;
+  request.query = random_query(draw_, shared_, world_.log().store());
+  request.level = draw_.chance(70) ? kv::consistency::linearizable : kv::consistency::local;
+  if (request.level == kv::consistency::local)
     ask_another();
-  read(std::move(asked));
+  read(std::move(request));
 }
 
 // -- changes --------------------------------------------------------------------------------------------------------
 
 void store_client::write() {
-  auto what = draw_txn(draw_, shared_, world_.log().store());
-  if (!kv::has_writes(what))
-    return read(kv::txn_read_request{std::move(what), kv::consistency::linearizable});
-  change(std::move(what), [this](const kv::change_result* result) {
+  auto transaction = random_txn(draw_, shared_, world_.log().store());
+  if (!kv::has_writes(transaction))
+    return read(kv::txn_read_request{std::move(transaction), kv::consistency::linearizable});
+  change(std::move(transaction), [this](const kv::change_result* result) {
     if (result != nullptr)
       world_.situations().hit(result->outcome == errc::none ? situation::txn_done
                                                             : situation::txn_refused);
-    pause();
+    schedule_next();
   });
 }
 
@@ -58,37 +59,38 @@ void store_client::compact() {
   change(kv::compaction{to}, [this](const kv::change_result* result) {
     if (result != nullptr && result->outcome == errc::none)
       world_.situations().hit(situation::compacted);
-    pause();
+    schedule_next();
   });
 }
 
 // -- reads ----------------------------------------------------------------------------------------------------------
 
-void store_client::read(kv::store_request asked) {
+void store_client::read(kv::store_request request) {
   const auto at_least = shared_.newest_acknowledged;
-  const auto* range = std::get_if<kv::range_request>(&asked);
+  const auto* range = std::get_if<kv::range_request>(&request);
   const auto level = range != nullptr ? range->level : kv::consistency::linearizable;
   attempt(
-    asked, shared_.patience,
-    [this, asked, at_least, level](const driver::reply_body& said) {
-      hear(asked, said, at_least, level);
+    request, shared_.patience,
+    [this, request, at_least, level](const driver::reply_body& reply) {
+      check_read_reply(request, reply, at_least, level);
     },
     [this] {
       ask_another();
-      pause();
+      schedule_next();
     });
 }
 
-void store_client::hear(const kv::store_request& asked, const driver::reply_body& said,
-                        revision at_least, kv::consistency level) {
-  const auto* answer = std::get_if<kv::store_reply>(&said);
+void store_client::check_read_reply(const kv::store_request& request,
+                                    const driver::reply_body& reply, revision at_least,
+                                    kv::consistency level) {
+  const auto* answer = std::get_if<kv::store_reply>(&reply);
   if (answer != nullptr)
-    world_.log().require_found(asked, *answer);
-  if (const auto* refusal = refusal_in(said)) {
+    world_.log().require_found(request, *answer);
+  if (const auto* refusal = refusal_in(reply)) {
     if (refusal->code == errc::compacted)
       world_.situations().hit(situation::range_compacted);
     follow(*refusal);
-    return pause();
+    return schedule_next();
   }
   const auto* found = std::get_if<kv::range_reply>(answer);
   const auto store = found != nullptr ? found->store_revision
@@ -99,23 +101,23 @@ void store_client::hear(const kv::store_request& asked, const driver::reply_body
     shared_.newest_acknowledged = std::max(shared_.newest_acknowledged, store);
   }
   if (found != nullptr)
-    return next_page(std::get<kv::range_request>(asked), *found);
-  pause();
+    return next_page(std::get<kv::range_request>(request), *found);
+  schedule_next();
 }
 
 /// The next page is of the same revision, whatever has been written since.
-void store_client::next_page(kv::range_request asked, const kv::range_reply& found) {
-  if (asked.query.at_revision && asked.query.at_revision < found.store_revision)
+void store_client::next_page(kv::range_request request, const kv::range_reply& found) {
+  if (request.query.at_revision && request.query.at_revision < found.store_revision)
     world_.situations().hit(situation::range_of_the_past);
-  const bool goes_on = found.found.more && !asked.query.descending
-                       && asked.query.sort_by == kv::ordering::key;
+  const bool goes_on = found.found.more && !request.query.descending
+                       && request.query.sort_by == kv::ordering::key;
   if (!goes_on || stopped_ || draw_.chance(20))
-    return pause();
+    return schedule_next();
   world_.situations().hit(situation::range_in_pages);
-  asked.query.keys.from = found.found.records.back().key + '\0';
-  if (!asked.query.at_revision)
-    asked.query.at_revision = found.store_revision;
-  read(std::move(asked));
+  request.query.keys.from = found.found.records.back().key + '\0';
+  if (!request.query.at_revision)
+    request.query.at_revision = found.store_revision;
+  read(std::move(request));
 }
 
 } // namespace quorate::sim

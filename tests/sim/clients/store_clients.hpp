@@ -7,9 +7,9 @@
 
 namespace quorate::sim {
 
-class store_client final : public changer {
+class store_client final : public change_client {
 public:
-  store_client(world& in, base::random draw, workload& shared) : changer(in, draw, shared) {
+  store_client(world& in, base::random rng, workload& shared) : change_client(in, rng, shared) {
     // nop
   }
 
@@ -20,14 +20,14 @@ public:
   }
 
 private:
-  void next();
-  void pause();
+  void next_operation();
+  void schedule_next();
   void write();
   void compact();
-  void next_page(kv::range_request asked, const kv::range_reply& found);
-  void read(kv::store_request asked);
-  void hear(const kv::store_request& asked, const driver::reply_body& said, revision at_least,
-            kv::consistency level);
+  void next_page(kv::range_request request, const kv::range_reply& found);
+  void read(kv::store_request request);
+  void check_read_reply(const kv::store_request& request, const driver::reply_body& reply,
+                        revision at_least, kv::consistency level);
 };
 
 } // namespace quorate::sim

@@ -14,15 +14,15 @@
 namespace quorate::sim {
 
 /// Few keys get most of the traffic.
-std::string draw_key(base::random& from, const workload& in);
-kv::key_range draw_keys(base::random& from, const workload& in);
+std::string random_key(base::random& rng, const workload& in);
+kv::key_range random_key_range(base::random& rng, const workload& load);
 /// Now or then, also where there is nothing any more, or not yet.
-kv::range_query draw_query(base::random& from, const workload& in, const store_model& store);
+kv::range_query random_query(base::random& rng, const workload& load, const store_model& store);
 /// From now on, or from what was acknowledged last. Without an id.
-kv::watch_begin draw_watch(base::random& from, const workload& in);
+kv::watch_begin random_watch(base::random& rng, const workload& load);
 /// One that is valid. Values are new in the whole run.
-kv::txn draw_txn(base::random& from, workload& in, const store_model& store);
+kv::txn random_txn(base::random& rng, workload& load, const store_model& store);
 
-kv::comparison draw_comparison(base::random& from, const workload& in, const store_model& store);
+kv::comparison random_comparison(base::random& rng, const workload& in, const store_model& store);
 
 } // namespace quorate::sim

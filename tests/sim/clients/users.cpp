@@ -66,7 +66,7 @@ void user::next() {
 void user::call_procedures() {
   for (auto left = draw_.between(1, 4); left > 0; --left) {
     const client_side::call_id id{next_call_++};
-    auto script = draw_script(draw_, shared_, world_.log().store());
+    auto script = random_script(draw_, shared_, world_.log().store());
     calls_.emplace(
       id,
       asked{{}, script.input, true, shared_.newest_acknowledged, now_ms() + options_.deadline_ms});

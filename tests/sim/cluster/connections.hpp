@@ -18,12 +18,12 @@ namespace quorate::sim {
 
 struct connection {
   std::size_t node = 0;
-  std::uint64_t life = 0; ///< Of its process.
-  base::random draw;
-  std::function<void(const kv::watch_notification&)> hears;
-  std::function<void()> closed; ///< The process has ended.
-  micros there = 0;             ///< When the last call arrives,
-  micros back = 0;              ///< and the last news.
+  std::uint64_t incarnation = 0; ///< Of its process.
+  base::random rng;
+  std::function<void(const kv::watch_notification&)> on_update;
+  std::function<void()> on_closed; ///< The process has ended.
+  micros last_request_at = 0;      ///< When the last call arrives,
+  micros last_update_at = 0;       ///< and the last news.
 };
 
 using connections = std::map<kv::watcher_id, connection>;

@@ -12,7 +12,7 @@ namespace quorate::sim {
 namespace {
 
 /// Whether only a leader says this.
-bool is_word_of_a_leader(const node_mail& mail) {
+bool is_leader_message(const node_mail& mail) {
   const auto* m = std::get_if<raft::envelope>(&mail.message);
   return m != nullptr
          && (std::holds_alternative<raft::append>(m->content)
@@ -34,38 +34,39 @@ kv::watcher_id world::connect(std::size_t i, base::random draw,
 }
 
 /// Behind all that was said before on that connection.
-void world::say(kv::watcher_id who, on_process what) {
-  const auto found = connections_.find(who);
+void world::say(kv::watcher_id client, on_process action) {
+  const auto found = connections_.find(client);
   if (found == connections_.end())
     return;
   auto& c = found->second;
-  c.there = std::max(c.there, now() + network_.latency(c.draw));
-  time_.at(c.there,
-           [this, i = c.node, life = c.life, what = std::move(what)] { run_on(i, life, what); });
+  c.last_request_at = std::max(c.last_request_at, now() + network_.latency(c.rng));
+  time_.at(c.last_request_at, [this, i = c.node, life = c.incarnation, what = std::move(action)] {
+    run_on(i, life, what);
+  });
 }
 
-void world::watch(kv::watcher_id who, std::vector<kv::watch_request> what) {
-  say(who, [this, who, what = std::move(what)](process& p) {
-    for (const auto& each : what) {
-      lines_.line(now(), p.index, "is asked", "by watcher ", who.value, ' ',
+void world::watch(kv::watcher_id client, std::vector<kv::watch_request> requests) {
+  say(client, [this, client, batch = std::move(requests)](process& p) {
+    for (const auto& each : batch) {
+      lines_.line(now(), p.index, "is asked", "by watcher ", client.value, ' ',
                   [&] { return describe(each); });
-      p.node->watch(who, each);
+      p.node->watch(client, each);
     }
     touch(p);
-    for (const auto& each : what) // One that began by the same mail has ended, too.
+    for (const auto& each : batch) // One that began by the same mail has ended, too.
       if (const auto* ended = std::get_if<kv::watch_end>(&each))
-        p.watches.erase({who, ended->id});
+        p.watches.erase({client, ended->id});
   });
 }
 
-void world::hang_up(kv::watcher_id who) {
-  say(who, [this, who](process& p) {
-    const auto first = p.watches.lower_bound({who, {}});
-    p.watches.erase(first, p.watches.lower_bound({kv::watcher_id{who.value + 1}, {}}));
-    p.node->remove_watcher(who);
+void world::hang_up(kv::watcher_id client) {
+  say(client, [this, client](process& p) {
+    const auto first = p.watches.lower_bound({client, {}});
+    p.watches.erase(first, p.watches.lower_bound({kv::watcher_id{client.value + 1}, {}}));
+    p.node->remove_watcher(client);
     touch(p);
   });
-  connections_.erase(who);
+  connections_.erase(client);
 }
 
 void world::close_connections(const process& p) {
@@ -75,36 +76,36 @@ void world::close_connections(const process& p) {
       ++it;
       continue;
     }
-    time_.after(network_.latency(c.draw), std::move(c.closed));
+    time_.after(network_.latency(c.rng), std::move(c.on_closed));
     it = connections_.erase(it);
   }
 }
 
-void world::tell(process& p, kv::watcher_update news) {
-  lines_.line(now(), p.index, "tells", "watcher ", news.recipient.value, ' ',
-              [&] { return describe(news.update); });
-  if (const auto* begun = std::get_if<kv::watch_begun>(&news.update))
-    p.watches.insert({news.recipient, begun->id});
-  else if (const auto* over = std::get_if<kv::watch_ended>(&news.update))
-    p.watches.erase({news.recipient, over->id});
-  const auto found = connections_.find(news.recipient);
+void world::tell(process& p, kv::watcher_update update) {
+  lines_.line(now(), p.index, "tells", "watcher ", update.recipient.value, ' ',
+              [&] { return describe(update.update); });
+  if (const auto* begun = std::get_if<kv::watch_begun>(&update.update))
+    p.watches.insert({update.recipient, begun->id});
+  else if (const auto* over = std::get_if<kv::watch_ended>(&update.update))
+    p.watches.erase({update.recipient, over->id});
+  const auto found = connections_.find(update.recipient);
   if (found == connections_.end())
     return;
   auto& c = found->second;
-  c.back = std::max(c.back, now() + network_.latency(c.draw));
-  time_.at(c.back, [this, news = std::move(news)] {
-    const auto known = connections_.find(news.recipient);
+  c.last_update_at = std::max(c.last_update_at, now() + network_.latency(c.rng));
+  time_.at(c.last_update_at, [this, sent = std::move(update)] {
+    const auto known = connections_.find(sent.recipient);
     if (known == connections_.end())
       return;
-    const auto hears = known->second.hears; // It may hang up.
-    hears(news.update);
+    const auto hears = known->second.on_update; // It may hang up.
+    hears(sent.update);
   });
 }
 
 // -- whom a node still hears ----------------------------------------------------------------------------------------
 
 void world::note_leader(process& p, const node_mail& mail) {
-  if (is_word_of_a_leader(mail))
+  if (is_leader_message(mail))
     p.leader_ms = p.ticked_ms;
 }
 

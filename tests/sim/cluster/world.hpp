@@ -120,9 +120,9 @@ public:
                          std::function<void(const kv::watch_notification&)> hears,
                          std::function<void()> closed);
   /// They arrive together.
-  void watch(kv::watcher_id who, std::vector<kv::watch_request> what);
+  void watch(kv::watcher_id client, std::vector<kv::watch_request> requests);
   /// Nothing is heard of that connection any more.
-  void hang_up(kv::watcher_id who);
+  void hang_up(kv::watcher_id client);
 
   // -- time -----------------------------------------------------------------------------------------------------------
 
@@ -182,7 +182,7 @@ private:
   struct waiting {
     std::size_t node = 0;
     std::uint64_t life = 0;
-    asked_at since;
+    arrival_time since;
     answer_handler then;
   };
   using on_process = std::function<void(process&)>;
@@ -202,8 +202,8 @@ private:
   void archive(process& p, const kv::archive_io_request& order);
   void receive(std::size_t to, const std::shared_ptr<const node_mail>& mail);
   void answer(process& p, driver::reply said);
-  void say(kv::watcher_id who, on_process what);
-  void tell(process& p, kv::watcher_update news);
+  void say(kv::watcher_id client, on_process action);
+  void tell(process& p, kv::watcher_update update);
   void close_connections(const process& p);
   static void note_leader(process& p, const node_mail& mail);
   void pass_time(process& p) const;

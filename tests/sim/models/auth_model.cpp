@@ -10,8 +10,8 @@ constexpr std::string_view writer_label = "written by ";
 
 } // namespace
 
-std::string value_naming(const principal& who, std::uint64_t number) {
-  return std::string{writer_label} + who.user + '#' + std::to_string(number);
+std::string value_with_writer(const principal& requester, std::uint64_t number) {
+  return std::string{writer_label} + requester.user + '#' + std::to_string(number);
 }
 
 std::optional<principal> writer_of(std::string_view value) {
@@ -48,26 +48,26 @@ void auth_model::apply(log_index index, revision store, const auth::change& chan
   states_.emplace(index, std::move(next));
 }
 
-bool auth_model::state::allows(const principal& who, auth::mode wanted,
+bool auth_model::state::allows(const principal& requester, auth::mode wanted,
                                const std::string& key) const {
   if (!enabled)
     return true;
-  if (users.count(who.user) == 0 || users_with_role.count(who.user) == 0)
+  if (users.count(requester.user) == 0 || users_with_role.count(requester.user) == 0)
     return false;
-  const auto granted = permissions.find({who.user, key});
+  const auto granted = permissions.find({requester.user, key});
   return granted != permissions.end()
          && (granted->second == wanted || granted->second == auth::mode::read_write);
 }
 
-bool auth_model::allows(log_index index, const principal& who, auth::mode wanted,
+bool auth_model::allows(log_index index, const principal& requester, auth::mode wanted,
                         const std::string& key) const {
-  return std::prev(states_.upper_bound(index))->second.allows(who, wanted, key);
+  return std::prev(states_.upper_bound(index))->second.allows(requester, wanted, key);
 }
 
-bool auth_model::has_allowed_since(revision written, const principal& who,
+bool auth_model::has_allowed_since(revision written, const principal& requester,
                                    const std::string& key) const {
   for (auto each = states_.rbegin(); each != states_.rend(); ++each) {
-    if (each->second.allows(who, auth::mode::read, key))
+    if (each->second.allows(requester, auth::mode::read, key))
       return true;
     if (each->second.store < written)
       break;

@@ -21,7 +21,7 @@ namespace quorate::sim {
 
 /// The value that a user writes names the user, because an entry that the leader has authorized
 /// for good carries no principal.
-std::string value_naming(const principal& who, std::uint64_t number);
+std::string value_with_writer(const principal& requester, std::uint64_t number);
 std::optional<principal> writer_of(std::string_view value);
 
 /// Whether the error is a decision about the user, not about the cluster.
@@ -33,11 +33,12 @@ public:
   void apply(log_index index, revision store, const auth::change& change);
 
   /// After the entry at `index` was applied.
-  bool allows(log_index index, const principal& who, auth::mode wanted,
+  bool allows(log_index index, const principal& requester, auth::mode wanted,
               const std::string& key) const;
   /// Whether `who` was allowed to read the key when that revision was written, or at any time
   /// since.
-  bool has_allowed_since(revision written, const principal& who, const std::string& key) const;
+  bool has_allowed_since(revision written, const principal& requester,
+                         const std::string& key) const;
 
 private:
   struct state {
@@ -47,7 +48,7 @@ private:
     std::set<std::string> users_with_role;
     std::map<std::pair<std::string, std::string>, auth::mode> permissions; ///< By role and key.
 
-    bool allows(const principal& who, auth::mode wanted, const std::string& key) const;
+    bool allows(const principal& requester, auth::mode wanted, const std::string& key) const;
   };
 
   std::map<log_index, state> states_{{log_index{}, state{}}};

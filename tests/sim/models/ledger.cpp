@@ -54,7 +54,7 @@ void ledger::commit(const raft::entry& x, quorate::term in) {
   require(store.current() == model_.current() && store.size() == model_.now().size()
             && store.leases().size() == model_.leases().size()
             && store.readable_from() == model_.readable_from()
-            && store.retained_from() == model_.kept_from(),
+            && store.retained_from() == model_.retained_from(),
           "the store is what was written", "index", x.index.value, "revision",
           store.current().value, "expected", model_.current().value, "keys", store.size(),
           "expected", model_.now().size());

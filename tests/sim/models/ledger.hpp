@@ -97,7 +97,7 @@ public:
   /// What `key` was when the store was at `store`.
   void require_read(const std::string& key, const kv::read_result& found) const;
   /// Likewise, of any number of keys. A transaction that only reads is one, too.
-  void require_found(const kv::store_request& asked, const kv::store_reply& said) const;
+  void require_found(const kv::store_request& request, const kv::store_reply& reply) const;
 
   // -- calls of procedures, each known by its input -------------------------------------------------
 
@@ -120,7 +120,7 @@ private:
   void check_condition(const kv::write& asked, const kv::write_result& result,
                        revision before) const;
   void check_session(const raft::entry& x, kv::session_id session, errc outcome);
-  void changed(const raft::entry& x, const kv::session_change& asked,
+  void changed(const raft::entry& entry, const kv::session_change& request,
                const kv::change_result& result, revision before);
   void called(const raft::entry& x, const kv::session_procedure& entry,
               const kv::procedure_reply* reply, revision before);

@@ -11,18 +11,19 @@ namespace {
 
 /// To the last field.
 template <class T>
-bool same_in_bytes(const T& a, const T& b) {
+bool encodings_equal(const T& a, const T& b) {
   return base::encode(a) == base::encode(b);
 }
 
-void require_refused_rightly(const store_model& store, const kv::refusal& said, revision asked) {
-  const bool gone = said.reason.code == errc::compacted;
-  if (!gone && said.reason.code != errc::future_revision)
+void require_justified_refusal(const store_model& store, const kv::refusal& reply,
+                               revision requested) {
+  const bool gone = reply.reason.code == errc::compacted;
+  if (!gone && reply.reason.code != errc::future_revision)
     return;
-  require(gone ? asked < said.at_revision && said.at_revision <= store.readable_from()
-               : asked > said.at_revision && said.at_revision <= store.current(),
-          "what can be read is read", to_string(said.reason.code), "asked for", asked.value, "said",
-          said.at_revision.value);
+  require(gone ? requested < reply.at_revision && reply.at_revision <= store.readable_from()
+               : requested > reply.at_revision && reply.at_revision <= store.current(),
+          "what can be read is read", to_string(reply.reason.code), "asked for", requested.value,
+          "said", reply.at_revision.value);
 }
 
 } // namespace
@@ -34,28 +35,29 @@ const ledger::executed_change* ledger::find_change(kv::session_id session,
 }
 
 /// Done once, and as the model does it. A retry gets the first answer.
-void ledger::changed(const raft::entry& x, const kv::session_change& asked,
+void ledger::changed(const raft::entry& entry, const kv::session_change& request,
                      const kv::change_result& result, revision before) {
-  const write_key key{asked.session, asked.sequence};
-  require(forbidden_.count(key) == 0, "what failed never happens", "session", asked.session.value,
-          "sequence", asked.sequence, "index", x.index.value);
+  const write_key key{request.session, request.sequence};
+  require(forbidden_.count(key) == 0, "what failed never happens", "session", request.session.value,
+          "sequence", request.sequence, "index", entry.index.value);
   const bool wrote = machine_.store().current() != before;
   const bool refused = result.outcome == errc::outcome_unknown
                        || result.outcome == errc::session_expired;
   const auto known = changes_.find(key);
   if (known != changes_.end() || refused) {
-    require(!wrote, "a change is executed once", "session", asked.session.value, "sequence",
-            asked.sequence);
-    require(refused || same_in_bytes(result, known->second.result), "a retry gets the first answer",
-            "session", asked.session.value, "sequence", asked.sequence);
+    require(!wrote, "a change is executed once", "session", request.session.value, "sequence",
+            request.sequence);
+    require(refused || encodings_equal(result, known->second.result),
+            "a retry gets the first answer", "session", request.session.value, "sequence",
+            request.sequence);
     if (known != changes_.end())
       situations_.hit(situation::change_retried);
     return;
   }
   changes_[key] = {result, wrote};
-  const auto expected = model_.execute(asked.content);
-  require(same_in_bytes(result, expected), "a transaction does what it says", "index",
-          x.index.value, "outcome", to_string(result.outcome), "expected",
+  const auto expected = model_.execute(request.content);
+  require(encodings_equal(result, expected), "a transaction does what it says", "index",
+          entry.index.value, "outcome", to_string(result.outcome), "expected",
           to_string(expected.outcome), "at", result.at_revision.value, "expected",
           expected.at_revision.value);
   if (result.results.blocks.size() > 1)
@@ -64,25 +66,25 @@ void ledger::changed(const raft::entry& x, const kv::session_change& asked,
     situations_.hit(situation::txn_otherwise);
 }
 
-void ledger::require_found(const kv::store_request& asked, const kv::store_reply& said) const {
-  const auto* range = std::get_if<kv::range_request>(&asked);
-  if (const auto* refusal = std::get_if<kv::refusal>(&said)) {
+void ledger::require_found(const kv::store_request& request, const kv::store_reply& reply) const {
+  const auto* range = std::get_if<kv::range_request>(&request);
+  if (const auto* refusal = std::get_if<kv::refusal>(&reply)) {
     if (range != nullptr)
-      require_refused_rightly(model_, *refusal, range->query.at_revision);
+      require_justified_refusal(model_, *refusal, range->query.at_revision);
     return;
   }
-  if (const auto* found = std::get_if<kv::range_reply>(&said)) {
+  if (const auto* found = std::get_if<kv::range_reply>(&reply)) {
     require(range != nullptr && found->store_revision <= model_.current(),
             "a range sees what is committed", "store", found->store_revision.value);
-    require(same_in_bytes(found->found, model_.range(range->query, found->store_revision)),
+    require(encodings_equal(found->found, model_.range(range->query, found->store_revision)),
             "a range is what was there", "from", range->query.keys.from, "to", range->query.keys.to,
             "at", range->query.at_revision.value, "store", found->store_revision.value, "found",
             found->found.records.size());
-  } else if (const auto* read = std::get_if<kv::txn_read_reply>(&said)) {
-    const auto* txn = std::get_if<kv::txn_read_request>(&asked);
+  } else if (const auto* read = std::get_if<kv::txn_read_reply>(&reply)) {
+    const auto* txn = std::get_if<kv::txn_read_request>(&request);
     require(txn != nullptr && read->store_revision <= model_.current(),
             "a transaction that reads sees what is committed", "store", read->store_revision.value);
-    require(same_in_bytes(read->found, model_.read(txn->transaction, read->store_revision)),
+    require(encodings_equal(read->found, model_.read(txn->transaction, read->store_revision)),
             "a transaction reads one state", "store", read->store_revision.value);
   }
 }

@@ -10,9 +10,9 @@ namespace quorate::sim {
 
 namespace {
 
-kv::change_result refused(errc why, revision at) {
+kv::change_result refused(errc code, revision at) {
   kv::change_result out;
-  out.outcome = why;
+  out.outcome = code;
   out.at_revision = at;
   return out;
 }
@@ -25,30 +25,30 @@ void store_model::put(const std::string& key, const shared_bytes& value) {
   kv::put_step step;
   step.key = key;
   step.value = value;
-  changes what{now_, {}};
-  put_into(what.now, step, revision{current_.value + 1}, has_history_);
-  what.events.push_back({key, {}, false});
-  commit(std::move(what));
+  changes batch{records_, {}};
+  put_into(batch.now, step, revision{current_.value + 1}, has_history_);
+  batch.events.push_back({key, {}, false});
+  commit(std::move(batch));
 }
 
 void store_model::erase(const std::string& key) {
-  changes what{now_, {}};
-  what.now.erase(key);
-  what.events.push_back({key, {}, true});
-  commit(std::move(what));
+  changes batch{records_, {}};
+  batch.now.erase(key);
+  batch.events.push_back({key, {}, true});
+  commit(std::move(batch));
 }
 
-void store_model::commit(changes what) {
-  now_ = std::move(what.now);
-  if (what.events.empty())
+void store_model::commit(changes batch) {
+  records_ = std::move(batch.now);
+  if (batch.events.empty())
     return;
   ++current_.value;
-  for (auto& x : what.events) {
-    x.at = current_;
-    const auto found = now_.find(x.key);
-    versions_[x.key].push_back(
-      {current_, found != now_.end() ? std::optional{found->second} : std::nullopt});
-    events_.push_back(std::move(x));
+  for (auto& change : batch.events) {
+    change.rev = current_;
+    const auto found = records_.find(change.key);
+    versions_[change.key].push_back(
+      {current_, found != records_.end() ? std::optional{found->second} : std::nullopt});
+    events_.push_back(std::move(change));
   }
 }
 
@@ -65,27 +65,27 @@ void store_model::begin_history() {
   events_from_ = revision{current_.value + 1};
 }
 
-kv::change_result store_model::execute(const kv::change& what) {
-  if (const auto* x = std::get_if<kv::txn>(&what)) {
+kv::change_result store_model::execute(const kv::change& request) {
+  if (const auto* x = std::get_if<kv::txn>(&request)) {
     txn_model todo{*this, *x, {}};
-    if (const auto [why, at] = todo.refusal(); why != errc::none)
-      return refused(why, at);
+    if (const auto [code, at] = todo.refusal(); code != errc::none)
+      return refused(code, at);
     auto out = refused(errc::none, {});
     out.results = todo.run();
     commit({todo.after(), todo.events()});
     out.at_revision = current_;
     return out;
   }
-  if (const auto* x = std::get_if<kv::compaction>(&what)) {
-    if (x->up_to > current_)
+  if (const auto* compact = std::get_if<kv::compaction>(&request)) {
+    if (compact->up_to > current_)
       return refused(errc::future_revision, current_);
-    if (x->up_to <= kept_from())
-      return refused(errc::compacted, kept_from());
+    if (compact->up_to <= retained_from())
+      return refused(errc::compacted, retained_from());
     if (archived_from_)
-      archived_from_ = x->up_to;
-    compacted_ = std::max(compacted_, x->up_to);
-    events_from_ = std::max(events_from_, x->up_to);
-  } else if (const auto* grant = std::get_if<kv::lease_grant>(&what)) {
+      archived_from_ = compact->up_to;
+    compacted_ = std::max(compacted_, compact->up_to);
+    events_from_ = std::max(events_from_, compact->up_to);
+  } else if (const auto* grant = std::get_if<kv::lease_grant>(&request)) {
     const auto ttl_ms = std::clamp(grant->ttl_ms, limits::lease_ttl_ms_min,
                                    limits::lease_ttl_ms_max);
     if (!leases_.emplace(grant->lease, ttl_ms).second)
@@ -94,48 +94,48 @@ kv::change_result store_model::execute(const kv::change& what) {
     out.lease = grant->lease;
     out.ttl_ms = ttl_ms;
     return out;
-  } else if (const auto* revoked = std::get_if<kv::lease_revocation>(&what)) {
+  } else if (const auto* revoked = std::get_if<kv::lease_revocation>(&request)) {
     if (leases_.count(revoked->lease) == 0)
       return refused(errc::lease_unknown, current_);
-    end_lease(revoked->lease);
+    remove_lease(revoked->lease);
   }
   return refused(errc::none, current_);
 }
 
-void store_model::execute(const kv::housekeeping& what) {
-  for (const auto id : what.expired_leases)
+void store_model::execute(const kv::housekeeping& request) {
+  for (const auto id : request.expired_leases)
     if (leases_.count(id) != 0)
-      end_lease(id);
-  if (what.compact_to > compacted_ && what.compact_to <= current_) {
-    compacted_ = what.compact_to;
+      remove_lease(id);
+  if (request.compact_to > compacted_ && request.compact_to <= current_) {
+    compacted_ = request.compact_to;
     events_from_ = std::max(events_from_, compacted_);
   }
 }
 
-void store_model::execute(const kv::archiving& what) {
-  if (what.enabled)
-    archived_from_ = std::max(kept_from(), std::min(what.compact_to, compacted_));
+void store_model::execute(const kv::archiving& request) {
+  if (request.enabled)
+    archived_from_ = std::max(retained_from(), std::min(request.compact_to, compacted_));
   else
     archived_from_.reset();
 }
 
 /// With the keys that are on it now.
-void store_model::end_lease(lease_id which) {
-  leases_.erase(which);
-  changes what;
-  for (const auto& [key, x] : now_)
-    if (x.lease == which)
-      what.events.push_back({key, {}, true});
+void store_model::remove_lease(lease_id id) {
+  leases_.erase(id);
+  changes batch;
+  for (const auto& [key, x] : records_)
+    if (x.lease == id)
+      batch.events.push_back({key, {}, true});
     else
-      what.now.emplace(key, x);
-  commit(std::move(what));
+      batch.now.emplace(key, x);
+  commit(std::move(batch));
 }
 
 // -- what was -----------------------------------------------------------------------------------------------------
 
 std::size_t store_model::first_event(revision at) const {
   const auto found = std::partition_point(events_.begin(), events_.end(),
-                                          [at](const event& x) { return x.at < at; });
+                                          [at](const event& x) { return x.rev < at; });
   return static_cast<std::size_t>(found - events_.begin());
 }
 
@@ -145,13 +145,13 @@ std::optional<kv::record> store_model::find(const std::string& key, revision the
     return std::nullopt;
   const auto& all = known->second;
   const auto after = std::partition_point(all.begin(), all.end(),
-                                          [then](const version& x) { return x.at <= then; });
-  return after == all.begin() ? std::nullopt : std::prev(after)->has;
+                                          [then](const version& x) { return x.rev <= then; });
+  return after == all.begin() ? std::nullopt : std::prev(after)->record;
 }
 
-store_model::table store_model::at(revision then) const {
+store_model::table store_model::contents_at(revision then) const {
   if (!then || then >= current_)
-    return now_;
+    return records_;
   table out;
   for (const auto& [key, all] : versions_)
     if (auto x = find(key, then))
@@ -165,17 +165,17 @@ std::uint64_t store_model::times_put(const std::string& key, const std::string& 
     return 0;
   return static_cast<std::uint64_t>(
     std::count_if(known->second.begin(), known->second.end(),
-                  [&](const version& x) { return x.has && x.has->value.view() == value; }));
+                  [&](const version& x) { return x.record && x.record->value.view() == value; }));
 }
 
 // -- answers ------------------------------------------------------------------------------------------------------
 
-kv::range_result store_model::range(const kv::range_query& what, revision then) const {
-  return range_of(at(what.at_revision ? what.at_revision : then), what);
+kv::range_result store_model::range(const kv::range_query& request, revision then) const {
+  return range_of(contents_at(request.at_revision ? request.at_revision : then), request);
 }
 
-kv::txn_result store_model::read(const kv::txn& what, revision then) const {
-  return txn_model{*this, what, then}.run();
+kv::txn_result store_model::read(const kv::txn& request, revision then) const {
+  return txn_model{*this, request, then}.run();
 }
 
 } // namespace quorate::sim

@@ -23,7 +23,7 @@ public:
   /// One key that changed at one revision.
   struct event {
     std::string key;
-    revision at{};
+    revision rev{};
     bool erased = false;
     /// By a put of a transaction, which may delete the key again.
     std::optional<kv::record> written{};
@@ -37,9 +37,9 @@ public:
   /// The cluster has reached the level of history.
   void begin_history();
   /// Says what it has to be answered with.
-  kv::change_result execute(const kv::change& what);
-  void execute(const kv::housekeeping& what);
-  void execute(const kv::archiving& what);
+  kv::change_result execute(const kv::change& request);
+  void execute(const kv::housekeeping& request);
+  void execute(const kv::archiving& request);
 
   // -- what it is -------------------------------------------------------------------------------------------------
 
@@ -54,7 +54,7 @@ public:
     return events_from_;
   }
   /// The first revision that can be read with the help of the members' disks.
-  revision kept_from() const noexcept {
+  revision retained_from() const noexcept {
     return archived_from_.value_or(compacted_);
   }
   /// All that there ever were, compacted or not.
@@ -68,25 +68,25 @@ public:
   }
 
   const table& now() const noexcept {
-    return now_;
+    return records_;
   }
   /// As it was. Zero: now.
-  table at(revision then) const;
+  table contents_at(revision then) const;
   std::optional<kv::record> find(const std::string& key, revision then) const;
   std::uint64_t times_put(const std::string& key, const std::string& value) const;
 
   // -- what it answers --------------------------------------------------------------------------------------------
 
   /// When the store was at `then`.
-  kv::range_result range(const kv::range_query& what, revision then) const;
-  kv::txn_result read(const kv::txn& what, revision then) const;
+  kv::range_result range(const kv::range_query& request, revision then) const;
+  kv::txn_result read(const kv::txn& request, revision then) const;
 
 private:
   friend class txn_model;
 
   struct version {
-    revision at{};
-    std::optional<kv::record> has;
+    revision rev{};
+    std::optional<kv::record> record;
   };
   /// What is done together.
   struct changes {
@@ -94,10 +94,10 @@ private:
     std::vector<event> events;
   };
 
-  void commit(changes what);
-  void end_lease(lease_id which);
+  void commit(changes batch);
+  void remove_lease(lease_id id);
 
-  table now_;
+  table records_;
   std::map<std::string, std::vector<version>> versions_; ///< Ascending by revision.
   std::vector<event> events_;
   std::map<lease_id, std::uint64_t> leases_;

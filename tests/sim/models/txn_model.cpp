@@ -11,64 +11,64 @@ namespace quorate::sim {
 namespace {
 
 template <class T>
-bool compares(kv::relation how, const T& a, const T& b) {
-  return how == kv::relation::equal     ? a == b
-         : how == kv::relation::unequal ? a != b
-         : how == kv::relation::less    ? a < b
-                                        : a > b;
+bool compares(kv::relation op, const T& a, const T& b) {
+  return op == kv::relation::equal     ? a == b
+         : op == kv::relation::unequal ? a != b
+         : op == kv::relation::less    ? a < b
+                                       : a > b;
 }
 
 /// Without a record, numbers are zero and no value is anything.
-bool is_true_of(const kv::comparison& x, const kv::record* has) {
-  if (x.target == kv::compare_target::value)
-    return has != nullptr && compares(x.op, has->value.view(), x.value.view());
+bool is_true_of(const kv::comparison& test, const kv::record* has) {
+  if (test.target == kv::compare_target::value)
+    return has != nullptr && compares(test.op, has->value.view(), test.value.view());
   const auto none = kv::record{};
   const auto& is = has != nullptr ? *has : none;
-  const auto number = x.target == kv::compare_target::version    ? is.version
-                      : x.target == kv::compare_target::created  ? is.created.value
-                      : x.target == kv::compare_target::modified ? is.modified.value
-                                                                 : is.lease.value;
-  return compares(x.op, number, x.number);
+  const auto number = test.target == kv::compare_target::version    ? is.version
+                      : test.target == kv::compare_target::created  ? is.created.value
+                      : test.target == kv::compare_target::modified ? is.modified.value
+                                                                    : is.lease.value;
+  return compares(test.op, number, test.number);
 }
 
 } // namespace
 
-kv::range_result range_of(const store_model::table& in, const kv::range_query& what) {
+kv::range_result range_of(const store_model::table& records, const kv::range_query& query) {
   kv::range_result out;
-  for (const auto& [key, x] : in)
-    out.count += kv::in_range(what.keys, key) ? 1 : 0;
-  if (what.count_only)
+  for (const auto& [key, x] : records)
+    out.count += kv::in_range(query.keys, key) ? 1 : 0;
+  if (query.count_only)
     return out;
-  auto all = what;
+  auto all = query;
   all.limit = 0;
-  out.records = kv::expected_records(in, what);
-  out.more = out.records.size() < kv::expected_records(in, all).size();
-  if (out.more && !what.with_count && what.sort_by == kv::ordering::key)
+  out.records = kv::expected_records(records, query);
+  out.more = out.records.size() < kv::expected_records(records, all).size();
+  if (out.more && !query.with_count && query.sort_by == kv::ordering::key)
     out.count = 0;
   return out;
 }
 
-std::optional<kv::record> put_into(store_model::table& in, const kv::put_step& what, revision next,
-                                   bool counts) {
+std::optional<kv::record> put_into(store_model::table& records, const kv::put_step& put,
+                                   revision next, bool counts) {
   std::optional<kv::record> before;
-  if (const auto found = in.find(what.key); found != in.end())
+  if (const auto found = records.find(put.key); found != records.end())
     before = found->second;
-  auto& x = in[what.key];
-  x.key = what.key;
-  x.value = what.keep_value && before ? before->value : what.value;
-  x.lease = what.keep_lease && before ? before->lease : what.lease;
-  x.created = before && counts ? before->created : next;
-  x.version = before && counts ? before->version + 1 : 1;
-  x.modified = next;
+  auto& stored = records[put.key];
+  stored.key = put.key;
+  stored.value = put.keep_value && before ? before->value : put.value;
+  stored.lease = put.keep_lease && before ? before->lease : put.lease;
+  stored.created = before && counts ? before->created : next;
+  stored.version = before && counts ? before->version + 1 : 1;
+  stored.modified = next;
   return before;
 }
 
-txn_model::txn_model(const store_model& on, const kv::txn& what, revision then)
-  : on_(on),
-    what_(what),
-    before_(on.at(then)),
-    now_(before_),
-    branches_(what.blocks.size()) {
+txn_model::txn_model(const store_model& on, const kv::txn& transaction, revision then)
+  : model_(on),
+    txn_(transaction),
+    before_(on.contents_at(then)),
+    after_(before_),
+    branches_(transaction.blocks.size()) {
   enter(0);
   for (const auto& each : branches_)
     if (each.steps != nullptr)
@@ -78,48 +78,49 @@ txn_model::txn_model(const store_model& on, const kv::txn& what, revision then)
 }
 
 void txn_model::enter(std::size_t block) {
-  const auto& x = what_.blocks[block];
+  const auto& x = txn_.blocks[block];
   const bool succeeded = std::all_of(x.conditions.begin(), x.conditions.end(),
                                      [this](const kv::comparison& each) { return holds(each); });
   branches_[block] = {succeeded ? &x.then : &x.otherwise, succeeded};
 }
 
-bool txn_model::holds(const kv::comparison& x) const {
+bool txn_model::holds(const kv::comparison& test) const {
   bool any = false;
-  bool all = true;
+  bool all_hold = true;
   for (const auto& [key, has] : before_)
-    if (kv::in_range(x.keys, key)) {
+    if (kv::in_range(test.keys, key)) {
       any = true;
-      all = all && is_true_of(x, &has);
+      all_hold = all_hold && is_true_of(test, &has);
     }
-  return any ? all : is_true_of(x, nullptr);
+  return any ? all_hold : is_true_of(test, nullptr);
 }
 
 // -- whether it can be done ---------------------------------------------------------------------------------------
 
-errc txn_model::refusal_of(const kv::txn_step& x) const {
-  if (const auto* asked = std::get_if<kv::range_query>(&x); asked != nullptr && asked->at_revision)
-    return asked->at_revision < on_.readable_from() ? errc::compacted
-           : asked->at_revision > on_.current()     ? errc::future_revision
-                                                    : errc::none;
-  const auto* put = std::get_if<kv::put_step>(&x);
+errc txn_model::check_step(const kv::txn_step& step) const {
+  if (const auto* query = std::get_if<kv::range_query>(&step);
+      query != nullptr && query->at_revision)
+    return query->at_revision < model_.readable_from() ? errc::compacted
+           : query->at_revision > model_.current()     ? errc::future_revision
+                                                       : errc::none;
+  const auto* put = std::get_if<kv::put_step>(&step);
   if (put == nullptr)
     return errc::none;
   if ((put->keep_value || put->keep_lease) && before_.count(put->key) == 0)
     return errc::key_absent;
-  const bool hangs = put->lease && !put->keep_lease;
-  return hangs && on_.leases().count(put->lease) == 0 ? errc::lease_unknown : errc::none;
+  const bool attaches = put->lease && !put->keep_lease;
+  return attaches && model_.leases().count(put->lease) == 0 ? errc::lease_unknown : errc::none;
 }
 
 std::pair<errc, revision> txn_model::refusal() const {
   for (const auto& each : branches_)
     if (each.steps != nullptr)
       for (const auto& step : *each.steps)
-        if (const auto why = refusal_of(step); why != errc::none)
-          return {why, why != errc::compacted ? on_.current()
-                       : std::get<kv::range_query>(step).at_revision < on_.kept_from()
-                         ? on_.kept_from()
-                         : on_.readable_from()};
+        if (const auto why = check_step(step); why != errc::none)
+          return {why, why != errc::compacted ? model_.current()
+                       : std::get<kv::range_query>(step).at_revision < model_.retained_from()
+                         ? model_.retained_from()
+                         : model_.readable_from()};
   return {errc::none, {}};
 }
 
@@ -127,15 +128,15 @@ std::pair<errc, revision> txn_model::refusal() const {
 
 kv::txn_result txn_model::run() {
   kv::txn_result out;
-  struct place {
+  struct frame {
     std::size_t block;
-    std::size_t answer;
+    std::size_t result_index;
     std::size_t next;
   };
-  std::vector<place> open{{0, 0, 0}};
+  std::vector<frame> open{{0, 0, 0}};
   out.blocks.push_back({branches_[0].succeeded, {}});
   while (!open.empty()) {
-    auto& [block, answer, next] = open.back();
+    auto& [block, result_index, next] = open.back();
     const auto& steps = *branches_[block].steps;
     if (next == steps.size()) {
       open.pop_back();
@@ -144,43 +145,43 @@ kv::txn_result txn_model::run() {
     const auto& step = steps[next++];
     if (const auto* inner = std::get_if<kv::block_step>(&step)) {
       const auto place_of_answer = out.blocks.size();
-      out.blocks[answer].steps.emplace_back(
+      out.blocks[result_index].steps.emplace_back(
         kv::block_step{static_cast<std::uint32_t>(place_of_answer)});
       out.blocks.push_back({branches_[inner->block].succeeded, {}});
       open.push_back({inner->block, place_of_answer, 0});
     } else {
-      out.blocks[answer].steps.push_back(take(step));
+      out.blocks[result_index].steps.push_back(execute_step(step));
     }
   }
   return out;
 }
 
-kv::txn_step_result txn_model::take(const kv::txn_step& x) {
-  if (const auto* asked = std::get_if<kv::range_query>(&x))
-    return range_of(asked->at_revision ? on_.at(asked->at_revision) : now_, *asked);
-  if (const auto* erased = std::get_if<kv::erase_step>(&x))
+kv::txn_step_result txn_model::execute_step(const kv::txn_step& step) {
+  if (const auto* query = std::get_if<kv::range_query>(&step))
+    return range_of(query->at_revision ? model_.contents_at(query->at_revision) : after_, *query);
+  if (const auto* erased = std::get_if<kv::erase_step>(&step))
     return erase(*erased);
-  const auto& put = std::get<kv::put_step>(x);
-  auto before = put_into(now_, put, revision{on_.current().value + 1}, true);
-  events_.push_back({put.key, {}, false, now_.at(put.key)});
+  const auto& put = std::get<kv::put_step>(step);
+  auto before = put_into(after_, put, revision{model_.current().value + 1}, true);
+  events_.push_back({put.key, {}, false, after_.at(put.key)});
   kv::put_done out;
   if (put.previous)
     out.previous = std::move(before);
   return out;
 }
 
-kv::txn_step_result txn_model::erase(const kv::erase_step& x) {
+kv::txn_step_result txn_model::erase(const kv::erase_step& step) {
   kv::erase_done out;
-  for (auto it = now_.begin(); it != now_.end();) {
-    if (!kv::in_range(x.keys, it->first)) {
+  for (auto it = after_.begin(); it != after_.end();) {
+    if (!kv::in_range(step.keys, it->first)) {
       ++it;
       continue;
     }
     ++out.count;
-    if (x.previous)
+    if (step.previous)
       out.previous.push_back(it->second);
     events_.push_back({it->first, {}, true});
-    it = now_.erase(it);
+    it = after_.erase(it);
   }
   return out;
 }

@@ -13,23 +13,23 @@
 namespace quorate::sim {
 
 /// What a query finds in that content.
-kv::range_result range_of(const store_model::table& in, const kv::range_query& what);
+kv::range_result range_of(const store_model::table& records, const kv::range_query& query);
 
 /// Puts a key, and returns what it was. Before there is history, nobody counts versions.
-std::optional<kv::record> put_into(store_model::table& in, const kv::put_step& what, revision next,
-                                   bool counts);
+std::optional<kv::record> put_into(store_model::table& records, const kv::put_step& put,
+                                   revision next, bool counts);
 
 class txn_model {
 public:
   /// When the store was at `then`; zero: now.
-  txn_model(const store_model& on, const kv::txn& what, revision then);
+  txn_model(const store_model& on, const kv::txn& transaction, revision then);
 
   /// Why it does nothing, and the revision that is said with it. `none`: it can be run.
   std::pair<errc, revision> refusal() const;
   kv::txn_result run();
 
   const store_model::table& after() const noexcept {
-    return now_;
+    return after_;
   }
   const std::vector<store_model::event>& events() const noexcept {
     return events_;
@@ -42,15 +42,15 @@ private:
   };
 
   void enter(std::size_t block);
-  bool holds(const kv::comparison& x) const;
-  errc refusal_of(const kv::txn_step& x) const;
-  kv::txn_step_result take(const kv::txn_step& x);
-  kv::txn_step_result erase(const kv::erase_step& x);
+  bool holds(const kv::comparison& test) const;
+  errc check_step(const kv::txn_step& step) const;
+  kv::txn_step_result execute_step(const kv::txn_step& step);
+  kv::txn_step_result erase(const kv::erase_step& step);
 
-  const store_model& on_;
-  const kv::txn& what_;
+  const store_model& model_;
+  const kv::txn& txn_;
   store_model::table before_;
-  store_model::table now_;
+  store_model::table after_;
   std::vector<branch> branches_;
   std::vector<store_model::event> events_;
 };

@@ -44,11 +44,11 @@ struct store_request_text {
     return "txn that reads";
   }
   std::string operator()(const kv::change_request& x) const {
-    const auto asked = kv::read_change_request(x);
-    return asked
-             ? "session " + std::to_string(asked->session.value) + '/'
-                 + std::to_string(asked->sequence) + ' ' + std::visit(change_text{}, asked->content)
-             : "nonsense";
+    const auto request = kv::read_change_request(x);
+    return request ? "session " + std::to_string(request->session.value) + '/'
+                       + std::to_string(request->sequence) + ' '
+                       + std::visit(change_text{}, request->content)
+                   : "nonsense";
   }
   std::string operator()(const kv::keep_alive_request& x) const {
     return "keep alive " + std::to_string(x.leases.empty() ? 0 : x.leases.front().value);
@@ -121,7 +121,7 @@ struct store_reply_text {
   }
 };
 
-struct watch_call_text {
+struct watch_request_text {
   std::string operator()(const kv::watch_begin& x) const {
     return "watch " + range_text(x.keys) + revision_text(x.from);
   }
@@ -136,7 +136,7 @@ struct watch_call_text {
   }
 };
 
-struct watch_news_text {
+struct watch_update_text {
   std::string operator()(const kv::watch_begun& x) const {
     return "begun" + revision_text(x.next);
   }
@@ -163,11 +163,11 @@ std::string describe(const kv::store_reply& what) {
 }
 
 std::string describe(const kv::watch_request& what) {
-  return std::visit(watch_call_text{}, what);
+  return std::visit(watch_request_text{}, what);
 }
 
 std::string describe(const kv::watch_notification& what) {
-  return std::visit(watch_news_text{}, what);
+  return std::visit(watch_update_text{}, what);
 }
 
 } // namespace quorate::sim

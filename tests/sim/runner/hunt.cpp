@@ -177,7 +177,7 @@ std::string markdown_table(const std::vector<hunted>& all) {
     for (char c : x.promise)
       promise += c == '|' ? "\\|" : std::string{c};
     out += "| " + std::to_string(static_cast<unsigned>(x.planted)) + " | `" + name_of(x.planted)
-           + "` | " + std::string{what_breaks(x.planted)} + " | "
+           + "` | " + std::string{mutant_description(x.planted)} + " | "
            + (x.killed() ? to_string(x.found_by) : "**survived**") + " | " + std::to_string(x.seeds)
            + " | " + seconds.data() + " | " + promise + " |\n";
   }

@@ -9,7 +9,7 @@ namespace quorate::sim {
 namespace {
 
 struct planted_bug {
-  mutant which = mutant::none;
+  mutant id = mutant::none;
   std::string_view name;
   std::string_view breaks;
 };
@@ -20,7 +20,7 @@ struct planted_bug {
   }
 
 // clang-format off
-constexpr planted_bug planted_bugs[] = {
+constexpr planted_bug mutant_table[] = {
   PLANTED(none, "Nothing."),
   PLANTED(commit_without_own_term, "Raft's figure 8."),
   PLANTED(vote_without_log_check, "Grants whoever asks."),
@@ -218,25 +218,25 @@ constexpr planted_bug planted_bugs[] = {
 
 constexpr bool are_in_order() {
   std::size_t i = 0;
-  for (const auto& bug : planted_bugs)
-    if (static_cast<std::size_t>(bug.which) != i++)
+  for (const auto& bug : mutant_table)
+    if (static_cast<std::size_t>(bug.id) != i++)
       return false;
   return true;
 }
-static_assert(are_in_order() && std::size(planted_bugs) == std::size_t(mutant::count),
+static_assert(are_in_order() && std::size(mutant_table) == std::size_t(mutant::count),
               "each mutant has a row, where its number says");
 
 } // namespace
 
 std::vector<base::mutant> all_mutants() {
   std::vector<base::mutant> out;
-  for (const auto& bug : planted_bugs)
-    if (bug.which != mutant::none)
-      out.push_back(bug.which);
+  for (const auto& bug : mutant_table)
+    if (bug.id != mutant::none)
+      out.push_back(bug.id);
   return out;
 }
 
-std::vector<base::mutant> mutants_in_reach() {
+std::vector<base::mutant> quickly_found_mutants() {
   constexpr mutant out_of_reach[] = {
     // tests/driver/rare_situations_test.cpp
     mutant::eviction_budget_unchecked,
@@ -272,18 +272,18 @@ std::vector<base::mutant> mutants_in_reach() {
 }
 
 std::optional<base::mutant> find_mutant(const std::string& text) {
-  for (const auto& bug : planted_bugs)
-    if (text == bug.name || text == std::to_string(static_cast<unsigned>(bug.which)))
-      return bug.which;
+  for (const auto& bug : mutant_table)
+    if (text == bug.name || text == std::to_string(static_cast<unsigned>(bug.id)))
+      return bug.id;
   return std::nullopt;
 }
 
 std::string name_of(base::mutant m) {
-  return std::string{planted_bugs[static_cast<std::size_t>(m)].name};
+  return std::string{mutant_table[static_cast<std::size_t>(m)].name};
 }
 
-std::string_view what_breaks(base::mutant m) {
-  return planted_bugs[static_cast<std::size_t>(m)].breaks;
+std::string_view mutant_description(base::mutant m) {
+  return mutant_table[static_cast<std::size_t>(m)].breaks;
 }
 
 } // namespace quorate::sim

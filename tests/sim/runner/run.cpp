@@ -103,7 +103,7 @@ public:
     require_settles(world_, seconds(60));
     require_no_impostors();
     if (workers_ && world_.log().state().store().has_history())
-      workers_->require_shares();
+      workers_->require_convergence();
     require_leases_end();
     probe();
     require_watchers_see_all();
@@ -170,13 +170,13 @@ private:
     stop_all(clients_, operators_, users_, store_clients_, holders_, hasty_callers_, auth_users_,
              limit_clients_);
     for (auto& one : watchers_)
-      one->calm_down();
+      one->quiesce();
     for (auto& one : watch_users_)
-      one->calm_down();
+      one->quiesce();
     for (auto& one : stream_users_)
-      one->calm_down();
+      one->quiesce();
     if (workers_)
-      workers_->calm_down();
+      workers_->quiesce();
   }
 
   void suffer() {
@@ -413,7 +413,7 @@ private:
   std::vector<std::unique_ptr<client>> clients_;
   std::vector<std::unique_ptr<user>> users_;
   std::vector<std::unique_ptr<store_client>> store_clients_;
-  std::vector<std::unique_ptr<holder>> holders_;
+  std::vector<std::unique_ptr<lease_holder>> holders_;
   std::vector<std::unique_ptr<hasty_caller>> hasty_callers_;
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<std::unique_ptr<watch_user>> watch_users_;
@@ -436,7 +436,7 @@ run_result run(const run_order& order) {
     scenario play{order, lines, out};
     try {
       if (order.seed % founded_together_every == 0)
-        found_as_equals(order.seed, lines, out.situations);
+        simulate_bootstrap(order.seed, lines, out.situations);
       play.play();
       play.give_second_opinion();
     } catch (const stall& late) {

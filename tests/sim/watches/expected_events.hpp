@@ -13,7 +13,7 @@ namespace quorate::sim {
 
 class expected_events {
 public:
-  explicit expected_events(kv::watch_begin what) : what_(std::move(what)) {
+  explicit expected_events(kv::watch_begin request) : request_(std::move(request)) {
     // nop
   }
 
@@ -22,25 +22,25 @@ public:
     seen_ = store.first_event(from);
   }
   /// Fails unless that is the next one.
-  void take(const kv::watch_event& said, const store_model& store);
+  void check_next(const kv::watch_event& received, const store_model& store);
   /// Fails unless all that happened before `next` was told.
   void require_complete(revision next, const store_model& store);
 
-  bool were_all_told(const store_model& store) const {
-    return next_wanted(store) == store.events().size();
+  bool all_received(const store_model& store) const {
+    return next_matching(store) == store.events().size();
   }
   /// How many were told of that revision, if the last one is of it.
-  std::size_t told_of(revision at) const noexcept {
-    return last_ == at ? of_last_ : 0;
+  std::size_t received_count(revision at) const noexcept {
+    return last_revision_ == at ? last_revision_events_ : 0;
   }
 
 private:
-  std::size_t next_wanted(const store_model& store) const;
+  std::size_t next_matching(const store_model& store) const;
 
-  kv::watch_begin what_;
-  std::size_t seen_ = 0; ///< Of all that ever happened, up to there.
-  revision last_{};      ///< Of the newest event that was told, with how many of it were.
-  std::size_t of_last_ = 0;
+  kv::watch_begin request_;
+  std::size_t seen_ = 0;     ///< Of all that ever happened, up to there.
+  revision last_revision_{}; ///< Of the newest event that was told, with how many of it were.
+  std::size_t last_revision_events_ = 0;
 };
 
 } // namespace quorate::sim

@@ -13,18 +13,18 @@ namespace {
 
 using etcd::response_kind;
 
-kv::record stored_record(const key_value& x) {
+kv::record stored_record(const key_value& entry) {
   kv::record out;
-  out.key = x.key;
-  out.value = x.value;
-  out.created = x.created;
-  out.modified = x.modified;
-  out.version = x.version;
-  out.lease = x.lease;
+  out.key = entry.key;
+  out.value = entry.value;
+  out.created = entry.created;
+  out.modified = entry.modified;
+  out.version = entry.version;
+  out.lease = entry.lease;
   return out;
 }
 
-kv::watch_begin as_of_the_store(const etcd::watch_creation& x) {
+kv::watch_begin to_store_watch(const etcd::watch_creation& x) {
   return {{},
           {x.keys.from, x.keys.to},
           x.options.from,
@@ -34,12 +34,14 @@ kv::watch_begin as_of_the_store(const etcd::watch_creation& x) {
 }
 
 /// Less than any encoding takes.
-std::size_t bytes_at_least(const std::vector<key_event>& all) {
+std::size_t size_lower_bound(const std::vector<key_event>& all) {
   constexpr std::size_t numbers_bytes = 32;
-  const auto of = [](const key_value& x) { return numbers_bytes + x.key.size() + x.value.size(); };
+  const auto size_of = [](const key_value& x) {
+    return numbers_bytes + x.key.size() + x.value.size();
+  };
   std::size_t out = 0;
   for (const auto& each : all)
-    out += of(each.now) + (each.before ? of(*each.before) : 0);
+    out += size_of(each.now) + (each.before ? size_of(*each.before) : 0);
   return out;
 }
 
@@ -47,139 +49,148 @@ std::size_t bytes_at_least(const std::vector<key_event>& all) {
 
 // -- requests -----------------------------------------------------------------------------------------------------
 
-void stream_checks::asked(const etcd::watch_request& what, revision acknowledged) {
-  if (const auto* wanted = std::get_if<etcd::watch_creation>(&what))
+void stream_checks::on_request(const etcd::watch_request& message, revision acknowledged) {
+  if (const auto* wanted = std::get_if<etcd::watch_creation>(&message))
     return create(*wanted, acknowledged);
-  if (const auto* unwanted = std::get_if<etcd::watch_cancellation>(&what)) {
+  if (const auto* unwanted = std::get_if<etcd::watch_cancellation>(&message)) {
     if (const auto found = watches_.find(unwanted->id); found != watches_.end())
       found->second.is_canceled = true;
     for (auto& each : requested_)
       each.canceled.push_back(unwanted->id);
     return;
   }
-  progress_asked_.push_back(acknowledged);
+  progress_requests_.push_back(acknowledged);
   if (latest_start_.value <= acknowledged.value + 1)
-    progress_owed_ = acknowledged;
+    progress_due_ = acknowledged;
 }
 
-void stream_checks::create(const etcd::watch_creation& what, revision acknowledged) {
-  const auto found = watches_.find(what.id);
+void stream_checks::create(const etcd::watch_creation& message, revision acknowledged) {
+  const auto found = watches_.find(message.id);
   const bool may_be_taken = (found != watches_.end() && !found->second.is_canceled)
                             || std::any_of(requested_.begin(), requested_.end(), [&](auto& x) {
-                                 return x.what.id == what.id || x.what.id == 0;
+                                 return x.creation.id == message.id || x.creation.id == 0;
                                });
-  requested_.push_back({what, acknowledged, what.id != 0 && may_be_taken});
-  latest_start_ = std::max(latest_start_, what.options.from);
-  if (what.options.from.value > acknowledged.value + 1) // The store may not be there.
-    excuse_progress();
+  requested_.push_back({message, acknowledged, message.id != 0 && may_be_taken});
+  latest_start_ = std::max(latest_start_, message.options.from);
+  if (message.options.from.value > acknowledged.value + 1) // The store may not be there.
+    waive_progress_responses();
 }
 
 // -- responses ----------------------------------------------------------------------------------------------------
 
-void stream_checks::told(const etcd::watch_response& said) {
-  require(said.resume_revision <= store().current(),
-          "a stream tells no revision that is yet to come", said.id, "at",
-          said.resume_revision.value_or(revision{}).value);
-  require(!in_fragments_ || (said.id == *in_fragments_ && said.kind == response_kind::events),
-          "nothing comes between fragments", said.id);
-  if (said.kind == response_kind::progress && said.id == etcd::no_watch)
-    return take_progress_of_all(said.resume_revision.value());
-  if (said.kind < response_kind::events)
-    return answered(said);
-  const auto found = watches_.find(said.id);
-  require(found != watches_.end(), "a watch is heard of between created and canceled", said.id);
-  auto& x = found->second;
-  if (said.kind == response_kind::events) {
-    take_events(x, said);
-  } else if (said.kind == response_kind::progress) {
-    require(x.what.reports_progress, "reports are for who wants them", said.id);
+void stream_checks::on_response(const etcd::watch_response& response) {
+  require(response.resume_revision <= store().current(),
+          "a stream tells no revision that is yet to come", response.id, "at",
+          response.resume_revision.value_or(revision{}).value);
+  require(!fragmented_watch_
+            || (response.id == *fragmented_watch_ && response.kind == response_kind::events),
+          "nothing comes between fragments", response.id);
+  if (response.kind == response_kind::progress && response.id == etcd::no_watch)
+    return check_stream_progress(response.resume_revision.value());
+  if (response.kind < response_kind::events)
+    return check_create_response(response);
+  const auto found = watches_.find(response.id);
+  require(found != watches_.end(), "a watch is heard of between created and canceled", response.id);
+  auto& watched = found->second;
+  if (response.kind == response_kind::events) {
+    check_events(watched, response);
+  } else if (response.kind == response_kind::progress) {
+    require(watched.creation.reports_progress, "reports are for who wants them", response.id);
     world_.situations().hit(situation::stream_watch_reported);
-    take_progress(x, said.resume_revision.value());
+    check_progress(watched, response.resume_revision.value());
   } else {
-    take_end(x, said.reason);
+    check_cancellation(watched, response.reason);
     watches_.erase(found);
   }
 }
 
 /// The oldest request for a watch.
-void stream_checks::answered(const etcd::watch_response& said) {
-  require(!requested_.empty(), "a request for a watch is answered once", said.id);
-  const auto asked = std::move(requested_.front());
+void stream_checks::check_create_response(const etcd::watch_response& response) {
+  require(!requested_.empty(), "a request for a watch is answered once", response.id);
+  const auto pending = std::move(requested_.front());
   requested_.pop_front();
-  const auto wanted = as_of_the_store(asked.what);
-  require(
-    kv::is_empty(wanted.keys) == (said.kind == response_kind::range_empty)
-      && (said.kind != response_kind::id_taken || asked.may_be_taken)
-      && (said.kind != response_kind::refused || said.reason.code == errc::feature_level_too_low),
-    "a watch is refused for a reason", asked.what.id, to_string(said.reason));
-  if (said.kind != response_kind::created)
+  const auto wanted = to_store_watch(pending.creation);
+  require(kv::is_empty(wanted.keys) == (response.kind == response_kind::range_empty)
+            && (response.kind != response_kind::id_taken || pending.may_be_taken)
+            && (response.kind != response_kind::refused
+                || response.reason.code == errc::feature_level_too_low),
+          "a watch is refused for a reason", pending.creation.id, to_string(response.reason));
+  if (response.kind != response_kind::created)
     return;
-  require((asked.what.id == 0 || said.id == asked.what.id) && watches_.count(said.id) == 0,
-          "watches are created in order, each with an id of its own", said.id);
-  watch x{asked.what, expected_events{wanted}, said.resume_revision};
-  x.is_canceled = std::count(asked.canceled.begin(), asked.canceled.end(), said.id) != 0;
+  require((pending.creation.id == 0 || response.id == pending.creation.id)
+            && watches_.count(response.id) == 0,
+          "watches are created in order, each with an id of its own", response.id);
+  watch watched{pending.creation, expected_events{wanted}, response.resume_revision};
+  watched.is_canceled = std::count(pending.canceled.begin(), pending.canceled.end(), response.id)
+                        != 0;
   if (wanted.from)
-    x.position = revision{wanted.from.value - 1};
+    watched.position = revision{wanted.from.value - 1};
   else
-    require(said.resume_revision ? *said.resume_revision >= asked.acknowledged : x.is_canceled,
-            "a stream's watch begins behind what was acknowledged", said.id);
-  if (x.position)
-    x.events.begin_at(revision{x.position->value + 1}, store());
-  if (x.is_canceled)
+    require(response.resume_revision ? *response.resume_revision >= pending.acknowledged
+                                     : watched.is_canceled,
+            "a stream's watch begins behind what was acknowledged", response.id);
+  if (watched.position)
+    watched.events.begin_at(revision{watched.position->value + 1}, store());
+  if (watched.is_canceled)
     world_.situations().hit(situation::stream_watch_canceled_early);
-  watches_.emplace(said.id, std::move(x));
+  watches_.emplace(response.id, std::move(watched));
 }
 
-void stream_checks::take_events(watch& of, const etcd::watch_response& said) {
-  require(of.position && !said.events.empty(), "events are of a watch that has begun", said.id);
-  const auto first = said.events.front().now.modified;
-  const auto last = said.events.back().now.modified;
-  require(first > of.position, "no event follows the revision that a watch was told", said.id, "at",
-          first.value, "told", of.position->value);
-  for (const auto& each : said.events)
-    of.events.take({each.erased, stored_record(each.now),
-                    each.before ? std::optional{stored_record(*each.before)} : std::nullopt},
-                   store());
-  const auto bytes = bytes_at_least(said.events);
+void stream_checks::check_events(watch& watched, const etcd::watch_response& response) {
+  require(watched.position && !response.events.empty(), "events are of a watch that has begun",
+          response.id);
+  const auto first = response.events.front().now.modified;
+  const auto last = response.events.back().now.modified;
+  require(first > watched.position, "no event follows the revision that a watch was told",
+          response.id, "at", first.value, "told", watched.position->value);
+  for (const auto& each : response.events)
+    watched.events.check_next(
+      {each.erased, stored_record(each.now),
+       each.before ? std::optional{stored_record(*each.before)} : std::nullopt},
+      store());
+  const auto bytes = size_lower_bound(response.events);
   require((bytes <= settings_.response_bytes_max || first == last)
-            && (of.what.allows_fragments
-                  ? bytes <= settings_.fragment_bytes || said.events.size() == 1
-                  : !said.is_fragment),
-          "a response is cut as its client wants it", said.id, "bytes", bytes);
-  in_fragments_ = said.is_fragment ? std::optional{said.id} : std::nullopt;
-  if (said.is_fragment)
+            && (watched.creation.allows_fragments
+                  ? bytes <= settings_.fragment_bytes || response.events.size() == 1
+                  : !response.is_fragment),
+          "a response is cut as its client wants it", response.id, "bytes", bytes);
+  fragmented_watch_ = response.is_fragment ? std::optional{response.id} : std::nullopt;
+  if (response.is_fragment)
     return world_.situations().hit(situation::stream_in_fragments);
-  require(said.resume_revision == last, "a response has the revision of its last event", said.id);
-  take_progress(of, last);
+  require(response.resume_revision == last, "a response has the revision of its last event",
+          response.id);
+  check_progress(watched, last);
 }
 
-void stream_checks::take_progress(watch& of, revision at) {
-  require(of.position && at >= of.position, "the revision that a watch is told never falls", "at",
-          at.value, "before", of.position.value_or(revision{}).value);
-  of.events.require_complete(revision{at.value + 1}, store());
-  of.position = at;
+void stream_checks::check_progress(watch& watched, revision at) {
+  require(watched.position && at >= watched.position,
+          "the revision that a watch is told never falls", "at", at.value, "before",
+          watched.position.value_or(revision{}).value);
+  watched.events.require_complete(revision{at.value + 1}, store());
+  watched.position = at;
 }
 
-void stream_checks::take_progress_of_all(revision at) {
-  require(!progress_asked_.empty() && at >= progress_asked_.front(),
-          "progress is asked for, and has all that was acknowledged by then", at.value);
-  progress_asked_.pop_front();
-  if (at >= progress_owed_)
-    progress_owed_.reset();
+void stream_checks::check_stream_progress(revision reported) {
+  require(!progress_requests_.empty() && reported >= progress_requests_.front(),
+          "progress is asked for, and has all that was acknowledged by then", reported.value);
+  progress_requests_.pop_front();
+  if (reported >= progress_due_)
+    progress_due_.reset();
   if (watches_.size() > 1)
     world_.situations().hit(situation::stream_progress_told);
   for (auto& [id, each] : watches_)
-    take_progress(each, at);
+    check_progress(each, reported);
 }
 
-void stream_checks::take_end(const watch& of, const error& why) {
-  if (why.code != errc::compacted)
-    return require(why.code == errc::none ? of.is_canceled
-                                          : why.code == errc::feature_level_too_low,
-                   "a stream's watch ends for a reason", to_string(why));
+void stream_checks::check_cancellation(const watch& watched, const error& reason) {
+  if (reason.code != errc::compacted)
+    return require(reason.code == errc::none ? watched.is_canceled
+                                             : reason.code == errc::feature_level_too_low,
+                   "a stream's watch ends for a reason", to_string(reason));
   world_.situations().hit(situation::stream_watch_compacted);
-  require(why.at <= store().events_from() && of.position && of.position->value + 1 < why.at.value,
-          "a stream's watch misses only what was compacted", "said", why.at.value);
+  require(reason.at <= store().events_from() && watched.position
+            && watched.position->value + 1 < reason.at.value,
+          "a stream's watch misses only what was compacted", "said", reason.at.value);
 }
 
 // -- what is left -------------------------------------------------------------------------------------------------
@@ -193,12 +204,12 @@ std::vector<std::int64_t> stream_checks::ids() const {
 }
 
 bool stream_checks::is_complete() const {
-  return requested_.empty() && !progress_owed_
+  return requested_.empty() && !progress_due_
          && std::all_of(watches_.begin(), watches_.end(), [this](const auto& each) {
               const auto& x = each.second;
               return !x.is_canceled
                      && (x.position >= store().current()
-                         || (!x.what.reports_progress && x.events.were_all_told(store())));
+                         || (!x.creation.reports_progress && x.events.all_received(store())));
             });
 }
 

@@ -23,11 +23,11 @@ public:
   }
 
   /// `acknowledged`: the newest revision that any client knows by now.
-  void asked(const etcd::watch_request& what, revision acknowledged);
-  void told(const etcd::watch_response& said);
+  void on_request(const etcd::watch_request& message, revision acknowledged);
+  void on_response(const etcd::watch_response& response);
   /// Requests for progress that were made so far may stay without a response.
-  void excuse_progress() noexcept {
-    progress_owed_.reset();
+  void waive_progress_responses() noexcept {
+    progress_due_.reset();
   }
 
   /// Of watches that were created and not canceled.
@@ -41,24 +41,24 @@ public:
 
 private:
   struct request {
-    etcd::watch_creation what;
+    etcd::watch_creation creation;
     revision acknowledged{};
     bool may_be_taken = false;            ///< Its id.
     std::vector<std::int64_t> canceled{}; ///< Ids that were canceled before it was answered.
   };
   struct watch {
-    etcd::watch_creation what;
+    etcd::watch_creation creation;
     expected_events events;
     std::optional<revision> position; ///< It would go on behind it. None: it wasn't told any.
     bool is_canceled = false;         ///< By a request.
   };
 
-  void create(const etcd::watch_creation& what, revision acknowledged);
-  void answered(const etcd::watch_response& said);
-  void take_events(watch& of, const etcd::watch_response& said);
-  void take_progress(watch& of, revision at);
-  void take_progress_of_all(revision at);
-  void take_end(const watch& of, const error& why);
+  void create(const etcd::watch_creation& message, revision acknowledged);
+  void check_create_response(const etcd::watch_response& response);
+  void check_events(watch& watched, const etcd::watch_response& response);
+  void check_progress(watch& watched, revision at);
+  void check_stream_progress(revision reported);
+  void check_cancellation(const watch& watched, const error& reason);
 
   const store_model& store() const noexcept {
     return world_.log().store();
@@ -68,11 +68,11 @@ private:
   const etcd::stream_settings settings_;
   std::deque<request> requested_;
   std::map<std::int64_t, watch> watches_;
-  std::optional<std::int64_t> in_fragments_; ///< The watch whose response goes on.
+  std::optional<std::int64_t> fragmented_watch_; ///< The watch whose response goes on.
   /// What was acknowledged at each request for progress. One response may do for several.
-  std::deque<revision> progress_asked_;
-  std::optional<revision> progress_owed_; ///< A response with that revision or a later one.
-  revision latest_start_{};               ///< Of all watches that were asked for.
+  std::deque<revision> progress_requests_;
+  std::optional<revision> progress_due_; ///< A response with that revision or a later one.
+  revision latest_start_{};              ///< Of all watches that were asked for.
 };
 
 } // namespace quorate::sim

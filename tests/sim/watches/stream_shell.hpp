@@ -20,42 +20,42 @@
 namespace quorate::sim {
 
 /// Asks for the store's newest revision, one question at a time.
-class revision_asker final : public caller {
+class revision_reader final : public caller {
 public:
   using caller::caller;
 
   /// `then` gets zero if nobody has answered.
-  void ask(int attempts, const std::function<void(revision)>& then);
+  void query(int attempts, const std::function<void(revision)>& then);
 };
 
-class stream_shell {
+class stream_host {
 public:
   /// `ready`: there are responses. `unanswered`: a request for progress has found no leader.
-  stream_shell(world& in, base::random draw, const etcd::stream_settings& with,
-               std::function<void()> ready, std::function<void()> unanswered);
+  stream_host(world& sim_world, base::random rng, const etcd::stream_settings& with,
+              std::function<void()> ready, std::function<void()> unanswered);
 
-  void request(const etcd::watch_request& what);
+  void request(const etcd::watch_request& message);
   std::optional<etcd::watch_response> take();
-  void hang_up();
+  void break_connection();
   /// Nothing happens any more.
   void close();
 
   /// Nothing waits or is under way, and so many watches of the store are open.
-  bool rests_with(std::size_t watches) const;
+  bool is_idle_with(std::size_t watches) const;
 
 private:
-  struct opening {
+  struct store_watch {
     etcd::watch_source source;
     bool begun = false;
     bool is_awaited = false; ///< The multiplexer wants its next batch.
-    bool owes_acknowledgement = false;
+    bool needs_acknowledgement = false;
     std::vector<watch_update> waiting{};
     error failure{};
-    revision handed{}; ///< Of the first event of the last batch that had one.
+    revision delivered_from{}; ///< Of the first event of the last batch that had one.
   };
 
   void handle(const std::function<void()>& event);
-  void soon(std::function<void()> what);
+  void run_soon(std::function<void()> task);
 
   void perform(const etcd::open_watch& action);
   void perform(const etcd::close_watch& action);
@@ -64,23 +64,23 @@ private:
   void perform(const etcd::query_newest_revision& action);
   void perform(const etcd::start_timer& action);
 
-  void hear(kv::watch_id id, const client_side::watch_notification& news);
-  void hand_over(kv::watch_id id);
+  void on_update(kv::watch_id id, const client_side::watch_notification& update);
+  void deliver_batch(kv::watch_id id);
 
   world& world_;
-  base::random draw_;
+  base::random rng_;
   const etcd::stream_settings settings_;
-  const std::function<void()> ready_;
-  const std::function<void()> unanswered_;
-  watch_connections lines_;
-  revision_asker for_requests_;
-  revision_asker for_reports_;
+  const std::function<void()> on_ready_;
+  const std::function<void()> on_progress_failed_;
+  watch_connections connections_;
+  revision_reader request_reader_;
+  revision_reader report_reader_;
   etcd::watch_multiplexer watches_;
-  std::map<kv::watch_id, opening> openings_;
+  std::map<kv::watch_id, store_watch> store_watches_;
   std::map<std::int64_t, revision> closed_at_; ///< `handed` of the last opening of a watch.
   std::deque<etcd::watch_response> queue_;
   std::size_t queued_bytes_ = 0;
-  std::size_t under_way_ = 0; ///< Timers and questions, but for those of the regular reports.
+  std::size_t in_flight_ = 0; ///< Timers and questions, but for those of the regular reports.
   bool closed_ = false;
 };
 

@@ -17,34 +17,34 @@ namespace quorate::sim {
 
 class stream_user {
 public:
-  stream_user(world& in, base::random draw, const workload& shared);
+  stream_user(world& sim_world, base::random rng, const workload& shared);
 
   void begin();
   /// It goes on reading, but asks for nothing more.
-  void calm_down() {
-    calm_ = true;
+  void quiesce() {
+    quiescing_ = true;
   }
   /// Nothing is left that it has to be told, and the stream does nothing but report.
   bool is_up_to_date() const;
   void close() {
-    shell_.close();
+    host_.close();
   }
 
 private:
-  void change_mind();
-  etcd::watch_request draw_request();
-  etcd::watch_creation draw_creation();
+  void schedule_random_request();
+  etcd::watch_request random_request();
+  etcd::watch_creation random_creation();
   void read_soon();
   void read();
 
   world& world_;
-  base::random draw_;
+  base::random rng_;
   const workload& shared_;
   const etcd::stream_settings settings_;
   stream_checks checks_;
-  stream_shell shell_;
-  bool reads_ = false; ///< It is about to.
-  bool calm_ = false;
+  stream_host host_;
+  bool read_scheduled_ = false; ///< It is about to.
+  bool quiescing_ = false;
 };
 
 } // namespace quorate::sim

@@ -21,19 +21,19 @@ namespace quorate::sim {
 
 class watch_connections {
 public:
-  using news_handler = std::function<void(kv::watch_id, const client_side::watch_notification&)>;
+  using update_handler = std::function<void(kv::watch_id, const client_side::watch_notification&)>;
 
   /// `draw` is its owner's.
-  watch_connections(world& in, base::random& draw, news_handler told);
+  watch_connections(world& in, base::random& rng, update_handler on_update);
 
   /// What is asked of it takes effect with `work`.
   client_side::watch_client& client() noexcept {
-    return watching_;
+    return client_;
   }
-  void work();
-  void hang_up();
+  void run_effects();
+  void break_connection();
 
-  void later(micros about, std::function<void()> what);
+  void run_later(micros about, std::function<void()> task);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
@@ -46,16 +46,16 @@ private:
   };
 
   void wake();
-  void send(const std::string& to, const kv::watch_calls& calls);
-  void connect(const std::string& to);
+  void send(const std::string& address, const kv::watch_calls& calls);
+  void connect(const std::string& address);
   void refuse(const std::string& from, const kv::watch_calls& calls);
 
   world& world_;
-  base::random& draw_;
-  news_handler told_;
-  client_side::watch_client watching_;
+  base::random& rng_;
+  update_handler on_update_;
+  client_side::watch_client client_;
   std::map<std::string, connection> connections_; ///< By address.
-  kv::watch_id begins_{}; ///< By the word that was heard last; none: it said something else.
+  kv::watch_id last_started_{}; ///< By the word that was heard last; none: it said something else.
   std::uint64_t last_connection_ = 0;
   std::uint64_t wake_at_ms_ = ~std::uint64_t{0};
 };

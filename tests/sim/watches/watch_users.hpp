@@ -19,42 +19,42 @@ namespace quorate::sim {
 
 class watch_user {
 public:
-  watch_user(world& in, base::random draw, const workload& shared);
+  watch_user(world& in, base::random rng, const workload& shared);
 
   void begin();
   /// It goes on watching, but changes its mind no more.
-  void calm_down() {
-    calm_ = true;
+  void quiesce() {
+    quiescing_ = true;
   }
   /// Nothing is left that it has to be told.
   bool is_up_to_date() const;
 
 private:
   struct watch {
-    kv::watch_begin what;
+    kv::watch_begin request;
     expected_events events;
-    revision at_least{}; ///< It begins behind this one, unless it says where.
-    revision asked{};    ///< It wants to know when it has come so far.
+    revision starts_after{};    ///< It begins behind this one, unless it says where.
+    revision progress_target{}; ///< It wants to know when it has come so far.
     bool begun = false;
     bool served = true; ///< Unless it was told otherwise.
   };
 
-  void add_watch(kv::watch_begin what);
-  void change_mind();
+  void add_watch(kv::watch_begin request);
+  void schedule_random_action();
 
-  void on(kv::watch_id id, const client_side::watch_started& said);
-  void on(kv::watch_id id, const kv::watch_batch& said);
-  void on(kv::watch_id id, const client_side::watch_progress& said);
-  void on(kv::watch_id id, const client_side::watch_availability& said);
-  void on(kv::watch_id id, const error& said);
+  void on(kv::watch_id id, const client_side::watch_started& update);
+  void on(kv::watch_id id, const kv::watch_batch& update);
+  void on(kv::watch_id id, const client_side::watch_progress& update);
+  void on(kv::watch_id id, const client_side::watch_availability& update);
+  void on(kv::watch_id id, const error& failure);
 
   world& world_;
-  base::random draw_;
+  base::random rng_;
   const workload& shared_;
-  watch_connections lines_;
-  std::map<kv::watch_id, watch> all_;
+  watch_connections connections_;
+  std::map<kv::watch_id, watch> watches_;
   std::uint64_t last_id_ = 0;
-  bool calm_ = false;
+  bool quiescing_ = false;
 };
 
 } // namespace quorate::sim

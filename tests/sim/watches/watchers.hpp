@@ -19,57 +19,57 @@ namespace quorate::sim {
 
 class watcher {
 public:
-  watcher(world& in, base::random draw, const workload& shared)
+  watcher(world& in, base::random rng, const workload& shared)
     : world_(in),
-      draw_(draw),
-      second_thoughts_(draw.fork(1)),
+      rng_(rng),
+      retry_rng_(rng.fork(1)),
       shared_(shared) {
     // nop
   }
 
   void begin();
   /// It goes on watching, but changes its mind no more.
-  void calm_down() {
-    calm_ = true;
+  void quiesce() {
+    quiescing_ = true;
   }
   /// Nothing is left that it has to see.
   bool is_up_to_date() const;
 
 private:
   struct watch {
-    kv::watch_begin what;
+    kv::watch_begin request;
     expected_events events;
-    revision next{};          ///< Where it goes on. None: it has never begun.
-    std::size_t had = 0;      ///< Events of that revision that came already,
-    std::size_t repeated = 0; ///< of which so many come again.
-    revision at_least{};      ///< It begins behind this one.
-    bool begun = false;       ///< On this connection.
-    bool asked_twice = false; ///< At some time: then an answer may come twice.
+    revision next{};              ///< Where it goes on. None: it has never begun.
+    std::size_t received = 0;     ///< Events of that revision that came already,
+    std::size_t repeated = 0;     ///< of which so many come again.
+    revision starts_after{};      ///< It begins behind this one.
+    bool begun = false;           ///< On this connection.
+    bool requested_twice = false; ///< At some time: then an answer may come twice.
   };
 
   void connect();
-  void leave();
-  void change_mind();
+  void disconnect();
+  void schedule_random_action();
   void add_watch();
-  void ask(watch& x);
+  void start_watch(watch& watched);
 
-  void hear(const kv::watch_notification& said);
-  void on(const kv::watch_begun& said);
-  void on(const kv::watch_batch& said);
-  void on(const kv::watch_mark& said);
-  void on(const kv::watch_ended& said);
+  void on_update(const kv::watch_notification& update);
+  void on(const kv::watch_begun& update);
+  void on(const kv::watch_batch& update);
+  void on(const kv::watch_mark& update);
+  void on(const kv::watch_ended& update);
   watch* find(kv::watch_id id);
-  void later(micros about, std::function<void()> what);
+  void run_later(micros about, std::function<void()> task);
 
   world& world_;
-  base::random draw_;
-  base::random second_thoughts_;
+  base::random rng_;
+  base::random retry_rng_;
   const workload& shared_;
   kv::watcher_id connection_{};
-  std::map<kv::watch_id, watch> all_;
+  std::map<kv::watch_id, watch> watches_;
   std::uint64_t last_id_ = 0;
   std::uint64_t connections_ = 0; ///< That it has begun.
-  bool calm_ = false;
+  bool quiescing_ = false;
 };
 
 } // namespace quorate::sim

@@ -40,69 +40,70 @@ public:
 
   // -- of the caller ------------------------------------------------------------------------------------------------
 
-  call_number makes(worker_number by, std::string key, micros until, micros now);
+  call_number on_call_sent(worker_number sender, std::string key, micros until, micros now);
   /// The call may fail although the cluster has healed.
   void allow_failure(call_number id) {
-    at(id).has_to_succeed = false;
+    call_at(id).has_to_succeed = false;
   }
   /// `still_until`: when the caller last went on after it had stood still.
-  void ends(call_number which, const result<std::string>& answer, micros still_until, micros now);
+  void on_call_completed(call_number id, const result<std::string>& answer, micros paused_until,
+                         micros now);
   /// Its process waits for no answer any more.
-  void forget(worker_number by);
+  void remove_caller(worker_number sender);
   /// None of its calls is late. It doesn't stand still.
-  void require_in_time(worker_number by, micros still_until, micros now) const;
+  void require_in_time(worker_number sender, micros paused_until, micros now) const;
 
   // -- of the holder ------------------------------------------------------------------------------------------------
 
   /// The call leaves its queue.
   void require_may_start(const calls::started_call& started, micros now);
   /// An actor may take a delivered message after its shard has moved. Its writes are fenced then.
-  void reaches_entity(call_number id, worker_number owner, std::uint32_t shard, revision token,
-                      micros now);
+  void on_entity_delivery(call_number id, worker_number owner, std::uint32_t shard, revision token,
+                          micros now);
   /// The handler has returned, perhaps without a reply.
-  void handler_returns(call_number id);
+  void on_handler_returned(call_number id);
   bool has_running_handler(worker_number owner, std::uint32_t shard) const;
-  void begins(call_number which, worker_number at, std::uint32_t shard, revision token);
-  void lets_next_begin(call_number which);
+  void on_handler_started(call_number id, worker_number at, std::uint32_t shard, revision token);
+  void on_key_released(call_number id);
   /// The handler has answered.
-  void answers(call_number which, micros now);
-  void died(worker_number which, micros now);
+  void on_handler_replied(call_number id, micros now);
+  void on_process_exit(worker_number id, micros now);
 
   /// How many calls were made.
   std::size_t count() const noexcept {
     return calls_.size();
   }
   /// Whether nobody waits for one of the first so many, or handles it.
-  bool have_ended(std::size_t first) const;
+  bool have_completed(std::size_t first) const;
 
 private:
-  enum class phase { waits, runs, answered };
+  enum class phase { waiting, running, replied };
   struct call {
-    worker_number by = 0;
+    worker_number sender = 0;
     std::string key;
-    micros made = 0;
-    micros until = 0;
+    micros sent_at = 0;
+    micros deadline = 0;
     bool has_to_succeed = false;
-    bool has_ended = false;
+    bool has_completed = false;
     bool may_begin = true; ///< Its caller wasn't told that nobody has seen it.
-    phase is = phase::waits;
-    worker_number at = 0; ///< Its holder.
+    phase stage = phase::waiting;
+    worker_number owner = 0; ///< Its holder.
     std::uint32_t shard = 0;
     revision token{};
     bool holds_key = false;
-    bool was_held = false; ///< When it was answered.
+    bool was_owned = false; ///< When it was answered.
   };
 
   void record_start(call_number id, worker_number owner, std::uint32_t shard, revision token);
   void require_order(call_number id);
-  call& at(call_number which) {
-    return calls_.at(which);
+  call& call_at(call_number id) {
+    return calls_.at(id);
   }
 
   shard_checks& shards_;
   coverage& situations_;
   bool expects_success_ = false;
-  micros last_end_ = 0; ///< Of a process.
+  micros last_exit_ = 0; ///< Of a process.
   std::vector<call> calls_;
   std::map<std::pair<worker_number, std::string>, call_number> last_begun_; ///< By caller and key.
   std::set<std::pair<worker_number, call_number>> running_;                 ///< By holder.

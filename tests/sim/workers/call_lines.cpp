@@ -9,166 +9,169 @@ namespace quorate::sim {
 namespace {
 
 /// For the other end to answer a new connection.
-constexpr micros handshake_at_most = seconds(1);
+constexpr micros handshake_timeout = seconds(1);
 
 } // namespace
 
-bool call_lines::is_cut(const call_party* who) const {
-  const auto found = cut_until_.find(who);
-  return found != cut_until_.end() && world_.now() < found->second;
+bool call_connections::is_isolated(const call_peer* peer) const {
+  const auto found = isolated_until_.find(peer);
+  return found != isolated_until_.end() && world_.now() < found->second;
 }
 
 /// After what was sent before it on the same connection.
-micros call_lines::next_arrival(micros& last) {
-  last = std::max(last, world_.now() + world_.net().latency(draw_));
+micros call_connections::next_arrival(micros& last) {
+  last = std::max(last, world_.now() + world_.net().latency(rng_));
   return last;
 }
 
 // -- connections ----------------------------------------------------------------------------------------------------
 
-void call_lines::connect(call_party& from, const std::string& address) {
-  const auto found = reached_at_.find(address);
-  auto* to = found != reached_at_.end() ? found->second : nullptr;
-  auto x = std::make_shared<line>();
-  x->from = &from;
-  x->to = to;
-  x->address = address;
-  x->id = calls::caller_id{++last_line_};
-  lines_.emplace(x->id, x);
-  if (to == nullptr || is_cut(&from) || is_cut(to)) {
-    x->is_broken = x->is_gone = true;
-    return world_.time().after(world_.net().latency(draw_), [this, x] { tell_caller(x); });
+void call_connections::connect(call_peer& from, const std::string& address) {
+  const auto found = peers_by_address_.find(address);
+  auto* to = found != peers_by_address_.end() ? found->second : nullptr;
+  auto link = std::make_shared<channel>();
+  link->from = &from;
+  link->to = to;
+  link->address = address;
+  link->id = calls::caller_id{++last_channel_id_};
+  channels_.emplace(link->id, link);
+  if (to == nullptr || is_isolated(&from) || is_isolated(to)) {
+    link->is_broken = link->closed_at_callee = true;
+    return world_.time().after(world_.net().latency(rng_), [this, link] { close_at_caller(link); });
   }
-  world_.time().after(world_.net().latency(draw_),
-                      [this, x] { x->to->arrive([this, x] { accept(x); }); });
-  world_.time().after(handshake_at_most, [this, x] {
-    if (!x->is_open && !x->is_broken)
-      sever(x);
+  world_.time().after(world_.net().latency(rng_),
+                      [this, link] { link->to->run_when_active([this, link] { accept(link); }); });
+  world_.time().after(handshake_timeout, [this, link] {
+    if (!link->is_open && !link->is_broken)
+      sever(link);
   });
 }
 
 /// The caller's connection before this one ends first: what is still on its way there comes too
 /// late.
-void call_lines::accept(const shared_line& x) {
-  if (x->is_gone)
+void call_connections::accept(const channel_ptr& link) {
+  if (link->closed_at_callee)
     return;
-  std::vector<shared_line> before;
-  for (const auto& [id, each] : lines_)
-    if (id < x->id && each->from == x->from && each->to == x->to && !each->is_gone)
+  std::vector<channel_ptr> before;
+  for (const auto& [id, each] : channels_)
+    if (id < link->id && each->from == link->from && each->to == link->to
+        && !each->closed_at_callee)
       before.push_back(each);
-  for (const auto& each : before) {
-    sever(each);
-    each->is_gone = true;
-    if (each->is_over)
-      lines_.erase(each->id);
-    each->to->on_caller_gone(each->id);
+  for (const auto& older : before) {
+    sever(older);
+    older->closed_at_callee = true;
+    if (older->closed_at_caller)
+      channels_.erase(older->id);
+    older->to->on_caller_disconnected(older->id);
   }
-  world_.time().at(next_arrival(x->last_answered), [x] {
-    x->from->arrive([x] {
-      if (x->is_over)
+  world_.time().at(next_arrival(link->last_reply_at), [link] {
+    link->from->run_when_active([link] {
+      if (link->closed_at_caller)
         return;
-      x->is_open = true;
-      x->from->on_open(x->address);
+      link->is_open = true;
+      link->from->on_open(link->address);
     });
   });
 }
 
-void call_lines::tell_caller(const shared_line& x) {
-  x->from->arrive([this, x] {
-    if (std::exchange(x->is_over, true))
+void call_connections::close_at_caller(const channel_ptr& link) {
+  link->from->run_when_active([this, link] {
+    if (std::exchange(link->closed_at_caller, true))
       return;
-    if (x->is_gone)
-      lines_.erase(x->id);
-    x->from->on_closed(x->address, make_error(errc::unreachable, "The connection has ended."));
+    if (link->closed_at_callee)
+      channels_.erase(link->id);
+    link->from->on_closed(link->address,
+                          make_error(errc::unreachable, "The connection has ended."));
   });
 }
 
-void call_lines::tell_callee(const shared_line& x) {
-  x->to->arrive([this, x] {
-    if (std::exchange(x->is_gone, true))
+void call_connections::close_at_callee(const channel_ptr& link) {
+  link->to->run_when_active([this, link] {
+    if (std::exchange(link->closed_at_callee, true))
       return;
-    if (x->is_over)
-      lines_.erase(x->id);
-    x->to->on_caller_gone(x->id);
+    if (link->closed_at_caller)
+      channels_.erase(link->id);
+    link->to->on_caller_disconnected(link->id);
   });
 }
 
 /// Requests that are under way may still arrive. Both ends hear of it a little later.
-void call_lines::sever(const shared_line& x) {
-  if (std::exchange(x->is_broken, true))
+void call_connections::sever(const channel_ptr& link) {
+  if (std::exchange(link->is_broken, true))
     return;
-  if (draw_.chance(50))
-    x->asked.clear();
-  x->answered.clear();
-  world_.time().after(draw_.between(ms(1), ms(300)), [this, x] { tell_caller(x); });
-  world_.time().at(std::max(world_.now() + draw_.between(ms(1), ms(300)), x->last_asked),
-                   [this, x] { tell_callee(x); });
+  if (rng_.chance(50))
+    link->requests.clear();
+  link->replies.clear();
+  world_.time().after(rng_.between(ms(1), ms(300)), [this, link] { close_at_caller(link); });
+  world_.time().at(std::max(world_.now() + rng_.between(ms(1), ms(300)), link->last_request_at),
+                   [this, link] { close_at_callee(link); });
 }
 
-void call_lines::cut_off(const call_party& who, micros lasts) {
-  auto& until = cut_until_[&who];
-  until = std::max(until, world_.now() + lasts);
-  for (const auto& [id, x] : lines_)
-    if (x->from == &who || x->to == &who)
+void call_connections::isolate(const call_peer& peer, micros duration) {
+  auto& until = isolated_until_[&peer];
+  until = std::max(until, world_.now() + duration);
+  for (const auto& [id, x] : channels_)
+    if (x->from == &peer || x->to == &peer)
       sever(x);
 }
 
-void call_lines::leave(const call_party& who) {
-  for (auto& [address, each] : reached_at_)
-    if (each == &who)
+void call_connections::leave(const call_peer& peer) {
+  for (auto& [address, each] : peers_by_address_)
+    if (each == &peer)
       each = nullptr;
-  for (const auto& [id, line] : lines_) {
-    const auto x = line;
-    if ((x->from != &who && x->to != &who) || std::exchange(x->is_broken, true))
+  for (const auto& [id, line] : channels_) {
+    const auto link = line;
+    if ((link->from != &peer && link->to != &peer) || std::exchange(link->is_broken, true))
       continue;
-    if (x->to == &who)
-      world_.time().at(next_arrival(x->last_answered), [this, x] { tell_caller(x); });
+    if (link->to == &peer)
+      world_.time().at(next_arrival(link->last_reply_at), [this, link] { close_at_caller(link); });
     else
-      world_.time().at(next_arrival(x->last_asked), [this, x] { tell_callee(x); });
+      world_.time().at(next_arrival(link->last_request_at),
+                       [this, link] { close_at_callee(link); });
   }
 }
 
 // -- what is said ---------------------------------------------------------------------------------------------------
 
-bool call_lines::send(const call_party& from, const std::string& address,
-                      wire::call<calls::request> what) {
-  const auto found = std::find_if(lines_.rbegin(), lines_.rend(), [&](const auto& each) {
+bool call_connections::send(const call_peer& from, const std::string& address,
+                            wire::call<calls::request> message) {
+  const auto found = std::find_if(channels_.rbegin(), channels_.rend(), [&](const auto& each) {
     return each.second->from == &from && each.second->address == address;
   });
-  if (found == lines_.rend() || !found->second->is_open || found->second->is_over)
+  if (found == channels_.rend() || !found->second->is_open || found->second->closed_at_caller)
     return false;
-  const auto& x = found->second;
-  if (x->is_broken)
+  const auto& link = found->second;
+  if (link->is_broken)
     return true; // Its sender doesn't know yet.
-  x->asked.push_back(std::move(what));
-  world_.time().at(next_arrival(x->last_asked), [x] {
-    x->to->arrive([x] {
-      if (x->asked.empty() || x->is_gone)
+  link->requests.push_back(std::move(message));
+  world_.time().at(next_arrival(link->last_request_at), [link] {
+    link->to->run_when_active([link] {
+      if (link->requests.empty() || link->closed_at_callee)
         return;
-      auto next = std::move(x->asked.front());
-      x->asked.pop_front();
-      x->to->on_request(x->id, std::move(next));
+      auto next = std::move(link->requests.front());
+      link->requests.pop_front();
+      link->to->on_request(link->id, std::move(next));
     });
   });
   return true;
 }
 
-void call_lines::answer(calls::caller_id to, answer_to_call what) {
-  const auto found = lines_.find(to);
-  if (found == lines_.end() || found->second->is_broken)
+void call_connections::send_reply(calls::caller_id to, reply_or_refusal message) {
+  const auto found = channels_.find(to);
+  if (found == channels_.end() || found->second->is_broken)
     return;
-  const auto& x = found->second;
-  x->answered.push_back(std::move(what));
-  world_.time().at(next_arrival(x->last_answered), [x] {
-    x->from->arrive([x] {
-      if (x->answered.empty() || x->is_over)
+  const auto& link = found->second;
+  link->replies.push_back(std::move(message));
+  world_.time().at(next_arrival(link->last_reply_at), [link] {
+    link->from->run_when_active([link] {
+      if (link->replies.empty() || link->closed_at_caller)
         return;
-      auto next = std::move(x->answered.front());
-      x->answered.pop_front();
+      auto next = std::move(link->replies.front());
+      link->replies.pop_front();
       if (auto* reply = std::get_if<wire::call<calls::reply>>(&next))
-        x->from->on_reply(std::move(*reply));
+        link->from->on_reply(std::move(*reply));
       else
-        x->from->on_refused(std::get<wire::call_refused>(std::move(next)));
+        link->from->on_refused(std::get<wire::call_refused>(std::move(next)));
     });
   });
 }

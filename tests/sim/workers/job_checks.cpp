@@ -12,7 +12,7 @@ namespace quorate::sim {
 namespace {
 
 /// A worker may be idle beside a ready job for the time of a few requests on a slow network.
-constexpr std::uint64_t idle_beside_job_ms_max = 6'000;
+constexpr std::uint64_t idle_with_ready_job_ms_max = 6'000;
 
 } // namespace
 
@@ -23,7 +23,7 @@ std::string job_checks::value_of(const std::string& name) {
   return out;
 }
 
-void job_checks::started(const std::string& process, const kv::assigned_job& job) {
+void job_checks::on_job_started(const std::string& process, const kv::assigned_job& job) {
   const auto& [name, token] = job.claim;
   const auto claim = log_.store().find(queues::queue_keys{queue_name}.claim(name), token);
   require(claim && claim->created == token && claim->value.view() == process,
@@ -36,15 +36,15 @@ void job_checks::started(const std::string& process, const kv::assigned_job& job
     situations_.hit(situation::job_of_a_turn);
 }
 
-void job_checks::follow() {
+void job_checks::check_new_events() {
   const auto& store = log_.store();
   for (; seen_ < store.events().size(); ++seen_) {
     const auto& x = store.events()[seen_];
-    const auto now = store.find(x.key, x.at);
-    judge_.note(x.key, x.at, store.find(x.key, revision{x.at.value - 1}),
-                now ? &now->value : nullptr);
+    const auto now = store.find(x.key, x.rev);
+    checker_.record_event(x.key, x.rev, store.find(x.key, revision{x.rev.value - 1}),
+                          now ? &now->value : nullptr);
   }
-  for (const auto& fault : judge_.faults())
+  for (const auto& fault : checker_.faults())
     require(false, "a job is added once, and stays until it is recorded under its claim", fault);
 }
 
@@ -61,12 +61,12 @@ void job_checks::require_no_ready_job(const std::string& process, std::uint64_t 
       continue;
     }
     const auto ready_ms = ready_since_ms_.try_emplace(version, now_ms).first->second;
-    require_in_time(now_ms - std::max(ready_ms, idle_since_ms) < idle_beside_job_ms_max,
+    require_in_time(now_ms - std::max(ready_ms, idle_since_ms) < idle_with_ready_job_ms_max,
                     "no worker is idle while a job is ready", process, key.name);
   }
 }
 
-std::size_t job_checks::left() const {
+std::size_t job_checks::remaining_keys() const {
   // Only a leader's dispatcher removes failed jobs.
   const bool failed_expire = log_.state().nodes().feature_level() >= kv::dispatch_feature_level;
   std::size_t out = 0;

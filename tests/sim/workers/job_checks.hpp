@@ -32,19 +32,19 @@ public:
   /// A job's value follows from its name. The kind `large` has a value at the limit.
   static std::string value_of(const std::string& name);
 
-  void started(const std::string& process, const kv::assigned_job& job);
+  void on_job_started(const std::string& process, const kv::assigned_job& job);
   /// Checks all that is committed by now.
-  void follow();
+  void check_new_events();
   /// In a healed cluster: one worker has had a free slot, and has started nothing, since that time.
   void require_no_ready_job(const std::string& process, std::uint64_t idle_since_ms,
                             std::uint64_t now_ms);
   /// The keys that must disappear in the end: all but those of completed jobs.
-  std::size_t left() const;
+  std::size_t remaining_keys() const;
 
 private:
   const ledger& log_;
   coverage& situations_;
-  queue_judge judge_;
+  queue_checker checker_;
   std::size_t seen_ = 0; ///< Events of the log.
   std::size_t names_ = 0;
   std::map<std::string, std::set<revision>> tokens_; ///< Under which each job has started.

@@ -16,11 +16,11 @@
 
 namespace quorate::sim {
 
-class queue_judge {
+class queue_checker {
 public:
   /// Takes the store's next event. `now` is null for an erased key.
-  void note(const std::string& key, revision at, const std::optional<kv::record>& before,
-            const shared_bytes* now);
+  void record_event(const std::string& key, revision at, const std::optional<kv::record>& before,
+                    const shared_bytes* now);
   /// All violations so far. All events of the last revision must have been noted.
   const std::vector<std::string>& faults();
 
@@ -35,11 +35,11 @@ private:
     std::vector<std::string> occurrences; ///< That their schedule has passed.
   };
 
-  void judge();
+  void check_revision();
   void fail(const std::string& name, const std::string& fault);
 
-  revision at_{};
-  changed_jobs now_;
+  revision revision_{};
+  changed_jobs changes_;
   std::set<std::string> added_;
   std::set<std::string> done_;
   std::vector<std::string> faults_;

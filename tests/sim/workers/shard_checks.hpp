@@ -27,33 +27,33 @@ public:
   struct limits {
     std::string name; ///< Of the shards.
     std::uint32_t count = 0;
-    micros patience = 0; ///< A callback that takes longer may lose its shard.
-    micros ttl = 0;      ///< Of the processes' leases.
+    micros callback_timeout = 0; ///< A callback that takes longer may lose its shard.
+    micros ttl = 0;              ///< Of the processes' leases.
   };
 
-  shard_checks(const ledger& log, coverage& situations, limits of);
+  shard_checks(const ledger& log, coverage& situations, limits config);
 
   // -- what users are told ------------------------------------------------------------------------------------------
 
-  void begins(worker_number by, std::uint32_t shard, revision token, micros now);
-  void ends(worker_number by, std::uint32_t shard, micros now);
+  void on_acquire(worker_number owner, std::uint32_t shard, revision token, micros now);
+  void on_release(worker_number owner, std::uint32_t shard, micros now);
   /// A callback has returned. `failed`: what it should begin hasn't begun.
-  void returned(worker_number by, std::uint32_t shard, bool failed, micros now);
-  void died(worker_number which);
+  void on_callback_returned(worker_number owner, std::uint32_t shard, bool failed, micros now);
+  void on_process_exit(worker_number owner);
   /// A process that doesn't stand still knows when its lease is over.
-  void require_ended(worker_number by, micros now);
+  void require_released_after_expiry(worker_number owner, micros now);
 
   // -- the log ------------------------------------------------------------------------------------------------------
 
   /// All that is committed by now.
-  void follow(micros now);
+  void check_new_events(micros now);
   /// How often a process has taken a shard.
   std::uint64_t claims() const noexcept {
     return claims_;
   }
   /// How often the plan has given a shard to a process, or taken one from it.
-  std::uint64_t changes_of_plan() const noexcept {
-    return changes_of_plan_;
+  std::uint64_t assignment_changes() const noexcept {
+    return assignment_changes_;
   }
   std::size_t held() const noexcept {
     return held_.size();
@@ -64,36 +64,37 @@ public:
   /// Whether a write under this fencing token would succeed.
   bool is_held(std::uint32_t shard, revision token, micros now);
   /// The shards whose user works on them, under the token that the log knows.
-  std::size_t worked_on_by(worker_number which) const;
+  std::size_t active_shards_of(worker_number owner) const;
 
 private:
-  enum class phase { begins, works, ends };
-  struct use {
+  enum class phase { acquiring, active, releasing };
+  struct ownership {
     revision token{};
     lease_id lease{}; ///< On which the shard hangs.
-    phase is = phase::begins;
-    micros called = 0;         ///< When its last callback was called.
-    bool was_too_slow = false; ///< Others may have had it since.
+    phase stage = phase::acquiring;
+    micros callback_started_at = 0; ///< When its last callback was called.
+    bool was_too_slow = false;      ///< Others may have had it since.
   };
 
   /// By the clock of a process, which may be slower than that of the leader.
-  bool is_long_over(lease_id lease, micros now) const;
-  void changed(const sharding::shard_key& key, const store_model::event& x);
-  bool is_too_slow(const use& x, micros now) const;
+  bool expired_long_ago(lease_id lease, micros now) const;
+  void apply_event(const sharding::shard_key& key, const store_model::event& event);
+  bool is_too_slow(const ownership& x, micros now) const;
 
   const ledger& log_;
   coverage& situations_;
-  limits of_;
+  limits config_;
   sharding::shard_keys keys_;
-  std::map<std::pair<worker_number, std::uint32_t>, use> uses_;
+  std::map<std::pair<worker_number, std::uint32_t>, ownership> ownerships_;
   std::map<std::uint32_t, revision> newest_tokens_;
-  std::map<std::pair<std::uint32_t, revision>, lease_id> held_by_; ///< All that have begun.
-  std::size_t seen_ = 0;                                           ///< Events of the log.
-  std::map<std::uint32_t, revision> held_;                         ///< Since when.
-  std::vector<std::set<std::string>> owners_; ///< To whom the plan gives each shard.
-  std::map<lease_id, micros> lease_over_;     ///< Of processes, since when.
+  std::map<std::pair<std::uint32_t, revision>, lease_id> acquisition_leases_; ///< All that have
+                                                                              ///< begun.
+  std::size_t seen_ = 0;                         ///< Events of the log.
+  std::map<std::uint32_t, revision> held_;       ///< Since when.
+  std::vector<std::set<std::string>> assignees_; ///< To whom the plan gives each shard.
+  std::map<lease_id, micros> lease_expired_at_;  ///< Of processes, since when.
   std::uint64_t claims_ = 0;
-  std::uint64_t changes_of_plan_ = 0;
+  std::uint64_t assignment_changes_ = 0;
 };
 
 } // namespace quorate::sim

@@ -17,25 +17,25 @@ std::vector<std::string> addresses_of_nodes(const world& in) {
   return out;
 }
 
-client_side::caller_options calling_options(const world& in, base::random& draw) {
+client_side::caller_options calling_options(const world& in, base::random& rng) {
   client_side::caller_options out;
   out.nodes = addresses_of_nodes(in);
-  out.deadline_ms = draw.between(1'000, 10'000);
-  out.attempt_ms_max = draw.between(100, 500);
+  out.deadline_ms = rng.between(1'000, 10'000);
+  out.attempt_ms_max = rng.between(100, 500);
   out.reliable_transport = true;
   return out;
 }
 
-client_side::watch_client_options watching_options(const world& in, base::random& draw) {
+client_side::watch_client_options watching_options(const world& in, base::random& rng) {
   client_side::watch_client_options out;
   out.nodes = addresses_of_nodes(in);
-  if (draw.chance(50))
-    out.local_node = out.nodes[draw.below(out.nodes.size())];
-  out.attempt_ms_max = draw.between(100, 3'000);
+  if (rng.chance(50))
+    out.local_node = out.nodes[rng.below(out.nodes.size())];
+  out.attempt_ms_max = rng.between(100, 3'000);
   return out;
 }
 
-sharding::store_response answer_of_store(client_side::client_reply&& from) {
+sharding::store_response to_store_reply(client_side::client_reply&& from) {
   if (auto* found = std::get_if<kv::store_reply>(&from))
     return std::move(*found);
   const auto* why = std::get_if<error>(&from);
@@ -44,30 +44,31 @@ sharding::store_response answer_of_store(client_side::client_reply&& from) {
 
 } // namespace
 
-worker::worker(world& in, base::random draw, const worker_options& how, shared_work& common,
-               worker_number number)
-  : world_(in),
-    draw_(draw),
-    how_(how),
+worker::worker(world& sim_world, base::random rng, const worker_options& options,
+               worker_environment& common, worker_number number)
+  : world_(sim_world),
+    rng_(rng),
+    options_(options),
     checks_(common.shards),
     number_(number),
-    caller_(calling_options(in, draw_), draw_.fork(1)),
-    watching_(watching_options(in, draw_), draw_.fork(2)),
-    sharing_(how.process, draw_.fork(3)),
-    shards_(sharing_.join(how.shards)),
-    calls_(in, draw_.fork(4), how.calls, common.calls, common.lines,
-           {how.process.name, number, how.shards.name, how.shards.layout(),
-            how.shards.callback_timeout_ms, how.process.ttl_ms,
+    caller_(calling_options(sim_world, rng_), rng_.fork(1)),
+    watch_client_(watching_options(sim_world, rng_), rng_.fork(2)),
+    participant_(options.process, rng_.fork(3)),
+    shards_(participant_.join(options.shards)),
+    calls_(sim_world, rng_.fork(4), options.calls, common.calls, common.network,
+           {options.process.name, number, options.shards.name, options.shards.layout(),
+            options.shards.callback_timeout_ms, options.process.ttl_ms,
             [this](const calls::reachability& x) {
-              sharing_.set_reachable(shards_, x.process, x.address, x.is_reachable);
+              participant_.set_reachable(shards_, x.process, x.address, x.is_reachable);
             },
-            [this](action what) { arrive(std::move(what)); }, [this] { return still_until_; }}) {
-  sharing_.subscribe_to_owners(shards_);
-  if (how.jobs.concurrency != 0)
-    jobs_.emplace(in, draw_.fork(5), how.jobs, common.jobs,
-                  worker_jobs::host{how.process.name,
-                                    [this](action what) { arrive(std::move(what)); },
-                                    [this](sharding::request what, hears_store then) {
+            [this](action what) { run_when_active(std::move(what)); },
+            [this] { return paused_until_; }}) {
+  participant_.subscribe_to_owners(shards_);
+  if (options.jobs.concurrency != 0)
+    jobs_.emplace(sim_world, rng_.fork(5), options.jobs, common.jobs,
+                  worker_jobs::host{options.process.name,
+                                    [this](action what) { run_when_active(std::move(what)); },
+                                    [this](sharding::request what, store_callback then) {
                                       submit(std::move(what), std::move(then));
                                     }});
 }
@@ -77,51 +78,52 @@ void worker::begin() {
   calls_.begin();
   if (jobs_)
     jobs_->begin();
-  work();
+  run_until_idle();
 }
 
 /// A process that stands still does it as soon as it goes on; one that has died never does.
-void worker::arrive(action what) {
-  if (!lives_)
+void worker::run_when_active(action task) {
+  if (!is_alive_)
     return;
-  if (stands_still())
-    return world_.time().at(still_until_, [this, what = std::move(what)] { arrive(what); });
-  what();
-  work();
+  if (is_paused())
+    return world_.time().at(paused_until_,
+                            [this, what = std::move(task)] { run_when_active(what); });
+  task();
+  run_until_idle();
 }
 
 // -- what its actors do ---------------------------------------------------------------------------------------------
 
-void worker::work() {
-  while (lives_ && work_once()) {
+void worker::run_until_idle() {
+  while (is_alive_ && run_once()) {
     // nop
   }
-  if (!lives_)
+  if (!is_alive_)
     return;
-  checks_.require_ended(number_, world_.now());
+  checks_.require_released_after_expiry(number_, world_.now());
   calls_.require_in_time();
-  const auto due_ms = std::min(sharing_.due_ms(),
+  const auto due_ms = std::min(participant_.due_ms(),
                                jobs_ ? jobs_->queue().due_ms() : sharding::never);
   require(due_ms > now_ms(), "a process that has nothing to do sleeps", name(), "wakes at ms",
           due_ms, "now", now_ms());
-  sleep();
+  schedule_wakeup();
 }
 
 /// Whether there was anything to do.
-bool worker::work_once() {
-  sharing_.set_has_queue_workers(jobs_ && !jobs_->queue().is_drained());
-  auto wanted = sharing_.take_effects(now_ms());
-  tell_user(wanted);
+bool worker::run_once() {
+  participant_.set_has_queue_workers(jobs_ && !jobs_->queue().is_drained());
+  auto wanted = participant_.take_effects(now_ms());
+  notify_user(wanted);
   for (auto& [id, what] : wanted.requests)
     submit(std::move(what), [this, id = id](sharding::store_response said) {
-      sharing_.on_reply(id, std::move(said), now_ms());
+      participant_.on_reply(id, std::move(said), now_ms());
     });
   for (const auto id : wanted.watches_to_cancel)
-    watching_.cancel(id);
+    watch_client_.cancel(id);
   for (auto& each : wanted.watches_to_open)
-    watching_.start(std::move(each), false, now_ms());
-  const bool has_called = calls_.work_once();
-  const bool has_worked = jobs_ && jobs_->work_once(sharing_.entry().lease(now_ms()));
+    watch_client_.start(std::move(each), false, now_ms());
+  const bool has_called = calls_.run_once();
+  const bool has_worked = jobs_ && jobs_->run_once(participant_.entry().lease(now_ms()));
   auto called = caller_.take_effects();
   for (const auto& each : called.requests)
     send(each);
@@ -129,16 +131,16 @@ bool worker::work_once() {
     if (const auto found = requests_.find(each.id); found != requests_.end()) {
       const auto then = std::move(found->second);
       requests_.erase(found);
-      then(answer_of_store(std::move(each.content)));
+      then(to_store_reply(std::move(each.content)));
     }
-  auto watched = watching_.take_effects();
+  auto watched = watch_client_.take_effects();
   for (const auto& [to, calls] : watched.calls)
     watch(to, calls);
-  for (auto& [id, news] : watched.notifications) {
-    const bool is_batch = std::holds_alternative<kv::watch_batch>(news);
-    sharing_.on_watch_event(id, std::move(news), now_ms());
+  for (auto& [id, update] : watched.notifications) {
+    const bool is_batch = std::holds_alternative<kv::watch_batch>(update);
+    participant_.on_watch_event(id, std::move(update), now_ms());
     if (is_batch)
-      watching_.acknowledge(id);
+      watch_client_.acknowledge(id);
   }
   return finish_retirement() || has_called || has_worked || !wanted.requests.empty()
          || !wanted.watches_to_open.empty() || !wanted.watches_to_cancel.empty()
@@ -147,144 +149,146 @@ bool worker::work_once() {
 }
 
 /// Until something is due.
-void worker::sleep() {
-  const auto due = std::min({sharing_.due_ms(), calls_.due_ms(),
+void worker::schedule_wakeup() {
+  const auto due = std::min({participant_.due_ms(), calls_.due_ms(),
                              jobs_ ? jobs_->queue().due_ms() : sharding::never,
                              caller_.next_due_ms().value_or(sharding::never),
-                             watching_.next_due_ms().value_or(sharding::never)});
-  if (due >= wakes_ms_)
+                             watch_client_.next_due_ms().value_or(sharding::never)});
+  if (due >= wakeup_ms_)
     return;
-  wakes_ms_ = due;
+  wakeup_ms_ = due;
   world_.time().at(std::max(world_.now(), due * 1'000), [this, due] {
-    if (due != wakes_ms_)
+    if (due != wakeup_ms_)
       return; // Something earlier was due in between.
-    arrive([this] {
-      wakes_ms_ = sharding::never;
+    run_when_active([this] {
+      wakeup_ms_ = sharding::never;
       calls_.tick();
       caller_.tick(now_ms());
-      watching_.tick(now_ms());
+      watch_client_.tick(now_ms());
     });
   });
 }
 
-void worker::submit(sharding::request what, hears_store then) {
+void worker::submit(sharding::request request, store_callback then) {
   const client_side::call_id call{++last_call_};
   requests_.emplace(call, std::move(then));
-  const auto at_most_ms = what.deadline_ms - std::min(what.deadline_ms, now_ms());
+  const auto at_most_ms = request.deadline_ms - std::min(request.deadline_ms, now_ms());
   std::visit(
     [&](auto&& content) {
       caller_.submit(call, std::forward<decltype(content)>(content), now_ms(), {at_most_ms});
     },
-    std::move(what.content));
+    std::move(request.content));
 }
 
 // -- its user -------------------------------------------------------------------------------------------------------
 
 /// In the order of `api::participant_actor`: what is lost ends before the validity of a new lease
 /// is known, under which others may begin.
-void worker::tell_user(const sharding::participant::effects& news) {
-  for (const auto& each : news.callbacks)
+void worker::notify_user(const sharding::participant::effects& effects) {
+  for (const auto& each : effects.callbacks)
     if (each.event.is_lost())
-      call(each);
-  calls_.set_valid_until(sharing_.entry().valid_until_ms());
-  for (const auto& each : news.callbacks)
+      start_user_callback(each);
+  calls_.set_valid_until(participant_.entry().valid_until_ms());
+  for (const auto& each : effects.callbacks)
     if (!each.event.is_lost())
-      call(each);
-  const auto* holders = sharing_.owners(shards_);
-  for (const auto& [set, moved] : news.owner_changes)
+      start_user_callback(each);
+  const auto* holders = participant_.owners(shards_);
+  for (const auto& [set, moved] : effects.owner_changes)
     for (const auto shard : moved)
       if (auto x = holders != nullptr ? holders->find(shard) : std::nullopt)
-        calls_.on_holder(shard, calls::owner_endpoint{x->process, x->address, x->token});
+        calls_.on_owner(shard, calls::owner_endpoint{x->process, x->address, x->token});
       else
-        calls_.on_holder(shard, std::nullopt);
-  for (const auto& [set, address] : news.departed)
+        calls_.on_owner(shard, std::nullopt);
+  for (const auto& [set, address] : effects.departed)
     calls_.stop_probing(address);
-  for (const auto& [set, status] : news.statuses)
+  for (const auto& [set, status] : effects.statuses)
     for (const auto shard : status.stuck_shards)
       calls_.lose(shard);
 }
 
-void worker::call(const sharding::participant::user_callback& what) {
-  const auto shard = what.event.number;
+void worker::start_user_callback(const sharding::participant::user_callback& callback) {
+  const auto shard = callback.event.number;
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
-                      what.event.is_start ? " begins" : " ends", " shard ", shard, " token ",
-                      what.event.token.value);
-  if (what.event.is_start) {
-    checks_.begins(number_, shard, what.event.token, world_.now());
-    calls_.prepare(shard, what.event.token);
-    return run_callback(what);
+                      callback.event.is_start ? " begins" : " ends", " shard ", shard, " token ",
+                      callback.event.token.value);
+  if (callback.event.is_start) {
+    checks_.on_acquire(number_, shard, callback.event.token, world_.now());
+    calls_.prepare(shard, callback.event.token);
+    return run_callback(callback);
   }
-  checks_.ends(number_, shard, world_.now());
-  calls_.end(shard, what.event.reason,
-             [this, what](bool is_graceful) { run_callback(what, is_graceful); });
+  checks_.on_release(number_, shard, world_.now());
+  calls_.drain(shard, callback.event.reason,
+               [this, callback](bool is_graceful) { run_callback(callback, is_graceful); });
 }
 
 /// The process hears a little later that it has returned, because it has threads.
-void worker::run_callback(const sharding::participant::user_callback& what, bool is_graceful) {
-  const bool fails = draw_.chance(how_.fail_percent) || !is_graceful;
-  const auto lasts_ms = draw_.chance(how_.hang_percent) ? 3 * how_.shards.callback_timeout_ms
-                                                        : draw_.below(how_.call_ms_max + 1);
-  const auto is_heard_after = draw_.chance(10) ? draw_.below(ms(2)) : 0;
-  const auto returned = [this, set = what.set, shard = what.event.number, fails] {
-    checks_.returned(number_, shard, fails, world_.now());
-    sharing_.on_callback_returned(set, shard, fails, now_ms());
+void worker::run_callback(const sharding::participant::user_callback& callback, bool is_graceful) {
+  const bool fails = rng_.chance(options_.fail_percent) || !is_graceful;
+  const auto lasts_ms = rng_.chance(options_.hang_percent)
+                          ? 3 * options_.shards.callback_timeout_ms
+                          : rng_.below(options_.callback_ms_max + 1);
+  const auto is_heard_after = rng_.chance(10) ? rng_.below(ms(2)) : 0;
+  const auto returned = [this, set = callback.set, shard = callback.event.number, fails] {
+    checks_.on_callback_returned(number_, shard, fails, world_.now());
+    participant_.on_callback_returned(set, shard, fails, now_ms());
   };
-  world_.time().after(ms(lasts_ms), [this, what = what.event, fails, is_heard_after, returned] {
-    arrive([this, what, fails, is_heard_after, returned] {
-      if (what.is_start && !fails)
-        calls_.has_begun(what.number, what.token);
-      if (is_heard_after == 0)
-        return returned();
-      world_.time().after(is_heard_after, [this, returned] { arrive(returned); });
+  world_.time().after(
+    ms(lasts_ms), [this, event = callback.event, fails, is_heard_after, returned] {
+      run_when_active([this, event, fails, is_heard_after, returned] {
+        if (event.is_start && !fails)
+          calls_.activate(event.number, event.token);
+        if (is_heard_after == 0)
+          return returned();
+        world_.time().after(is_heard_after, [this, returned] { run_when_active(returned); });
+      });
     });
-  });
 }
 
 // -- what befalls it ------------------------------------------------------------------------------------------------
 
-void worker::stand_still(micros lasts) {
+void worker::pause(micros duration) {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " stands still for us ",
-                      lasts);
-  still_until_ = std::max(still_until_, world_.now() + lasts);
+                      duration);
+  paused_until_ = std::max(paused_until_, world_.now() + duration);
 }
 
 void worker::kill() {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " ends");
-  lives_ = false;
-  checks_.died(number_);
-  calls_.die();
+  is_alive_ = false;
+  checks_.on_process_exit(number_);
+  calls_.on_process_exit();
   for (const auto& [address, x] : std::exchange(connections_, {}))
     world_.hang_up(x.id);
 }
 
 void worker::retire() {
-  arrive([this] {
+  run_when_active([this] {
     world_.lines().line(world_.now(), trace::nobody, "process", name(), " retires");
-    retires_ = true;
+    is_retiring_ = true;
     calls_.stop();
     if (jobs_)
       jobs_->queue().drain();
-    sharing_.shut_down(now_ms());
+    participant_.shut_down(now_ms());
   });
 }
 
 /// Whether it has taken another step.
 bool worker::finish_retirement() {
-  if (!retires_)
+  if (!is_retiring_)
     return false;
-  const auto* shards = sharing_.find(shards_);
+  const auto* shards = participant_.find(shards_);
   if (shards != nullptr && shards->is_drained() && calls_.is_idle()
       && (!jobs_ || jobs_->queue().is_drained())) {
-    sharing_.close(shards_, now_ms());
+    participant_.close(shards_, now_ms());
     return true;
   }
-  if (shards == nullptr && sharing_.entry().has_left())
+  if (shards == nullptr && participant_.entry().has_left())
     kill();
   return false;
 }
 
 void worker::compact(revision to) {
-  arrive([this, to] {
+  run_when_active([this, to] {
     caller_.submit(client_side::call_id{++last_call_}, kv::change{kv::compaction{to}}, now_ms());
   });
 }

@@ -29,132 +29,133 @@ struct worker_options {
   sharding::entry_options process;
   sharding::shard_options shards;
   // How the callbacks of its user behave:
-  std::uint64_t call_ms_max = 5;
+  std::uint64_t callback_ms_max = 5;
   std::uint64_t hang_percent = 0; ///< They take longer than they may.
   std::uint64_t fail_percent = 0;
-  calling_habits calls;
-  job_habits jobs;
+  call_profile calls;
+  job_profile jobs;
 };
 
 /// What all of them have in common.
-struct shared_work {
+struct worker_environment {
   shard_checks shards;
   call_checks calls;
-  call_lines lines;
+  call_connections network;
   job_checks jobs;
 };
 
 class worker {
 public:
-  worker(world& in, base::random draw, const worker_options& how, shared_work& common,
-         worker_number number);
+  worker(world& sim_world, base::random rng, const worker_options& options,
+         worker_environment& common, worker_number number);
 
   void begin();
 
   // -- what befalls it ----------------------------------------------------------------------------------------------
 
   /// What arrives waits, and its clock goes on.
-  void stand_still(micros lasts);
+  void pause(micros duration);
   /// Pauses when the next call arrives, so that the call is the first event after the pause.
-  void stand_still_at_next_call(micros lasts) {
-    calls_.before_next_request([this, lasts] { stand_still(lasts); });
+  void pause_at_next_call(micros duration) {
+    calls_.before_next_request([this, duration] { pause(duration); });
   }
   /// It reaches none of these nodes, and hears nothing of them.
-  void cut_off(std::uint64_t nodes, micros lasts);
+  void partition_from_nodes(std::uint64_t nodes, micros duration);
   /// Its connections to other processes break, and it makes none for so long.
-  void cut_off_from_others(micros lasts);
+  void partition_from_workers(micros duration);
   void kill();
   /// It gives back what it has, and leaves.
   void retire();
   /// History is gone that somebody may need.
   void compact(revision to);
   /// From now on its callbacks neither hang nor fail, and it reaches all nodes.
-  void calm_down() {
-    how_.hang_percent = how_.fail_percent = 0;
-    cut_until_.clear();
-    calls_.calm_down();
+  void quiesce() {
+    options_.hang_percent = options_.fail_percent = 0;
+    partitioned_until_.clear();
+    calls_.quiesce();
     if (jobs_)
-      jobs_->calm_down();
+      jobs_->quiesce();
   }
 
   // -- how it stands ------------------------------------------------------------------------------------------------
 
   const std::string& name() const noexcept {
-    return how_.process.name;
+    return options_.process.name;
   }
   worker_number number() const noexcept {
     return number_;
   }
   std::uint32_t weight() const noexcept {
-    return how_.shards.weight;
+    return options_.shards.weight;
   }
-  bool lives() const noexcept {
-    return lives_;
+  bool is_alive() const noexcept {
+    return is_alive_;
   }
-  bool stands_still() const noexcept {
-    return world_.now() < still_until_;
+  bool is_paused() const noexcept {
+    return world_.now() < paused_until_;
   }
   /// Null: the process has no queue.
   worker_jobs* jobs() noexcept {
     return jobs_ ? &*jobs_ : nullptr;
   }
-  bool retires() const noexcept {
-    return retires_;
+  bool is_retiring() const noexcept {
+    return is_retiring_;
   }
 
 private:
   using action = std::function<void()>;
-  using hears = std::function<void(client_side::reply_content)>;
-  using hears_store = std::function<void(sharding::store_response)>;
+  using reply_callback = std::function<void(client_side::reply_content)>;
+  using store_callback = std::function<void(sharding::store_response)>;
   struct connection {
     kv::watcher_id id{};
     std::uint64_t number = 0; ///< Of all that it has made.
     bool is_broken = false;   ///< The process hears of that soon.
   };
 
-  void arrive(action what);
-  void work();
-  bool work_once();
-  void sleep();
-  void submit(sharding::request what, hears_store then);
-  void tell_user(const sharding::participant::effects& news);
-  void call(const sharding::participant::user_callback& what);
-  void run_callback(const sharding::participant::user_callback& what, bool is_graceful = true);
+  void run_when_active(action task);
+  void run_until_idle();
+  bool run_once();
+  void schedule_wakeup();
+  void submit(sharding::request request, store_callback then);
+  void notify_user(const sharding::participant::effects& effects);
+  void start_user_callback(const sharding::participant::user_callback& callback);
+  void run_callback(const sharding::participant::user_callback& callback, bool is_graceful = true);
   bool finish_retirement();
 
   // -- connections (worker_links.cpp) ---------------------------------------------------------------------------------
-  std::uint64_t connect(const std::string& to);
-  void lose(const std::string& address, std::uint64_t connection);
-  void hang_up(const std::string& address);
-  void send(const client_side::outgoing_request& what);
-  void deliver(const client_side::outgoing_request& what, const hears& then);
-  void ask(std::size_t node, const client_side::request_content& what, const hears& then);
-  void watch(const std::string& at, const kv::watch_calls& calls);
+  std::uint64_t connect(const std::string& address);
+  void on_disconnected(const std::string& address, std::uint64_t connection);
+  void break_connection(const std::string& address);
+  void send(const client_side::outgoing_request& request);
+  void deliver(const client_side::outgoing_request& request, const reply_callback& then);
+  void send_to_node(std::size_t node, const client_side::request_content& request,
+                    const reply_callback& then);
+  void watch(const std::string& address, const kv::watch_calls& calls);
 
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
 
   world& world_;
-  base::random draw_;
-  worker_options how_;
+  base::random rng_;
+  worker_options options_;
   shard_checks& checks_;
   worker_number number_;
   client_side::caller caller_;
-  client_side::watch_client watching_;
-  sharding::participant sharing_;
+  client_side::watch_client watch_client_;
+  sharding::participant participant_;
   sharding::set_id shards_;
   worker_calls calls_;
   std::optional<worker_jobs> jobs_; ///< None: the shards have no queue.
-  std::map<client_side::call_id, hears_store> requests_;
+  std::map<client_side::call_id, store_callback> requests_;
   std::uint64_t last_call_ = 0;
   std::map<std::string, connection> connections_; ///< By address.
   std::uint64_t last_connection_ = 0;
-  std::map<std::size_t, micros> cut_until_; ///< By node.
-  micros still_until_ = 0;
-  std::uint64_t wakes_ms_ = sharding::never;
-  bool lives_ = true;
-  bool retires_ = false;
+  std::map<std::size_t, micros> partitioned_until_; ///< By node.
+  micros paused_until_ = 0;
+  std::uint64_t wakeup_ms_ = sharding::never;
+  bool is_alive_ = true;
+  bool is_retiring_ = false;
 };
 
 } // namespace quorate::sim

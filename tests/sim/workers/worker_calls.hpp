@@ -20,58 +20,58 @@
 
 namespace quorate::sim {
 
-struct calling_habits {
+struct call_profile {
   std::uint64_t pause_ms_max = 100; ///< Between two calls of a user.
   std::uint64_t deadline_ms_max = 2'000;
   std::uint64_t handler_ms_max = 20;
   std::uint64_t long_percent = 0; ///< Handlers that take up to `long_ms_max`.
   std::uint64_t long_ms_max = 0;
-  std::uint64_t asks_percent = 0; ///< Handlers that ask for another key.
-  std::uint64_t lets_next_percent = 0;
+  std::uint64_t nested_call_percent = 0; ///< Handlers that ask for another key.
+  std::uint64_t release_key_early_percent = 0;
   /// A shard that moves waits longer for its handlers than these wait for their own calls.
-  bool outwaits_inner_calls = false;
-  std::uint64_t silent_percent = 0; ///< Handlers that return without a reply.
-  std::uint64_t burst_max = 1;      ///< Calls that a user makes for one key at a time.
+  bool handoff_awaits_nested_calls = false;
+  std::uint64_t no_reply_percent = 0; ///< Handlers that return without a reply.
+  std::uint64_t burst_max = 1;        ///< Calls that a user makes for one key at a time.
   std::size_t mailbox_max = limits::calls_in_flight_max;
-  std::optional<entity_habits> entities; ///< None: plain handlers take the calls.
+  std::optional<entity_profile> entities; ///< None: plain handlers take the calls.
 };
 
-class worker_calls final : public call_party {
+class worker_calls final : public call_peer {
 public:
   struct owner {
     std::string process;
     worker_number number = 0;
     std::string shards; ///< The name of the set.
     sharding::shard_layout layout;
-    std::uint64_t patience_ms = 0;
+    std::uint64_t callback_timeout_ms = 0;
     std::uint64_t lease_ms = 0;
     std::function<void(const calls::reachability&)> report;
-    std::function<void(std::function<void()>)> arrive;
-    std::function<micros()> still_until; ///< When the process went on last.
+    std::function<void(std::function<void()>)> run_when_active;
+    std::function<micros()> paused_until; ///< When the process went on last.
   };
 
-  worker_calls(world& in, base::random draw, const calling_habits& how, call_checks& checks,
-               call_lines& lines, owner by);
+  worker_calls(world& sim_world, base::random rng, const call_profile& profile, call_checks& checks,
+               call_connections& lines, owner host);
 
   /// Its users begin to call.
   void begin();
-  void calm_down();
+  void quiesce();
   /// Runs `fault` once, after the next call has arrived and before the process handles the call.
   void before_next_request(std::function<void()> fault) {
     before_next_request_ = std::move(fault);
   }
   /// Its users make no more calls.
   void stop() noexcept {
-    stops_ = true;
+    stopped_ = true;
   }
   /// Whether nothing that it has asked is under way.
   bool is_idle() const noexcept {
-    return made_.empty();
+    return outgoing_.empty();
   }
   /// The process has ended.
-  void die();
-  void cut_off(micros lasts) {
-    lines_.cut_off(*this, lasts);
+  void on_process_exit();
+  void isolate(micros duration) {
+    connections_.isolate(*this, duration);
   }
 
   // -- shards of the process ----------------------------------------------------------------------------------------
@@ -79,11 +79,11 @@ public:
   void prepare(std::uint32_t shard, revision token) {
     calls_.inbound().prepare(shard, token);
   }
-  void has_begun(std::uint32_t shard, revision token) {
+  void activate(std::uint32_t shard, revision token) {
     calls_.inbound().begin(shard, token);
   }
   /// `then`: once no call of it runs any more.
-  void end(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
+  void drain(std::uint32_t shard, stop_reason reason, std::function<void(bool)> then);
   void lose(std::uint32_t shard) {
     calls_.inbound().lose(shard);
   }
@@ -93,14 +93,14 @@ public:
   void set_valid_until(std::uint64_t ms) {
     calls_.inbound().set_valid_until(ms);
   }
-  void on_holder(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
+  void on_owner(std::uint32_t shard, std::optional<calls::owner_endpoint> has) {
     calls_.set_owner(shard, std::move(has), now_ms());
   }
 
   // -- time ---------------------------------------------------------------------------------------------------------
 
   /// Whether there was anything to do.
-  bool work_once();
+  bool run_once();
   void tick() {
     calls_.tick(now_ms());
   }
@@ -112,30 +112,30 @@ public:
 
   // -- connections --------------------------------------------------------------------------------------------------
 
-  void arrive(std::function<void()> what) override {
-    by_.arrive(std::move(what));
+  void run_when_active(std::function<void()> task) override {
+    host_.run_when_active(std::move(task));
   }
   void on_open(const std::string& address) override {
     calls_.outbound().on_open(address, now_ms());
   }
-  void on_closed(const std::string& address, const error& why) override {
-    calls_.outbound().on_closed(address, why, now_ms());
+  void on_closed(const std::string& address, const error& reason) override {
+    calls_.outbound().on_closed(address, reason, now_ms());
   }
   void on_reply(wire::call<calls::reply> x) override {
     calls_.outbound().on_reply(x.id, std::move(x.content), now_ms());
   }
   void on_refused(wire::call_refused x) override;
-  void on_request(calls::caller_id by, wire::call<calls::request> x) override;
-  void on_caller_gone(calls::caller_id by) override {
-    calls_.inbound().on_disconnect(by);
+  void on_request(calls::caller_id sender, wire::call<calls::request> request) override;
+  void on_caller_disconnected(calls::caller_id sender) override {
+    calls_.inbound().on_disconnect(sender);
   }
 
 private:
   /// What a call's maker does when it has ended.
-  using then_go_on = std::function<void()>;
-  struct made {
+  using continuation = std::function<void()>;
+  struct outgoing_call {
     call_number number = 0;
-    then_go_on then;
+    continuation then;
     std::optional<calls::origin> from; ///< The shard whose handler made the call.
     std::uint32_t shard = 0;           ///< The shard that is called.
   };
@@ -145,31 +145,31 @@ private:
     std::function<void(bool)> then;
   };
 
-  void call_again();
-  void call(std::uint64_t key, std::optional<calls::origin> from, then_go_on then);
-  void finish(const calls::outbound_calls::completed_call& x);
+  void schedule_next_call();
+  void call(std::uint64_t key, std::optional<calls::origin> from, continuation then);
+  void finish(const calls::outbound_calls::completed_call& completed);
   void on_drained(calls::drained_shard shard);
   bool start_handlers();
-  void handle(const calls::started_call& x);
-  void answer(calls::run_id which, call_number number);
+  void handle(const calls::started_call& started);
+  void send_reply(calls::run_id run, call_number number);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
 
   world& world_;
-  base::random draw_;
-  calling_habits how_;
+  base::random rng_;
+  call_profile profile_;
   call_checks& checks_;
-  call_lines& lines_;
-  owner by_;
+  call_connections& connections_;
+  owner host_;
   std::function<void()> before_next_request_;
   calls::shard_calls calls_;
-  std::map<wire::call_id, made> made_;
-  std::map<std::uint32_t, hand_off> ending_; ///< Shards that wait for their calls.
+  std::map<wire::call_id, outgoing_call> outgoing_;
+  std::map<std::uint32_t, hand_off> draining_; ///< Shards that wait for their calls.
   std::optional<worker_entities> entities_;
   std::map<calls::run_id, call_number> unanswered_; ///< Until the cluster heals.
-  bool stops_ = false;
-  bool calm_ = false;
+  bool stopped_ = false;
+  bool quiescing_ = false;
 };
 
 } // namespace quorate::sim

@@ -11,27 +11,27 @@ namespace quorate::sim {
 
 namespace entity_commands = sharding::entity_commands;
 
-worker_entities::worker_entities(world& in, base::random draw, const entity_habits& habits,
+worker_entities::worker_entities(world& in, base::random rng, const entity_profile& profile,
                                  call_checks& checks, calls::inbound_calls& inbound, process host)
   : world_(in),
-    draw_(draw),
-    habits_(habits),
+    rng_(rng),
+    profile_(profile),
     checks_(checks),
     inbound_(inbound),
     host_(std::move(host)),
-    table_(habits.table) {
+    table_(profile.table) {
   // nop
 }
 
-void worker_entities::calm_down() {
-  habits_.slow_percent = habits_.silent_percent = habits_.throw_percent = 0;
+void worker_entities::quiesce() {
+  profile_.slow_percent = profile_.unresponsive_percent = profile_.throw_percent = 0;
   for (const auto& [id, each] : actors_)
-    later(each, 0, [this](actor& self) { drop_promises(self); });
+    run_later(each, 0, [this](actor& self) { drop_promises(self); });
 }
 
 // -- the host -------------------------------------------------------------------------------------
 
-bool worker_entities::work_once() {
+bool worker_entities::run_once() {
   if (input_
       || !(has_events_ || now_ms() >= table_.due_ms()
            || inbound_.has_entity_input(table_.awaits_replies())))
@@ -39,7 +39,7 @@ bool worker_entities::work_once() {
   input_ = inbound_.take_entity_input(now_ms());
   for (const auto& call : input_->started)
     checks_.require_may_start(call, world_.now());
-  world_.time().after(draw_.below(ms(1)), [this] { host_.arrive([this] { step(); }); });
+  world_.time().after(rng_.below(ms(1)), [this] { host_.run_when_active([this] { step(); }); });
   return true;
 }
 
@@ -65,7 +65,7 @@ void worker_entities::perform(sharding::activation_id id, entity_commands::any c
     target.is_killed = true;
   else
     target.mailbox.push_back(std::move(command));
-  later(target, draw_.below(ms(1)), [this](actor& self) { run(self); });
+  run_later(target, rng_.below(ms(1)), [this](actor& self) { run(self); });
 }
 
 void worker_entities::spawn(sharding::activation_id id, const entity_commands::spawn& identity) {
@@ -79,16 +79,16 @@ void worker_entities::spawn(sharding::activation_id id, const entity_commands::s
             "a key has one actor per fencing token", "key", identity.key);
     live += other.is_abandoned ? 0 : 1;
   }
-  require(live <= habits_.table.actors_max, "a process has at most actors_max entities", "live",
+  require(live <= profile_.table.actors_max, "a process has at most actors_max entities", "live",
           live);
   world_.situations().hit(situation::entity_activated);
-  later(actors_.emplace(id, actor{id, identity}).first->second, draw_.below(ms(2)),
-        [this](actor& self) {
-          if (draw_.chance(habits_.throw_percent))
-            return terminate(self);
-          self.is_busy = false;
-          run(self);
-        });
+  run_later(actors_.emplace(id, actor{id, identity}).first->second, rng_.below(ms(2)),
+            [this](actor& self) {
+              if (rng_.chance(profile_.throw_percent))
+                return terminate(self);
+              self.is_busy = false;
+              run(self);
+            });
 }
 
 void worker_entities::require_stopped(std::uint32_t shard) const {
@@ -99,19 +99,19 @@ void worker_entities::require_stopped(std::uint32_t shard) const {
 
 // -- the actors -----------------------------------------------------------------------------------
 
-void worker_entities::later(const actor& self, micros delay, std::function<void(actor&)> next) {
+void worker_entities::run_later(const actor& self, micros delay, std::function<void(actor&)> next) {
   world_.time().after(delay, [this, id = self.id, next = std::move(next)] {
-    host_.arrive([this, id, next] {
+    host_.run_when_active([this, id, next] {
       if (const auto found = actors_.find(id); found != actors_.end())
         next(found->second);
     });
   });
 }
 
-micros worker_entities::draw_duration() {
-  return draw_.below(ms(draw_.chance(habits_.slow_percent)
-                          ? 2 * habits_.table.passivation_timeout_ms
-                          : habits_.handler_ms_max));
+micros worker_entities::random_duration() {
+  return rng_.below(ms(rng_.chance(profile_.slow_percent)
+                         ? 2 * profile_.table.passivation_timeout_ms
+                         : profile_.handler_ms_max));
 }
 
 void worker_entities::run(actor& self) {
@@ -133,26 +133,26 @@ void worker_entities::handle(actor& self, const entity_commands::deliver& messag
   const auto number = sharding::read_number(message.message.view()).value_or(0);
   world_.lines().line(world_.now(), trace::nobody, "call", number, " reaches entity ",
                       self.identity.key, " in life ", host_.number);
-  checks_.reaches_entity(number, host_.number, self.identity.shard, self.identity.token,
-                         world_.now());
+  checks_.on_entity_delivery(number, host_.number, self.identity.shard, self.identity.token,
+                             world_.now());
   self.is_busy = true;
   self.promises.insert(message.call);
   const auto reply = [this, number, message](actor& replier) {
     if (replier.promises.erase(message.call) == 0)
       return;
-    checks_.answers(number, world_.now());
+    checks_.on_handler_replied(number, world_.now());
     inbound_.handled(message.call, {message.message}, now_ms());
   };
-  later(self, draw_duration(), [this, number, reply](actor& handler) {
-    checks_.handler_returns(number);
-    if (draw_.chance(habits_.throw_percent))
+  run_later(self, random_duration(), [this, number, reply](actor& handler) {
+    checks_.on_handler_returned(number);
+    if (rng_.chance(profile_.throw_percent))
       return terminate(handler);
-    if (!draw_.chance(habits_.silent_percent))
+    if (!rng_.chance(profile_.unresponsive_percent))
       reply(handler);
-    else if (draw_.chance(50))
-      later(handler, draw_.below(seconds(1)), reply);
-    if (draw_.chance(habits_.quit_percent)) {
-      if (draw_.chance(70))
+    else if (rng_.chance(50))
+      run_later(handler, rng_.below(seconds(1)), reply);
+    if (rng_.chance(profile_.quit_percent)) {
+      if (rng_.chance(70))
         return terminate(handler);
       table_.request_passivation(handler.id, now_ms());
       has_events_ = true;
@@ -163,9 +163,9 @@ void worker_entities::handle(actor& self, const entity_commands::deliver& messag
 }
 
 void worker_entities::handle_exit(actor& self) {
-  self.is_busy = !draw_.chance(habits_.silent_percent);
+  self.is_busy = !rng_.chance(profile_.unresponsive_percent);
   if (self.is_busy)
-    later(self, draw_duration(), [this](actor& stopping) { terminate(stopping); });
+    run_later(self, random_duration(), [this](actor& stopping) { terminate(stopping); });
 }
 
 void worker_entities::drop_promises(actor& self) {
@@ -177,7 +177,7 @@ void worker_entities::drop_promises(actor& self) {
 void worker_entities::terminate(actor& self) {
   self.is_busy = self.has_terminated = true;
   drop_promises(self);
-  later(self, draw_.below(ms(5)), [this](actor& terminated) {
+  run_later(self, rng_.below(ms(5)), [this](actor& terminated) {
     std::vector<calls::run_id> unhandled;
     for (const auto& each : terminated.mailbox)
       if (const auto* message = std::get_if<entity_commands::deliver>(&each))

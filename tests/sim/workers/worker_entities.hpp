@@ -20,15 +20,15 @@
 
 namespace quorate::sim {
 
-struct entity_habits {
+struct entity_profile {
   sharding::entity_options table;
   std::uint64_t handler_ms_max = 20;
   std::uint64_t quit_percent = 0; ///< The handler replies, and quits or passivates.
   // Faults, which stop when the cluster heals:
   std::uint64_t slow_percent = 0; ///< A handler or exit handler blocks for up to twice the timeout.
-  std::uint64_t silent_percent = 0; ///< A handler defers its reply, or an exit handler doesn't
-                                    ///< quit.
-  std::uint64_t throw_percent = 0;  ///< A handler, or the actor's initialization, throws.
+  std::uint64_t unresponsive_percent = 0; ///< A handler defers its reply, or an exit handler
+                                          ///< doesn't quit.
+  std::uint64_t throw_percent = 0; ///< A handler, or the actor's initialization, throws.
 };
 
 class worker_entities {
@@ -36,18 +36,18 @@ public:
   using action = std::function<void()>;
   struct process {
     worker_number number = 0;
-    std::function<void(action)> arrive;
+    std::function<void(action)> run_when_active;
   };
 
-  worker_entities(world& in, base::random draw, const entity_habits& habits, call_checks& checks,
+  worker_entities(world& in, base::random rng, const entity_profile& profile, call_checks& checks,
                   calls::inbound_calls& inbound, process host);
 
   /// Schedules a step if one is needed. Returns whether it has taken input.
-  bool work_once();
+  bool run_once();
   std::uint64_t due_ms() const {
     return input_ ? sharding::never : table_.due_ms();
   }
-  void calm_down();
+  void quiesce();
   /// The process is about to release the shard.
   void require_stopped(std::uint32_t shard) const;
 
@@ -71,16 +71,16 @@ private:
   void handle_exit(actor& self);
   void terminate(actor& self);
   void drop_promises(actor& self);
-  micros draw_duration();
+  micros random_duration();
   /// Continues the actor after a delay, unless it no longer exists.
-  void later(const actor& self, micros delay, std::function<void(actor&)> next);
+  void run_later(const actor& self, micros delay, std::function<void(actor&)> next);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
 
   world& world_;
-  base::random draw_;
-  entity_habits habits_;
+  base::random rng_;
+  entity_profile profile_;
   call_checks& checks_;
   calls::inbound_calls& inbound_;
   process host_;

@@ -15,13 +15,13 @@ namespace {
 constexpr std::string_view refused_result = "unacceptable";
 constexpr std::uint64_t blocking_job_ms = 10'000;
 
-queues::worker_options queue_options(const job_habits& habits, const worker_jobs::host& of) {
+queues::worker_options queue_options(const job_profile& profile, const worker_jobs::host& owner) {
   queues::worker_options out;
   out.queue = queue_name;
-  out.process = of.name;
-  out.concurrency = habits.concurrency;
-  out.policy = {1'000, habits.crashes_max, 50, 400, 2'000};
-  out.timeout_ms = habits.timeout_ms;
+  out.process = owner.name;
+  out.concurrency = profile.concurrency;
+  out.policy = {1'000, profile.crashes_max, 50, 400, 2'000};
+  out.timeout_ms = profile.timeout_ms;
   out.wait_ms = 450;
   out.done_retention_ms = 2'000; // A run ends when all leases have expired.
   return out;
@@ -33,15 +33,15 @@ const kv::poll_request* poll_in(const sharding::request& request) {
 
 } // namespace
 
-worker_jobs::worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks,
-                         host of)
+worker_jobs::worker_jobs(world& in, base::random rng, const job_profile& profile,
+                         job_checks& checks, host owner)
   : world_(in),
-    draw_(draw),
-    habits_(habits),
+    rng_(rng),
+    profile_(profile),
     checks_(checks),
-    host_(std::move(of)),
-    queue_(queue_options(habits_, host_), draw_.fork(1)),
-    first_wall_ms_(first_wall_ms + draw_.below(wall_skew_ms_max)) {
+    host_(std::move(owner)),
+    queue_(queue_options(profile_, host_), rng_.fork(1)),
+    first_wall_ms_(first_wall_ms + rng_.below(wall_skew_ms_max)) {
   // nop
 }
 
@@ -52,14 +52,14 @@ void worker_jobs::begin() {
 }
 
 void worker_jobs::add_later() {
-  world_.time().after(ms(draw_.between(1, habits_.pause_ms_max)), [this] {
-    host_.arrive([this] {
-      keep_schedule();
-      if (!is_calm_) {
-        const bool is_large = habits_.has_large_values && large_jobs_left_ > 0 && draw_.chance(20);
+  world_.time().after(ms(rng_.between(1, profile_.pause_ms_max)), [this] {
+    host_.run_when_active([this] {
+      maintain_schedule();
+      if (!quiescing_) {
+        const bool is_large = profile_.has_large_values && large_jobs_left_ > 0 && rng_.chance(20);
         large_jobs_left_ -= is_large ? 1 : 0;
         add_job(is_large ? "large" : "job");
-        for (auto left = draw_.chance(10) ? std::exchange(habits_.burst, 0) : 0; left > 0; --left)
+        for (auto left = rng_.chance(10) ? std::exchange(profile_.burst, 0) : 0; left > 0; --left)
           add_job("job");
       }
       add_later();
@@ -69,30 +69,30 @@ void worker_jobs::add_later() {
 
 void worker_jobs::add_job(const std::string& kind) {
   auto name = checks_.next_name(kind);
-  if (habits_.has_longest_names && draw_.chance(10))
+  if (profile_.has_longest_names && rng_.chance(10))
     name.resize(limits::name_bytes_max, '/'); // A slash is escaped as three bytes.
   const auto value = job_checks::value_of(name);
-  queues::job_record record{static_cast<std::int32_t>(draw_.below(3)), 0, 0, value};
-  if (draw_.chance(10))
-    record.due_ms = first_wall_ms_ + now_ms() + draw_.below(2'000);
+  queues::job_record record{static_cast<std::int32_t>(rng_.below(3)), 0, 0, value};
+  if (rng_.chance(10))
+    record.due_ms = first_wall_ms_ + now_ms() + rng_.below(2'000);
   write(queues::add_job(keys_, name, record, kind == "blocking" ? 2 * blocking_job_ms : 0));
 }
 
 void worker_jobs::add_blocking_job() {
-  host_.arrive([this] { add_job("blocking"); });
-  world_.time().after(seconds(2), [this] { host_.arrive([this] { add_job("job"); }); });
+  host_.run_when_active([this] { add_job("blocking"); });
+  world_.time().after(seconds(2), [this] { host_.run_when_active([this] { add_job("job"); }); });
 }
 
 /// The schedule exists while there are faults, and is removed afterwards.
-void worker_jobs::keep_schedule() {
+void worker_jobs::maintain_schedule() {
   const auto key = keys_.schedule(schedule_name);
   const bool exists = world_.log().store().now().count(key) != 0;
   const auto value = job_checks::value_of(schedule_name);
   const queues::schedule_record record{
     first_wall_ms_ + now_ms() + 500, "every 1s", true, false, 0, value};
-  if (!exists && !is_calm_)
+  if (!exists && !quiescing_)
     write({{queues::unchanged(key, {})}, {queues::put(key, to_text(record))}, {}});
-  if (exists && is_calm_)
+  if (exists && quiescing_)
     write({{}, {queues::erase(key)}, {}});
 }
 
@@ -103,7 +103,7 @@ void worker_jobs::write(kv::txn_block block) {
 
 // -- running jobs ---------------------------------------------------------------------------------
 
-bool worker_jobs::work_once(lease_id lease) {
+bool worker_jobs::run_once(lease_id lease) {
   queue_.set_lease(lease);
   auto effects = queue_.take_effects(now_ms(), first_wall_ms_ + now_ms());
   for (auto& [id, request] : effects.requests)
@@ -123,28 +123,28 @@ void worker_jobs::send(queues::queue_worker::request_id id, sharding::request re
     require(refused_.insert(base::encode(poll->results)).second,
             "no permanently refused request is repeated", host_.name);
     return world_.time().after(ms(1), [this, id] {
-      host_.arrive(
+      host_.run_when_active(
         [this, id] { queue_.on_store_reply(id, make_error(errc::value_too_large), now_ms()); });
     });
   }
   host_.submit(std::move(request), [this, id](sharding::store_response answer) {
     require(answer || !queues::is_invalid_request(answer.error().code),
             "a worker's requests stay within the limits", host_.name);
-    if (draw_.chance(habits_.unknown_percent))
+    if (rng_.chance(profile_.lost_reply_percent))
       answer = make_error(errc::outcome_unknown);
     queue_.on_store_reply(id, std::move(answer), now_ms());
   });
 }
 
-result<std::string> worker_jobs::draw_outcome(revision token) {
-  if (draw_.chance(habits_.fail_percent))
-    return make_error(draw_.chance(10) ? errc::job_rejected : errc::invalid_argument);
+result<std::string> worker_jobs::random_outcome(revision token) {
+  if (rng_.chance(profile_.fail_percent))
+    return make_error(rng_.chance(10) ? errc::job_rejected : errc::invalid_argument);
   auto out = std::to_string(token.value) + ' ';
-  if (draw_.chance(habits_.refused_percent))
+  if (rng_.chance(profile_.refused_percent))
     out += refused_result;
-  if (habits_.has_large_values && large_results_left_ > 0 && draw_.chance(20)) {
+  if (profile_.has_large_values && large_results_left_ > 0 && rng_.chance(20)) {
     --large_results_left_;
-    out.resize(limits::job_bytes_max + draw_.below(2), 'r');
+    out.resize(limits::job_bytes_max + rng_.below(2), 'r');
   }
   return out;
 }
@@ -153,14 +153,14 @@ void worker_jobs::run(const queues::queue_worker::started_job& started) {
   const auto& claim = started.job.claim;
   world_.lines().line(world_.now(), trace::nobody, "process", host_.name, " starts ", claim.name,
                       " token ", claim.token.value);
-  checks_.started(host_.name, started.job);
+  checks_.on_job_started(host_.name, started.job);
   const bool blocks = claim.name.rfind("blocking", 0) == 0 && started.job.failed_attempts == 0;
   const auto lasts_ms = blocks
                           ? blocking_job_ms
-                          : draw_.below(
-                            draw_.chance(habits_.long_percent) ? 4'000 : habits_.work_ms_max + 1);
-  world_.time().after(ms(lasts_ms), [this, id = started.id, outcome = draw_outcome(claim.token)] {
-    host_.arrive([this, id, outcome] { queue_.on_handler_returned(id, outcome); });
+                          : rng_.below(
+                            rng_.chance(profile_.long_percent) ? 4'000 : profile_.work_ms_max + 1);
+  world_.time().after(ms(lasts_ms), [this, id = started.id, outcome = random_outcome(claim.token)] {
+    host_.run_when_active([this, id, outcome] { queue_.on_handler_returned(id, outcome); });
   });
 }
 

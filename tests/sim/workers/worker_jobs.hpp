@@ -18,7 +18,7 @@
 
 namespace quorate::sim {
 
-struct job_habits {
+struct job_profile {
   std::size_t concurrency = 0;    ///< Zero: there is no queue.
   std::uint64_t pause_ms_max = 0; ///< Between the jobs that a process adds.
   std::uint64_t work_ms_max = 0;
@@ -26,9 +26,9 @@ struct job_habits {
   std::uint32_t crashes_max = 1'000;
   std::uint64_t long_percent = 0; ///< Jobs that may outlast a lease.
   std::uint64_t fail_percent = 0;
-  std::uint64_t unknown_percent = 0; ///< Answers that are lost permanently.
-  std::uint64_t refused_percent = 0; ///< Results that the cluster refuses permanently.
-  std::size_t burst = 0;             ///< Jobs that each process adds at once, one time.
+  std::uint64_t lost_reply_percent = 0; ///< Answers that are lost permanently.
+  std::uint64_t refused_percent = 0;    ///< Results that the cluster refuses permanently.
+  std::size_t burst = 0;                ///< Jobs that each process adds at once, one time.
   bool has_longest_names = false;
   /// Some values and results are at their limit, and some results above it.
   bool has_large_values = false;
@@ -40,17 +40,18 @@ public:
   struct host {
     std::string name;
     /// Runs the action when the process isn't paused, and never if the process has died.
-    std::function<void(std::function<void()>)> arrive;
+    std::function<void(std::function<void()>)> run_when_active;
     std::function<void(sharding::request, std::function<void(sharding::store_response)>)> submit;
   };
 
-  worker_jobs(world& in, base::random draw, const job_habits& habits, job_checks& checks, host of);
+  worker_jobs(world& in, base::random rng, const job_profile& profile, job_checks& checks,
+              host owner);
 
   void begin();
   /// Adds no more jobs, and removes the schedule.
-  void calm_down() noexcept {
-    is_calm_ = true;
-    habits_.long_percent = habits_.unknown_percent = 0;
+  void quiesce() noexcept {
+    quiescing_ = true;
+    profile_.long_percent = profile_.lost_reply_percent = 0;
   }
   /// Adds a job that occupies its worker for a long time, and soon after it a short job.
   void add_blocking_job();
@@ -59,31 +60,31 @@ public:
     return queue_;
   }
   /// Returns whether a request was sent.
-  bool work_once(lease_id lease);
+  bool run_once(lease_id lease);
   /// For a healed cluster.
   void require_not_idle();
 
 private:
   void add_later();
   void add_job(const std::string& kind);
-  void keep_schedule();
+  void maintain_schedule();
   void write(kv::txn_block block);
   void send(queues::queue_worker::request_id id, sharding::request request);
   void run(const queues::queue_worker::started_job& started);
-  result<std::string> draw_outcome(revision token);
+  result<std::string> random_outcome(revision token);
   std::uint64_t now_ms() const {
     return world_.now() / 1'000;
   }
 
   world& world_;
-  base::random draw_;
-  job_habits habits_;
+  base::random rng_;
+  job_profile profile_;
   job_checks& checks_;
   host host_;
   const queues::queue_keys keys_{queue_name};
   queues::queue_worker queue_;
   std::uint64_t first_wall_ms_;
-  bool is_calm_ = false;
+  bool quiescing_ = false;
   std::size_t large_jobs_left_ = 1;
   std::size_t large_results_left_ = 2;
   std::set<std::string> refused_; ///< The encoded results of permanently refused polls.

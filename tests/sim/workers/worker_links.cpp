@@ -8,128 +8,134 @@
 namespace quorate::sim {
 
 /// The number of the present connection; zero: nobody is there.
-std::uint64_t worker::connect(const std::string& to) {
-  if (const auto known = connections_.find(to); known != connections_.end())
+std::uint64_t worker::connect(const std::string& address) {
+  if (const auto known = connections_.find(address); known != connections_.end())
     return known->second.number;
-  const auto node = world_.index_of(to);
-  if (node >= world_.size() || world_.now() < cut_until_[node])
+  const auto node = world_.index_of(address);
+  if (node >= world_.size() || world_.now() < partitioned_until_[node])
     return 0;
-  const auto mine = ++last_connection_;
+  const auto number = ++last_connection_;
   const auto made = world_.connect(
-    node, draw_.fork(draw_.next()),
-    [this, to](const kv::watch_notification& said) {
-      arrive([this, to, said] { watching_.received(to, said, now_ms()); });
+    node, rng_.fork(rng_.next()),
+    [this, address](const kv::watch_notification& reply) {
+      run_when_active([this, address, reply] { watch_client_.received(address, reply, now_ms()); });
     },
-    [this, to, mine] { arrive([this, to, mine] { lose(to, mine); }); });
+    [this, address, number] {
+      run_when_active([this, address, number] { on_disconnected(address, number); });
+    });
   if (!made)
     return 0;
-  connections_[to] = {made, mine, false};
-  return mine;
+  connections_[address] = {made, number, false};
+  return number;
 }
 
-void worker::lose(const std::string& address, std::uint64_t connection) {
+void worker::on_disconnected(const std::string& address, std::uint64_t connection) {
   const auto found = connections_.find(address);
   if (found != connections_.end() && found->second.number == connection)
     connections_.erase(found);
   caller_.on_disconnect(address, now_ms());
-  watching_.on_disconnect(address, now_ms());
+  watch_client_.on_disconnect(address, now_ms());
 }
 
 /// The connection breaks. The process hears of it a little later.
-void worker::hang_up(const std::string& address) {
+void worker::break_connection(const std::string& address) {
   const auto found = connections_.find(address);
   if (found == connections_.end() || std::exchange(found->second.is_broken, true))
     return;
   world_.hang_up(found->second.id);
-  world_.time().after(draw_.between(ms(1), ms(300)), [this, address, mine = found->second.number] {
-    arrive([this, address, mine] { lose(address, mine); });
+  world_.time().after(rng_.between(ms(1), ms(300)), [this, address, number = found->second.number] {
+    run_when_active([this, address, number] { on_disconnected(address, number); });
   });
 }
 
-void worker::cut_off(std::uint64_t nodes, micros lasts) {
+void worker::partition_from_nodes(std::uint64_t nodes, micros duration) {
   world_.lines().line(world_.now(), trace::nobody, "process", name(), " is cut off from ", nodes,
-                      " for us ", lasts);
+                      " for us ", duration);
   for (std::size_t i = 0; i < world_.size(); ++i) {
     if ((nodes >> i & 1) == 0)
       continue;
-    cut_until_[i] = std::max(cut_until_[i], world_.now() + lasts);
-    hang_up(world_.at(i).options.address);
+    partitioned_until_[i] = std::max(partitioned_until_[i], world_.now() + duration);
+    break_connection(world_.at(i).options.address);
   }
 }
 
-void worker::cut_off_from_others(micros lasts) {
+void worker::partition_from_workers(micros duration) {
   world_.lines().line(world_.now(), trace::nobody, "process", name(),
-                      " is cut off from others for us ", lasts);
-  calls_.cut_off(lasts);
+                      " is cut off from others for us ", duration);
+  calls_.isolate(duration);
 }
 
 // -- requests -------------------------------------------------------------------------------------------------------
 
-void worker::send(const client_side::outgoing_request& what) {
-  const auto mine = connect(what.address);
-  const hears then = [this, to = what.address, mine,
-                      attempt = what.attempt](client_side::reply_content said) {
-    world_.time().after(
-      world_.net().latency(draw_), [this, to, mine, attempt, said = std::move(said)] {
-        arrive([this, to, mine, attempt, said] {
-          const auto by = connections_.find(to);
-          if (mine == 0
-              || (by != connections_.end() && by->second.number == mine && !by->second.is_broken))
-            caller_.received(attempt, said, now_ms());
-        });
-      });
+void worker::send(const client_side::outgoing_request& request) {
+  const auto number = connect(request.address);
+  const reply_callback then = [this, address = request.address, number,
+                               attempt = request.attempt](client_side::reply_content reply) {
+    world_.time().after(world_.net().latency(rng_),
+                        [this, address, number, attempt, received = std::move(reply)] {
+                          run_when_active([this, address, number, attempt, received] {
+                            const auto found = connections_.find(address);
+                            if (number == 0
+                                || (found != connections_.end() && found->second.number == number
+                                    && !found->second.is_broken))
+                              caller_.received(attempt, received, now_ms());
+                          });
+                        });
   };
-  if (mine == 0)
+  if (number == 0)
     return then(make_error(errc::unreachable));
-  if (!connections_.at(what.address).is_broken)
-    world_.time().after(world_.net().latency(draw_), [this, what, then] { deliver(what, then); });
+  if (!connections_.at(request.address).is_broken)
+    world_.time().after(world_.net().latency(rng_),
+                        [this, request, then] { deliver(request, then); });
 }
 
 /// To the node itself, or to one that forwards it, as the connections there do it.
-void worker::deliver(const client_side::outgoing_request& what, const hears& then) {
-  const auto node = world_.index_of(what.address);
-  if (what.forward_to.empty())
-    return ask(node, what.content, then);
-  const auto next = world_.index_of(what.forward_to);
+void worker::deliver(const client_side::outgoing_request& request, const reply_callback& then) {
+  const auto node = world_.index_of(request.address);
+  if (request.forward_to.empty())
+    return send_to_node(node, request.content, then);
+  const auto next = world_.index_of(request.forward_to);
   if (node >= world_.size() || !world_.at(node).running())
     return;
-  const auto refusal = world_.at(node).node->check_forwarding(what.forward_to,
+  const auto refusal = world_.at(node).node->check_forwarding(request.forward_to,
                                                               wire::peer_role::client);
   if (refusal.code != errc::none)
     return then(refusal);
   const auto between = next < world_.size() ? world_.connect(
-                         next, draw_.fork(draw_.next()), [](const auto&) {},
+                         next, rng_.fork(rng_.next()), [](const auto&) {},
                          [then] { then(make_error(errc::unreachable)); })
                                             : kv::watcher_id{};
   if (!between)
     return then(make_error(errc::unreachable));
-  world_.time().after(world_.net().latency(draw_),
-                      [this, next, what, then] { ask(next, what.content, then); });
+  world_.time().after(world_.net().latency(rng_),
+                      [this, next, request, then] { send_to_node(next, request.content, then); });
 }
 
-void worker::ask(std::size_t node, const client_side::request_content& what, const hears& then) {
-  const auto answered = [then](const driver::reply_body& said) {
-    if (const auto* plain = std::get_if<kv::reply>(&said))
+void worker::send_to_node(std::size_t node, const client_side::request_content& request,
+                          const reply_callback& then) {
+  const auto answered = [then](const driver::reply_body& reply) {
+    if (const auto* plain = std::get_if<kv::reply>(&reply))
       then(*plain);
     else
-      then(std::get<kv::store_reply>(said));
+      then(std::get<kv::store_reply>(reply));
   };
-  if (const auto* plain = std::get_if<kv::request>(&what))
+  if (const auto* plain = std::get_if<kv::request>(&request))
     world_.ask(node, *plain, answered);
   else
-    world_.ask(node, std::get<kv::store_request>(what), answered);
+    world_.ask(node, std::get<kv::store_request>(request), answered);
 }
 
 // -- watches --------------------------------------------------------------------------------------------------------
 
-void worker::watch(const std::string& at, const kv::watch_calls& calls) {
-  if (connect(at) != 0)
-    return world_.watch(connections_.at(at).id, calls.requests);
+void worker::watch(const std::string& address, const kv::watch_calls& calls) {
+  if (connect(address) != 0)
+    return world_.watch(connections_.at(address).id, calls.requests);
   for (const auto& each : calls.requests)
     if (const auto* begun = std::get_if<kv::watch_begin>(&each))
-      world_.time().after(ms(5), [this, at, id = begun->id] {
-        arrive([this, at, id] {
-          watching_.received(at, kv::watch_ended{id, make_error(errc::unreachable), {}}, now_ms());
+      world_.time().after(ms(5), [this, address, id = begun->id] {
+        run_when_active([this, address, id] {
+          watch_client_.received(address, kv::watch_ended{id, make_error(errc::unreachable), {}},
+                                 now_ms());
         });
       });
 }

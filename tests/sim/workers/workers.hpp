@@ -18,44 +18,44 @@ namespace quorate::sim {
 
 class workers {
 public:
-  workers(world& in, base::random draw, std::size_t count, bool large_values);
+  workers(world& sim_world, base::random rng, std::size_t count, bool large_values);
 
   void begin();
   /// Some are gone for good, the others come back, and nothing befalls them any more.
-  void calm_down();
+  void quiesce();
   /// In a healed cluster: each shard finds its holder and each process its part, all jobs are done,
   /// nothing moves without need, and all leave in the end.
-  void require_shares();
+  void require_convergence();
 
 private:
-  struct place {
-    worker_options how;
-    worker* present = nullptr; ///< Its last life.
+  struct worker_slot {
+    worker_options options;
+    worker* current = nullptr; ///< Its last life.
     std::size_t losses = 0;    ///< How often it was lost with its shards.
-    bool stays_away = false;   ///< When the others come back.
+    bool stays_down = false;   ///< When the others come back.
   };
 
-  void start(place& x);
-  void start_later(place& x, micros about);
-  void befall();
-  void strike(place& x);
-  void lose_lease(place& x);
-  bool comes_true(const std::function<bool()>& condition, micros at_most);
-  bool are_all_worked_on() const;
-  bool has_fair_parts() const;
-  void require_peace();
-  void require_cheap_join();
-  void require_departure(const std::vector<worker*>& of);
+  void start(worker_slot& slot);
+  void start_later(worker_slot& x, micros about);
+  void schedule_fault();
+  void inject_fault(worker_slot& slot);
+  void lose_lease(worker_slot& slot);
+  bool run_until(const std::function<bool()>& condition, micros timeout);
+  bool all_shards_active() const;
+  bool is_balanced() const;
+  void require_stable_placement();
+  void require_minimal_moves_on_join();
+  void require_departure(const std::vector<worker*>& leaving);
 
   world& world_;
-  base::random draw_;
-  worker_options habits_; ///< Of all.
-  shared_work common_;
+  base::random rng_;
+  worker_options options_; ///< Of all.
+  worker_environment common_;
   shard_checks& checks_ = common_.shards;
-  std::vector<place> places_;
-  place newcomer_; ///< Joins when everything is healed.
-  std::vector<std::unique_ptr<worker>> lives_;
-  bool calm_ = false;
+  std::vector<worker_slot> slots_;
+  worker_slot newcomer_; ///< Joins when everything is healed.
+  std::vector<std::unique_ptr<worker>> incarnations_;
+  bool quiescing_ = false;
 };
 
 } // namespace quorate::sim
