@@ -130,7 +130,7 @@ public:
     status_pages::sources pages{[&local_node = node_] { return local_node.status(); },
                                 options_.metrics, nullptr};
     if (!options_.metrics_without_auth)
-      pages.guard = std::make_shared<web::page_guard>(access_control{backend.clients.front()});
+      pages.guard = std::make_shared<web::http_authorizer>(access_control{backend.clients.front()});
     service_.emplace(std::move(backend));
     tasks_.emplace();
     gateway_.emplace(*service_, streams_, *tasks_, pending_rpcs_);
@@ -179,12 +179,12 @@ private:
     out.keep_streams_open = false; // The gateway knows which of them last.
     out.tls = options_.tls;
     out.on_tls_failure = options_.on_tls_failure;
-    out.takes_anonymous = options_.certificate_optional;
+    out.allows_anonymous = options_.certificate_optional;
     if (options_.external_ca)
       out.external_ca = web::external_clients{
         options_.common_name_auth, options_.anonymous_access || !options_.certificate_optional};
     for (const auto& url : options_.extra_urls)
-      out.also_listen.push_back({without_url_scheme(url), is_plaintext_url(url)});
+      out.extra_listeners.push_back({without_url_scheme(url), is_plaintext_url(url)});
     return out;
   }
 
@@ -195,11 +195,11 @@ private:
       options.listen = without_url_scheme(url);
       if (!is_plaintext_url(url))
         options.tls = client_port.tls;
-      options.takes_anonymous = client_port.takes_anonymous;
+      options.allows_anonymous = client_port.allows_anonymous;
       options.external_ca = client_port.external_ca;
       options.on_request = [this](const web::exchange_ptr& exchange) {
         if (!status_pages_->handle(exchange))
-          exchange->answer(not_found_page());
+          exchange->respond(not_found_page());
       };
       auto started = web::server::start(std::move(options));
       if (!started)
@@ -211,7 +211,7 @@ private:
 
   void handle(const web::exchange_ptr& exchange) {
     if (!gateway_->handle(exchange) && !status_pages_->handle(exchange))
-      exchange->answer(not_found_page());
+      exchange->respond(not_found_page());
   }
 
   node& node_;

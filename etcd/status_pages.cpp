@@ -37,7 +37,7 @@ bool status_pages::handle(const web::exchange_ptr& exchange) {
   else if (path == "/health" || path == "/readyz")
     check_health(exchange);
   else if (path == "/livez")
-    exchange->answer({200, text, "ok", {}});
+    exchange->respond({200, text, "ok", {}});
   else if (path == "/metrics")
     tasks_.run([this, exchange] { send_metrics(exchange); });
   else
@@ -46,11 +46,11 @@ bool status_pages::handle(const web::exchange_ptr& exchange) {
 }
 
 void status_pages::send_version(const web::exchange_ptr& exchange) {
-  exchange->answer({200,
-                    "application/json",
-                    R"({"etcdserver":")" + std::string{version} + R"(","etcdcluster":")"
-                      + std::string{minor_version} + ".0\"}",
-                    {}});
+  exchange->respond({200,
+                     "application/json",
+                     R"({"etcdserver":")" + std::string{version} + R"(","etcdcluster":")"
+                       + std::string{minor_version} + ".0\"}",
+                     {}});
 }
 
 void status_pages::check_health(const web::exchange_ptr& exchange) {
@@ -88,26 +88,26 @@ void status_pages::send_health(const web::exchange_ptr& exchange, std::string_vi
   ++(failure.empty() ? health_successes_ : health_failures_);
   const auto status = failure.empty() ? 200 : 503;
   if (exchange->request().path != "/health")
-    return exchange->answer(
+    return exchange->respond(
       {status, text, failure.empty() ? "ok" : "no response from the cluster", {}});
   const std::string verdict = failure.empty() ? "true" : "false";
-  exchange->answer({status,
-                    "application/json",
-                    R"({"health":")" + verdict + R"(","reason":")" + std::string{failure} + "\"}",
-                    {}});
+  exchange->respond({status,
+                     "application/json",
+                     R"({"health":")" + verdict + R"(","reason":")" + std::string{failure} + "\"}",
+                     {}});
 }
 
 void status_pages::send_metrics(const web::exchange_ptr& exchange) {
   if (auto refused = sources_.guard
-                       ? sources_.guard->refusal(exchange->request(), clearance::any_user)
+                       ? sources_.guard->check_access(exchange->request(), clearance::any_user)
                        : std::nullopt)
-    return exchange->answer(std::move(*refused));
+    return exchange->respond(std::move(*refused));
   auto body = metrics_text(sources_.status().value_or(node_status{}),
                            {counts_, pending_rpcs_.count(), service_.cached_state().leader_changes,
                             health_successes_, health_failures_});
   if (sources_.metrics)
     body += sources_.metrics();
-  exchange->answer({200, prometheus_text, std::move(body), {}});
+  exchange->respond({200, prometheus_text, std::move(body), {}});
 }
 
 } // namespace quorate::etcd

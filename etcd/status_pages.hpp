@@ -34,8 +34,8 @@ class status_pages {
 public:
   struct sources {
     std::function<result<node_status>()> status;
-    std::function<std::string()> metrics;   ///< May be empty.
-    std::shared_ptr<web::page_guard> guard; ///< Of `/metrics`; null: it is for everybody.
+    std::function<std::string()> metrics;        ///< May be empty.
+    std::shared_ptr<web::http_authorizer> guard; ///< Of `/metrics`; null: it is for everybody.
   };
 
   /// All have to outlive it. The sources may block.

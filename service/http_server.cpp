@@ -142,12 +142,12 @@ private:
   void answer(const web::exchange_ptr& exchange) const {
     const auto& request = exchange->request();
     if (auto refused = guard_ ? guard_(request) : std::nullopt)
-      return exchange->answer(uncached(std::move(*refused)));
+      return exchange->respond(uncached(std::move(*refused)));
     const auto found = streams_.find(request.path);
     if (found != streams_.end() && request.method == "GET")
       found->second(exchange);
     else
-      exchange->answer(answer_to(request));
+      exchange->respond(answer_to(request));
   }
 
   http_response answer_to(const web::request& request) const {

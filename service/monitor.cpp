@@ -222,13 +222,13 @@ private:
   http_guard guard_of_pages() const {
     if (!sources_.rights)
       return {};
-    return [guard = std::make_shared<web::page_guard>(*sources_.rights),
+    return [guard = std::make_shared<web::http_authorizer>(*sources_.rights),
             has_open_metrics = options_.metrics_without_auth](
              const web::request& x) -> std::optional<http_response> {
       if (x.path == "/livez" || x.path == "/readyz" || (has_open_metrics && x.path == "/metrics"))
         return std::nullopt;
       const bool is_own = x.path == "/status" || x.path == "/metrics";
-      return guard->refusal(x, is_own ? clearance::any_user : clearance::root);
+      return guard->check_access(x, is_own ? clearance::any_user : clearance::root);
     };
   }
 

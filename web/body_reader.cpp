@@ -7,36 +7,36 @@ namespace quorate::web {
 
 body_reader::body_reader(std::optional<std::uint64_t> length, std::size_t bytes_max,
                          std::size_t line_bytes_max)
-  : in_chunks_(!length),
+  : is_chunked_(!length),
     bytes_max_(bytes_max),
     line_bytes_max_(line_bytes_max),
-    left_(length.value_or(0)),
+    remaining_bytes_(length.value_or(0)),
     is_complete_(length && *length == 0),
     error_status_(length && *length > bytes_max ? 413 : 0) {
   // nop
 }
 
-std::size_t body_reader::take(std::string_view bytes, std::string& to) {
+std::size_t body_reader::consume(std::string_view bytes, std::string& body) {
   std::size_t used = 0;
   while (!is_complete_ && error_status_ == 0 && used < bytes.size()) {
-    if (left_ == 0) {
-      const auto line = read_line(bytes.substr(used), to.size());
+    if (remaining_bytes_ == 0) {
+      const auto line = read_line(bytes.substr(used), body.size());
       if (line == 0)
         break;
       used += line;
       continue;
     }
-    const auto some = bytes.substr(used, std::min<std::uint64_t>(left_, bytes.size()));
-    to += some;
+    const auto some = bytes.substr(used, std::min<std::uint64_t>(remaining_bytes_, bytes.size()));
+    body += some;
     used += some.size();
-    left_ -= some.size();
-    is_complete_ = left_ == 0 && !in_chunks_;
+    remaining_bytes_ -= some.size();
+    is_complete_ = remaining_bytes_ == 0 && !is_chunked_;
   }
   return used;
 }
 
 /// Returns its length; 0 if it isn't complete yet, or invalid.
-std::size_t body_reader::read_line(std::string_view bytes, std::size_t so_far) {
+std::size_t body_reader::read_line(std::string_view bytes, std::size_t body_size) {
   const auto end = bytes.find('\n');
   // A line break that has yet to come needs room, too.
   const auto size = (end == std::string_view::npos ? bytes.size() : end) + 1;
@@ -51,13 +51,13 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t so_far) {
     error_status_ = 400;
     return 0;
   }
-  switch (next_) {
+  switch (expected_line_) {
   case line::size:
-    read_size(text.substr(0, text.size() - 1), so_far);
+    read_size(text.substr(0, text.size() - 1), body_size);
     break;
   case line::end_of_chunk:
     error_status_ = text.size() == 1 ? 0 : 400;
-    next_ = line::size;
+    expected_line_ = line::size;
     break;
   case line::trailer: // Ignored.
     is_complete_ = text.size() == 1;
@@ -67,18 +67,18 @@ std::size_t body_reader::read_line(std::string_view bytes, std::size_t so_far) {
   return error_status_ == 0 ? size : 0;
 }
 
-void body_reader::read_size(std::string_view text, std::size_t so_far) {
+void body_reader::read_size(std::string_view text, std::size_t body_size) {
   const auto* begin = text.data();
   const auto* end = begin + text.size();
-  const auto parsed = std::from_chars(begin, end, left_, 16);
+  const auto parsed = std::from_chars(begin, end, remaining_bytes_, 16);
   // Blanks and extensions may follow, which are ignored.
   const auto rest = text.substr(static_cast<std::size_t>(parsed.ptr - begin));
   const auto next = rest.find_first_not_of(" \t");
   if (parsed.ec != std::errc{} || (next != std::string_view::npos && rest[next] != ';'))
     error_status_ = 400;
-  else if (left_ > bytes_max_ - so_far)
+  else if (remaining_bytes_ > bytes_max_ - body_size)
     error_status_ = 413;
-  next_ = left_ > 0 ? line::end_of_chunk : line::trailer;
+  expected_line_ = remaining_bytes_ > 0 ? line::end_of_chunk : line::trailer;
 }
 
 } // namespace quorate::web

@@ -23,7 +23,7 @@ public:
 
   /// Parses from the front of `bytes`, and returns how many are done. Appends the body to `to`,
   /// which must contain nothing else.
-  std::size_t take(std::string_view bytes, std::string& to);
+  std::size_t consume(std::string_view bytes, std::string& body);
 
   bool is_complete() const noexcept {
     return is_complete_;
@@ -36,14 +36,14 @@ public:
 private:
   enum class line : std::uint8_t { size, end_of_chunk, trailer };
 
-  std::size_t read_line(std::string_view bytes, std::size_t so_far);
-  void read_size(std::string_view text, std::size_t so_far);
+  std::size_t read_line(std::string_view bytes, std::size_t body_size);
+  void read_size(std::string_view text, std::size_t body_size);
 
-  const bool in_chunks_;
+  const bool is_chunked_;
   const std::size_t bytes_max_;
   const std::size_t line_bytes_max_;
-  std::uint64_t left_; ///< Bytes that are missing of the chunk, or of the whole body.
-  line next_ = line::size;
+  std::uint64_t remaining_bytes_; ///< Bytes that are missing of the chunk, or of the whole body.
+  line expected_line_ = line::size;
   std::size_t trailer_bytes_ = 0;
   bool is_complete_ = false;
   int error_status_ = 0;

@@ -17,7 +17,7 @@ namespace {
 /// How much is read at once: the longest record of TLS.
 constexpr std::size_t piece_bytes = std::size_t{16} << 10;
 /// TLS makes a copy of what it encrypts, and a long body shouldn't be in memory twice.
-constexpr std::size_t sealed_bytes_max = std::size_t{64} << 10;
+constexpr std::size_t encrypted_bytes_max = std::size_t{64} << 10;
 
 /// Returns what `recv` does: the number of bytes, 0 at the end, -1 for an error.
 ssize_t read_piece(int socket, std::string& to) {
@@ -36,13 +36,13 @@ channel::channel(int socket, std::optional<secure_connection> secure)
   // nop
 }
 
-channel::progress channel::receive(std::string& to) {
-  const auto before = to.size();
+channel::progress channel::receive(std::string& input) {
+  const auto before = input.size();
   std::string encrypted;
-  const auto count = read_piece(socket_, secure_ ? encrypted : to);
+  const auto count = read_piece(socket_, secure_ ? encrypted : input);
   if (count < 0 && !platform::is_temporary(errno))
     return progress::broken;
-  ended_ = ended_ || count == 0;
+  input_closed_ = input_closed_ || count == 0;
   if (!secure_)
     return count > 0 ? progress::some : progress::none;
   if (first_byte_ == 0 && count > 0)
@@ -50,18 +50,18 @@ channel::progress channel::receive(std::string& to) {
   // If good records came before a bad one, the error is reported by the next call.
   if (count > 0 && !secure_->received(encrypted))
     return progress::broken;
-  if (secure_->established() && !secure_->read(to, to.max_size()))
+  if (secure_->established() && !secure_->read(input, input.max_size()))
     return progress::broken;
-  ended_ = ended_ || secure_->closed_by_peer();
-  return to.size() > before ? progress::some : progress::none;
+  input_closed_ = input_closed_ || secure_->closed_by_peer();
+  return input.size() > before ? progress::some : progress::none;
 }
 
 bool channel::fall_back_to_plain() {
   if (!secure_ || secure_->established() || first_byte_ < 'A' || first_byte_ > 'Z')
     return false;
   secure_.reset();
-  sealed_.clear();
-  sealed_offset_ = 0;
+  encrypted_.clear();
+  encrypted_offset_ = 0;
   return true;
 }
 
@@ -70,10 +70,10 @@ void channel::send(std::string bytes, on_sent callback) {
 }
 
 channel::progress channel::flush() {
-  return secure_ ? flush_sealed() : flush_plain();
+  return secure_ ? flush_encrypted() : flush_plain();
 }
 
-void channel::drop_first() {
+void channel::complete_first_piece() {
   const auto callback = std::move(unsent_.front().callback);
   unsent_.pop_front();
   unsent_offset_ = 0;
@@ -100,7 +100,7 @@ channel::progress channel::flush_plain() {
     unsent_offset_ += static_cast<std::size_t>(sent);
     while (!unsent_.empty() && unsent_offset_ >= unsent_.front().bytes.size()) {
       const auto beyond = unsent_offset_ - unsent_.front().bytes.size();
-      drop_first();
+      complete_first_piece();
       unsent_offset_ = beyond;
     }
   }
@@ -108,48 +108,48 @@ channel::progress channel::flush_plain() {
 }
 
 /// Encrypts the next output. False if there is none.
-bool channel::seal_more() {
-  sealed_.clear();
-  sealed_offset_ = 0;
-  secure_->take_output(sealed_);
-  while (secure_->established() && !unsent_.empty() && sealed_.size() < sealed_bytes_max) {
+bool channel::encrypt_more() {
+  encrypted_.clear();
+  encrypted_offset_ = 0;
+  secure_->take_output(encrypted_);
+  while (secure_->established() && !unsent_.empty() && encrypted_.size() < encrypted_bytes_max) {
     auto& first = unsent_.front();
     const auto some = std::string_view{first.bytes}.substr(unsent_offset_, piece_bytes);
     if (!secure_->write(some))
       return false;
-    secure_->take_output(sealed_);
+    secure_->take_output(encrypted_);
     unsent_offset_ += some.size();
     if (unsent_offset_ < first.bytes.size())
       continue;
     if (first.callback)
-      sealed_callbacks_.push_back(std::move(first.callback));
+      encrypted_callbacks_.push_back(std::move(first.callback));
     unsent_.pop_front();
     unsent_offset_ = 0;
   }
-  return !sealed_.empty();
+  return !encrypted_.empty();
 }
 
-channel::progress channel::flush_sealed() {
+channel::progress channel::flush_encrypted() {
   auto made = progress::none;
-  while (sealed_offset_ < sealed_.size() || seal_more()) {
-    const auto sent = ::send(socket_, sealed_.data() + sealed_offset_,
-                             sealed_.size() - sealed_offset_, MSG_NOSIGNAL | MSG_DONTWAIT);
+  while (encrypted_offset_ < encrypted_.size() || encrypt_more()) {
+    const auto sent = ::send(socket_, encrypted_.data() + encrypted_offset_,
+                             encrypted_.size() - encrypted_offset_, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0)
       return platform::is_temporary(errno) ? made : progress::broken;
     made = progress::some;
-    sealed_offset_ += static_cast<std::size_t>(sent);
-    if (sealed_offset_ < sealed_.size())
+    encrypted_offset_ += static_cast<std::size_t>(sent);
+    if (encrypted_offset_ < encrypted_.size())
       continue;
-    for (const auto& callback : std::exchange(sealed_callbacks_, {}))
+    for (const auto& callback : std::exchange(encrypted_callbacks_, {}))
       callback(true);
   }
-  sealed_ = {}; // Idle connections keep no buffer.
-  sealed_offset_ = 0;
+  encrypted_ = {}; // Idle connections keep no buffer.
+  encrypted_offset_ = 0;
   // If TLS has failed, it has left some of the output.
   return secure_->established() && !unsent_.empty() ? progress::broken : made;
 }
 
-void channel::finish() {
+void channel::shutdown_output() {
   if (secure_) {
     secure_->close();
     flush();
@@ -158,11 +158,11 @@ void channel::finish() {
 }
 
 void channel::discard() {
-  auto sealed = std::exchange(sealed_callbacks_, {});
+  auto callbacks = std::exchange(encrypted_callbacks_, {});
   auto unsent = std::exchange(unsent_, {});
-  sealed_ = {};
-  unsent_offset_ = sealed_offset_ = 0;
-  for (const auto& callback : sealed)
+  encrypted_ = {};
+  unsent_offset_ = encrypted_offset_ = 0;
+  for (const auto& callback : callbacks)
     callback(false);
   for (const auto& piece : unsent)
     if (piece.callback)

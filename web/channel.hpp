@@ -29,10 +29,10 @@ public:
 
   /// Appends a piece of what has come; the rest waits, so that other connections get their turn.
   /// Call `flush` afterwards also on `none`: TLS may have produced output.
-  progress receive(std::string& to);
+  progress receive(std::string& input);
   /// Whether the client has said that it sends nothing more.
-  bool has_ended() const noexcept {
-    return ended_;
+  bool is_input_closed() const noexcept {
+    return input_closed_;
   }
 
   /// Queues the bytes; `flush` sends them.
@@ -40,11 +40,11 @@ public:
   /// Gives the system as much as it takes, and calls the callbacks of what it has taken.
   progress flush();
   bool has_output() const noexcept {
-    return !unsent_.empty() || sealed_offset_ < sealed_.size();
+    return !unsent_.empty() || encrypted_offset_ < encrypted_.size();
   }
 
   /// Tells the client that nothing more is sent. To be called when there is no output left.
-  void finish();
+  void shutdown_output();
   /// Drops all output, and calls its callbacks.
   void discard();
 
@@ -71,19 +71,19 @@ private:
   };
 
   progress flush_plain();
-  progress flush_sealed();
-  bool seal_more();
-  void drop_first();
+  progress flush_encrypted();
+  bool encrypt_more();
+  void complete_first_piece();
 
   const int socket_;
   std::optional<secure_connection> secure_;
   std::list<piece> unsent_;       ///< Not encrypted yet, if there is TLS.
   std::size_t unsent_offset_ = 0; ///< How much of the first piece is done.
-  std::string sealed_;            ///< Encrypted, and not all of it sent.
-  std::size_t sealed_offset_ = 0;
-  std::list<on_sent> sealed_callbacks_; ///< Of the pieces that end within `sealed_`.
-  char first_byte_ = 0;                 ///< From the client; 0 until it has sent something.
-  bool ended_ = false;
+  std::string encrypted_;         ///< Encrypted, and not all of it sent.
+  std::size_t encrypted_offset_ = 0;
+  std::list<on_sent> encrypted_callbacks_; ///< Of the pieces that end within `sealed_`.
+  char first_byte_ = 0;                    ///< From the client; 0 until it has sent something.
+  bool input_closed_ = false;
 };
 
 } // namespace quorate::web

@@ -13,7 +13,7 @@ namespace quorate::web {
 
 namespace {
 
-bool has_ended(int socket) noexcept {
+bool has_peer_closed(int socket) noexcept {
   pollfd end{socket, POLLRDHUP, 0};
   return ::poll(&end, 1, 0) > 0;
 }
@@ -27,7 +27,8 @@ client_protocol detect_protocol(int socket) noexcept {
   const std::string_view received{buffer.data(),
                                   static_cast<std::size_t>(std::max<ssize_t>(count, 0))};
   const bool needs_more = count > 0 && received.size() < preface.size()
-                          && preface.substr(0, received.size()) == received && !has_ended(socket);
+                          && preface.substr(0, received.size()) == received
+                          && !has_peer_closed(socket);
   // Otherwise the bytes that stay unread would wake the server again and again.
   const int wanted = needs_more ? static_cast<int>(preface.size()) : 1;
   if (count > 0)

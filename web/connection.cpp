@@ -15,20 +15,20 @@ namespace {
 /// nothing until then, and so doesn't notice either if the client closes.
 constexpr std::size_t pipelined_bytes_max = std::size_t{64} << 10;
 
-constexpr const char*
-  no_room_text = "The server can't keep another connection open: the process has reached its limit "
-                 "of open files.";
+constexpr const char* connection_limit_message =
+  "The server can't keep another connection open: the process has reached its limit "
+  "of open files.";
 
-constexpr std::chrono::milliseconds no_limit = std::chrono::milliseconds::max();
+constexpr std::chrono::milliseconds no_timeout = std::chrono::milliseconds::max();
 
 } // namespace
 
-connection::connection(server_context& of, platform::descriptor socket,
+connection::connection(server_context& context, platform::descriptor socket,
                        std::optional<secure_connection> secure)
-  : context_(of),
-    socket_(of.loop, std::move(socket)),
+  : context_(context),
+    socket_(context.loop, std::move(socket)),
     channel_(socket_.get(), std::move(secure)),
-    deadline_(of.loop, [this] { on_timeout(); }) {
+    deadline_(context.loop, [this] { on_timeout(); }) {
   // nop
 }
 
@@ -43,12 +43,12 @@ void connection::start() {
   wait_to_read();
 }
 
-void connection::set_state(connection_state state, std::chrono::milliseconds time_max) {
+void connection::set_state(connection_state state, std::chrono::milliseconds timeout) {
   context_.connections.set_state(*this, state);
-  if (time_max == no_limit)
+  if (timeout == no_timeout)
     deadline_.clear();
   else
-    deadline_.set(time_max);
+    deadline_.set(timeout);
 }
 
 void connection::on_timeout() {
@@ -83,7 +83,7 @@ void connection::report_disconnect() {
 void connection::wait_to_read() {
   const bool has_room = (!is_handling() && state() != connection_state::writing)
                         || input_.size() < pipelined_bytes_max;
-  if (!is_closed_ && !channel_.has_ended() && has_room)
+  if (!is_closed_ && !channel_.is_input_closed() && has_room)
     socket_.when_readable([me = self()] { me->read_available(); });
 }
 
@@ -140,7 +140,7 @@ void connection::process_input() {
     input_.clear();
   else if (state() == connection_state::idle || state() == connection_state::reading)
     read_request();
-  if (is_closed_ || !channel_.has_ended())
+  if (is_closed_ || !channel_.is_input_closed())
     return;
   if (is_handling())
     report_disconnect();
@@ -173,12 +173,12 @@ void connection::read_request() {
     else
       context_.connections.set_state(*this, connection_state::reading);
   }
-  input_.erase(0, reader_->take(input_));
+  input_.erase(0, reader_->consume(input_));
   switch (reader_->state()) {
   case request_reader::progress::complete:
     return dispatch_request();
   case request_reader::progress::invalid:
-    return refuse(reader_->status(), reader_->why());
+    return refuse(reader_->status(), reader_->error_message());
   case request_reader::progress::incomplete:
     if (reader_->needs_continue())
       channel_.send("HTTP/1.1 100 Continue\r\n\r\n");
@@ -188,18 +188,18 @@ void connection::read_request() {
 void connection::dispatch_request() {
   ++request_number_;
   keeps_alive_ = reader_->keeps_alive() && context_.options.limits.idle_timeout.count() > 0;
-  body_end_ = reader_->supports_chunks() ? body_end::by_chunks : body_end::by_closing;
+  framing_ = reader_->supports_chunks() ? body_framing::by_chunks : body_framing::by_closing;
   auto request = reader_->take_request();
   reader_.reset();
   wants_body_ = request.method != "HEAD";
-  response_begun_ = false;
+  is_streaming_ = false;
   is_disconnected_ = false;
   if (const auto* secure = channel_.secure(); secure != nullptr)
     request.from = peer_of(secure->peer(), context_.options.external_ca);
-  set_state(connection_state::handling, no_limit);
+  set_state(connection_state::handling, no_timeout);
   try {
     context_.options.on_request(
-      std::make_shared<exchange>(context_.calls, self(), request_number_, std::move(request)));
+      std::make_shared<exchange>(context_.tasks, self(), request_number_, std::move(request)));
   } catch (...) {
     // The exchange is destroyed without an answer, so the client gets status 500.
   }
@@ -207,16 +207,16 @@ void connection::dispatch_request() {
 
 // -- output
 
-void connection::refuse(int status, const std::string& why) {
-  auto response = context_.make_error_response(status, why); // `why` may belong to the reader.
+void connection::refuse(int status, const std::string& message) {
+  auto response = context_.make_error_response(status, message); // `why` may belong to the reader.
   ++request_number_;
   is_http1_ = true;
   reader_.reset();
   keeps_alive_ = false;
   wants_body_ = true;
   context_.connections.set_state(*this, connection_state::handling);
-  response_begun_ = false;
-  answer(request_number_, std::move(response));
+  is_streaming_ = false;
+  respond(request_number_, std::move(response));
 }
 
 /// A client that gets no place is refused, and its connection is closed behind that answer.
@@ -227,10 +227,11 @@ bool connection::try_keep_open(std::uint64_t number) {
   return is_kept;
 }
 
-void connection::answer(std::uint64_t number, response whole) {
-  if (is_closed_ || number != request_number_ || !is_handling() || response_begun_)
+void connection::respond(std::uint64_t number, response whole) {
+  if (is_closed_ || number != request_number_ || !is_handling() || is_streaming_)
     return;
-  channel_.send(head_of(whole, body_end::by_length, whole.body.size(), keeps_alive_));
+  channel_.send(
+    format_response_head(whole, body_framing::by_length, whole.body.size(), keeps_alive_));
   if (wants_body_ && has_body(whole.status) && !whole.body.empty())
     channel_.send(std::move(whole.body));
   on_disconnect_.clear();
@@ -238,26 +239,26 @@ void connection::answer(std::uint64_t number, response whole) {
   flush();
 }
 
-void connection::begin(std::uint64_t number, response first) {
-  if (is_closed_ || number != request_number_ || !is_handling() || response_begun_)
+void connection::begin_stream(std::uint64_t number, response first) {
+  if (is_closed_ || number != request_number_ || !is_handling() || is_streaming_)
     return;
   if (context_.options.keep_streams_open && !try_keep_open(number)) {
     report_disconnect(); // So that the request's handler stops working on it.
-    return answer(number, context_.make_error_response(503, no_room_text));
+    return respond(number, context_.make_error_response(503, connection_limit_message));
   }
-  response_begun_ = true;
+  is_streaming_ = true;
   wants_body_ = wants_body_ && has_body(first.status);
-  keeps_alive_ = keeps_alive_ && (body_end_ == body_end::by_chunks || !wants_body_);
-  channel_.send(head_of(first, body_end_, 0, keeps_alive_));
-  send(number, std::move(first.body), {});
+  keeps_alive_ = keeps_alive_ && (framing_ == body_framing::by_chunks || !wants_body_);
+  channel_.send(format_response_head(first, framing_, 0, keeps_alive_));
+  send_chunk(number, std::move(first.body), {});
 }
 
-void connection::send(std::uint64_t number, std::string chunk, channel::on_sent callback) {
+void connection::send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback) {
   const bool is_expected = !is_closed_ && number == request_number_ && is_handling()
-                           && response_begun_;
+                           && is_streaming_;
   // An empty chunk would end the body.
   if (is_expected && wants_body_ && !chunk.empty()) {
-    channel_.send(body_end_ == body_end::by_chunks ? chunk_of(chunk) : std::move(chunk),
+    channel_.send(framing_ == body_framing::by_chunks ? encode_chunk(chunk) : std::move(chunk),
                   std::move(callback));
     callback = {};
   }
@@ -267,24 +268,24 @@ void connection::send(std::uint64_t number, std::string chunk, channel::on_sent 
     flush();
 }
 
-void connection::end(std::uint64_t number) {
-  if (is_closed_ || number != request_number_ || !is_handling() || !response_begun_)
+void connection::end_stream(std::uint64_t number) {
+  if (is_closed_ || number != request_number_ || !is_handling() || !is_streaming_)
     return;
-  if (wants_body_ && body_end_ == body_end::by_chunks)
-    channel_.send(chunk_of({}));
+  if (wants_body_ && framing_ == body_framing::by_chunks)
+    channel_.send(encode_chunk({}));
   on_disconnect_.clear();
   set_state(connection_state::writing, context_.options.limits.write_timeout);
   flush();
 }
 
-void connection::drop(std::uint64_t number) {
+void connection::abandon(std::uint64_t number) {
   if (is_closed_ || number != request_number_ || !is_handling())
     return;
   on_disconnect_.clear();
-  if (response_begun_)
+  if (is_streaming_)
     close();
   else
-    answer(number, context_.make_error_response(500, "The response couldn't be created."));
+    respond(number, context_.make_error_response(500, "The response couldn't be created."));
 }
 
 void connection::on_disconnect(std::uint64_t number, std::function<void()> callback) {
@@ -321,12 +322,12 @@ void connection::on_response_sent() {
   if (!keeps_alive_)
     return begin_close();
   set_state(connection_state::idle, context_.options.limits.idle_timeout);
-  if (input_.empty() && !channel_.has_ended()) {
+  if (input_.empty() && !channel_.is_input_closed()) {
     input_ = {}; // Idle connections keep no buffer.
     return wait_to_read();
   }
   // The next request may have come already. Other connections get their turn first.
-  context_.calls->post([me = self()] {
+  context_.tasks->post([me = self()] {
     if (me->is_closed_)
       return;
     me->process_input();
@@ -335,9 +336,9 @@ void connection::on_response_sent() {
 }
 
 void connection::begin_close() {
-  channel_.finish();
+  channel_.shutdown_output();
   input_ = {};
-  if (channel_.has_ended() || context_.options.limits.linger.count() == 0)
+  if (channel_.is_input_closed() || context_.options.limits.linger.count() == 0)
     return close();
   set_state(connection_state::closing, context_.options.limits.linger);
   wait_to_read();

@@ -22,7 +22,7 @@ namespace quorate::web {
 /// Thread safety: none; it belongs to the server's thread.
 class connection final : public connection_base {
 public:
-  connection(server_context& of, platform::descriptor socket,
+  connection(server_context& context, platform::descriptor socket,
              std::optional<secure_connection> secure);
 
   /// To be called once it is in the table of connections.
@@ -32,16 +32,16 @@ public:
 
   // Answers request `number`, for its `exchange`. Calls that come too late, or twice, do nothing.
   bool try_keep_open(std::uint64_t number);
-  void answer(std::uint64_t number, response whole);
-  void begin(std::uint64_t number, response first);
-  void send(std::uint64_t number, std::string chunk, channel::on_sent callback);
-  void end(std::uint64_t number);
-  void drop(std::uint64_t number);
+  void respond(std::uint64_t number, response whole);
+  void begin_stream(std::uint64_t number, response first);
+  void send_chunk(std::uint64_t number, std::string chunk, channel::on_sent callback);
+  void end_stream(std::uint64_t number);
+  void abandon(std::uint64_t number);
   void on_disconnect(std::uint64_t number, std::function<void()> callback);
 
 private:
   std::shared_ptr<connection> self();
-  void set_state(connection_state state, std::chrono::milliseconds time_max);
+  void set_state(connection_state state, std::chrono::milliseconds timeout);
   /// Whether its request has been passed on, and isn't answered yet.
   bool is_handling() const noexcept {
     return state() == connection_state::handling || state() == connection_state::kept_open;
@@ -55,7 +55,7 @@ private:
   void process_input();
   void read_request();
   void dispatch_request();
-  void refuse(int status, const std::string& why);
+  void refuse(int status, const std::string& message);
   void flush();
   void on_response_sent();
   void begin_close();
@@ -74,8 +74,8 @@ private:
   std::uint64_t request_number_ = 0;
   bool keeps_alive_ = false;
   bool wants_body_ = true; ///< False for HEAD.
-  body_end body_end_ = body_end::by_length;
-  bool response_begun_ = false;  ///< The answer comes in pieces, and the first one is there.
+  body_framing framing_ = body_framing::by_length;
+  bool is_streaming_ = false;    ///< The answer comes in pieces, and the first one is there.
   bool is_disconnected_ = false; ///< The client has gone before the answer was complete.
   std::vector<std::function<void()>> on_disconnect_;
 };

@@ -19,23 +19,23 @@ constexpr std::chrono::seconds short_request_time_max{5};
 void connection_table::add(const std::shared_ptr<connection_base>& connection) {
   auto& list = list_of(connection->state_);
   connection->position_ = list.insert(list.end(), connection);
-  connection->since_ = clock::now();
+  connection->state_since_ = clock::now();
   connection->is_listed_ = true;
   ++size_;
-  take_places(size_, kept_open());
+  reserve_slots(size_, kept_open_count());
 }
 
 void connection_table::set_state(connection_base& connection, connection_state state) {
   const auto before = connection.state_;
   if (before != state)
-    connection.since_ = clock::now();
+    connection.state_since_ = clock::now();
   if (connection.is_listed_)
     list_of(state).splice(list_of(state).end(), list_of(before), connection.position_);
   connection.state_ = state;
-  const bool changes_places = (before == connection_state::kept_open)
-                              != (state == connection_state::kept_open);
-  if (connection.is_listed_ && changes_places)
-    take_places(size_, kept_open());
+  const bool changes_slots = (before == connection_state::kept_open)
+                             != (state == connection_state::kept_open);
+  if (connection.is_listed_ && changes_slots)
+    reserve_slots(size_, kept_open_count());
 }
 
 void connection_table::remove(connection_base& connection) {
@@ -45,46 +45,47 @@ void connection_table::remove(connection_base& connection) {
   --size_;
   const auto alive = *connection.position_; // The table may be the last to hold it.
   list_of(connection.state_).erase(connection.position_);
-  take_places(size_, kept_open());
+  reserve_slots(size_, kept_open_count());
 }
 
 /// False if there aren't so many places.
-bool connection_table::take_places(std::size_t all, std::size_t kept_open) {
-  const auto others = all - kept_open;
-  return places_.take_shared(kept_open + others - std::min(others, places_.own()));
+bool connection_table::reserve_slots(std::size_t total, std::size_t kept_open) {
+  const auto others = total - kept_open;
+  return slots_.take_shared(kept_open + others - std::min(others, slots_.own()));
 }
 
-bool connection_table::has_room() {
-  return size_ < connections_max_ && take_places(size_ + 1, kept_open());
+bool connection_table::has_capacity() {
+  return size_ < connections_max_ && reserve_slots(size_ + 1, kept_open_count());
 }
 
 bool connection_table::try_keep_open(connection_base& connection) {
   const auto reserved = connections_max_ / 8;
   if (connection.state_ == connection_state::kept_open)
     return true;
-  if (kept_open() + reserved >= connections_max_ || !take_places(size_, kept_open() + 1))
+  if (kept_open_count() + reserved >= connections_max_
+      || !reserve_slots(size_, kept_open_count() + 1))
     return false;
   set_state(connection, connection_state::kept_open);
   return true;
 }
 
-bool connection_table::is_still_in(connection_base& connection, connection_state state) {
+bool connection_table::remains_in_state(connection_base& connection, connection_state state) {
   // Its next request may have come already, and wait behind many new connections.
   if (state <= connection_state::reading)
     connection.read_available();
   return connection.state_ == state;
 }
 
-bool connection_table::make_room(connection_state last) {
+bool connection_table::evict_one(connection_state last) {
   for (const auto state :
        {connection_state::closing, connection_state::idle, connection_state::reading,
         connection_state::handshaking, connection_state::writing})
     while (state <= last && !list_of(state).empty()) {
       const auto oldest = list_of(state).front();
       if (state == connection_state::handshaking
-          && clock::now() - oldest->since_ < handshake_time_max)
+          && clock::now() - oldest->state_since_ < handshake_time_max)
         break;
-      if (!is_still_in(*oldest, state))
+      if (!remains_in_state(*oldest, state))
         continue;
       oldest->close();
       return true;
@@ -95,16 +96,16 @@ bool connection_table::make_room(connection_state last) {
 void connection_table::enforce_limits() {
   std::vector<std::shared_ptr<connection_base>> handled_for_long;
   for (const auto& connection : list_of(connection_state::handling))
-    if (clock::now() - connection->since_ >= short_request_time_max)
+    if (clock::now() - connection->state_since_ >= short_request_time_max)
       handled_for_long.push_back(connection);
   for (const auto& connection : handled_for_long)
     if (!try_keep_open(*connection))
       connection->close();
-  const auto surplus = places_.surplus();
-  for (auto n = surplus.idle; n > 0 && size_ - kept_open() > places_.own(); --n)
-    if (!make_room(connection_state::idle))
+  const auto surplus = slots_.surplus();
+  for (auto n = surplus.idle; n > 0 && size_ - kept_open_count() > slots_.own(); --n)
+    if (!evict_one(connection_state::idle))
       break;
-  for (auto n = surplus.any; n > 0 && kept_open() > 0; --n) {
+  for (auto n = surplus.any; n > 0 && kept_open_count() > 0; --n) {
     const auto newest = list_of(connection_state::kept_open).back(); // The others have more to
                                                                      // lose.
     newest->close();

@@ -45,7 +45,7 @@ private:
   friend class connection_table;
   std::list<std::shared_ptr<connection_base>>::iterator position_;
   connection_state state_ = connection_state::idle;
-  std::chrono::steady_clock::time_point since_;
+  std::chrono::steady_clock::time_point state_since_;
   bool is_listed_ = false;
 };
 
@@ -70,10 +70,10 @@ public:
   }
 
   /// Whether one more connection may be added.
-  bool has_room();
+  bool has_capacity();
   /// Closes one connection whose state is `last` or before it: of the first such state, the one
   /// that has been in it for longest. False if there is none.
-  bool make_room(connection_state last = connection_state::writing);
+  bool evict_one(connection_state last = connection_state::writing);
   /// Reserves a place for as long as the client likes. False if all such places are taken.
   bool try_keep_open(connection_base& connection);
 
@@ -90,14 +90,14 @@ private:
   connection_list& list_of(connection_state state) {
     return lists_[static_cast<std::size_t>(state)];
   }
-  std::size_t kept_open() const noexcept {
+  std::size_t kept_open_count() const noexcept {
     return lists_[static_cast<std::size_t>(connection_state::kept_open)].size();
   }
-  bool take_places(std::size_t all, std::size_t kept_open);
-  static bool is_still_in(connection_base& connection, connection_state state);
+  bool reserve_slots(std::size_t total, std::size_t kept_open);
+  static bool remains_in_state(connection_base& connection, connection_state state);
 
   const std::size_t connections_max_;
-  port_places places_{port_use::other};
+  port_places slots_{port_use::other};
   std::array<connection_list, 7> lists_; ///< By state.
   std::size_t size_ = 0;
 };

@@ -7,9 +7,9 @@
 
 namespace quorate::web {
 
-exchange::exchange(std::shared_ptr<task_queue> calls, std::weak_ptr<web::connection> connection,
+exchange::exchange(std::shared_ptr<task_queue> tasks, std::weak_ptr<web::connection> connection,
                    std::uint64_t number, web::request request)
-  : calls_(std::move(calls)),
+  : tasks_(std::move(tasks)),
     connection_(std::move(connection)),
     request_number_(number),
     request_(std::move(request)) {
@@ -18,9 +18,9 @@ exchange::exchange(std::shared_ptr<task_queue> calls, std::weak_ptr<web::connect
 
 exchange::~exchange() {
   if (!complete_)
-    calls_->post([to = connection_, number = request_number_] {
+    tasks_->post([to = connection_, number = request_number_] {
       if (const auto open = to.lock())
-        open->drop(number);
+        open->abandon(number);
     });
 }
 
@@ -29,43 +29,43 @@ bool exchange::try_keep_open() {
   return open && open->try_keep_open(request_number_);
 }
 
-void exchange::answer(response whole) {
+void exchange::respond(response whole) {
   complete_ = true;
-  calls_->post([to = connection_, number = request_number_, whole = std::move(whole)]() mutable {
+  tasks_->post([to = connection_, number = request_number_, whole = std::move(whole)]() mutable {
     if (const auto open = to.lock())
-      open->answer(number, std::move(whole));
+      open->respond(number, std::move(whole));
   });
 }
 
-void exchange::begin(response first) {
-  calls_->post([to = connection_, number = request_number_, first = std::move(first)]() mutable {
+void exchange::begin_stream(response first) {
+  tasks_->post([to = connection_, number = request_number_, first = std::move(first)]() mutable {
     if (const auto open = to.lock())
-      open->begin(number, std::move(first));
+      open->begin_stream(number, std::move(first));
   });
 }
 
-void exchange::send(std::string chunk, std::function<void(bool sent)> on_sent) {
-  calls_->post([to = connection_, number = request_number_, chunk = std::move(chunk),
+void exchange::send_chunk(std::string chunk, std::function<void(bool sent)> on_sent) {
+  tasks_->post([to = connection_, number = request_number_, chunk = std::move(chunk),
                 on_sent = std::move(on_sent)]() mutable {
     if (const auto open = to.lock())
-      open->send(number, std::move(chunk), std::move(on_sent));
+      open->send_chunk(number, std::move(chunk), std::move(on_sent));
     else if (on_sent)
       on_sent(false);
   });
 }
 
-void exchange::end() {
+void exchange::end_stream() {
   complete_ = true;
-  calls_->post([to = connection_, number = request_number_] {
+  tasks_->post([to = connection_, number = request_number_] {
     if (const auto open = to.lock())
-      open->end(number);
+      open->end_stream(number);
   });
 }
 
 void exchange::on_disconnect(std::function<void()> callback) {
   if (complete_)
     return;
-  calls_->post(
+  tasks_->post(
     [to = connection_, number = request_number_, callback = std::move(callback)]() mutable {
       if (const auto open = to.lock())
         open->on_disconnect(number, std::move(callback));

@@ -39,7 +39,7 @@ struct request {
 /// on the server's thread; after `server::stop` they are dropped.
 class exchange {
 public:
-  exchange(std::shared_ptr<task_queue> calls, std::weak_ptr<web::connection> connection,
+  exchange(std::shared_ptr<task_queue> tasks, std::weak_ptr<web::connection> connection,
            std::uint64_t number, web::request request);
   exchange(const exchange&) = delete;
   exchange& operator=(const exchange&) = delete;
@@ -53,15 +53,15 @@ public:
   /// taken. Only to be called by `server_options::on_request`.
   bool try_keep_open();
 
-  void answer(response whole);
+  void respond(response whole);
 
   /// The body is sent as a first chunk, unless it is empty.
-  void begin(response first);
+  void begin_stream(response first);
   /// Sends one HTTP chunk at once. `on_sent` is called with true when the system has taken it, and
   /// with false if the client has gone. Send the next chunk then: a client that doesn't read delays
   /// the call.
-  void send(std::string chunk, std::function<void(bool sent)> on_sent);
-  void end();
+  void send_chunk(std::string chunk, std::function<void(bool sent)> on_sent);
+  void end_stream();
 
   /// Calls `callback` once when the client has gone before the answer was complete, also if that
   /// has happened already. A client that only says that it sends nothing more looks the same, and
@@ -69,7 +69,7 @@ public:
   void on_disconnect(std::function<void()> callback);
 
 private:
-  const std::shared_ptr<task_queue> calls_;
+  const std::shared_ptr<task_queue> tasks_;
   const std::weak_ptr<web::connection> connection_;
   const std::uint64_t request_number_;
   const web::request request_;

@@ -27,7 +27,7 @@ public:
 
   /// Parses from the front of `bytes`, and returns how many are done. Pass the others again, with
   /// more behind them.
-  std::size_t take(std::string_view bytes);
+  std::size_t consume(std::string_view bytes);
 
   progress state() const noexcept;
 
@@ -36,7 +36,7 @@ public:
 
   // What to answer to an invalid request.
   int status() const noexcept;
-  const std::string& why() const noexcept;
+  const std::string& error_message() const noexcept;
 
   /// Moves out what has been parsed: everything, if it is complete. To be called once.
   request take_request();
@@ -52,16 +52,17 @@ private:
 };
 
 /// How a client recognizes the end of a body.
-enum class body_end : std::uint8_t { by_length, by_chunks, by_closing };
+enum class body_framing : std::uint8_t { by_length, by_chunks, by_closing };
 
 /// The head of an answer. `body_bytes` only matters for a body that ends `by_length`.
-std::string head_of(const response& answer, body_end end, std::size_t body_bytes, bool keeps_alive);
+std::string format_response_head(const response& reply, body_framing framing,
+                                 std::size_t body_bytes, bool keeps_alive);
 
 /// Whether answers with this status have a body at all.
 bool has_body(int status) noexcept;
 
 /// One chunk of a body. An empty one ends the body.
-std::string chunk_of(std::string_view bytes);
+std::string encode_chunk(std::string_view bytes);
 
 /// Decodes `%20` and the like. An incomplete code stays as it is.
 std::string percent_decoded(std::string_view text);

@@ -47,7 +47,7 @@ inline principal principal_of(const peer& client) {
 }
 
 /// Whether the client may change members, hand over leadership and the like. Nodes may do so, too.
-inline bool may_operate(const peer& client) noexcept {
+inline bool has_operator_access(const peer& client) noexcept {
   return client.role != certificate_role::client || client.external;
 }
 

@@ -11,70 +11,70 @@ namespace {
 /// More people and programs than look at one node.
 constexpr std::size_t logins_max = 256;
 
-response refusal_page(const error& why) {
-  const bool is_stranger = kind_of(why.code) == error_kind::unauthorised
-                           && why.code != errc::not_authorised;
-  response out{is_stranger                        ? 401
-               : why.code == errc::not_authorised ? 403
-                                                  : 503,
+response access_error_response(const error& failure) {
+  const bool is_unauthenticated = kind_of(failure.code) == error_kind::unauthorised
+                                  && failure.code != errc::not_authorised;
+  response out{is_unauthenticated                     ? 401
+               : failure.code == errc::not_authorised ? 403
+                                                      : 503,
                "text/plain; charset=utf-8",
-               to_string(why) + '\n',
+               to_string(failure) + '\n',
                {}};
-  if (is_stranger)
+  if (is_unauthenticated)
     out.fields.emplace_back("WWW-Authenticate", R"(Basic realm="quorate", charset="UTF-8")");
   return out;
 }
 
 } // namespace
 
-principal page_guard::identify(const request& asked) {
+principal http_authorizer::identify(const request& incoming) {
   constexpr std::string_view scheme = "Basic ";
-  const std::string authorization{asked.field("Authorization")};
-  auto who = principal_of(asked.from);
+  const std::string authorization{incoming.field("Authorization")};
+  auto identity = principal_of(incoming.from);
   if (authorization.compare(0, scheme.size(), scheme) == 0) {
-    const bool needs_rights = who.needs_rights;
+    const bool needs_rights = identity.needs_rights;
     // A wrong password counts for nothing while rights are off.
-    who = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
-    who.needs_rights = needs_rights;
+    identity = log_in(authorization).value_or(principal{proof::invalid, {}, 0, false});
+    identity.needs_rights = needs_rights;
   }
-  return who;
+  return identity;
 }
 
-std::optional<response> page_guard::refusal(const request& asked, clearance needed) {
-  auto who = identify(asked);
-  if (who.by == proof::trusted)
+std::optional<response> http_authorizer::check_access(const request& incoming, clearance needed) {
+  auto identity = identify(incoming);
+  if (identity.by == proof::trusted)
     return std::nullopt;
-  const auto verdict = rights_.admit(std::move(who), needed, read_level::local);
-  if (verdict)
+  const auto decision = auth_.admit(std::move(identity), needed, read_level::local);
+  if (decision)
     return std::nullopt;
-  if (verdict.error().code == errc::invalid_token) {
+  if (decision.error().code == errc::invalid_token) {
     const std::lock_guard guard{mutex_};
-    known_.erase(std::string{asked.field("Authorization")});
-    return refusal_page(make_error(errc::wrong_password));
+    login_cache_.erase(std::string{incoming.field("Authorization")});
+    return access_error_response(make_error(errc::wrong_password));
   }
-  return refusal_page(verdict.error());
+  return access_error_response(decision.error());
 }
 
-result<principal> page_guard::log_in(const std::string& authorization) {
+result<principal> http_authorizer::log_in(const std::string& authorization) {
   {
     const std::lock_guard guard{mutex_};
-    if (const auto found = known_.find(authorization); found != known_.end())
+    if (const auto found = login_cache_.find(authorization); found != login_cache_.end())
       return found->second;
   }
-  const auto both = from_base64(
+  const auto credentials = from_base64(
     std::string_view{authorization}.substr(authorization.find(' ') + 1));
-  const auto colon = both.find(':');
+  const auto colon = credentials.find(':');
   if (colon == std::string::npos)
     return make_error(errc::wrong_password);
-  auto who = rights_.check_password(both.substr(0, colon),
-                                    std::string_view{both}.substr(colon + 1));
-  if (!who)
-    return who;
+  auto identity = auth_.check_password(credentials.substr(0, colon),
+                                       std::string_view{credentials}.substr(colon + 1));
+  if (!identity)
+    return identity;
   const std::lock_guard guard{mutex_};
-  if (known_.size() >= logins_max)
-    known_.clear();
-  known_.emplace(authorization, *who);
-  return who;
+  if (login_cache_.size() >= logins_max)
+    login_cache_.clear();
+  login_cache_.emplace(authorization, *identity);
+  return identity;
 }
 
 } // namespace quorate::web

@@ -14,24 +14,24 @@
 namespace quorate::web {
 
 /// Thread safety: `refusal` may be called from any thread that may wait.
-class page_guard {
+class http_authorizer {
 public:
-  explicit page_guard(access_control rights) : rights_(std::move(rights)) {
+  explicit http_authorizer(access_control auth) : auth_(std::move(auth)) {
     // nop
   }
 
   /// The answer in place of the page: 401, 403 or 503. None: it may be shown.
-  std::optional<response> refusal(const request& asked, clearance needed);
+  std::optional<response> check_access(const request& incoming, clearance needed);
   /// The identity that the request claims. The store still has to authorize each call.
-  principal identify(const request& asked);
+  principal identify(const request& incoming);
 
 private:
   result<principal> log_in(const std::string& authorization);
 
-  const access_control rights_;
+  const access_control auth_;
   std::mutex mutex_; ///< Guards `known_`.
   /// By their header fields: a browser sends its password with each request, and hashing is slow.
-  std::map<std::string, principal> known_;
+  std::map<std::string, principal> login_cache_;
 };
 
 } // namespace quorate::web

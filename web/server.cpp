@@ -23,17 +23,17 @@ namespace quorate::web {
 namespace {
 
 /// After so many, the connections that are there get their turn.
-constexpr int accepted_in_turn_max = 64;
+constexpr int accept_batch_max = 64;
 
 /// How long to wait when the process can open no more files.
-constexpr std::chrono::milliseconds pause_without_files{100};
+constexpr std::chrono::milliseconds no_descriptors_backoff{100};
 /// How long to wait when all places are taken by requests that are being handled.
-constexpr std::chrono::milliseconds pause_without_room{20};
+constexpr std::chrono::milliseconds no_slots_backoff{20};
 /// How long to wait for the latest connections before one is closed for another: their requests may
 /// be on their way, and one of them may end by itself.
-constexpr std::chrono::milliseconds settling_time{1};
+constexpr std::chrono::milliseconds eviction_delay{1};
 
-constexpr std::chrono::seconds limits_period{1}; // Between two calls of `enforce_limits`.
+constexpr std::chrono::seconds limits_check_interval{1}; // Between two calls of `enforce_limits`.
 
 result<void> validate(const server_options& options) {
   const auto refused = [](const char* reason) {
@@ -58,15 +58,15 @@ class server::state {
 public:
   state(server_options options, std::vector<platform::descriptor> sockets,
         std::optional<secure_server> tls)
-    : at_(platform::local_endpoint(sockets.front().get())),
-      address_(to_string(at_)),
+    : endpoint_(platform::local_endpoint(sockets.front().get())),
+      address_(to_string(endpoint_)),
       tls_(std::move(tls)),
-      calls_(std::make_shared<task_queue>(
-        [this] { boost::asio::post(loop_, [this] { calls_->run(); }); })),
-      context_{std::move(options), loop_, calls_},
+      tasks_(std::make_shared<task_queue>(
+        [this] { boost::asio::post(loop_, [this] { tasks_->run(); }); })),
+      context_{std::move(options), loop_, tasks_},
       limits_timer_(loop_, [this] { enforce_limits(); }) {
     for (std::size_t i = 0; i < sockets.size(); ++i) {
-      const bool plaintext = !tls_ || (i > 0 && context_.options.also_listen[i - 1].plaintext);
+      const bool plaintext = !tls_ || (i > 0 && context_.options.extra_listeners[i - 1].plaintext);
       wait_for_clients(listeners_.emplace_back(*this, sockets[i].release(), plaintext));
     }
     thread_ = std::thread{[this] { loop_.run(); }};
@@ -77,16 +77,16 @@ public:
   }
 
   void stop() {
-    const std::lock_guard<std::mutex> once{stopping_};
+    const std::lock_guard<std::mutex> once{stop_mutex_};
     if (!thread_.joinable())
       return;
-    calls_->post([this] {
+    tasks_->post([this] {
       for (auto& source : listeners_) {
         source.socket.close();
         source.next.close();
       }
       context_.connections.close_all();
-      calls_->close();
+      tasks_->close();
       loop_.stop();
     });
     thread_.join();
@@ -96,7 +96,7 @@ public:
     return address_;
   }
   std::uint16_t port() const noexcept {
-    return at_.port;
+    return endpoint_.port;
   }
   server_counts counts() const {
     return {context_.accepted, context_.answered, context_.timed_out, context_.crowded_out};
@@ -113,7 +113,7 @@ private:
 
     boost::asio::posix::stream_descriptor socket;
     platform::descriptor next; ///< Accepted, and waits for a place.
-    bool have_settled = false; ///< The connections before it have had `settling_time`.
+    bool has_waited = false;   ///< The connections before it have had `settling_time`.
     deadline timer;
     const bool plaintext;
   };
@@ -126,19 +126,19 @@ private:
   }
 
   void accept_all(listener& source) {
-    for (int i = 0; i < accepted_in_turn_max; ++i) {
+    for (int i = 0; i < accept_batch_max; ++i) {
       if (!source.next.is_open()) {
         auto accepted = platform::accept_connection(source.socket.native_handle());
         if (!accepted) // To try at once again would only keep the processor busy.
-          return source.timer.set(pause_without_files);
+          return source.timer.set(no_descriptors_backoff);
         if (!accepted->is_open())
           break;
         source.next = std::move(*accepted);
         platform::enable_dead_peer_detection(source.next.get());
         ++context_.accepted;
       }
-      if (const auto pause = make_room_for_next(source); pause.count() > 0)
-        return source.timer.set(pause); // The others wait in the system's queue.
+      if (const auto backoff = free_slot_for_next(source); backoff.count() > 0)
+        return source.timer.set(backoff); // The others wait in the system's queue.
       if (source.next.is_open())
         accept(std::exchange(source.next, {}), source.plaintext);
     }
@@ -147,20 +147,20 @@ private:
 
   /// Returns how long the next connection has to wait for a place; zero if it needn't. It is closed
   /// if the port has its own maximum of connections, and none of them can be closed.
-  std::chrono::milliseconds make_room_for_next(listener& source) {
+  std::chrono::milliseconds free_slot_for_next(listener& source) {
     auto& connections = context_.connections;
-    if (connections.has_room())
+    if (connections.has_capacity())
       return {};
-    const bool have_settled = std::exchange(source.have_settled, false);
-    const bool made_room = connections.make_room(have_settled ? connection_state::writing
-                                                              : connection_state::closing);
-    if (!made_room && !have_settled) {
-      source.have_settled = true;
-      return settling_time;
+    const bool has_waited = std::exchange(source.has_waited, false);
+    const bool evicted = connections.evict_one(has_waited ? connection_state::writing
+                                                          : connection_state::closing);
+    if (!evicted && !has_waited) {
+      source.has_waited = true;
+      return eviction_delay;
     }
-    if (!made_room && connections.size() < context_.options.limits.connections_max)
-      return pause_without_room;
-    if (!made_room)
+    if (!evicted && connections.size() < context_.options.limits.connections_max)
+      return no_slots_backoff;
+    if (!evicted)
       source.next.close();
     ++context_.crowded_out;
     return {};
@@ -169,13 +169,13 @@ private:
   void enforce_limits() {
     context_.connections.enforce_limits();
     if (context_.connections.size() > 0)
-      limits_timer_.set(limits_period);
+      limits_timer_.set(limits_check_interval);
   }
 
   void accept(platform::descriptor socket, bool plaintext) {
     auto& connections = context_.connections;
     if (connections.size() == 0)
-      limits_timer_.set(limits_period);
+      limits_timer_.set(limits_check_interval);
     std::optional<secure_connection> secure;
     if (!plaintext) {
       secure = tls_->accept();
@@ -193,16 +193,16 @@ private:
       context_.options.on_tls_failure(failure);
   }
 
-  const endpoint at_;
+  const endpoint endpoint_;
   const std::string address_;
   const std::optional<secure_server> tls_;
   std::string tls_failure_; ///< The message that was reported last.
   boost::asio::io_context loop_{1};
-  const std::shared_ptr<task_queue> calls_;
+  const std::shared_ptr<task_queue> tasks_;
   server_context context_;
   std::list<listener> listeners_;
   deadline limits_timer_;
-  std::mutex stopping_;
+  std::mutex stop_mutex_;
   std::thread thread_; ///< Last: it uses all of the above.
 };
 
@@ -216,8 +216,8 @@ result<server> server::start(server_options options) {
     if (options.accept_http2)
       protocols.emplace_back("h2");
     auto opened = options.external_ca ? secure_server::open_with_external_ca(
-                    options.tls, std::move(protocols), options.takes_anonymous)
-                  : options.takes_anonymous
+                    options.tls, std::move(protocols), options.allows_anonymous)
+                  : options.allows_anonymous
                     ? secure_server::open_to_all(options.tls, std::move(protocols))
                     : secure_server::open(options.tls, std::move(protocols));
     if (!opened)
@@ -225,9 +225,9 @@ result<server> server::start(server_options options) {
     tls = std::move(*opened);
   }
   std::vector<platform::descriptor> sockets;
-  for (std::size_t i = 0; i <= options.also_listen.size(); ++i) {
+  for (std::size_t i = 0; i <= options.extra_listeners.size(); ++i) {
     auto listening = platform::listen_on(i == 0 ? options.listen
-                                                : options.also_listen[i - 1].address);
+                                                : options.extra_listeners[i - 1].address);
     if (!listening)
       return listening.error();
     sockets.push_back(std::move(*listening));

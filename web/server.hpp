@@ -65,7 +65,7 @@ struct server_options {
   std::function<void(const exchange_ptr&)> on_request;
   /// Makes the answer to a request that the server refuses (400, 413, 417, 431, 503) or that nobody
   /// has answered (500). `why` is a sentence. Without it, that sentence is sent as plain text.
-  std::function<response(int status, const std::string& why)> make_error_response;
+  std::function<response(int status, const std::string& message)> make_error_response;
   /// Takes over a connection that speaks HTTP/2, on the server's thread. The server adds the result
   /// to its connections, and calls its `read_available`. Without it, HTTP/2 is refused.
   std::function<std::shared_ptr<connection_base>(server_context&, http2_handoff&&)> accept_http2;
@@ -77,11 +77,11 @@ struct server_options {
   /// both HTTP/1.1 and `h2` get HTTP/1.1. Without files, connections are plain.
   tls_options tls;
   /// With TLS, whoever shows no certificate is heard, too.
-  bool takes_anonymous = false;
+  bool allows_anonymous = false;
   /// If set, `tls` has certificates of any CA instead of those of a node.
   std::optional<external_clients> external_ca;
   /// Further listen addresses, which share the limits.
-  std::vector<extra_listener> also_listen;
+  std::vector<extra_listener> extra_listeners;
   /// Called on the server's thread when changed TLS files are unusable, once for each cause.
   std::function<void(const error&)> on_tls_failure;
 };

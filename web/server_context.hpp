@@ -19,7 +19,7 @@ namespace quorate::web {
 struct server_context {
   const server_options options;
   boost::asio::io_context& loop;
-  const std::shared_ptr<task_queue> calls;
+  const std::shared_ptr<task_queue> tasks;
   connection_table connections{options.limits.connections_max};
 
   std::atomic<std::uint64_t> accepted{0};
@@ -28,9 +28,10 @@ struct server_context {
   std::atomic<std::uint64_t> crowded_out{0};
 
   /// The answer to a request that the server refuses by itself.
-  response make_error_response(int status, const std::string& why) const {
-    return options.make_error_response ? options.make_error_response(status, why)
-                                       : response{status, "text/plain; charset=utf-8", why + '\n'};
+  response make_error_response(int status, const std::string& message) const {
+    return options.make_error_response
+             ? options.make_error_response(status, message)
+             : response{status, "text/plain; charset=utf-8", message + '\n'};
   }
 };
 

@@ -31,7 +31,7 @@ credentials credentials_of(const web::exchange& call) {
 }
 
 void refuse(const web::exchange_ptr& exchange, const outcome& reason) {
-  exchange->answer({http_status_of(reason.code), "application/json", json_of(reason), {}});
+  exchange->respond({http_status_of(reason.code), "application/json", json_of(reason), {}});
 }
 
 /// A stream whose responses are lines of JSON, each in an HTTP chunk of its own. If there is only
@@ -62,11 +62,11 @@ private:
   void write(Response response) override {
     if (responses_ == response_count::one) {
       headers_sent_ = true;
-      exchange_->answer({200, "application/json", json_of(response), {}});
+      exchange_->respond({200, "application/json", json_of(response), {}});
       return this->on_sent(true);
     }
     send_headers_once(200);
-    exchange_->send(R"({"result":)" + json_of(response) + "}\n", this->sent_callback());
+    exchange_->send_chunk(R"({"result":)" + json_of(response) + "}\n", this->sent_callback());
   }
 
   void send_final_status(const outcome& result) override {
@@ -79,15 +79,15 @@ private:
   void finish_lines(const outcome& result) {
     if (!result) {
       send_headers_once(http_status_of(result.code));
-      exchange_->send(stream_error_json(result) + '\n', [](bool) {});
+      exchange_->send_chunk(stream_error_json(result) + '\n', [](bool) {});
     }
     send_headers_once(200);
-    exchange_->end();
+    exchange_->end_stream();
   }
 
   void send_headers_once(int status) {
     if (!std::exchange(headers_sent_, true))
-      exchange_->begin({status, "application/json", {}, {}});
+      exchange_->begin_stream({status, "application/json", {}, {}});
   }
 
   const web::exchange_ptr exchange_;
@@ -117,9 +117,9 @@ bool gateway::handle(const web::exchange_ptr& exchange) {
       continue;
     const auto found = paths_.find(path.substr(version.size()));
     if (found == paths_.end())
-      exchange->answer(text_response(404, "Not Found\n"));
+      exchange->respond(text_response(404, "Not Found\n"));
     else if (exchange->request().method != "POST")
-      exchange->answer(text_response(405, "Method Not Allowed\n"));
+      exchange->respond(text_response(405, "Method Not Allowed\n"));
     else
       found->second(exchange);
     return true;
@@ -152,7 +152,7 @@ void gateway::add_unary(const char*, const char* path) {
     dispatch(service_, credentials_of(*exchange), std::move(client), kept->request, kept->response,
              [this, exchange, kept](const outcome& result) {
                if (result)
-                 exchange->answer({200, "application/json", json_of(kept->response), {}});
+                 exchange->respond({200, "application/json", json_of(kept->response), {}});
                else
                  refuse(exchange, result);
                pending_rpcs_.remove();

@@ -35,7 +35,7 @@ std::shared_ptr<grpc_listener> grpc_connection::open(std::int32_t stream_id, grp
   if (const auto* secure = channel_.secure(); secure != nullptr)
     request.from = web::peer_of(secure->peer(), server_.options.external_ca);
   return on_rpc_(
-    std::make_shared<grpc_exchange>(server_.calls, self(), stream_id, std::move(request)));
+    std::make_shared<grpc_exchange>(server_.tasks, self(), stream_id, std::move(request)));
 }
 
 void grpc_connection::read_available() {
@@ -51,7 +51,7 @@ void grpc_connection::read_available() {
   }
   const bool is_valid = session_.receive(received);
   flush();
-  if (!is_valid || channel_.has_ended())
+  if (!is_valid || channel_.is_input_closed())
     return close();
   update_state();
   wait_to_read();

@@ -75,14 +75,15 @@ void live_feed::open(const web::exchange_ptr& exchange) {
     }
   }
   if (!added)
-    return exchange->answer(
+    return exchange->respond(
       {503, "text/plain; charset=utf-8", "Too many clients are connected to the dashboard.\n", {}});
   // Proxies shouldn't buffer the events, nor compress them, for which they would have to buffer
   // them.
-  exchange->begin({200,
-                   "text/event-stream",
-                   "retry: 1000\n\n",
-                   {{"Cache-Control", "no-store, no-transform"}, {"X-Accel-Buffering", "no"}}});
+  exchange->begin_stream(
+    {200,
+     "text/event-stream",
+     "retry: 1000\n\n",
+     {{"Cache-Control", "no-store, no-transform"}, {"X-Accel-Buffering", "no"}}});
   exchange->on_disconnect([weak = std::weak_ptr<viewer>{added}, this] {
     if (const auto alive = weak.lock()) {
       const std::lock_guard guard{mutex_};
@@ -205,7 +206,7 @@ void live_feed::send_events() {
     }
   }
   for (auto& [watcher, samples] : sends)
-    watcher->exchange->send(samples + state_event, [watcher = watcher, this](bool sent) {
+    watcher->exchange->send_chunk(samples + state_event, [watcher = watcher, this](bool sent) {
       const std::lock_guard guard{mutex_};
       watcher->busy = false;
       watcher->is_disconnected |= !sent;

@@ -46,7 +46,7 @@ public:
     web::server_options options;
     options.listen = address;
     options.tls = tls;
-    options.takes_anonymous = true;
+    options.allows_anonymous = true;
     options.limits.connections_max = 2 * queue_requests_max;
     options.limits.body_bytes_max = queue_body_bytes_max;
     options.limits.request_timeout = std::chrono::seconds{30};
@@ -70,40 +70,40 @@ private:
     if (request.method != "POST") {
       auto refusal = json_error_response(405, "Only POST is supported.");
       refusal.fields.emplace_back("Allow", "POST");
-      return exchange->answer(std::move(refusal));
+      return exchange->respond(std::move(refusal));
     }
     // A web page of another origin can't send this content type.
     constexpr std::string_view json_type = "application/json";
     if (request.field("Content-Type").substr(0, json_type.size()) != json_type)
-      return exchange->answer(json_error_response(415, "Send Content-Type: application/json."));
+      return exchange->respond(json_error_response(415, "Send Content-Type: application/json."));
     requests_.remove_if([](const std::future<void>& each) {
       return each.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
     });
     if (requests_.size() >= (request.path == "/v1/claim" ? waiting_claims_max : queue_requests_max))
-      return exchange->answer(
+      return exchange->respond(
         json_error_response(503, "Too many requests are in progress at this node."));
     try {
       requests_.push_back(std::async(std::launch::async, [this, held = exchange]() mutable {
         handle(std::exchange(held, {}));
       }));
     } catch (const std::system_error&) {
-      exchange->answer(json_error_response(503, "The node can't start a thread for the request."));
+      exchange->respond(json_error_response(503, "The node can't start a thread for the request."));
     }
   }
 
   void handle(const web::exchange_ptr& exchange) {
     const auto& request = exchange->request();
-    if (auto refusal = guard_.refusal(request, clearance::any_user))
-      return exchange->answer(std::move(*refusal));
+    if (auto refusal = guard_.check_access(request, clearance::any_user))
+      return exchange->respond(std::move(*refusal));
     const auto is_disconnected = std::make_shared<std::atomic<bool>>(false);
     exchange->on_disconnect([is_disconnected] { *is_disconnected = true; });
-    exchange->answer(handle_queue_request(store_.on_behalf_of(guard_.identify(request)),
-                                          request.path, request.body,
-                                          [&] { return !*is_disconnected && !is_stopping_; }));
+    exchange->respond(handle_queue_request(store_.on_behalf_of(guard_.identify(request)),
+                                           request.path, request.body,
+                                           [&] { return !*is_disconnected && !is_stopping_; }));
   }
 
   const client store_;
-  web::page_guard guard_;
+  web::http_authorizer guard_;
   std::atomic<bool> is_stopping_{false};
   std::list<std::future<void>> requests_; ///< Used by the server's thread, until that has ended.
   std::optional<web::server> server_;

@@ -25,7 +25,7 @@ outcome read_request(std::string_view bytes, std::size_t piece_bytes_max) {
     const auto piece = bytes.substr(0, rng.between(1, piece_bytes_max));
     bytes.remove_prefix(piece.size());
     left += piece;
-    const auto used = out.reader.take(left);
+    const auto used = out.reader.consume(left);
     QUORATE_CHECK(used <= left.size());
     left.erase(0, used);
     out.used += used;
@@ -44,7 +44,7 @@ void run_request(std::string_view bytes) {
   auto slow = read_request(bytes, 7);
   auto fast = read_request(bytes, bytes.size() + 1);
   if (slow.reader.state() == web::request_reader::progress::invalid)
-    QUORATE_CHECK(slow.reader.status() >= 400 && !slow.reader.why().empty());
+    QUORATE_CHECK(slow.reader.status() >= 400 && !slow.reader.error_message().empty());
   if (slow.reader.state() != web::request_reader::progress::complete)
     return;
   QUORATE_CHECK(fast.reader.state() == web::request_reader::progress::complete

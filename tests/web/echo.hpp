@@ -24,7 +24,7 @@ public:
 
   void read_available() override {
     const auto alive = shared_from_this();
-    if (channel_.receive(received_) == channel::progress::broken || channel_.has_ended())
+    if (channel_.receive(received_) == channel::progress::broken || channel_.is_input_closed())
       return close();
     if (!received_.empty())
       channel_.send(std::exchange(received_, {}));

@@ -25,7 +25,7 @@ parse_result read_in_pieces(std::string_view bytes, std::size_t piece, std::size
     const auto some = bytes.substr(0, piece);
     bytes.remove_prefix(some.size());
     out.unconsumed += some;
-    out.unconsumed.erase(0, out.reader.take(out.unconsumed));
+    out.unconsumed.erase(0, out.reader.consume(out.unconsumed));
   }
   out.unconsumed += bytes;
   return out;
@@ -85,7 +85,7 @@ TEST(request_reader, asks_for_100_continue_once) {
   auto x = read_all("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
   EXPECT_TRUE(x.reader.needs_continue());
   EXPECT_FALSE(x.reader.needs_continue());
-  EXPECT_EQ(x.reader.take("abc"), 3u);
+  EXPECT_EQ(x.reader.consume("abc"), 3u);
   EXPECT_EQ(x.reader.state(), request_reader::progress::complete);
 }
 
@@ -119,16 +119,17 @@ TEST(request_reader, rejects_ambiguous_framing) {
 }
 
 TEST(response_headers, prevent_header_injection) {
-  const auto head = head_of({200, "text/plain\r\nX: 1", {}, {{"A", "1\r\n\r\nHTTP/1.1 200"}}},
-                            body_end::by_length, 0, true);
+  const auto head = format_response_head(
+    {200, "text/plain\r\nX: 1", {}, {{"A", "1\r\n\r\nHTTP/1.1 200"}}}, body_framing::by_length, 0,
+    true);
   EXPECT_THAT(head, HasSubstr("\r\nContent-Type: text/plain  X: 1\r\n"));
   EXPECT_EQ(head.find("\r\n\r\n"), head.size() - 4);
 }
 
 TEST(chunks, have_their_size_in_front) {
-  EXPECT_EQ(chunk_of({}), "0\r\n\r\n");
-  EXPECT_EQ(chunk_of("abc"), "3\r\nabc\r\n");
-  EXPECT_EQ(chunk_of(std::string(4'096, 'x')).substr(0, 6), "1000\r\n");
+  EXPECT_EQ(encode_chunk({}), "0\r\n\r\n");
+  EXPECT_EQ(encode_chunk("abc"), "3\r\nabc\r\n");
+  EXPECT_EQ(encode_chunk(std::string(4'096, 'x')).substr(0, 6), "1000\r\n");
 }
 
 TEST(percent_decoded, keeps_malformed_escapes) {

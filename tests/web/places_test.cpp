@@ -33,11 +33,11 @@ protected:
     out.on_request = [this](const exchange_ptr& incoming) {
       const auto& path = incoming->request().path;
       if (path == "/lock" && !incoming->try_keep_open())
-        return incoming->answer({409, "text/plain", ""});
+        return incoming->respond({409, "text/plain", ""});
       if (path != "/lock" && path != "/stream")
-        return incoming->answer({});
+        return incoming->respond({});
       if (path == "/stream")
-        incoming->begin({200, "text/plain", "begun"});
+        incoming->begin_stream({200, "text/plain", "begun"});
       incoming->on_disconnect([this] { ++disconnects_; });
       const std::lock_guard guard{mutex_};
       open_exchanges_.push_back(incoming);

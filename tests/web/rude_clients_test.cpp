@@ -24,7 +24,7 @@ constexpr std::size_t large_bytes = 16U << 20;
 server_options with_large_responses() {
   server_options out;
   out.on_request = [](const exchange_ptr& x) {
-    x->answer(
+    x->respond(
       {200, "text/plain", x->request().path == "/large" ? std::string(large_bytes, 'x') : ""});
   };
   return out;
@@ -67,7 +67,7 @@ TEST(idle_web_clients, are_evicted_before_active_clients) {
     if (x->request().path == "/wait")
       kept = x;
     else
-      x->answer({});
+      x->respond({});
   };
   const auto server = start_test_server(std::move(options));
   http_client served{server.address()};
@@ -81,7 +81,7 @@ TEST(idle_web_clients, are_evicted_before_active_clients) {
   expect_served(server);
   EXPECT_TRUE(resting.is_closed());
   EXPECT_GE(server.counts().crowded_out, 18u);
-  kept->answer({200, "text/plain", "at last"});
+  kept->respond({200, "text/plain", "at last"});
   EXPECT_EQ(served.read_response()->body, "at last");
 }
 
@@ -142,9 +142,9 @@ TEST(slow_web_readers, apply_backpressure_to_streams) {
   std::atomic<bool> gone{false};
   options.on_request = [&](const exchange_ptr& x) {
     kept = x;
-    x->begin({});
+    x->begin_stream({});
     more = [&] {
-      kept->send(std::string(1U << 20, 'x'), [&](bool there) {
+      kept->send_chunk(std::string(1U << 20, 'x'), [&](bool there) {
         if (!there) {
           gone = true;
           return;
@@ -179,7 +179,7 @@ TEST(flooding_web_clients, are_not_read_while_a_request_is_pending) {
   // All of it fits into the system's buffers, or it doesn't: the server takes little.
   for (int i = 0; i < 1'000; ++i)
     greedy.send_nonblocking(std::string(65'536, 'x'));
-  kept->answer({200, "text/plain", "enough"});
+  kept->respond({200, "text/plain", "enough"});
   EXPECT_EQ(greedy.read_response()->body, "enough");
   EXPECT_EQ(greedy.read_response()->status, 431);
   server.stop();

@@ -100,7 +100,7 @@ struct secure_port {
     out.tls = files.make(certificate_role::node, "n1");
     out.on_request = [](const exchange_ptr& x) {
       const auto& from = x->request().from;
-      x->answer(
+      x->respond(
         {200, "text/plain",
          std::string{to_string(from.role)} + ' ' + from.name + ' ' + x->request().body + '.'});
     };

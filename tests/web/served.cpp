@@ -12,7 +12,7 @@ server start_test_server(server_options options) {
   if (!options.on_request)
     options.on_request = [](const exchange_ptr& x) {
       const auto& received = x->request();
-      x->answer({200, "text/plain", received.method + ' ' + received.path + ' ' + received.body});
+      x->respond({200, "text/plain", received.method + ' ' + received.path + ' ' + received.body});
     };
   auto out = server::start(std::move(options));
   EXPECT_TRUE(out) << (out ? "" : to_string(out.error()));

@@ -75,7 +75,7 @@ TEST(web_server, answers_requests_in_their_order) {
     // Somebody else answers, later than the next request comes.
     std::thread{[x] {
       std::this_thread::sleep_for(std::chrono::milliseconds{x->request().path == "/1" ? 50 : 0});
-      x->answer({200, "text/plain", x->request().path});
+      x->respond({200, "text/plain", x->request().path});
     }}.detach();
   };
   const auto server = start_test_server(std::move(options));
@@ -121,27 +121,27 @@ TEST(web_server, streams_chunks_immediately) {
   http_client client{server.address()};
   client.send("GET /events HTTP/1.1\r\n\r\n");
   const auto pending = requests.take();
-  pending->begin({200, "text/event-stream", {}, {{"Cache-Control", "no-store"}}});
+  pending->begin_stream({200, "text/event-stream", {}, {{"Cache-Control", "no-store"}}});
   EXPECT_THAT(client.read_some(), HasSubstr("text/event-stream"));
   for (const std::string piece : {"data: 1\n\n", "data: 2\n\n"}) {
     std::promise<bool> taken;
-    pending->send(piece, [&](bool there) { taken.set_value(there); });
+    pending->send_chunk(piece, [&](bool there) { taken.set_value(there); });
     EXPECT_TRUE(taken.get_future().get());
     EXPECT_EQ(client.read_some(), "9\r\n" + piece + "\r\n");
   }
-  pending->end();
+  pending->end_stream();
   EXPECT_EQ(client.read_some(), "0\r\n\r\n");
   client.send("GET / HTTP/1.1\r\n\r\n");
-  requests.take()->answer({200, "text/plain", "and on"});
+  requests.take()->respond({200, "text/plain", "and on"});
   EXPECT_EQ(body_of(client.read_response()), "and on");
 }
 
 TEST(web_server, ends_a_stream_by_closing_for_http_1_0) {
   server_options options;
   options.on_request = [](const exchange_ptr& x) {
-    x->begin({200, "text/plain", "a"});
-    x->send("b", {});
-    x->end();
+    x->begin_stream({200, "text/plain", "a"});
+    x->send_chunk("b", {});
+    x->end_stream();
   };
   const auto server = start_test_server(std::move(options));
   http_client client{server.address()};
@@ -163,7 +163,7 @@ TEST(web_server, reports_client_disconnects) {
     client.send("GET / HTTP/1.1\r\n\r\n");
     pending = requests.take();
     pending->on_disconnect([&] { gone.set_value(); });
-    pending->begin({});
+    pending->begin_stream({});
   }
   gone.get_future().get();
   std::promise<void> again;
@@ -172,7 +172,7 @@ TEST(web_server, reports_client_disconnects) {
   // What is sent now reaches nobody, and sooner or later the system says so.
   EXPECT_TRUE(soon([&] {
     std::promise<bool> taken;
-    pending->send("more", [&](bool there) { taken.set_value(there); });
+    pending->send_chunk("more", [&](bool there) { taken.set_value(there); });
     return !taken.get_future().get();
   }));
 }
@@ -186,7 +186,7 @@ TEST(web_server, responds_with_500_to_abandoned_requests) {
     if (x->request().path == "/throw")
       throw std::runtime_error{"a bug"};
     if (x->request().path == "/cut")
-      x->begin({200, "text/plain", "half of"});
+      x->begin_stream({200, "text/plain", "half of"});
   };
   const auto server = start_test_server(std::move(options));
   http_client client{server.address()};
@@ -202,10 +202,10 @@ TEST(web_server, responds_with_500_to_abandoned_requests) {
 TEST(web_server, sends_only_the_first_response) {
   server_options options;
   options.on_request = [](const exchange_ptr& x) {
-    x->answer({200, "text/plain", "one"});
-    x->answer({200, "text/plain", "two"});
-    x->begin({200, "text/plain", "three"});
-    x->end();
+    x->respond({200, "text/plain", "one"});
+    x->respond({200, "text/plain", "two"});
+    x->begin_stream({200, "text/plain", "three"});
+    x->end_stream();
   };
   const auto server = start_test_server(std::move(options));
   http_client client{server.address()};
@@ -227,8 +227,8 @@ TEST(web_server, calls_nothing_once_it_has_stopped) {
   server.stop();
   EXPECT_EQ(gone, 1); // While it stopped.
   pending->on_disconnect([&] { ++gone; });
-  pending->begin({});
-  pending->send("more", [&](bool) { ++gone; });
+  pending->begin_stream({});
+  pending->send_chunk("more", [&](bool) { ++gone; });
   EXPECT_TRUE(client.is_closed());
   EXPECT_FALSE(http_client{server.address()}.is_connected());
   EXPECT_EQ(gone, 1);

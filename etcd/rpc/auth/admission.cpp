@@ -21,7 +21,7 @@ void rpc_service::admit(const credentials& presented, admission needed,
   auto requester = web::principal_of(presented.from);
   if (needed == admission::member_list)
     return admit_to_member_list(requester, std::move(on_admitted));
-  const bool is_operator = web::may_operate(presented.from);
+  const bool is_operator = web::has_operator_access(presented.from);
   auto& tokens = *state_->context->tokens;
   if (presented.token.empty())
     return authorize(std::move(requester), needed, is_operator, std::move(on_admitted));
