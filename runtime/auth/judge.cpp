@@ -30,7 +30,8 @@ errc check_credentials(const principal& caller, const registry& auth_state) {
   }
 }
 
-/// Keys are any bytes, and sentences stand in logs.
+/// Quotes a key for an error message. Keys are arbitrary bytes and messages are logged, so the key
+/// is truncated and unprintable bytes are replaced.
 std::string quoted_key(std::string_view key) {
   constexpr std::size_t shown_max = 100;
   std::string out{key.substr(0, shown_max)};
@@ -73,7 +74,7 @@ authorizer::authorizer(const registry& auth_state, const kv::leases& leases,
     user_ = nullptr;
 }
 
-// -- who, and which keys --------------------------------------------------------------------------
+// -- users and key ranges -------------------------------------------------------------------------
 
 result<void> authorizer::require_user() const {
   if (auth_error_ == errc::not_authorised)
@@ -89,7 +90,7 @@ result<void> authorizer::require_root() const {
                     "The user " + quoted_key(caller_.user) + " doesn't have the role root.");
 }
 
-/// Of the user's permissions that have the key, the one that reaches furthest; null: there is none.
+/// Returns the permitted range that contains `key` and extends furthest, or null if there is none.
 const kv::key_range* authorizer::find_permitted_range(mode access, std::string_view key) const {
   const kv::key_range* out = nullptr;
   for (const auto* user_role : user_->resolved_roles) {
@@ -111,7 +112,8 @@ const kv::key_range* authorizer::find_permitted_range(mode access, std::string_v
   return out;
 }
 
-/// Several permissions may cover the range together. One without an end needs one without an end.
+/// Adjacent permissions may cover the range together. An unbounded range needs an unbounded
+/// permission.
 result<void> authorizer::check_range(mode access, const kv::key_range& range) const {
   if (user_ == nullptr)
     return require_user();
@@ -138,7 +140,8 @@ result<void> authorizer::check_key(mode access, const std::string& name) const {
                                                        : check_range(access, kv::single_key(name));
 }
 
-/// Passes over all keys of one permission at once. The refusal names no key.
+/// Skips all attached keys that one permission covers in a single step. The error names no key,
+/// because the user may not be allowed to see it.
 result<void> authorizer::check_lease_keys(mode access, lease_id lease) const {
   const auto* lease_state = user_ != nullptr ? leases_.find(lease) : nullptr;
   if (lease_state == nullptr)
@@ -166,12 +169,12 @@ bool authorizer::owns_process(const std::string& key) const {
   return is_confined() && processes_.owners->is_owner(*processes_.store, key, caller_.user);
 }
 
-/// An entry without a lease would keep its name for ever. The names of nodes and of other users are
-/// reserved for them, also while their processes are down.
+/// An entry without a lease would occupy its name permanently, so a lease is required. The names of
+/// nodes and of other users are reserved, even while their processes are down.
 bool authorizer::may_put_process(const kv::put_step& put) const {
   if (!kv::is_process_key(put.key) || !put.lease || !is_confined())
     return false;
-  // A process's second key needs the same permission as its entry.
+  // The process's `announced` key needs the same permission as its presence entry.
   const auto entry = put.key.substr(0, put.key.find('/', kv::process_keys.size()));
   if (entry != put.key && put.key.substr(entry.size()) != kv::announced_suffix)
     return false;
@@ -206,7 +209,7 @@ result<void> authorizer::check_command(const kv::command& command) const {
                                                                    : require_root();
 }
 
-/// A condition that fails tells the value.
+/// A conditional write also needs read access, because a failed condition reveals the value.
 result<void> authorizer::check(const kv::write& write) const {
   return std::visit(
     [this](const auto& x) {
@@ -216,7 +219,7 @@ result<void> authorizer::check(const kv::write& write) const {
     write);
 }
 
-/// Inner transactions are blocks of the same list.
+/// Nested transactions are stored in the same flat list of blocks, so one loop covers them.
 result<void> authorizer::check(const kv::txn& transaction) const {
   for (const auto& block : transaction.blocks) {
     for (const auto& each : block.conditions)
@@ -254,7 +257,8 @@ result<void> authorizer::check(const kv::change& requested) const {
   return std::holds_alternative<kv::lease_grant>(requested) ? require_user() : require_root();
 }
 
-/// While rights are off, a client's certificate doesn't make its owner the one who lays them out.
+/// Only nodes and operators may store tokens. While auth is disabled, a client certificate is not
+/// enough to set up users and roles.
 result<void> authorizer::check(const change& requested) const {
   const bool is_client = caller_.by == proof::connection || caller_.by == proof::certificate;
   if (requested.op == operation::store_token
@@ -264,7 +268,7 @@ result<void> authorizer::check(const change& requested) const {
   return require_root();
 }
 
-// -- requests that change nothing -----------------------------------------------------------------
+// -- read-only requests ---------------------------------------------------------------------------
 
 result<void> authorizer::check_request(const kv::store_request& request) const {
   if (const auto* query = std::get_if<question>(&request))

@@ -1,16 +1,17 @@
-// Whether somebody may do something. Each kind of request is taken apart into ranges of keys that
-// it reads or writes, in all its branches, and `judge::keys` decides each of them.
+// Decides whether a principal may perform a request. Each request is broken down into the key
+// ranges that it reads or writes in any branch, and `authorizer::check_range` checks each range.
 //
-// | what | needs |
+// | request | required permission |
 // |---|---|
-// | a read, range, comparison or watch | to read its keys |
-// | a put or erasure | to write them; with what they had before, or a condition, also to read them
-// | | a put with a lease, a keep-alive, a revocation | to write all keys that hang on the lease |
-// | the keys of a lease, the list of leases | to read all keys that hang on them |
-// | a session, a lease, the store's status | a user |
-// | compacting, the history's limit, an image, a change of rights | the role `root` |
+// | read, range, comparison, watch | read on its keys |
+// | put, delete | write; also read if it is conditional or returns the previous value |
+// | put with a lease, keep-alive, revocation | write on all keys attached to the lease |
+// | keys of a lease, list of leases | read on all attached keys |
+// | new session, new lease, store status | any authenticated user |
+// | compaction, history limit, snapshot download, auth change | the role `root` |
 //
-// Thread safety: none; it lives for one request. Complexity: O(roles * log permissions) a range.
+// Thread safety: none; an authorizer lives for one request. Complexity: O(roles * log permissions)
+// per range.
 #pragma once
 
 #include "quorate/principal.hpp"
@@ -27,29 +28,30 @@
 
 namespace quorate::auth {
 
-/// What decides whether a confined role may write a presence entry.
+/// The state needed to authorize a confined role, which may write only its user's presence entries.
 struct process_directory {
-  const process_owners* owners = nullptr; ///< Null below their feature level: no role is confined.
+  const process_owners* owners = nullptr; ///< Null below feature level 5: no role is confined.
   const kv::store* store = nullptr;
   std::function<bool(const std::string& name)> is_node_name{};
 };
 
-/// Errors of all methods: `not_authorised`, `no_user`, `invalid_token`, `outdated_token`.
+/// All checks fail with `not_authorised`, `no_user`, `invalid_token` or `outdated_token`.
 class authorizer {
 public:
-  /// All three outlive it.
+  /// The registry, the leases and the principal must outlive the authorizer.
   authorizer(const registry& auth_state, const kv::leases& leases, const principal& caller,
              process_directory processes = {});
 
   result<void> require_user() const;
   result<void> require_root() const;
-  /// `wanted` is `read` or `write`.
+  /// Checks access to every key in the range. `access` must be `read` or `write`.
   result<void> check_range(mode access, const kv::key_range& range) const;
   result<void> check_key(mode access, const std::string& name) const;
   result<void> check_lease_keys(mode access, lease_id lease) const;
 
   result<void> check_command(const kv::command& command) const;
-  /// One that changes nothing. Of a keep-alive, the user only: each lease has a verdict of its own.
+  /// Checks a read-only request. For a keep-alive it checks only the user; the caller must check
+  /// each lease separately.
   result<void> check_request(const kv::store_request& request) const;
 
 private:
@@ -70,13 +72,14 @@ private:
   const kv::leases& leases_;
   const principal& caller_;
   process_directory processes_;
-  errc auth_error_ = errc::none; ///< Of whatever it asks.
-  const user* user_ = nullptr;   ///< Null, and no refusal: it may do everything.
+  errc auth_error_ = errc::none; ///< If set, every check fails with this error.
+  const user* user_ = nullptr;   ///< Null without an auth error: access is unrestricted.
 };
 
-/// Whose a session is that the principal opens. Empty: a node's or an operator's.
+/// Returns the owner of the sessions that the principal opens: the user of a client connection,
+/// otherwise the empty name that nodes and operators share.
 const std::string& owner_of_new_session(const principal& caller) noexcept;
-/// Whose sessions the principal may use; null: anybody's.
+/// Returns the owner whose sessions the principal may use, or null if it may use any session.
 const std::string* required_session_owner(const registry& auth_state,
                                           const principal& caller) noexcept;
 

@@ -1,10 +1,12 @@
-// Which user has created which presence entry. All services share one list of processes, under
-// names that they choose, so key ranges can't keep them apart.
+// Records which user created each presence entry. All services share one list of processes and
+// choose their own process names, so key-range permissions can't separate them.
 //
-// Replicated like the store. An owner is recorded with the revision that created the key, and stops
-// counting when the key is deleted. Entries of nodes and operators have no owner.
+// The owners are replicated like the store. An owner is recorded with the key's creation revision,
+// so the record becomes invalid when the key is deleted. Entries of nodes and operators have no
+// owner.
 //
-// Thread safety: none. Complexity: O(log entries); every 64th new entry, O(entries * log keys).
+// Thread safety: not thread-safe. Complexity: O(log entries); every 64th new entry, O(entries * log
+// keys).
 #pragma once
 
 #include "messages/txn.hpp"
@@ -19,7 +21,7 @@
 
 namespace quorate::auth {
 
-/// From this level on, owners are recorded and roles are confined.
+/// From this feature level on, owners are recorded and confined roles are enforced.
 inline constexpr std::uint16_t process_owners_feature_level = 5;
 
 class process_owners {
@@ -30,19 +32,20 @@ public:
   static std::vector<std::string> vacant_entries_put_by(const kv::store& store,
                                                         const kv::txn& transaction);
 
-  /// Makes `user` the owner of `key`, if the transaction since `vacant_in` has claimed the key.
+  /// Makes `user` the owner of `key`, if the transaction since `vacant_entries_put_by` has claimed
+  /// the key.
   void record(const kv::store& store, const std::string& key, const std::string& user);
   bool is_owner(const kv::store& store, const std::string& key, const std::string& user) const;
 
   bool empty() const noexcept {
     return owners_.empty();
   }
-  /// O(1).
+  /// Returns a hash of all records in O(1).
   std::uint64_t state_hash() const noexcept {
     return hash_sum_;
   }
   void save(base::encoder& out) const;
-  /// False: `in` says why.
+  /// Returns false if the input is invalid; `in` then holds the error.
   bool load(base::decoder& in);
 
 private:
@@ -56,7 +59,7 @@ private:
   void remove_deleted(const kv::store& store);
 
   std::map<std::string, owner> owners_;
-  std::uint64_t hash_sum_ = 0; ///< Of the entries' hashes, modulo 2^64.
+  std::uint64_t hash_sum_ = 0; ///< Sum of the entries' hashes, modulo 2^64.
 };
 
 } // namespace quorate::auth

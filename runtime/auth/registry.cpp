@@ -18,7 +18,7 @@ bool has_role(const user& x, const std::string& name) {
   return std::binary_search(x.roles.begin(), x.roles.end(), name);
 }
 
-/// What the permissions, which ascend, allow of that.
+/// Merges the sorted permissions that allow `access` into disjoint ranges.
 std::vector<kv::key_range> merge_permissions(const std::vector<grant>& grants, mode access) {
   std::vector<kv::key_range> out;
   for (const auto& [allows, keys] : grants) {
@@ -120,7 +120,7 @@ errc registry::change_user(const change& request) {
   return replace(users_, request.user, std::move(next)) ? errc::none : errc::too_many_rights;
 }
 
-/// The role `root` needs no record.
+/// The role `root` can be granted even if it was never created.
 errc registry::change_roles_of_user(const change& request) {
   const auto* known = find_user(request.user);
   if (known == nullptr)
@@ -276,7 +276,7 @@ void registry::revoke_all_tokens() {
     set_token(std::string{tokens_.begin()->first}, std::nullopt);
 }
 
-// -- what there is --------------------------------------------------------------------------------
+// -- queries --------------------------------------------------------------------------------------
 
 bool registry::is_login_valid(const std::string& name, std::uint64_t checked_at) const {
   const auto* known = find_user(name);

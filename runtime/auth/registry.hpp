@@ -1,8 +1,8 @@
-// Users, roles and simple tokens, and whether rights are switched on. Replicated like the store:
-// changed by committed entries only, and part of snapshots and of the state's hash.
+// The auth state: users, roles, simple tokens, and whether auth is enabled. It is replicated like
+// the store: only committed entries change it, and it is part of snapshots and of the state hash.
 //
-// Thread safety: none. Complexity: O(log users) and the size of what changes; to add or remove
-// a role, O(users).
+// Thread safety: not thread-safe. Complexity: O(log users) plus the size of the changed record;
+// O(users) to add or remove a role.
 #pragma once
 
 #include "messages/auth.hpp"
@@ -21,12 +21,12 @@
 
 namespace quorate::auth {
 
-/// The name of the user that has to be there, and of the role that allows everything.
+/// The name of the mandatory administrator user, and of the role that allows everything.
 inline constexpr const char* root = "root";
 
 struct role {
-  std::vector<grant> permissions; ///< Ascending by their keys.
-  /// What follows from them: ascending, and no two touch each other.
+  std::vector<grant> permissions; ///< Sorted by key range.
+  /// The permissions merged into sorted ranges that neither overlap nor touch.
   std::vector<kv::key_range> readable;
   std::vector<kv::key_range> writable;
   /// Set for a confined role (`kv::own_processes_only_key`): `writable` without the presence
@@ -35,10 +35,10 @@ struct role {
 };
 
 struct user {
-  std::string hash;                    ///< Of its password; empty: it has none.
-  std::uint64_t password_revision = 0; ///< The revision of the rights that gave it that.
-  std::vector<std::string> roles;      ///< Ascending.
-  /// What follows from them, so that a verdict compares no names.
+  std::string hash;                    ///< Password hash; empty if the user has no password.
+  std::uint64_t password_revision = 0; ///< The auth revision at which the password was set.
+  std::vector<std::string> roles;      ///< Sorted by name.
+  /// `roles` resolved to pointers, so that authorization needs no lookups by name.
   std::vector<const role*> resolved_roles{};
   bool is_root = false;
 };
@@ -46,25 +46,25 @@ struct user {
 struct token {
   std::string user;
   std::uint64_t revision = 0;
-  std::uint64_t expires_ms = 0; ///< In log time.
+  std::uint64_t expires_ms = 0; ///< Expiry, in log time.
 };
 
 class registry {
 public:
   registry() = default;
-  registry(const registry&) = delete; ///< Users point to its roles.
+  registry(const registry&) = delete; ///< Not copyable: users hold pointers to roles.
   registry(registry&&) = default;
   registry& operator=(const registry&) = delete;
   registry& operator=(registry&&) = default;
   ~registry() = default;
 
-  /// `none`, or why nothing has changed. The change has passed `kv::check_rights_change`.
+  /// Applies a change that has passed `kv::check_auth_change`. On an error, nothing changes.
   errc apply(const change& request, std::uint64_t log_time_ms);
-  /// Why rights can't be switched on now; `none`: they can.
+  /// Returns the reason why auth can't be enabled now, or `none`.
   errc check_can_enable() const;
-  /// Another cluster begins with these users.
+  /// Revokes all simple tokens, for example when a new cluster is restored with these users.
   void revoke_all_tokens();
-  /// Tokens that somebody else has signed below that revision don't count.
+  /// Raises the auth revision, which invalidates all JWTs that were signed at a lower revision.
   void raise_revision_to(std::uint64_t revision) noexcept {
     revision_ = std::max(revision_, revision);
   }
@@ -72,15 +72,15 @@ public:
   bool enabled() const noexcept {
     return enabled_;
   }
-  /// 0: nothing was ever changed.
+  /// Returns the auth revision, or 0 if the auth state has never changed.
   std::uint64_t revision() const noexcept {
     return revision_;
   }
-  /// Whether a password that was checked at that revision is still the user's, and rights have been
-  /// on ever since.
+  /// Returns whether a login at auth revision `checked_at` is still valid: the password is
+  /// unchanged, and auth has not been re-enabled since.
   bool is_login_valid(const std::string& name, std::uint64_t checked_at) const;
 
-  /// Null: there is none.
+  /// Both return null if the name is unknown.
   const user* find_user(const std::string& name) const;
   const role* find_role(const std::string& name) const;
   const std::map<std::string, user>& users() const noexcept {
@@ -89,13 +89,13 @@ public:
   const std::map<std::string, role>& roles() const noexcept {
     return roles_;
   }
-  /// The answer, whoever asks.
+  /// Evaluates a query. The caller must authorize it first.
   result<report> evaluate(const question& query, std::uint64_t log_time_ms) const;
 
-  /// O(1).
+  /// Returns a hash of the whole auth state in O(1).
   std::uint64_t state_hash() const;
   void save(base::encoder& out) const;
-  /// False: `in` says why.
+  /// Returns false if the input is invalid; `in` then holds the error.
   bool load(base::decoder& in);
 
 private:
@@ -105,7 +105,8 @@ private:
   errc add_or_remove_role(const change& request);
   errc change_permissions(const change& request);
   errc store_token(const change& request, std::uint64_t log_time_ms);
-  /// Puts that in place of what the name has. False: it is too much, and nothing has changed.
+  /// Inserts, replaces or deletes the named record. Returns false, without a change, if that would
+  /// exceed a limit.
   template <class Record>
   bool replace(std::map<std::string, Record>& records, const std::string& name,
                std::optional<Record> replacement);
@@ -115,13 +116,13 @@ private:
 
   bool enabled_ = false;
   std::uint64_t revision_ = 0;
-  std::uint64_t enabled_at_ = 0; ///< The revision that has switched them on last.
+  std::uint64_t enabled_at_ = 0; ///< The auth revision at which auth was last enabled.
   std::map<std::string, user> users_;
   std::map<std::string, role> roles_;
-  std::map<std::string, token> tokens_; ///< By their hashes.
+  std::map<std::string, token> tokens_; ///< Keyed by token hash.
   std::set<std::pair<std::uint64_t, std::string>> tokens_by_expiry_;
-  std::size_t bytes_ = 0;      ///< Of users and roles.
-  std::uint64_t hash_sum_ = 0; ///< Of the hashes of all three, modulo 2^64.
+  std::size_t bytes_ = 0;      ///< Encoded size of all users and roles.
+  std::uint64_t hash_sum_ = 0; ///< Sum of the hashes of all records, modulo 2^64.
 };
 
 // -- fields ---------------------------------------------------------------------------------------

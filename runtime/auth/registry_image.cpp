@@ -1,4 +1,5 @@
-// How users, roles and tokens stand in a snapshot. What no change could have made is refused.
+// The snapshot format of users, roles and tokens. Loading rejects states that no sequence of
+// changes could have produced.
 #include "runtime/auth/registry.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/kv/key_ranges.hpp"
@@ -20,7 +21,8 @@ void save_records(base::encoder& out, const std::map<std::string, Record>& all) 
   }
 }
 
-/// `take(name, record)` says whether that is one.
+/// Reads a sorted list of records. `take(name, record)` stores each one, or returns false if it is
+/// invalid.
 template <class Record, class Take>
 bool load_records(base::decoder& in, std::size_t count_max, Take take) {
   std::uint64_t count = 0;
