@@ -11,12 +11,11 @@ namespace quorate::backup {
 
 namespace {
 
-/// Text, so that people and `file` see what it is, with a line end that doesn't survive a transfer
-/// as text.
+/// The signature is text so that users and `file` can identify a backup. Its newline detects a
+/// text-mode transfer.
 constexpr std::string_view signature_prefix = "quorate backup ";
 constexpr std::string_view signature_line = "quorate backup 1\n";
-constexpr std::size_t number_bytes_max = 5; ///< The digits of a later format's number, with the
-                                            ///< line's end.
+constexpr std::size_t number_bytes_max = 5; ///< Digits of a format number, plus newline.
 
 constexpr std::size_t length_bytes = 4;
 constexpr std::size_t checksum_bytes = 8;
@@ -55,7 +54,7 @@ constexpr std::array<compression_format, 4> compression_formats{{{"\x1F\x8B", "g
                                                                   "unxz"},
                                                                  {"BZh", "bunzip2"}}};
 
-/// Names another kind of file, if its first bytes tell.
+/// Returns an error that names the file's actual type, if its first bytes identify it.
 error not_a_backup(std::string_view prefix) {
   for (const auto& each : compression_formats)
     if (prefix.substr(0, each.magic.size()) == each.magic)
@@ -152,7 +151,7 @@ result<void> part_reader::parse_signature() {
   return not_a_backup(buffer_);
 }
 
-/// Returns false if more bytes have to come first.
+/// Parses one part. Returns false if more input is needed.
 result<bool> part_reader::parse_part() {
   const auto left = std::string_view{buffer_}.substr(consumed_);
   if (left.size() < length_bytes)

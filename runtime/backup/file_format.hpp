@@ -1,5 +1,5 @@
-// A backup as a file: a line of text, a head, and the image of one replica, in parts of which each
-// has a checksum over all before it (docs/storage_format.md).
+// The backup file format: a line of text, a header, and one replica's snapshot image, split into
+// parts with chained checksums (docs/storage_format.md).
 //
 //   part_writer out;
 //   file << out.begin(head) << out.part(bytes) << out.end();
@@ -9,7 +9,7 @@
 //     if (auto taken = in.add(bytes); !taken) …
 //   auto whole = in.finish();
 //
-// Thread safety: none. Complexity: linear in the bytes. Memory: one part.
+// Thread safety: not thread-safe. Complexity: linear in the bytes. Memory: one part.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -25,23 +25,22 @@
 
 namespace quorate::backup {
 
-/// What stands in front of the image.
+/// The metadata that precedes the snapshot image.
 struct file_header {
   std::uint16_t format = 1;
-  std::uint64_t created_ms = 0; ///< When it was written: milliseconds since 1970, by the writer's
-                                ///< clock.
+  std::uint64_t created_ms = 0; ///< Unix time, by the writer's clock.
   std::uint64_t image_bytes = 0;
   kv::image_metadata facts;
-  bool is_etcd_snapshot = false; ///< In no file: this describes a snapshot of etcd.
+  bool is_etcd_snapshot = false; ///< The source is an etcd snapshot. Not serialized.
 };
 
-/// A longer part is damage.
+/// A longer part indicates a corrupt file.
 inline constexpr std::size_t part_bytes_max = std::size_t{16} << 20;
 
 class part_writer {
 public:
   std::string begin(const file_header& x);
-  /// The next bytes of the image: at least one, `part_bytes_max` at most.
+  /// Encodes the next 1 to `part_bytes_max` bytes of the snapshot image.
   std::string part(std::string_view image);
   std::string end();
 
@@ -51,22 +50,23 @@ private:
   std::uint64_t checksum_ = 0;
 };
 
-/// Takes any bytes. Errors: `malformed`, with the place in the file; `storage_format_newer`.
+/// Parses an untrusted backup file. Errors: `malformed`, with the file offset;
+/// `storage_format_newer`.
 class part_reader {
 public:
-  /// `image` is called with the image's bytes, once their checksum was compared.
+  /// Calls `image` with each part of the snapshot image after verifying its checksum.
   explicit part_reader(std::function<void(std::string_view)> image);
 
-  /// The next bytes of the file, cut anywhere.
+  /// Parses the next bytes of the file, which may be split anywhere.
   result<void> add(std::string_view bytes);
-  /// The file has ended.
+  /// Call at the end of the file. Fails if the backup is incomplete.
   result<void> finish() const;
 
-  /// Known once the first part is there.
+  /// Returns the header, once the first part has been parsed.
   const std::optional<file_header>& header() const noexcept {
     return header_;
   }
-  /// How many bytes of the image were read.
+  /// Returns the number of snapshot bytes read so far.
   std::uint64_t image_bytes() const noexcept {
     return image_bytes_;
   }
@@ -81,9 +81,9 @@ private:
 
   std::function<void(std::string_view)> on_image_bytes_;
   parse_state state_ = parse_state::line;
-  std::string buffer_;       ///< The beginning of a part or line whose rest hasn't come yet.
-  std::size_t consumed_ = 0; ///< How many bytes of `waiting_` are read already.
-  std::uint64_t offset_ = 0; ///< The position in the file of what comes next.
+  std::string buffer_;       ///< Holds input until a line or part is complete.
+  std::size_t consumed_ = 0; ///< Bytes of `buffer_` already parsed.
+  std::uint64_t offset_ = 0; ///< File offset of the next byte to parse.
   std::uint64_t checksum_ = 0;
   std::uint64_t image_bytes_ = 0;
   std::optional<file_header> header_;

@@ -17,7 +17,7 @@ namespace quorate::backup {
 
 namespace {
 
-/// More revisions than any cluster makes in the long run.
+/// Exceeds the sustained write rate of any cluster.
 constexpr std::uint64_t writes_per_ms_max = 1'000;
 
 /// The jump for a snapshot that doesn't record when it was saved. It grows with the date, so that a
@@ -31,7 +31,7 @@ std::uint64_t undated_jump(std::uint64_t now_ms) noexcept {
   return fast_ms * writes_per_ms_max + slow_ms * (writes_per_ms_max / 10);
 }
 
-/// A number that tells this backup from all others.
+/// Returns a hash that identifies the backup.
 std::uint64_t hash_of(const file_header& header) {
   base::hasher sum;
   for (const auto x : {header.facts.cluster.high, header.facts.cluster.low,
@@ -58,7 +58,7 @@ result<membership::nodes_config> make_nodes_config(const file_header& header,
   const auto& name = node.cluster_name.empty() ? header.facts.cluster_name : node.cluster_name;
   if (node.name.empty() || node.name.size() > limits::name_bytes_max)
     return make_error(errc::invalid_argument, "a node name must have 1 to 255 bytes.");
-  // Its level rises again when the node starts, unless an option keeps it there.
+  // The feature level rises again when the node starts, unless an option pins it.
   auto versions = membership::this_build;
   versions.feature_level = header.facts.feature_level;
   const membership::initial_member founder{node.name, node.address, node.storage,
@@ -109,7 +109,7 @@ result<storage::write_batch> make_restore_batch(const file_header& header, std::
   auto state = load_state(header, image);
   if (!state)
     return state.error();
-  std::string{}.swap(image); // Frees its memory before the next one is made.
+  std::string{}.swap(image); // Free the old image before building the new image.
   return make_restore_batch(header, std::move(*state), node);
 }
 

@@ -1,7 +1,7 @@
-// From the image in a backup to the disk of a new cluster's first node.
+// Builds the storage of a new cluster's first node from a backup.
 //
-// The new cluster has the keys, leases and policy of the old one, and is none of its successors:
-// both may live (docs/adr/0024).
+// The new cluster has the old cluster's keys, leases and policy, but isn't its successor: both
+// clusters may run at the same time (docs/adr/0024).
 //
 // Thread safety: pure functions. Complexity: O(state).
 #pragma once
@@ -17,48 +17,48 @@
 
 namespace quorate::backup {
 
-/// The first node and its cluster. Random identities are drawn for this restoration alone.
+/// Describes the first node and its cluster. Random ids must be unique to this restore.
 struct first_node {
   std::string name;
   std::string address;
   std::string cluster_name; ///< Empty: the old cluster's name is kept.
-  storage_id storage;       ///< Drawn, or that of a node which had no cluster yet.
-  std::uint64_t boots = 1;  ///< How many boots the storage has seen, this one included.
-  fingerprint cluster;      ///< A `new_cluster`.
-  std::uint64_t nonce = 0;  ///< Drawn, for this boot.
+  storage_id storage;       ///< Random, or the id of an unprovisioned node's storage.
+  std::uint64_t boots = 1;  ///< The storage's boot count, including this boot.
+  fingerprint cluster;      ///< From `new_cluster_fingerprint()`.
+  std::uint64_t nonce = 0;  ///< Random; unique to this boot.
   std::uint64_t now_ms = 0; ///< Milliseconds since 1970.
-  /// Nobody has seen what was written after the backup: revisions go on with the next one, and
-  /// history stays.
+  /// If true, no client has seen a write newer than the backup, so revisions continue without a gap
+  /// and the history is retained.
   bool no_later_writes = false;
-  std::uint32_t initial_node_count = 0; ///< A lower target is raised to this.
+  std::uint32_t initial_node_count = 0; ///< Lower bound for `target_members`.
 };
 
-/// How far the new log's indexes are above those of the backup, and revisions, too, unless nothing
-/// followed: more than could have been written since then, in the old cluster or in another one
-/// that was restored from the same file.
+/// Returns how far log indexes jump ahead of the backup's. Revisions jump equally, unless
+/// `no_later_writes` is set. The jump exceeds the number of writes possible since the backup, in
+/// the old cluster or in another cluster restored from the same file.
 std::uint64_t revision_jump(const file_header& header, std::uint64_t now_ms) noexcept;
-/// The store's revision when the new cluster begins.
+/// Returns the store's revision when the new cluster starts.
 revision first_revision(const file_header& header, const first_node& node) noexcept;
 
-/// The identity of a cluster that begins with that backup. `drawn` for this.
+/// Derives the restored cluster's fingerprint from the backup and a fresh random number.
 fingerprint new_cluster_fingerprint(const file_header& header, std::uint64_t random_bits);
 
-/// Returns everything as one batch, the first of a storage: it is durable as a whole or not at all.
-/// Errors: `malformed` if the image isn't what the replica had; `feature_level_too_low` if this
-/// build is older than the cluster was; `invalid_argument` for a name that can't be one.
+/// Returns the storage's initial content as one atomic batch. Errors: `malformed` if the snapshot
+/// doesn't match the source replica's state; `feature_level_too_low` if this build is older than
+/// the source cluster; `invalid_argument` for an invalid name.
 result<storage::write_batch> make_restore_batch(const file_header& header, std::string image,
                                                 const first_node& node);
-/// Likewise from a state that was read already.
+/// Overload for a state machine that is already loaded.
 result<storage::write_batch> make_restore_batch(const file_header& header, machine::machine state,
                                                 const first_node& node);
 
-/// What became of a backup that was restored to a disk before.
+/// Describes an earlier restore of the same backup to a disk.
 struct earlier_restoration {
   std::string cluster_name;
-  bool has_writes = false; ///< The new cluster has written something since then.
+  bool has_writes = false; ///< The new cluster has written since the restore.
 };
 
-/// None: neither that disk's node nor the cluster that it belongs to began with this backup.
+/// Returns nullopt unless the disk's node or its cluster was restored from this backup.
 std::optional<earlier_restoration> find_earlier_restoration(const file_header& header,
                                                             const storage::recovered& disk);
 

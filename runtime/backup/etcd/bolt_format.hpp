@@ -1,4 +1,4 @@
-// The pages of a bbolt database, version 2, as machines with the lowest byte first write them
+// The page layout of a little-endian bbolt database, version 2
 // (docs/storage_format.md#snapshots-of-etcd).
 //
 // Thread safety: pure functions.
@@ -18,22 +18,22 @@ inline constexpr std::uint32_t version = 2;
 
 enum class page_kind : std::uint16_t { branch = 1, leaf = 2, meta = 4, free_list = 16 };
 
-/// Id, kind, the number of its elements, and how many pages it takes behind its first.
+/// A page header holds the id, the kind, the element count and the number of overflow pages.
 inline constexpr std::size_t page_header_bytes = 16;
-/// Of a branch: where its key is, the key's length, and a page. Of a leaf: flags, where its key is,
-/// and the lengths of key and value.
+/// A branch element holds key offset, key length and child page. A leaf element holds flags, key
+/// offset, key length and value length.
 inline constexpr std::size_t element_bytes = 16;
-/// The flag of an element whose value is a bucket: its root and a counter, and with root 0 its
-/// leaf.
+/// Marks an element whose value is a bucket: a root page and a counter, followed by an inline leaf
+/// if the root is 0.
 inline constexpr std::uint32_t bucket_flag = 1;
 inline constexpr std::size_t bucket_header_bytes = 16;
-/// Of pages 0 and 1, behind their heads. The checksum follows.
+/// Size of the metadata in pages 0 and 1, between the page header and the checksum.
 inline constexpr std::size_t meta_bytes = 56;
 
-/// What pages 0 and 1 say of all others.
+/// The file layout, as recorded in the meta pages.
 struct layout {
   std::size_t page_bytes = 0;
-  page_id root = 0; ///< Of the tree that has the buckets.
+  page_id root = 0; ///< Root of the tree of buckets.
   std::uint64_t pages = 0;
 
   std::uint64_t bytes() const noexcept {
@@ -41,7 +41,7 @@ struct layout {
   }
 };
 
-/// `bytes` has all of it.
+/// Reads a little-endian number, which must lie within `bytes`.
 template <class Number>
 Number number_at(std::string_view bytes, std::size_t offset) noexcept {
   std::uint64_t out = 0;
@@ -64,7 +64,7 @@ inline std::uint64_t checksum_of(std::string_view meta) noexcept {
   return out;
 }
 
-/// Whether a file that begins so is meant to be one.
+/// Returns true if `bytes` starts with a page that has bbolt's magic number.
 inline bool has_bolt_magic(std::string_view bytes) noexcept {
   return bytes.size() >= page_header_bytes + sizeof magic
          && number_at<std::uint32_t>(bytes, page_header_bytes) == magic;

@@ -8,9 +8,9 @@ namespace quorate::backup::bolt {
 namespace {
 
 constexpr std::size_t meta_page_bytes = page_header_bytes + meta_bytes + sizeof(std::uint64_t);
-/// The system's own, so 4 to 64 KiB in fact.
+/// bbolt uses the OS page size, which is 4 to 64 KiB in practice.
 constexpr std::size_t page_bytes_max = std::size_t{1} << 20;
-/// Of a page with its overflow: it has a few values, of which the store takes 2 MiB each.
+/// Limit for a page with its overflow, which holds a few values of up to 2 MiB each.
 constexpr std::uint64_t node_bytes_max = std::uint64_t{256} << 20;
 
 error damaged_page(page_id id, const char* problem) {
@@ -28,7 +28,7 @@ struct meta_page {
   std::uint64_t transaction = 0;
 };
 
-/// None: its checksum is wrong.
+/// Returns nullopt if the magic number or checksum is wrong.
 std::optional<meta_page> read_meta(std::string_view page) {
   const auto meta = page.substr(page_header_bytes);
   if (!has_bolt_magic(page)
@@ -43,7 +43,7 @@ page_kind kind_of_page(std::string_view page) {
   return number_at<page_kind>(page, sizeof(page_id));
 }
 
-/// None: they don't fit into the page.
+/// Returns nullopt if the elements don't fit into the page.
 std::optional<std::size_t> count_elements(std::string_view page) {
   const std::size_t count = number_at<std::uint16_t>(page, 10);
   return page_header_bytes + count * element_bytes <= page.size() ? std::optional{count}
@@ -56,9 +56,9 @@ error not_etcd_error() {
   return make_error(errc::malformed, "The file is a bbolt database, but not etcd's.");
 }
 
-// -- the whole ------------------------------------------------------------------------------------
+// -- layout and buckets ---------------------------------------------------------------------------
 
-/// The later of the two counts. The second may be torn, in the database of a member that died.
+/// Uses the newer meta page. The second meta page may be torn if the etcd member crashed.
 result<layout> reader::layout_of(const source& from, std::uint64_t file_bytes) {
   std::string pages;
   if (file_bytes < meta_page_bytes)
@@ -186,7 +186,7 @@ result<void> reader::visit_leaf(page_id id, std::string_view page, traversal& st
   const auto count = count_elements(page);
   if (kind_of_page(page) != page_kind::leaf || !count)
     return damaged_page(id, "it is neither a branch nor a leaf");
-  std::uint64_t end = page_header_bytes + *count * element_bytes; // Records follow each other.
+  std::uint64_t end = page_header_bytes + *count * element_bytes; // Records must not overlap.
   for (std::size_t i = 0; i < *count; ++i) {
     const auto element = page_header_bytes + i * element_bytes;
     const auto field = [&](std::size_t index) -> std::uint64_t {

@@ -1,11 +1,12 @@
-// Reads the buckets of a bbolt database, a page at a time. The bytes may be anything.
+// Reads the buckets of an untrusted bbolt database, one page at a time.
 //
 //   auto layout = bolt::reader::layout_of(source, bytes);
 //   auto file = bolt::reader::open(source, *layout);
 //   auto read = file->for_each("key", [](auto key, auto value) -> result<void> { … });
 //
-// Errors: `malformed`, with the page; the source's. Thread safety: none. Complexity: linear, as no
-// page is read twice. Memory: one page with its overflow, and a bit for each.
+// Errors: `malformed`, with the page id; errors of the source. Thread safety: not thread-safe.
+// Complexity: linear, as no page is read twice. Memory: one page with its overflow, and one bit per
+// page.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -21,35 +22,36 @@
 
 namespace quorate::backup::bolt {
 
-/// Appends exactly so many bytes of the file, which has them.
+/// Appends exactly `count` bytes from `offset`. The range lies within the file.
 using source = std::function<result<void>(std::uint64_t offset, std::size_t count,
                                           std::string& to)>;
 
-/// The refusal of a database that is whole, but has other buckets than etcd makes.
+/// Returns the error for an intact database whose buckets aren't etcd's.
 error not_etcd_error();
 
 class reader {
 public:
-  /// An error ends the reading.
+  /// Returning an error stops the iteration.
   using visitor = std::function<result<void>(std::string_view key, std::string_view value)>;
 
   /// Reads the first two pages only.
   static result<layout> layout_of(const source& from, std::uint64_t file_bytes);
-  /// Reads the names of the buckets. `as` is what `layout_of` has found.
+  /// Reads the bucket names. `file_layout` must come from `layout_of`.
   static result<reader> open(source from, const layout& file_layout);
 
   bool has(std::string_view bucket) const {
     return buckets_.count(bucket) != 0;
   }
-  /// In ascending order of keys; once for each bucket. One that isn't there has no records.
+  /// Visits the records in key order. Call at most once per bucket. A missing bucket counts as
+  /// empty.
   result<void> for_each(std::string_view bucket, const visitor& visit);
 
 private:
-  /// A tree that is being read.
+  /// The state of a depth-first tree traversal.
   struct traversal {
     const visitor& visit;
-    std::uint32_t flags = 0;              ///< That each of its records has.
-    std::vector<page_id> pending_pages{}; ///< The next one last.
+    std::uint32_t flags = 0;              ///< Every record must have these flags.
+    std::vector<page_id> pending_pages{}; ///< Stack of pages to visit.
     std::string last_key{};
   };
 
@@ -59,13 +61,13 @@ private:
   result<void> read_page(page_id id, std::string& out);
   result<void> visit_branch(page_id id, std::string_view page, traversal& state);
   static result<void> visit_leaf(page_id id, std::string_view page, traversal& state);
-  /// False: there is no such page, or something else has it.
+  /// Marks a page as used. Returns false if it is out of range or already used.
   bool claim(page_id id);
 
   source source_;
   layout layout_;
   std::vector<bool> claimed_;
-  std::map<std::string, std::string, std::less<>> buckets_; ///< As the file has them.
+  std::map<std::string, std::string, std::less<>> buckets_; ///< Name to raw bucket value.
 };
 
 } // namespace quorate::backup::bolt

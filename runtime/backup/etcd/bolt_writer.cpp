@@ -10,18 +10,18 @@ namespace quorate::backup::bolt {
 namespace {
 
 constexpr page_id free_list_page = 2;
-/// What the sink gets at once, about.
+/// Approximate size of each write to the sink.
 constexpr std::size_t output_bytes = std::size_t{256} << 10;
 
-/// Numbers the pages, and hands them on.
+/// Assigns page ids and writes the pages to the sink.
 class page_output {
 public:
-  /// `to` null: they are only counted.
+  /// With a null sink, only counts the pages.
   page_output(std::size_t page_bytes, const sink* to) : page_bytes_(page_bytes), sink_(to) {
     // nop
   }
 
-  /// What a page of so many bytes takes.
+  /// Rounds `bytes` up to a multiple of the page size.
   std::size_t round_up_to_page(std::size_t bytes) const noexcept {
     return (bytes + page_bytes_ - 1) / page_bytes_ * page_bytes_;
   }
@@ -73,7 +73,8 @@ public:
     // nop
   }
 
-  /// `tag`: a leaf's flags, or a branch's page. `stays`: it doesn't begin a page.
+  /// `tag` is a leaf element's flags or a branch element's child page. `keep_on_page` prevents the
+  /// element from starting a new page.
   void add(std::string_view key, std::string_view value, std::uint64_t tag,
            bool keep_on_page = false) {
     const auto used_bytes = page_header_bytes + elements_.size() * element_bytes + data_.size();
@@ -85,7 +86,7 @@ public:
     data_.append(key).append(value);
   }
 
-  /// One page at least.
+  /// Returns the pages of this level, at least one.
   std::vector<written_page> finish() {
     finish_page();
     return std::move(written_);
@@ -126,7 +127,8 @@ private:
   std::vector<written_page> written_;
 };
 
-/// Returns the root. No branch has one child only: bbolt aborts when it erases below such a one.
+/// Returns the root page. Every branch gets two or more children, because bbolt aborts when it
+/// deletes below a branch with a single child.
 page_id write_branches(page_output& out, std::vector<written_page> below) {
   while (below.size() > 1) {
     level_writer branches{out, page_kind::branch};
@@ -150,7 +152,7 @@ void write_meta(page_output& out, const layout& plan, std::uint64_t transaction)
 
 /// Returns the root.
 page_id write_pages(page_output& out, const buckets& contents, const layout& plan) {
-  write_meta(out, plan, 2); // The next transaction takes the place of the lower number.
+  write_meta(out, plan, 2); // bbolt's next transaction overwrites the older meta page.
   write_meta(out, plan, 1);
   out.add(page_kind::free_list, 0, {}, {});
   level_writer names{out, page_kind::leaf};

@@ -1,6 +1,6 @@
-// Writes a bbolt database from its first byte to its last, without going back.
+// Writes a bbolt database sequentially, without seeking.
 //
-// Its first pages name its last one, so the records are gone through twice:
+// The meta pages at the start refer to the last page, so writing takes two passes:
 //
 //   const auto plan = bolt::measure(buckets);
 //   auto written = bolt::write(buckets, plan, sink);
@@ -18,16 +18,16 @@
 
 namespace quorate::backup::bolt {
 
-/// Takes the next record. Keys ascend, and none is empty.
+/// Receives the next record. Keys must be non-empty and ascending.
 using record_sink = std::function<void(std::string_view key, std::string_view value)>;
-/// By their names. Each gives the same records whenever it is called.
+/// Maps bucket names to record generators, which must yield the same records on every call.
 using buckets = std::map<std::string, std::function<void(const record_sink&)>, std::less<>>;
-/// Takes the next bytes.
+/// Receives the next bytes of the file.
 using sink = std::function<result<void>(std::string_view)>;
 
 layout measure(const buckets& all, std::size_t page_bytes = 4'096);
 
-/// Errors: the sink's, which gets nothing behind its first one.
+/// Writes the database. Returns the sink's first error, after which the sink isn't called again.
 result<void> write(const buckets& all, const layout& plan, const sink& to);
 
 } // namespace quorate::backup::bolt

@@ -1,5 +1,5 @@
-// As much of protobuf's encoding as etcd's five records have. The library would be loaded by each
-// program that links quorate, for these few lines.
+// The subset of protobuf's wire format that etcd's five record types use. Avoids making every
+// program that links quorate load libprotobuf.
 //
 // Thread safety: pure functions. Complexity: linear.
 #pragma once
@@ -20,7 +20,7 @@ inline void append_varint(std::string& to, std::uint64_t x) {
   to += static_cast<char>(x);
 }
 
-/// Zero is left out.
+/// Omits the field if its value is zero.
 inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x) {
   if (x == 0)
     return;
@@ -28,14 +28,14 @@ inline void append_number(std::string& to, std::uint64_t field, std::uint64_t x)
   append_varint(to, x);
 }
 
-/// Also a message within another one, which counts even if it is empty.
+/// Appends a length-delimited field even if it is empty, as nested messages require.
 inline void append_message(std::string& to, std::uint64_t field, std::string_view x) {
   append_varint(to, field << 3 | length_delimited);
   append_varint(to, x.size());
   to += x;
 }
 
-/// None are left out.
+/// Omits the field if it is empty.
 inline void append_bytes(std::string& to, std::uint64_t field, std::string_view x) {
   if (!x.empty())
     append_message(to, field, x);
@@ -53,8 +53,8 @@ inline std::optional<std::uint64_t> consume_varint(std::string_view& from) {
   return std::nullopt;
 }
 
-/// Calls `visit(field, number, bytes)` for each field; what it doesn't have is zero or empty.
-/// False: that is no message.
+/// Calls `visit(field, number, bytes)` for each field; the argument that doesn't apply is zero or
+/// empty. Returns false if the message is malformed.
 template <class Visit>
 bool read_fields(std::string_view from, Visit visit) {
   while (!from.empty()) {

@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::size_t number_size = 8;
 constexpr std::size_t revision_key_size = 2 * number_size + 1;
-/// As the end of a range: there is none. As its beginning: the lowest key.
+/// Means "unbounded" as the end of a range, and the lowest key as its start.
 constexpr std::string_view zero_byte{"\0", 1};
 
-/// Read is 0, write 1, and both 2.
+/// etcd encodes read as 0, write as 1, and read-write as 2.
 std::string permission_bytes(const auth::grant& grant) {
   std::string out;
   protobuf::append_number(out, 1, static_cast<std::uint64_t>(grant.allows) - 1);
@@ -48,7 +48,7 @@ std::optional<Record> record_if(bool parsed, Record& x) {
 
 } // namespace
 
-// -- what records stand under ---------------------------------------------------------------------
+// -- record keys ----------------------------------------------------------------------------------
 
 std::string encode_number(std::uint64_t x) {
   std::string out(number_size, '\0');
@@ -137,7 +137,7 @@ std::string encode_record(const user& record) {
   return out;
 }
 
-/// etcd 3.4 keeps a hash for a user that may not log in by it.
+/// Drops the hash that etcd 3.4 stores even for users without a password.
 std::optional<user> read_user(std::string_view bytes) {
   user out;
   std::string_view options;

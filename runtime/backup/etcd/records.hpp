@@ -1,7 +1,6 @@
-// What etcd keeps in the buckets of its database, as bytes and back
-// (docs/storage_format.md#snapshots-of-etcd).
+// Encodes and decodes the records in etcd's buckets (docs/storage_format.md#snapshots-of-etcd).
 //
-// Thread safety: pure functions. What reads takes any bytes; views are parts of them.
+// Thread safety: pure functions. Decoders accept untrusted input, and return views into it.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -36,14 +35,14 @@ inline constexpr const char* saved_ms = "writtenByQuorateMs";
 
 } // namespace names
 
-/// Eight bytes, the highest first.
+/// Encodes a number as eight big-endian bytes.
 std::string encode_number(std::uint64_t x);
 std::optional<std::uint64_t> read_number(std::string_view bytes);
 
-/// What a change stands under in the bucket of keys.
+/// The key under which etcd stores a change in its `key` bucket.
 struct revision_key {
   revision main_revision{};
-  std::uint64_t sub_revision = 0; ///< Within its transaction.
+  std::uint64_t sub_revision = 0; ///< Index within the transaction.
   bool is_tombstone = false;
 };
 
@@ -63,13 +62,13 @@ struct lease {
 
 struct user {
   std::string name{};
-  std::string hash{}; ///< Empty: it has no password.
+  std::string hash{}; ///< Empty if the user has no password.
   std::vector<std::string> roles{};
 };
 
 struct role {
   std::string name{};
-  std::vector<auth::grant> permissions{}; ///< Some may have no key in their range.
+  std::vector<auth::grant> permissions{}; ///< May include empty ranges.
 };
 
 std::string encode_record(const revision_key& x);
@@ -78,7 +77,7 @@ std::string encode_record(const lease& x);
 std::string encode_record(const user& record);
 std::string encode_record(const role& x);
 
-/// None: the bytes aren't one.
+/// These functions return nullopt for malformed input.
 std::optional<revision_key> read_revision_key(std::string_view bytes);
 std::optional<key_value> read_key_value(std::string_view bytes);
 std::optional<lease> read_lease(std::string_view bytes);

@@ -15,7 +15,7 @@ namespace {
 
 using auth::operation;
 
-/// More changes of rights than there have been anywhere.
+/// An auth revision this high indicates corruption.
 constexpr std::uint64_t auth_revision_max = std::uint64_t{1} << 62;
 
 struct auth_state {
@@ -56,7 +56,7 @@ result<void> apply_auth_change(auth::registry& in, const auth::change& change) {
                                + fits.error().message);
 }
 
-/// etcd takes ranges without a key, and the same range more than once.
+/// Skips empty ranges and merges duplicate ranges, both of which etcd allows.
 result<void> add_role(auth::registry& registry, std::string_view record) {
   const auto parsed = read_role(record);
   if (!parsed)
@@ -74,7 +74,7 @@ result<void> add_role(auth::registry& registry, std::string_view record) {
   return done;
 }
 
-/// A role that isn't there allows nothing.
+/// Skips roles that don't exist, since they grant nothing.
 result<void> add_user(auth::registry& registry, std::string_view record) {
   const auto parsed = read_user(record);
   if (!parsed)

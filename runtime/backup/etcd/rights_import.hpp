@@ -1,7 +1,7 @@
-// The users and roles of etcd's database. Each is added as an operator would add it, so the same
-// limits hold.
+// Imports users and roles from an etcd database. Applies them as ordinary auth changes, so the
+// usual limits hold.
 //
-// Thread safety: a pure function. Complexity: that of the changes.
+// Thread safety: a pure function. Complexity: one auth change per user, role and grant.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -10,8 +10,8 @@
 
 namespace quorate::backup::etcd {
 
-/// Switched on if they were. Their revision is above etcd's, so no token of that one counts.
-/// Errors: the reader's; `malformed`; `too_many_rights`.
+/// Enables auth if it was enabled in etcd. Sets the auth revision above etcd's, which invalidates
+/// etcd's tokens. Errors: reader errors; `malformed`; `too_many_rights`.
 result<auth::registry> import_auth(bolt::reader& from);
 
 } // namespace quorate::backup::etcd

@@ -17,7 +17,7 @@ void put_keys(const kv::image_index& from, const bolt::record_sink& record_sink)
   });
 }
 
-/// etcd goes on from its newest record, or from the compaction if that is later.
+/// etcd resumes at the revision of its newest record or of its compaction, whichever is later.
 void put_meta(const kv::image_index& from, log_index applied, const bolt::record_sink& put) {
   put(names::consistent_index, encode_number(applied.value));
   const bool revision_would_regress = from.current().value > 1
@@ -32,7 +32,7 @@ void put_leases(const kv::image_index& from, const bolt::record_sink& put) {
     put(encode_number(id.value), encode_record(lease{id, (ttl_ms + 999) / 1'000}));
 }
 
-/// A revision above the present one: tokens that were signed here end.
+/// Increments the auth revision, which invalidates tokens signed by this cluster.
 void put_auth(const auth::registry& from, const bolt::record_sink& put) {
   put(names::auth_enabled, std::string(1, from.enabled() ? '\1' : '\0'));
   put(names::auth_revision, encode_number(from.revision() + 1));

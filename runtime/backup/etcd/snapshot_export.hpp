@@ -1,9 +1,9 @@
-// From the image of a replica to a database that etcd restores.
+// Converts a replica's snapshot into a database that etcd can restore.
 //
 //   const auto buckets = etcd::buckets_of(*outline, applied, now_ms);
 //   auto written = bolt::write(buckets, bolt::measure(buckets), sink);
 //
-// Thread safety: a pure function. Complexity: O(keys + events * log keys) each time they are read.
+// Thread safety: a pure function. Complexity: O(keys + events * log keys) per pass.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -12,7 +12,7 @@
 
 namespace quorate::backup::etcd {
 
-/// Keys with their history, leases, users and roles. `from` outlives them.
+/// Returns buckets with the keys, history, leases, users and roles. `from` must outlive the result.
 bolt::buckets buckets_of(const machine::snapshot_view& from, log_index applied,
                          std::uint64_t saved_ms);
 

@@ -15,7 +15,7 @@ namespace quorate::backup::etcd {
 
 namespace {
 
-/// Half of what etcd's numbers hold: revisions are skipped and added from there.
+/// Half of etcd's int64 range, which leaves headroom for the revision jump and later writes.
 constexpr revision revision_max{std::uint64_t{1} << 62};
 
 error error_at_revision(errc code, revision at, const std::string& problem) {
@@ -46,7 +46,7 @@ result<snapshot_metadata> read_metadata(bolt::reader& from) {
   return read ? result<snapshot_metadata>{out} : read.error();
 }
 
-/// Plays the changes of keys into a store, the oldest first.
+/// Replays key changes into a store, oldest first.
 class key_replay {
 public:
   key_replay(revision compacted, const import_options& options)
@@ -102,8 +102,7 @@ private:
   result<void> keep_within_limits() {
     if (store_.has_history() && store_.history_bytes() > history_bytes_) {
       kv::housekeeping oldest;
-      oldest.compact_to = store_.compaction_target(history_bytes_ / 8 * 7); // Not anew for each
-                                                                            // record.
+      oldest.compact_to = store_.compaction_target(history_bytes_ / 8 * 7); // Compact in batches.
       store_.execute(oldest);
       store_.free_compacted(std::numeric_limits<std::size_t>::max());
     }
