@@ -1,5 +1,5 @@
-// A value on the heap. What is large and rare is boxed where it shares a variant with what is small
-// and frequent: each alternative costs as much room as the largest one.
+// A heap-allocated value. Box a large, rare variant alternative so that it doesn't increase the
+// size of the small, frequent alternatives.
 #pragma once
 
 #include <memory>
@@ -7,8 +7,8 @@
 
 namespace quorate::base {
 
-/// Behaves like the `T` in it, but for the `*` before it. Empty once it was moved from: then it may
-/// only be assigned to, or destroyed.
+/// Holds a `T` with value semantics. A moved-from box is empty, and may only be assigned to or
+/// destroyed.
 template <class T>
 class boxed {
 public:

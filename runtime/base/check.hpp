@@ -1,4 +1,4 @@
-// Broken invariants crash loudly, in release builds too, and say with which state.
+// Invariant checks that print the relevant state and abort, also in release builds.
 #pragma once
 
 #include <sstream>
@@ -6,15 +6,15 @@
 
 namespace quorate::base {
 
-/// Prints the failed condition with its place and state, and aborts.
+/// Prints the failed condition with its source location and state, and aborts.
 [[noreturn]] void check_failed(const char* condition, const char* file, int line,
                                const std::string& state) noexcept;
 
-/// Calls a hook instead of aborting, if one is set: the simulator reports the seed first.
+/// A hook that runs before a failed check aborts. The simulator uses it to report the seed.
 using check_hook = void (*)(const std::string& text);
 void set_check_hook(check_hook hook) noexcept;
 
-/// `name=value name=value`: the state that a failed check prints.
+/// Joins the arguments with spaces, for the message of a failed check.
 template <class... Ts>
 std::string format_check_state(const Ts&... parts) {
   std::ostringstream out;
@@ -24,7 +24,7 @@ std::string format_check_state(const Ts&... parts) {
 
 } // namespace quorate::base
 
-/// Asserts what can't be false. Further arguments are streamed behind the failed condition.
+/// Asserts an invariant. Further arguments are printed after the failed condition.
 #define QUORATE_CHECK(condition, ...)                                                              \
   ((condition) ? static_cast<void>(0)                                                              \
                : ::quorate::base::check_failed(#condition, __FILE__, __LINE__,                     \

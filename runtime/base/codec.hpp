@@ -1,4 +1,5 @@
-// Whole messages to bytes, back, and to text. The bytes go to disk, to the wire and into hashes.
+// Encodes, decodes and prints whole messages. The encoding is used on disk, on the wire and for
+// hashes.
 //
 //   std::string bytes = encode(command);
 //   result<kv::command> again = decode<kv::command>(bytes);
@@ -16,7 +17,7 @@
 
 namespace quorate::base {
 
-/// The one encoding of a value; see encoder.hpp for the format.
+/// Returns the canonical encoding of a value; see encoder.hpp for the format.
 template <class T>
 std::string encode(const T& x) {
   std::string out;
@@ -25,8 +26,8 @@ std::string encode(const T& x) {
   return out;
 }
 
-/// The value, provided that `in` is exactly its encoding. Else `malformed`, with a sentence that
-/// says where. Takes any input.
+/// Decodes untrusted input, which must be exactly one value. Otherwise returns `malformed`, with
+/// the error's location.
 template <class T>
 result<T> decode(std::string_view in) {
   T decoded{};
@@ -38,7 +39,7 @@ result<T> decode(std::string_view in) {
   return decoded;
 }
 
-/// Likewise, but the byte strings in the value share those of `in` instead of copying them.
+/// Like `decode`, but large byte strings share the buffer of `in` instead of being copied.
 template <class T>
 result<T> decode_sharing(const shared_bytes& in) {
   T decoded{};

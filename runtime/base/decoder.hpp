@@ -1,5 +1,5 @@
-// Turns bytes from anybody into messages, or says where they are wrong. See encoder.hpp for the
-// format.
+// Decodes untrusted bytes into messages, and reports the location of errors. See encoder.hpp for
+// the format.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -24,26 +24,26 @@
 
 namespace quorate::base {
 
-/// Reads values one after the other. The input may be anything: every length is checked against
-/// what is left of it and against `limits` before memory is allocated, the memory is a small
-/// multiple of the input, and nesting is that of the types. After the first error everything fails.
+/// Reads values sequentially. Every length is checked against the remaining input and `limits`
+/// before allocation. Memory use is a small multiple of the input, and the types bound the nesting
+/// depth. After the first error, all reads fail.
 ///
-/// Thread safety: none. Complexity: linear in the bytes read.
+/// Thread safety: not thread-safe. Complexity: linear in the bytes read.
 class decoder : public inspector_base<decoder> {
 public:
-  /// `in` has to outlive the decoder; what is decoded holds copies.
+  /// `in` must outlive the decoder. Decoded values own copies of their bytes.
   explicit decoder(std::string_view in) : input_(in) {
     // nop
   }
 
-  /// Byte strings that are at least half of `in` share it, and aren't copied. Of all others there
-  /// are copies, or the last of them would keep all of it in memory. `in` has to outlive the
-  /// decoder itself only.
+  /// Byte strings of at least half the size of `in` share its buffer. Shorter strings are copied,
+  /// so that they don't pin the whole buffer. `in` must outlive the decoder, but not the values.
   explicit decoder(const shared_bytes& in) : input_(in.view()), shared_(&in) {
     // nop
   }
 
-  /// Reads one value. False: see `finish`; `x` is then valid but unspecified.
+  /// Reads one value. On failure, returns false and leaves `out` valid but unspecified; `finish`
+  /// returns the error.
   template <class T>
   bool value(T& out) {
     if constexpr (std::is_enum_v<T>)
@@ -115,7 +115,7 @@ public:
     xs.clear();
     if (!length(count, limits::decoded_elements_max, "elements"))
       return false;
-    // Never more memory than the input has bytes: the rest only as elements turn up.
+    // Don't trust `count`: reserve no more memory than the size of the remaining input.
     xs.reserve(std::min<std::size_t>(count, bytes_left() / sizeof(T) + 1));
     for (std::uint64_t i = 0; i < count; ++i)
       if (!value(xs.emplace_back()))
@@ -138,7 +138,6 @@ public:
     return bytes(x);
   }
 
-  /// How many bytes are left.
   std::size_t bytes_left() const noexcept {
     return input_.size() - position_;
   }
@@ -147,16 +146,17 @@ public:
     return !problem_.empty();
   }
 
-  /// The error, or success if all of the input was read without one; the rest is an error, too.
+  /// Returns the first error, if any. Unread input is an error, too.
   result<void> finish();
 
-  /// Lets callers add rules of their own: notes the first problem, with its place. Returns false.
+  /// Records `problem` unless an error is already recorded, and returns false. Callers use it for
+  /// custom validation.
   bool fail(std::string problem);
 
   // -- for inspector_base -------------------------------------------------------------------------
 
   void begin_object() {
-    // Structs leave no trace.
+    // Structs have no delimiters.
   }
 
   void end_object() {
@@ -175,10 +175,10 @@ private:
   bool fixed64(std::uint64_t& out);
   bool bytes(std::string_view& x);
 
-  // A number of elements or bytes, each of which takes at least one byte of what follows.
+  // Reads a count of elements or bytes. Each must occupy at least one byte of the remaining input.
   bool length(std::uint64_t& out, std::uint64_t max, std::string_view unit);
 
-  // Puts the enclosing field in front of the place of a problem. Returns false.
+  // Prepends the enclosing field's name to the error path. Returns false.
   bool prepend_error_path(std::string_view name);
 
   template <class T>
@@ -229,10 +229,10 @@ private:
   }
 
   std::string_view input_;
-  const shared_bytes* shared_ = nullptr; ///< What `in_` is part of, if that can be shared.
+  const shared_bytes* shared_ = nullptr; ///< The buffer of `input_`, if shareable.
   std::size_t position_ = 0;
-  std::string problem_;    ///< Empty: none so far.
-  std::string error_path_; ///< The path of fields to the problem.
+  std::string problem_;    ///< The first error; empty if none.
+  std::string error_path_; ///< Path of the field that failed to decode.
 };
 
 } // namespace quorate::base

@@ -30,10 +30,10 @@
 
 namespace quorate::base {
 
-/// Appends encodings to a string. Aborts on what no decoder would take, because that is a bug of
-/// the caller: requests are checked long before.
+/// Appends encodings to a string. Aborts on values that the decoder would reject: requests are
+/// validated earlier, so such a value is a bug in the caller.
 ///
-/// Thread safety: none. Complexity: linear in the bytes appended.
+/// Thread safety: not thread-safe. Complexity: linear in the bytes appended.
 class encoder : public inspector_base<encoder> {
 public:
   /// `out` has to outlive the encoder.
@@ -108,7 +108,7 @@ public:
     return std::visit([this](auto& alternative) { return this->value(alternative); }, x);
   }
 
-  /// Appends what is an encoding already.
+  /// Appends bytes that are already encoded.
   void append_encoded(std::string_view bytes) {
     out_->append(bytes);
   }
@@ -116,7 +116,7 @@ public:
   // -- for inspector_base -------------------------------------------------------------------------
 
   void begin_object() {
-    // Structs leave no trace.
+    // Structs have no delimiters.
   }
 
   void end_object() {

@@ -11,16 +11,16 @@ namespace quorate {
 
 namespace {
 
-// What DNS allows.
+// DNS limits.
 constexpr std::size_t host_bytes_max = 253;
 constexpr std::size_t label_bytes_max = 63;
-/// More is cut off in a sentence about it: a host and a port are shorter.
+/// Error messages truncate addresses to this length.
 constexpr std::size_t shown_bytes_max = 80;
 
 using ipv4 = std::array<std::uint8_t, 4>;
 using ipv6 = std::array<std::uint16_t, 8>;
 
-// Not of <cctype>: those ask the locale.
+// Avoids <cctype>, whose functions depend on the locale.
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
@@ -29,7 +29,7 @@ bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
-/// -1 if it is none.
+/// Returns -1 if `c` isn't a hex digit.
 int hex_value(char c) {
   if (is_digit(c))
     return c - '0';
@@ -38,9 +38,9 @@ int hex_value(char c) {
   return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-/// A decimal number up to `max` without a sign and leading zeros.
+/// Parses a decimal number up to `max`. Rejects signs and leading zeros.
 std::optional<std::uint32_t> parse_decimal(std::string_view text, std::uint32_t max) {
-  constexpr std::size_t digits_max = 5; // Those of a port; an overflow is out of the question.
+  constexpr std::size_t digits_max = 5; // Enough for a port, and too few to overflow.
   const auto leads_with_zero = text.size() > 1 && text[0] == '0';
   if (text.empty() || text.size() > digits_max || leads_with_zero
       || !std::all_of(text.begin(), text.end(), is_digit))
@@ -88,7 +88,8 @@ std::optional<std::uint16_t> parse_group(std::string_view text) {
   return static_cast<std::uint16_t>(value);
 }
 
-/// The groups on one side of `::`, or all of them. An IPv4 address may stand for the last two.
+/// Parses the IPv6 groups of an address, or of one side of `::`. An IPv4 address may replace the
+/// last two groups.
 std::optional<std::vector<std::uint16_t>> parse_groups(std::string_view text, bool at_end) {
   std::vector<std::uint16_t> out;
   if (text.empty())
@@ -125,7 +126,7 @@ std::optional<ipv6> parse_ipv6(std::string_view text) {
     std::copy(groups->begin(), groups->end(), out.begin());
     return out;
   }
-  // A second gap leaves an empty group behind, which is none.
+  // A second `::` yields an empty group, which fails to parse.
   const auto before = parse_groups(text.substr(0, gap), false);
   const auto after = parse_groups(text.substr(gap + 2), true);
   if (!before || !after || before->size() + after->size() >= out.size())
@@ -141,7 +142,7 @@ bool is_label(std::string_view text) {
          && text.back() != '-' && std::all_of(text.begin(), text.end(), allowed);
 }
 
-/// A name that ends in a number would be an address to some and a name to others.
+/// A host whose last label is numeric must be an IPv4 address, because such a name is ambiguous.
 bool is_host(std::string_view text) {
   if (text.size() > host_bytes_max)
     return false;
@@ -152,7 +153,7 @@ bool is_host(std::string_view text) {
   return std::all_of(labels.begin(), labels.end(), is_label);
 }
 
-/// For sentences: what is unprintable is a question mark, what is long is cut off.
+/// Prepares text for an error message: truncates it and replaces unprintable characters with '?'.
 std::string printable(std::string_view text) {
   std::string out{text.substr(0, shown_bytes_max)};
   std::replace_if(
@@ -164,7 +165,7 @@ error address_error(std::string_view text, const std::string& reason) {
   return make_error(errc::address_unusable, "'" + printable(text) + "' " + reason);
 }
 
-/// What stands before the port. `text` is shown in errors.
+/// Parses the host part of an address. `text` is the full address, for error messages.
 result<std::string> parse_host(std::string_view text, std::string_view host) {
   if (host.empty())
     return std::string{};

@@ -1,4 +1,4 @@
-// Which numbers of the public enumerations mean something (messages/enum_bounds.hpp).
+// The valid ranges of the public enumerations (messages/enum_bounds.hpp).
 #pragma once
 
 #include "quorate/errc.hpp"
@@ -12,7 +12,7 @@
 
 namespace quorate::base {
 
-/// Any number is taken: a newer node may answer with a code that this build doesn't know.
+/// Accepts any number: a newer node may reply with a code that this build doesn't know.
 template <>
 struct enum_bounds<errc> : enum_between<errc, errc::none, errc{UINT16_MAX}> {};
 

@@ -1,4 +1,4 @@
-// What a code says, and what an error looks like to people.
+// Looks up the properties of error codes, and formats errors as text.
 #include "quorate/result.hpp"
 #include "runtime/base/tables/error_table.hpp"
 

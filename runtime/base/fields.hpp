@@ -1,4 +1,4 @@
-// The form that all our inspectors share: `f.object(x).fields(f.field("name", x.name), ...)`.
+// The interface shared by all inspectors: `f.object(x).fields(f.field("name", x.name), ...)`.
 //
 // Thread safety: none; an inspector belongs to one function call.
 #pragma once
@@ -10,15 +10,14 @@
 
 namespace quorate::base {
 
-/// A field on its way through an inspector.
+/// A field's name and a reference to its value.
 template <class T>
 struct named_field {
   std::string_view name;
   T& value;
 };
 
-/// What `object` returns. Visits the fields in the order in which they are written, and stops at
-/// the first that fails.
+/// Returned by `object()`. Visits the fields in order, and stops at the first failure.
 template <class Inspector>
 class field_list {
 public:
@@ -60,8 +59,9 @@ bool inspect_constant(Inspector& f, const T& x) {
   return inspect(f, const_cast<T&>(x)); // NOLINT: see above
 }
 
-/// Classes that keep invariants write and read themselves: `void save(encoder&) const` and
-/// `bool load(decoder&)`, which fails on what breaks them. They encode like structs.
+/// Detects classes with custom serialization: `void save(encoder&) const`, and `bool
+/// load(decoder&)`, which rejects input that violates the class's invariants. They encode like
+/// structs.
 template <class T, class Encoder, class = void>
 inline constexpr bool has_save_method = false;
 

@@ -13,9 +13,8 @@
 
 namespace quorate::base {
 
-/// XXH3 with 64 bits, whose values are fixed since xxHash 0.8.0; each part is the seed of the next
-/// one's, so ("ab", "c") and ("a", "bc") differ. Finds accidents and bugs; doesn't withstand
-/// somebody who looks for collisions.
+/// 64-bit XXH3, whose output is stable since xxHash 0.8.0. Each part's hash seeds the next part, so
+/// ("ab", "c") and ("a", "bc") differ. Detects corruption and bugs, but isn't cryptographic.
 class hasher {
 public:
   /// O(bytes).
@@ -23,7 +22,7 @@ public:
     state_ = XXH3_64bits_withSeed(bytes.data(), bytes.size(), state_);
   }
 
-  /// As 8 bytes, lowest first, on every machine.
+  /// Hashes `x` as 8 little-endian bytes on every platform.
   void add(std::uint64_t x) {
     unsigned char bytes[8];
     for (int i = 0; i < 8; ++i)
@@ -31,7 +30,7 @@ public:
     state_ = XXH3_64bits_withSeed(bytes, sizeof bytes, state_);
   }
 
-  /// Of all that was added so far; more can be added afterwards.
+  /// Returns the hash of the input so far. More input may follow.
   std::uint64_t value() const noexcept {
     return state_;
   }
@@ -40,7 +39,7 @@ private:
   std::uint64_t state_ = 0;
 };
 
-/// The same as `hasher` after one `add`, of bytes that come in pieces, however they are cut.
+/// Hashes incrementally. The result equals one `hasher::add` of the concatenated pieces.
 class stream_hasher {
 public:
   stream_hasher() {
@@ -59,7 +58,7 @@ private:
   XXH3_state_t state_{};
 };
 
-/// Of the encoding of a message.
+/// Returns the hash of a message's encoding.
 template <class T>
 std::uint64_t hash_of(const T& x) {
   hasher sum;

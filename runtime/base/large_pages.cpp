@@ -15,7 +15,7 @@ void reserve_in_large_pages(std::string& buffer, std::size_t bytes) {
   const auto address = reinterpret_cast<std::uintptr_t>(buffer.data());
   const auto first = (address + page_bytes - 1) / page_bytes * page_bytes;
   const auto last = (address + buffer.capacity()) / page_bytes * page_bytes;
-  if (first < last) // Advice: a refusal changes nothing.
+  if (first < last) // Only a hint, so failure is harmless.
     static_cast<void>(madvise(buffer.data() + (first - address), last - first, MADV_HUGEPAGE));
 #endif
 }

@@ -1,4 +1,4 @@
-// Room for many megabytes that are about to be written from end to end.
+// Reserves huge pages for large buffers that are about to be filled.
 #pragma once
 
 #include <cstddef>
@@ -6,9 +6,8 @@
 
 namespace quorate::base {
 
-/// As `to.reserve(bytes)`, but asks the system for pages of 2 MiB where the room is that large:
-/// each small page is a fault when it is touched for the first time, and a snapshot has thousands.
-/// A system without them, or which doesn't want to, gives small ones.
+/// Like `buffer.reserve(bytes)`, but requests 2 MiB pages for large buffers, which saves thousands
+/// of page faults per snapshot. The OS may fall back to normal pages.
 void reserve_in_large_pages(std::string& buffer, std::size_t bytes);
 
 } // namespace quorate::base

@@ -1,4 +1,4 @@
-// Every bound of the system in one place, each with its reason. What grows without one is a bug.
+// All limits of the system, each with its reason. Unbounded growth is a bug.
 #pragma once
 
 #include <cstddef>
@@ -6,12 +6,12 @@
 
 namespace quorate::limits {
 
-// -- keys and values: etcd's and ZooKeeper's users live within these ------------------------------
-/// From feature level 3 on. etcd's users bring requests of up to 1.5 MiB, and there is no other
-/// bound for a key.
+// -- keys and values: large enough for etcd and ZooKeeper workloads -------------------------------
+/// Limits from feature level 3 on. etcd accepts requests of up to 1.5 MiB, and has no separate key
+/// limit.
 inline constexpr std::size_t key_bytes_max = std::size_t{1536} << 10;
 inline constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
-/// Below it: members of 0.1.0 abort on more.
+/// Limits below feature level 3: members running 0.1.0 abort on larger sizes.
 inline constexpr std::size_t legacy_key_bytes_max = 1024;
 inline constexpr std::size_t legacy_value_bytes_max = std::size_t{1} << 20;
 /// Payload of a log entry. A frame of 16 MiB holds it together with the append around it, whose
@@ -21,60 +21,61 @@ inline constexpr std::size_t entry_bytes_max = (std::size_t{16} << 20) - 1'024;
 inline constexpr std::size_t request_bytes_max = entry_bytes_max - 512;
 
 // -- ranges, transactions and history -------------------------------------------------------------
-/// Comparisons, or steps of a branch, of one transaction: as many as etcd takes.
+/// Comparisons per transaction, and steps per branch. Matches etcd.
 inline constexpr std::size_t txn_steps_max = 128;
-/// Keys that hang on one lease, or that a transaction erases in one go: some ten milliseconds of
-/// each replica. One that does nothing else erases any number, in steps.
+/// Keys attached to one lease, or deleted at once by a transaction: tens of milliseconds per
+/// replica. A transaction that only deletes a range runs incrementally and has no limit.
 inline constexpr std::size_t keys_per_change_max = 100'000;
-/// Records in one answer, beyond which a range goes on in the next. A single one may be longer.
+/// Size of one page of a range reply. A single record may exceed it.
 inline constexpr std::size_t range_page_bytes = std::size_t{1} << 20;
-/// All that one transaction answers, which isn't cut into pages.
+/// Size of a transaction's reply, which isn't paginated.
 inline constexpr std::size_t txn_reply_bytes_max = std::size_t{8} << 20;
-/// Of a transaction's answer, kept for a retry; a longer one loses its records.
+/// Size of a transaction reply cached for retries. A larger reply is cached without its records.
 inline constexpr std::size_t cached_reply_bytes_max = std::size_t{1} << 20;
-/// History that is kept, if nobody wants another limit: minutes of busy writers, days of idle ones.
+/// Default history retention: minutes under heavy writes, days under light writes.
 inline constexpr std::uint64_t history_bytes_default = std::uint64_t{64} << 20;
-/// Where nobody watches or lists keys, it is this part of the data, but has some thousand changes:
-/// snapshots have it, too, and the log that lies between them is longer by it.
+/// If no client watches or lists keys, history is limited to the data size divided by this, but
+/// holds at least a few thousand changes. History enlarges snapshots, and thus the log between
+/// them.
 inline constexpr std::uint64_t unwatched_history_divisor = 4;
 inline constexpr std::uint64_t history_bytes_unwatched_min = std::uint64_t{1} << 20;
 
-/// History on a node's disk takes this part of the file system at most, which is there for the log
-/// and the snapshots first.
+/// On-disk history may use the file system's size divided by this. The log and snapshots have
+/// priority.
 inline constexpr std::uint64_t archive_disk_divisor = 10;
-/// Ranges that a node reads from there at a time: each has a page in memory.
+/// Concurrent range reads from on-disk history per node. Each holds one page in memory.
 inline constexpr std::size_t archive_range_reads_max = 256;
 
-/// Watches of one node: ten times what large services have.
+/// Watches per node: ten times the need of a large service.
 inline constexpr std::size_t watches_max = 100'000;
-/// Batches under way to all watches of one connection.
+/// Bytes of event batches in flight to all watches of one connection.
 inline constexpr std::size_t watcher_bytes_max = std::size_t{8} << 20;
 
 // -- leases ---------------------------------------------------------------------------------------
-/// A hundred thousand are usual where each service instance has one.
+/// With one lease per service instance, 100,000 leases are common.
 inline constexpr std::size_t leases_max = 1'000'000;
-/// Leases that one request keeps alive: all of a process with many, at once.
+/// Leases per keep-alive request: enough to renew all leases of a process at once.
 inline constexpr std::size_t leases_per_keep_alive_max = 100'000;
-/// A shorter one would end by a change of the leader, or a pause of its holder.
+/// A shorter lease could expire during a leader change or a pause of its holder.
 inline constexpr std::uint64_t lease_ttl_ms_min = 1'000;
-/// As etcd's: 285 years.
+/// 285 years, as in etcd.
 inline constexpr std::uint64_t lease_ttl_ms_max = 9'000'000'000'000;
 
-// -- work that processes share --------------------------------------------------------------------
-/// Some for each of a thousand processes; whoever plans reads and writes a key for each.
+// -- sharding -------------------------------------------------------------------------------------
+/// Allows several shards each for 1,000 processes. The coordinator reads and writes one key per
+/// shard.
 inline constexpr std::uint32_t shards_max = 4'096;
-/// As exact as anybody wants parts to be.
+/// Allows weights to be as fine-grained as one part per million.
 inline constexpr std::uint32_t shard_weight_max = 1'000'000;
-/// An address, a version, a few labels: all processes read it of all others.
+/// Fits an address, a version and a few labels. Every process reads the values of all processes.
 inline constexpr std::size_t process_value_bytes_max = std::size_t{4} << 10;
 
-/// Calls to shards of one name that a process has under way, and those that it handles or keeps
-/// waiting for one caller: each a user that waits.
+/// Outbound calls in flight per process and shard set, and inbound calls running or queued per
+/// caller. Each call represents a waiting user.
 inline constexpr std::size_t calls_in_flight_max = 65'536;
-/// Their keys and inputs; likewise answers that a caller doesn't read.
+/// Total size of the keys and inputs of calls in flight. Also limits a caller's unread replies.
 inline constexpr std::size_t calls_in_flight_bytes_max = std::size_t{256} << 20;
-/// Of one call, and of its answer: as long as a value and its key, so that what fits into the store
-/// can be asked for.
+/// Size of one shard call or reply. Fits the store's largest key and value.
 inline constexpr std::size_t call_bytes_max = std::size_t{4} << 20;
 
 // -- job queues -----------------------------------------------------------------------------------
@@ -100,131 +101,129 @@ inline constexpr std::size_t queues_per_page_max = 1'000;
 inline constexpr std::uint64_t job_duration_ms_max = 100ULL * 366 * 24 * 3'600 * 1'000;
 
 // -- procedures: all writes wait while one runs ---------------------------------------------------
-/// Of a node, which tells its leader their names every second.
+/// Procedures per node. A node sends all their names to the leader every second.
 inline constexpr std::size_t procedures_max = 1'024;
-/// Keys that one run reads or writes, each time counted: some milliseconds.
+/// Key reads and writes per procedure run, counting repeats: a few milliseconds.
 inline constexpr std::size_t procedure_steps_max = 10'000;
-/// Keys of one of its ranges.
+/// Keys per range read in a procedure.
 inline constexpr std::size_t procedure_range_max = 1'000;
-/// Keys and values that it reads: as much as a transaction answers.
+/// Bytes of keys and values that one run reads. Equals the limit of a transaction's reply.
 inline constexpr std::size_t procedure_read_bytes_max = txn_reply_bytes_max;
-/// Those that it writes: the longest key with the longest value. With the answer, they are no
-/// longer than a request.
+/// Bytes that one run writes: the largest key and value. Writes and reply together fit into a
+/// request.
 inline constexpr std::size_t procedure_write_bytes_max = key_bytes_max + value_bytes_max;
-/// What it returns. A session keeps all answers that its client may wait for, and as many again.
+/// Size of a procedure's reply. A session caches twice as many replies as its client can await.
 inline constexpr std::size_t procedure_reply_bytes_max = std::size_t{16} << 10;
-/// Calls that wait at the leader, with the writes that wait behind them: all that 128 clients have
-/// under way.
+/// Procedure calls queued at the leader, plus the writes queued after them: enough for all
+/// in-flight requests of 128 clients.
 inline constexpr std::size_t procedure_backlog_max = 16'384;
 inline constexpr std::size_t procedure_backlog_bytes_max = std::size_t{64} << 20;
 
-// -- users and their rights: each snapshot writes them at once ------------------------------------
-/// Users, and roles: one for each service of a large company.
+// -- auth: each snapshot writes this state in a single step ---------------------------------------
+/// Limits users and roles separately: one per service of a large company.
 inline constexpr std::size_t users_max = 10'000;
-/// Each request of the user may look at all of them.
+/// Authorizing a request may scan all of the user's roles.
 inline constexpr std::size_t roles_per_user_max = 128;
 inline constexpr std::size_t permissions_per_role_max = 1'024;
-/// Of either end of a permission's range.
+/// Size of either bound of a permission's key range.
 inline constexpr std::size_t permission_key_bytes_max = std::size_t{4} << 10;
-/// Of all users and roles together.
+/// Total size of all users and roles.
 inline constexpr std::size_t auth_bytes_max = std::size_t{16} << 20;
-/// Simple tokens; the one that would end first makes room, and its client logs in again.
+/// Simple tokens. At the limit, the token closest to expiry is evicted, and its client logs in
+/// again.
 inline constexpr std::size_t tokens_max = 65'536;
-/// How long one may live without being used.
+/// Longest time that an unused token stays valid.
 inline constexpr std::uint64_t token_ttl_ms_max = 30ULL * 24 * 3'600 * 1'000;
 
 // -- names and lists in membership ----------------------------------------------------------------
-/// Names and addresses travel in every view.
+/// Every cluster view includes names and addresses, so they must be short.
 inline constexpr std::size_t name_bytes_max = 255;
-/// A target is at most this: more voters cost more than they tolerate. messages/policy_table.hpp
-/// has the ranges of the other knobs.
+/// Largest target member count: more voters cost more than their fault tolerance is worth.
+/// messages/policy_table.hpp has the ranges of the other settings.
 inline constexpr std::uint32_t members_max = 9;
-/// Rows of the nodes config, of which only removed nodes have none. 10,000 nodes in a process are
-/// usual, and ten such processes in a cluster; each snapshot and each new leader's controller
-/// copies all rows, which are 60 MB if names and addresses have their full length.
+/// Rows in the nodes config, one per node that wasn't removed. Allows ten processes with 10,000
+/// nodes each. Every snapshot and every new leader's controller copies all rows: 60 MB with
+/// maximum-length names and addresses.
 inline constexpr std::size_t nodes_max = 100'000;
-/// Rows in one answer: 600 KB at most, so that heartbeats on the same connection don't wait.
+/// Rows per reply: at most 600 KB, so that heartbeats on the same connection aren't delayed.
 inline constexpr std::size_t rows_per_page_max = 1'000;
-/// Nodes that a question names: operators type them.
+/// Nodes named in one query. Operators type these names by hand.
 inline constexpr std::size_t nodes_per_query_max = 64;
-/// Registrations that share one entry: keeps the entry below a few hundred KiB, as they usually
-/// are.
+/// Registrations batched into one log entry, which typically stays below a few hundred KiB.
 inline constexpr std::size_t registrations_per_entry_max = 1'024;
-/// Registrations that wait for their entry: all nodes of a cluster may begin at once. Some 50 MB;
-/// beyond it, nodes back off and ask again.
+/// Queued registrations (about 50 MB): all nodes of a cluster may start at once. Beyond the limit,
+/// nodes back off and retry.
 inline constexpr std::size_t registrations_waiting_max = nodes_max;
-/// Intents that wait for their turn; operators are few.
+/// Queued operator requests for membership changes; operators are few.
 inline constexpr std::size_t intents_waiting_max = 1'024;
-/// Callers that wait at one node until it has joined: a service and its tests are few.
+/// Callers waiting for one node to join: typically only a service and its tests.
 inline constexpr std::size_t join_waiters_max = 1'024;
-/// A pause of automation: one that is forgotten must not leave the cluster without replacements for
-/// longer than a day. What is meant to last is a policy.
+/// Longest pause of automation, so that a forgotten pause blocks replacements for at most a day.
+/// Permanent changes belong in the policy.
 inline constexpr std::uint64_t pause_ms_max = 24ULL * 3'600 * 1'000;
 /// Transitions that are remembered with their op ids.
 inline constexpr std::size_t history_max = 256;
 /// Batches of registrations that are remembered.
 inline constexpr std::size_t registration_history_max = 64;
-/// Refusals that a leader keeps to be asked for.
+/// Recent refusals that a leader retains for queries.
 inline constexpr std::size_t refusals_retained_max = 256;
-/// Refusals that a node tells its service a second: a log is read by people, and a joiner that is
-/// refused asks again and again.
+/// Rate limit for the refusals that a node reports to its service. A refused joiner keeps retrying,
+/// and would flood the log.
 inline constexpr std::size_t refusals_reported_per_second_max = 10;
 /// Removed nodes whose name and reason are remembered; older ones are known by their ids alone.
 inline constexpr std::size_t tombstones_max = 1'000;
 
 // -- consensus ------------------------------------------------------------------------------------
-/// Appends in flight to one follower before the leader waits for an answer.
+/// Appends in flight to one follower before the leader waits for a reply.
 inline constexpr std::size_t inflight_messages_max = 64;
-/// Bytes of those appends: what a follower's mailbox may hold of one leader.
+/// Bytes of appends in flight to one follower, which bounds the follower's mailbox.
 inline constexpr std::size_t inflight_bytes_max = std::size_t{16} << 20;
-/// Appends to one follower in one go. Each takes some 4 ms if it is full, and whoever writes waits
-/// meanwhile. The follower's answers ask for more.
+/// Appends sent to one follower in one burst. A full append takes about 4 ms, during which writers
+/// wait. The follower's replies trigger further appends.
 inline constexpr std::size_t appends_per_burst_max = 4;
-/// Writes under way in one storage: enough to keep it busy, few enough to gather.
+/// Writes in flight per storage: enough to keep it busy, few enough to form batches.
 inline constexpr std::size_t writes_in_flight_max = 4;
 /// Bytes in one append: one large value must fit, and the receiver's mailbox stays small.
 inline constexpr std::size_t append_bytes_max = std::size_t{1} << 20;
-/// Bytes of one part of a snapshot: small beside an append, so that a heartbeat doesn't wait long.
+/// Size of a snapshot chunk: smaller than an append, so that heartbeats aren't delayed for long.
 inline constexpr std::size_t snapshot_chunk_bytes = std::size_t{256} << 10;
 /// Parts of a snapshot in flight to one peer: a MiB keeps a fast link busy and a mailbox small.
 inline constexpr std::size_t snapshot_chunks_in_flight_max = 4;
-/// What data may take in memory at most. It counts twice, so these are 4 GiB of keys and values.
+/// Highest configurable memory limit. Data counts twice, so this allows 4 GiB of keys and values.
 inline constexpr std::uint64_t memory_limit_bytes_max = std::uint64_t{8} << 30;
-/// A snapshot that a peer announces; it is gathered in memory. 4 GiB of data fit, with 256 MiB for
-/// the nodes table, for writes that were under way when the data reached its limit, and for the
-/// cluster's own keys.
+/// Largest snapshot that a peer may announce; it is assembled in memory. Fits 4 GiB of data, plus
+/// 256 MiB for the nodes table, internal keys, and writes in flight when the limit was reached.
 inline constexpr std::size_t snapshot_bytes_max = memory_limit_bytes_max / 2
                                                   + (std::size_t{256} << 20);
 /// Entries in one append: bounds the work of one step.
 inline constexpr std::size_t append_entries_max = 1'024;
 /// Payload bytes that may be proposed and not yet committed.
 inline constexpr std::size_t uncommitted_bytes_max = std::size_t{64} << 20;
-/// The cluster's own keys may go beyond the limit of the data's memory by this part of the limit,
-/// but by 4 MiB at least: 4,096 shards, 1,000 processes and their lists take less, at some hundred
-/// bytes each. Whoever lets data have more runs larger clusters.
+/// Internal keys may exceed the memory limit by the limit divided by this, and by at least 4 MiB.
+/// That fits 4,096 shards, 1,000 processes and their lists at a few hundred bytes each. A higher
+/// limit suggests a larger cluster.
 inline constexpr std::uint64_t internal_keys_memory_divisor = 64;
 inline constexpr std::uint64_t internal_keys_memory_bytes_min = std::uint64_t{4} << 20;
-/// How far the data may be above that limit for a transaction to put what its erasures free. The
-/// leader judges by what is applied, so several that are under way may count on one erasure. It is
-/// what one load of writes under way adds, as all data counts twice.
+/// How far data may exceed the memory limit while a transaction may still write as much as it
+/// deletes. The leader checks the applied state, so several in-flight transactions may count the
+/// same deletion. Equals one window of uncommitted writes, since data counts twice.
 inline constexpr std::uint64_t memory_excess_bytes_max = std::uint64_t{2} * uncommitted_bytes_max;
-/// Linearizable reads that wait for their round.
+/// Linearizable reads waiting for the quorum to confirm leadership.
 inline constexpr std::size_t reads_waiting_max = 65'536;
 /// Messages that wait for a write to become durable; the inflight windows keep it far below.
 inline constexpr std::size_t gated_messages_max = 65'536;
 
 // -- sessions -------------------------------------------------------------------------------------
-/// Open sessions; the one that was idle longest makes room.
+/// Open sessions. At the limit, the longest-idle session is evicted.
 inline constexpr std::size_t sessions_max = 10'000;
-/// Answers that a session keeps for retries; a client has at most this many writes under way.
+/// Replies that a session caches for retries. Also bounds a client's writes in flight.
 inline constexpr std::size_t session_replies_max = 256;
-/// A session that was idle for so long of log time ends.
+/// Idle timeout of a session, in log time.
 inline constexpr std::uint64_t session_idle_ms_max = 3'600'000;
 
 // -- the wire: connections between processes ------------------------------------------------------
-/// Payload of a frame. The longest is the nodes table in one piece, as builds before feature level
-/// 3 ask for it: 10,000 rows with names and addresses of full length are 7 MB. One that doesn't fit
-/// is answered with `answer_too_long`.
+/// Payload of a frame. The largest is the unpaginated nodes table that builds before feature level
+/// 3 request: 7 MB for 10,000 maximum-length rows. A larger reply fails with `answer_too_long`.
 inline constexpr std::size_t frame_payload_bytes_max = std::size_t{16} << 20;
 static_assert(entry_bytes_max < frame_payload_bytes_max);
 /// Payload of a frame with a message between nodes. Releases up to 0.3.0 appended entries of up to
@@ -232,54 +231,54 @@ static_assert(entry_bytes_max < frame_payload_bytes_max);
 inline constexpr std::size_t node_message_payload_bytes_max = std::size_t{65} << 20;
 /// A peer that announces a smaller frame is refused: the longest key and value have to fit.
 inline constexpr std::size_t frame_payload_bytes_min = std::size_t{5} << 20;
-/// Payload of a frame of somebody who hasn't said hello yet: that one is below 1 KiB, the rest is
-/// room for later fields.
+/// Payload of a frame before the handshake. The hello is below 1 KiB; the rest is reserved for
+/// future fields.
 inline constexpr std::size_t hello_payload_bytes_max = std::size_t{4} << 10;
-/// Bytes under way to one peer: what a leader has in flight to it, beside one longest frame.
+/// Bytes in flight to one peer: a leader's append window plus one maximum-size frame.
 inline constexpr std::size_t link_window_bytes = inflight_bytes_max + frame_payload_bytes_max;
 
 // -- open files: docs/operating.md has the sum -----------------------------------------------------
-/// Files of a process that aren't for connections which others make. A storage engine has up to 80:
-/// 64 tables (`max_open_files`), the logs, the manifest, a snapshot. The others are for connections
-/// to other nodes, for certificates and questions to name servers, and for the service around it.
+/// File descriptors not available for inbound connections. The storage engine uses up to 80: 64
+/// tables (`max_open_files`), logs, the manifest and a snapshot. The rest are for outbound
+/// connections, certificates, DNS queries and the embedding service.
 inline constexpr std::size_t reserved_descriptors = 256;
-/// Nodes that are connected to the port for the cluster and take no place of a client: a cluster
-/// has a handful of members; the rest is for nodes that wait, and say so now and then.
+/// Connection slots reserved for nodes on the cluster port. Members need a handful; the rest are
+/// for non-members, which send occasional heartbeats.
 inline constexpr std::size_t node_slots = 1'024;
-/// Likewise operators: people, and scripts that watch.
+/// Connection slots reserved for operators and monitoring scripts.
 inline constexpr std::size_t operator_slots = 64;
-/// Who has connected there and hasn't said who it is: each has a moment to greet, and costs a few
-/// kilobytes.
+/// Slots for connections in their handshake. Each has a short timeout and costs a few kilobytes.
 inline constexpr std::size_t handshake_slots = 256;
-/// Clients that find a place there, however many there are at other ports.
+/// Client slots guaranteed on the cluster port, regardless of the load on other ports.
 inline constexpr std::size_t client_slots = 64;
-/// Requests that are answered at once at any other port, however many clients stay.
+/// Slots guaranteed for short requests on every other port, regardless of long-lived connections.
 inline constexpr std::size_t short_request_slots = 64;
 
 // -- TLS and certificates -------------------------------------------------------------------------
-/// A file with certificates or a key; ours are below 2 KiB, a long chain is some ten of them.
+/// Size of a certificate or key file. Generated files are below 2 KiB, and a long chain is tens of
+/// times larger.
 inline constexpr std::size_t pem_bytes_max = std::size_t{256} << 10;
-/// Certificates in such a file.
+/// Certificates per PEM file.
 inline constexpr std::size_t pem_certificates_max = 16;
-/// The chain that a peer shows. It comes before anything is known of it.
+/// Size of a peer's certificate chain, which arrives before the peer is authenticated.
 inline constexpr std::size_t tls_chain_bytes_max = std::size_t{64} << 10;
-/// Authorities between a certificate and the cluster's own.
+/// Intermediate CAs between a certificate and the cluster's CA.
 inline constexpr int tls_intermediate_cas_max = 3;
-/// All that a peer may say before the handshake is done: a chain, and the little beside it.
+/// Bytes that a peer may send during the TLS handshake: a chain plus overhead.
 inline constexpr std::size_t tls_handshake_bytes_max = std::size_t{128} << 10;
-/// How long a certificate may be valid; a longer time is a mistaken unit.
+/// Longest certificate validity. A larger value suggests a wrong unit.
 inline constexpr int certificate_days_max = 36'500;
 
 // -- options --------------------------------------------------------------------------------------
-/// A file of options: a thousand times what all of them need.
+/// Size of an options file: a thousand times the size needed to set every option.
 inline constexpr std::size_t options_file_bytes_max = std::size_t{1} << 20;
-/// One value as text, and one line of a file: all seeds with names of full length fit.
+/// Size of an option value or a line of an options file. Fits a full list of maximum-length seeds.
 inline constexpr std::size_t option_bytes_max = std::size_t{32} << 10;
-/// A path, as Linux takes it.
+/// Linux's PATH_MAX.
 inline constexpr std::size_t path_bytes_max = 4'096;
-/// Addresses to begin with: each is tried, and any one that answers knows all others.
+/// Seed addresses. Each is tried, and one responding seed is enough to find the cluster.
 inline constexpr std::size_t seeds_max = 64;
-/// Threads that run actors: more than any machine has processors for.
+/// Actor scheduler threads: more than any machine's processor count.
 inline constexpr std::size_t worker_threads_max = 1'024;
 
 // -- decoding -------------------------------------------------------------------------------------

@@ -1,21 +1,22 @@
-// Planted bugs: the tests have to find them. Each is a word at the rule that it breaks,
-// `mutated(mutant::...)`, or a lifecycle table that lacks a guard (`table_in_force` in
-// runtime/membership/transitions.cpp). Outside checked builds the word is constant false and costs
-// nothing.
+// Mutants: deliberate bugs that the tests must detect. Each is a `mutated(mutant::...)` condition
+// at the rule that it breaks, or a lifecycle table without one guard (`active_table` in
+// runtime/membership/transitions.cpp). Outside checked builds, the condition is constant false and
+// costs nothing.
 //
-// In checked builds the planted bug is one process-wide value, set before the code under test runs;
-// it isn't meant to be changed while other threads run that code.
+// In checked builds, the active mutant is process-wide. Set it before the code under test runs, and
+// don't change it while other threads run that code.
 //
-// Source files of the runtime and tests include this, and no other header does: actors are compiled
-// once for both builds, and would disagree with the checked runtime on what `mutated` is. So do the
-// pure files of etcd/rpc/watches, of which the simulator compiles its own copy.
+// Include this only from source files of the runtime, the tests, and the pure part of
+// etcd/rpc/watches, which the simulator compiles separately. Never include it from a header: actors
+// are compiled once for both builds, and would see a different `mutated` than the checked runtime.
 #pragma once
 
 #include <cstdint>
 
 namespace quorate::base {
 
-/// Their numbers are for command lines; tests/sim/runner/planted_bugs.cpp says what each breaks.
+/// Command lines select a mutant by number; tests/sim/runner/planted_bugs.cpp describes each
+/// mutant.
 enum class mutant : std::uint8_t {
   none = 0,
   commit_without_own_term,
@@ -207,12 +208,12 @@ enum class mutant : std::uint8_t {
   chunk_omits_an_event,
   past_range_takes_later_value,
   past_range_miscounts,
-  count, ///< How many there are.
+  count, ///< The number of enumerators.
 };
 
 #ifdef QUORATE_CHECKED
 
-/// Whether the bug is in. One at a time.
+/// Returns true if `m` is the active mutant. At most one mutant is active.
 bool mutated(mutant m) noexcept;
 void set_mutant(mutant m) noexcept;
 

@@ -1,12 +1,12 @@
-// The words for states, roles and events: in JSON, metrics, logs and the documentation.
+// The names of states, roles and events in JSON, metrics, logs and the documentation.
 #include "quorate/membership.hpp"
 #include "quorate/status.hpp"
 #include "quorate/types.hpp"
 
 namespace quorate {
 
-// No switch below has a default, so that the compiler points here when an enumerator is added. What
-// comes after it is reached only by a number that a newer node has sent.
+// The switches have no default, so the compiler flags new enumerators. Only a value sent by a newer
+// node yields "unknown".
 
 std::string_view to_string(node_state x) noexcept {
   switch (x) {

@@ -1,4 +1,4 @@
-// Numbers as sentences have them.
+// Formats numbers for human-readable messages.
 //
 // Thread safety: a pure function.
 #pragma once
@@ -8,7 +8,7 @@
 
 namespace quorate::base {
 
-/// `1,200`.
+/// Formats `x` with thousands separators, such as `1,200`.
 inline std::string number_text(std::uint64_t x) {
   auto out = std::to_string(x);
   for (auto at = out.size(); at > 3; at -= 3)

@@ -4,7 +4,7 @@
 
 namespace quorate::base {
 
-/// Whether `T` is one of the types behind it.
+/// True if `T` is one of `Ts`.
 template <class T, class... Ts>
 inline constexpr bool is_one_of = (std::is_same_v<T, Ts> || ...);
 

@@ -1,5 +1,4 @@
-// Asks the processor for memory that is needed soon: where much is looked at that lies far apart,
-// it comes in together.
+// Prefetches memory, so that the cache misses of scattered accesses overlap.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +7,7 @@ namespace quorate::base {
 
 enum class next_use { read, write };
 
-/// Changes nothing, and costs little if it was in vain. Any address will do.
+/// Issues a cheap hint without side effects. The address need not be valid.
 template <next_use Use = next_use::read>
 void prefetch(const void* address, std::size_t bytes) noexcept {
   constexpr std::size_t line_bytes = 64;

@@ -1,4 +1,4 @@
-// What a procedure may be called: its name stands in metrics, logs and errors as it is.
+// Validates procedure names, which appear unescaped in metrics, logs and errors.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -16,7 +16,7 @@ inline bool is_procedure_name(std::string_view text) noexcept {
          && std::all_of(text.begin(), text.end(), [](char x) { return x > ' ' && x <= '~'; });
 }
 
-/// The end of a sentence that says so.
+/// Returns the naming rule, worded as the end of an error message.
 inline std::string procedure_name_rule() {
   return "a name of 1 to " + std::to_string(limits::name_bytes_max)
          + " ASCII letters, digits and punctuation marks.";

@@ -38,12 +38,12 @@ public:
     return low + below(high - low + 1);
   }
 
-  /// True in `percent` of 100 draws.
+  /// Returns true with a probability of `percent` / 100.
   bool chance(std::uint64_t percent) {
     return below(100) < percent;
   }
 
-  /// A stream of its own, named by `label`: draws from it don't shift the draws of others.
+  /// Returns an independent generator derived from `label`, without advancing this generator.
   random fork(std::uint64_t label) const {
     random mixed{state_ ^ (label * 0xD1342543DE82EF95ULL)};
     return random{mixed.next()};

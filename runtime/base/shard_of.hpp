@@ -1,5 +1,5 @@
-// Which shard a key belongs to. Part of what processes of all builds and languages agree on: it
-// never changes.
+// Maps keys to shards. Processes of all versions and languages rely on this mapping, so it must
+// never change.
 //
 // Thread safety: a pure function.
 #pragma once

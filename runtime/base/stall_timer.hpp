@@ -1,17 +1,17 @@
-// For how long something has made no progress although it has work: a disk with its writes, a
-// follower with the log.
+// Measures how long pending work has made no progress, such as a disk's writes or a follower's
+// replication.
 #pragma once
 
 #include <cstdint>
 
 namespace quorate::base {
 
-/// Polled: as exact as the polling interval. The unit of time is the caller's.
+/// Accurate to the interval between calls of `update`. The caller chooses the time unit.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class stall_timer {
 public:
-  /// The position is `reached`, and the work ends at `wanted`.
+  /// Records the current position. Work is pending while `reached` is below `target`.
   void update(std::uint64_t reached, std::uint64_t target, std::uint64_t now) noexcept {
     if (reached < target && reached == reached_)
       return;
@@ -19,7 +19,7 @@ public:
     since_ = now;
   }
 
-  /// Since the last progress. Zero if there was no work at the last `update`.
+  /// Returns the time since the last `update` that saw progress or no pending work.
   std::uint64_t elapsed(std::uint64_t now) const noexcept {
     return now - since_;
   }

@@ -6,7 +6,7 @@ namespace quorate::base {
 
 namespace {
 
-/// Marks the op ids of restorations, "restore" as bytes: an operator's are drawn.
+/// "restore" in ASCII. Distinguishes a restore's op id from the random ids of operator requests.
 constexpr std::uint64_t restoration_mark = 0x00726573'746f7265ULL;
 
 } // namespace
@@ -15,7 +15,7 @@ fingerprint successor_of(const fingerprint& old, std::uint64_t random_bits) {
   hasher sum;
   for (const auto x : {old.high, old.low, random_bits})
     sum.add(x);
-  return {random_bits, sum.value() | 1}; // Never none.
+  return {random_bits, sum.value() | 1}; // Never zero, which means "no cluster".
 }
 
 bool is_recovered_from(const fingerprint& current, const fingerprint& old) {
@@ -34,7 +34,7 @@ fingerprint restored_fingerprint(std::uint64_t backup, std::uint64_t random_bits
   hasher sum;
   for (const auto x : {restoration_mark, backup, random_bits})
     sum.add(x);
-  return {random_bits, sum.value() | 1}; // Never none.
+  return {random_bits, sum.value() | 1}; // Never zero, which means "no cluster".
 }
 
 bool is_restored_from(const fingerprint& cluster, std::uint64_t backup) {

@@ -1,8 +1,8 @@
-// Whether a cluster was recovered from another one, or restored from a certain backup.
+// Determines whether a cluster was recovered from another cluster or restored from a given backup.
 //
-// Half of the fingerprint of a recovered cluster is random; the other half is a hash of that and of
-// the old fingerprint. So a node that knows both fingerprints can tell, without any record of the
-// recovery and without trusting anybody's word.
+// Half of a recovered cluster's fingerprint is random; the other half hashes the random half and
+// the old fingerprint. A node can thus verify the relation from the two fingerprints, without a
+// record of the recovery and without trusting a peer.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -15,28 +15,26 @@
 
 namespace quorate::base {
 
-/// The fingerprint of a cluster that is recovered from `old`. `drawn` is a new random number.
+/// Returns the fingerprint for a cluster recovered from `old`. `random_bits` must be fresh.
 fingerprint successor_of(const fingerprint& old, std::uint64_t random_bits);
 
-/// Whether `now` is a `successor_of` the other. False for the successor of a successor. Two random
-/// fingerprints are taken for such a pair once in 2^63.
+/// Returns true if `current` is a direct successor of `old`. The false positive rate is 2^-63.
 bool is_recovered_from(const fingerprint& current, const fingerprint& old);
 
-/// The id of the operation that begins a cluster restored from that backup: a hash of it.
+/// Returns the operation id that records the restore of the backup with this hash.
 op_id restore_op_id(std::uint64_t backup);
 
-/// The backup behind such an id; zero: it is the id of another operation.
+/// Returns the backup hash in a restore's operation id, or zero for any other operation.
 std::uint64_t backup_hash_of(const op_id& operation);
 
-/// The fingerprint of a cluster that begins with that backup. `drawn` is a new random number. As
-/// with a recovered cluster, its origin can be checked by everybody who knows the backup.
+/// Returns the fingerprint for a cluster restored from `backup`. `random_bits` must be fresh. Any
+/// node that knows the backup's hash can verify the cluster's origin.
 fingerprint restored_fingerprint(std::uint64_t backup, std::uint64_t random_bits);
 
-/// Whether that cluster began with that backup. False if a build before 0.3.0 has restored it.
+/// Returns true if `cluster` was restored from `backup` by release 0.3.0 or later.
 bool is_restored_from(const fingerprint& cluster, std::uint64_t backup);
 
-/// Two clusters have one name, where one cluster was meant: which, and what to do.
-/// `foreign_cluster`.
+/// Returns the `foreign_cluster` error, with advice, for two distinct clusters that share a name.
 error duplicate_cluster_error(const std::string& name, const fingerprint& local,
                               const fingerprint& other);
 

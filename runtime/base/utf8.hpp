@@ -1,4 +1,4 @@
-// Whether bytes are text that others can read.
+// UTF-8 validation.
 //
 // Thread safety: pure functions. Complexity: linear.
 #pragma once
@@ -8,7 +8,7 @@
 
 namespace quorate::base {
 
-/// Bytes of the character that begins here; 0: that is no UTF-8 (RFC 3629).
+/// Returns the byte length of the first character, or 0 if it isn't valid UTF-8 (RFC 3629).
 inline std::size_t character_bytes(std::string_view text) noexcept {
   const auto byte_at = [&](std::size_t i) {
     return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;

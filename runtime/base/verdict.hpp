@@ -1,8 +1,8 @@
-// A retired storage: its node was told that it may never vote again, and no restart changes that.
+// Marks a storage as retired: its node must never vote again, even after a restart.
 //
-// The verdict is kept as a suffix of the node's name in the storage's marker: `n3 (storage_in_use:
-// never votes again)`. So it needs no new field on disk, and an older build, which doesn't know it,
-// takes the storage for another node's, shows that name, and doesn't start.
+// The reason is stored as a suffix of the node's name in the storage marker: `n3 (storage_in_use:
+// never votes again)`. This needs no new field on disk. An older build treats the storage as
+// another node's, prints that name, and refuses to start.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -14,15 +14,15 @@
 
 namespace quorate::base {
 
-/// The name for the marker of a retired storage.
+/// Returns the node name to store in the marker of a retired storage.
 std::string name_of_retired_storage(std::string_view name, errc reason);
 
 struct marker_name {
   std::string node_name;
-  errc retirement_reason = errc::none; ///< Why the storage is retired; `none`: it isn't.
+  errc retirement_reason = errc::none; ///< `none` unless the storage is retired.
 };
 
-/// Splits a marker's name.
+/// Splits a marker's name into the node name and the retirement reason.
 marker_name read_marker_name(std::string_view stored);
 
 } // namespace quorate::base

@@ -303,7 +303,8 @@ constexpr error_row rows[] = {
    "Start a node with --data-dir, or name the in-memory node in 'quorate node replace'."},
 };
 
-/// So that a row is found by halves, and no two columns contradict each other.
+/// Checks that the rows are sorted for binary search, and that no row's columns contradict each
+/// other.
 constexpr bool rows_are_valid() {
   const error_row* before = nullptr;
   for (const auto& row : rows) {

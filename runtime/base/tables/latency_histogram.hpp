@@ -13,7 +13,7 @@
 
 namespace quorate::base {
 
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class latency_histogram {
 public:
   void record(std::uint64_t duration_us) {
@@ -39,7 +39,7 @@ public:
   }
 
 private:
-  /// From an access to memory up to the default election timeout.
+  /// Bucket bounds, ranging from an in-memory operation to the default election timeout.
   static constexpr std::array<std::uint64_t, 13> bounds_us{
     50, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 25'000, 50'000, 100'000, 250'000, 1'000'000};
 

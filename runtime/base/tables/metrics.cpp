@@ -215,7 +215,7 @@ constexpr metric_row metric_rows[] = {
    {"waits_for", type::text, "", "Why the node waits; the value is the error's code."}},
 };
 
-/// Each enumerator finds its row by its number, and each name by halves.
+/// Checks that the rows can be indexed by enumerator and binary-searched by name.
 constexpr bool rows_are_sorted() {
   for (std::size_t i = 0; i < std::size(metric_rows); ++i)
     if (static_cast<std::size_t>(metric_rows[i].id) != i

@@ -1,8 +1,8 @@
-// Every number that a node tells of itself (`node_status::counters`): one row for each, with its
-// name, type, labels and help.
+// All metrics that a node reports (`node_status::counters`), each with its name, type, labels and
+// help text.
 //
-// To add one, add its enumerator here and its row in metrics.cpp, and `add` it where the number is
-// known. `/metrics` has it then, and a test wants it in docs/metrics.md.
+// To add a metric, add its enumerator here and its row in metrics.cpp, and call `add` with its
+// value. It then appears in `/metrics`, and a test requires an entry in docs/metrics.md.
 //
 // Thread safety: constant data.
 #pragma once
@@ -17,7 +17,7 @@
 
 namespace quorate::base {
 
-/// In the order of their rows.
+/// Must be in the same order as the rows in metrics.cpp.
 enum class metric : std::uint8_t {
   auth_denied_total,
   bytes_total,

@@ -18,7 +18,7 @@ error wait_reason_in(const std::vector<counter>& rows) {
   return {};
 }
 
-/// A label is the protocol's name, a space, and the place.
+/// Parses labels of the form "<protocol> <address>".
 std::vector<served_protocol> protocols_in(const std::vector<counter>& rows) {
   std::vector<served_protocol> out;
   for (const auto& row : rows) {

@@ -1,7 +1,6 @@
-// Two fields of a node's status that release 0.2.0 has as rows of its counters: `waits_for` and
-// `serves`. Programs and nodes of that release look for the rows, and say nothing else. So every
-// status has them, made here from the fields, and they are read here where the fields are missing.
-// Nobody else looks at these rows.
+// Compatibility with release 0.2.0, which sends and reads the status fields `waits_for` and
+// `serves` only as counter rows. Every status therefore also carries the rows, and missing fields
+// are filled from them. No other code reads these rows.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -10,10 +9,10 @@
 
 namespace quorate::base {
 
-/// Adds the rows to the counters.
+/// Appends `waits_for` and `serves` to the counters.
 void add_legacy_counter_rows(node_status& status);
 
-/// Fills the fields of a status that has the rows only.
+/// Fills `waits_for` and `serves` from the counter rows of an older node's status.
 void read_legacy_counter_rows(node_status& x);
 
 } // namespace quorate::base
