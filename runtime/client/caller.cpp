@@ -14,11 +14,11 @@ namespace quorate::client_side {
 
 namespace {
 
-/// What has failed for long will go on for a while. So the pause before the next attempt may be
-/// this part of the time since the first: clients that find no room come back ever more seldom, and
-/// what is over is still noticed soon, measured by how long it took.
+/// The backoff may grow to a call's age divided by this number. Clients retry less often during a
+/// long outage, but still notice a recovery within a fraction of the outage's duration.
 constexpr std::uint64_t backoff_age_divisor = 16;
-/// Likewise, where a node has more to do than it can, and would be sent the whole again.
+/// After `overloaded`, the backoff is at least the call's age divided by this number, because each
+/// retry adds load.
 constexpr std::uint64_t overload_age_divisor = 4;
 
 } // namespace
@@ -36,8 +36,7 @@ void caller::submit(call_id id, client_request request, std::uint64_t now_ms,
     return finish(id, fits.error());
   if (calls_.size() >= options_.calls_waiting_max)
     return finish(id, make_error(errc::overloaded));
-  if (terms.timeout_ms == 0) // Sent now, a write would only be one that nobody knows the outcome
-                             // of.
+  if (terms.timeout_ms == 0) // Sending a write now would only make its outcome unknown.
     return finish(id, make_error(errc::deadline_exceeded));
   auto& pending = calls_[id];
   pending.request = std::move(request);
@@ -56,13 +55,12 @@ void caller::submit(call_id id, client_request request, std::uint64_t now_ms,
   }
 }
 
-/// Gives waiting writes their sequence numbers, in order, as long as the session can remember their
-/// answers.
+/// Assigns sequence numbers to waiting writes and sends them in order, up to the in-flight limit.
 void caller::start_writes(std::uint64_t now_ms) {
   if (waiting_writes_.empty())
     return;
   if (!session_) {
-    if (sequences_.empty()) // A new session begins when the old one has nothing under way.
+    if (sequences_.empty()) // Wait until the old session has no writes in flight.
       open_session(now_ms);
     return;
   }
@@ -72,7 +70,7 @@ void caller::start_writes(std::uint64_t now_ms) {
     waiting_writes_.pop_front();
     auto found = calls_.find(id);
     if (found == calls_.end())
-      continue; // Its deadline passed while it waited.
+      continue; // The write expired while waiting.
     found->second.sequence = next_sequence_++;
     sequences_.emplace(found->second.sequence, id);
     start(id, found->second, now_ms);
@@ -84,7 +82,7 @@ std::uint64_t caller::lowest_pending_sequence() const {
 }
 
 void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
-  if (pending.abandoned != nullptr && *pending.abandoned) { // The next tick ends it.
+  if (pending.abandoned != nullptr && *pending.abandoned) { // The next tick fails the call.
     pending.deadline_ms = pending.retry_ms = std::max<std::uint64_t>(now_ms, 1);
     return schedule(id, pending);
   }
@@ -115,12 +113,12 @@ void caller::start(call_id id, pending_call& pending, std::uint64_t now_ms) {
     ++pending.attempts;
     out.content = *transfer;
   } else {
-    out.content = read_request_of(pending.request); // Changes nothing, so it isn't counted.
+    out.content = read_request_of(pending.request); // Reads have no effect, so they aren't counted.
   }
   effects_.requests.push_back(std::move(out));
 }
 
-/// Encoded anew for each attempt: what is acknowledged has moved on.
+/// Encodes the write again for each attempt, because the acknowledged sequence number advances.
 request_content caller::write_request(const pending_call& pending) const {
   return write_request_of(
     pending.request,
@@ -142,12 +140,12 @@ void caller::open_session(std::uint64_t now_ms) {
   start(session_call, session_request_, now_ms);
 }
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms) {
   auto found = attempts_.find(attempt);
   if (found == attempts_.end())
-    return; // Of an attempt that was given up.
+    return; // A late reply to an abandoned attempt.
   const auto id = found->second;
   if (id == probe_call)
     return on_probe_reply(reply, now_ms);
@@ -159,7 +157,7 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
   const auto* err = error_in(reply);
   if (err == nullptr && !pending.allows_follower)
     leader_ = pending.target;
-  // `not_leader` also ends a handover that worked.
+  // A successful leadership transfer can also result in `not_leader`.
   const bool handed_over = std::holds_alternative<ops::transfer_request>(pending.request);
   if (err != nullptr && base::has_trait(err->code, base::never_executed) && !handed_over
       && pending.attempts > 0)
@@ -178,15 +176,16 @@ void caller::received(std::uint64_t attempt, reply_content reply, std::uint64_t 
     return on_session_reply(reply, now_ms);
   if (outcome_in(reply) == errc::session_expired)
     on_expired_session(id, pending, now_ms);
-  else if (is_evicted_read_only_reply(reply)) // So it can be done anew, for a whole answer.
+  else if (is_evicted_read_only_reply(reply)) // Nothing was written, so rerun it for a full reply.
     resubmit(id, pending, now_ms);
   else
     finish(id, to_client_reply(std::move(reply)));
   start_writes(now_ms);
 }
 
-/// The session is gone, and this write wasn't executed now. If it was asked once only, it never
-/// was: it goes on in a new session. Otherwise the session may have ended after an earlier attempt.
+/// Handles a write rejected because its session expired. After a single attempt the write certainly
+/// had no effect, and continues in a new session. Otherwise an earlier attempt may have been
+/// applied.
 void caller::on_expired_session(call_id id, pending_call& pending, std::uint64_t now_ms) {
   session_ = kv::session_id{};
   if (pending.attempts > 1)
@@ -194,7 +193,7 @@ void caller::on_expired_session(call_id id, pending_call& pending, std::uint64_t
   resubmit(id, pending, now_ms);
 }
 
-/// As another write: for certain, nothing has come of it so far.
+/// Queues the write for a new sequence number. Requires that it has had no effect so far.
 void caller::resubmit(call_id id, pending_call& pending, std::uint64_t now_ms) {
   sequences_.erase(pending.sequence);
   pending.sequence = 0;
@@ -225,7 +224,7 @@ void caller::on_session_reply(const reply_content& reply, std::uint64_t now_ms) 
   start_writes(now_ms);
 }
 
-/// Writes that wait for a session. None of them was ever sent.
+/// Fails the writes that are waiting for a session. None of them has taken effect.
 void caller::fail_waiting_writes(const error& reason) {
   for (const auto id : std::exchange(waiting_writes_, {}))
     if (calls_.count(id) != 0)
@@ -234,12 +233,13 @@ void caller::fail_waiting_writes(const error& reason) {
 }
 
 bool caller::is_retryable(errc code, const pending_call& pending) const {
-  if (code == errc::outcome_unknown) // The session and the op id make a repetition safe.
+  if (code == errc::outcome_unknown) // The session and the op id make a retry safe.
     return !mutated(mutant::client_gives_up_on_unknown);
   if (code == errc::feature_level_too_low) // Another node may forward it.
     return pending.attempts > 0
            || (!pending.forwarder.empty() && pending.unsupported_forwards < options_.nodes.size());
-  // What did nothing lasts, as a rule. But an earlier attempt may have been carried out.
+  // A refusal before proposal is usually permanent. Retry anyway if an earlier attempt may have
+  // been applied, to learn its outcome.
   return base::has_trait(code, base::retryable)
          || (base::has_trait(code, base::never_executed) && pending.attempts > 0);
 }
@@ -255,7 +255,7 @@ caller::pending_call& caller::find(call_id id) {
   return id == session_call ? session_request_ : calls_.at(id);
 }
 
-/// It was answered, or nobody waits for its answer any more.
+/// Stops tracking the call's current attempt, which has completed or is abandoned.
 void caller::clear_attempt(call_id id, pending_call& pending) {
   attempts_.erase(pending.attempt);
   pending.attempt = 0;
@@ -272,9 +272,9 @@ void caller::retry(call_id id, pending_call& pending, std::uint64_t now_ms) {
   schedule(id, pending);
 }
 
-/// Keeps the order in which calls are due. A write without a number waits for `start_writes`, not
-/// for time; the session request is due only while writes wait for it, and the leader probe while a
-/// node is in doubt.
+/// Updates the call's timer. A write without a sequence number is started by `start_writes`, so
+/// only its deadline applies. The session request is retried only while writes wait, and the leader
+/// probe only while calls are stalled.
 void caller::schedule(call_id id, pending_call& pending) {
   if (pending.due_ms != 0)
     due_.erase({pending.due_ms, id});
@@ -316,7 +316,7 @@ void caller::expire(call_id id, const pending_call& pending) {
              + " hasn't responded yet.";
   if (reason.empty())
     return finish(id, make_error(code));
-  // What the last try says of itself isn't true of those before it.
+  // The last attempt's error says nothing about the outcome of earlier attempts.
   const auto summary =
     sent ? std::
         string{"An attempt got no response: it may have been proposed, and may still take effect."}
@@ -335,7 +335,7 @@ void caller::tick(std::uint64_t now_ms) {
   start_writes(now_ms);
 }
 
-/// What is due: the deadline, an attempt that got no answer, or the next one.
+/// Handles a call's timer: its deadline, an attempt's timeout, or the end of a backoff.
 void caller::on_timer(call_id id, pending_call& pending, std::uint64_t now_ms) {
   if (id != session_call && now_ms >= pending.deadline_ms)
     return expire(id, pending);
@@ -343,7 +343,7 @@ void caller::on_timer(call_id id, pending_call& pending, std::uint64_t now_ms) {
     if (options_.reliable_transport)
       return mark_stalled(id, pending, now_ms);
     if (leader_ == pending.target)
-      leader_.clear(); // Perhaps it is dead: ask around.
+      leader_.clear(); // The leader may be dead, so try other nodes.
     return retry(id, pending, now_ms);
   }
   if (id != session_call)

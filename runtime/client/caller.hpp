@@ -1,19 +1,18 @@
-// A client's side of the protocol, pure: finds the leader, opens a session, retries, and answers
-// each call once.
+// The client protocol as a state machine without I/O: finds the leader, opens a session, retries,
+// and completes each call exactly once.
 //
-// Calls in, requests and answers out. A write keeps its session and sequence number through all
-// retries, so it takes effect at most once; a call whose deadline passes is answered
-// `deadline_exceeded` if nothing was sent for it, and `outcome_unknown` if it is a write that may
-// have been proposed.
+// A write keeps its session and sequence number through all retries, so it takes effect at most
+// once. At its deadline, a call fails with `outcome_unknown` if it is a write that may have been
+// proposed, and with `deadline_exceeded` otherwise.
 //
-// Across a network, whoever is slow isn't asked again, for that would make it slower. A request
-// that got no answer in time is waited for where it is (`caller_options::waits`), and the others
-// are asked in few bytes who leads: only if that is somebody else, it is repeated there.
+// Over a network, a request isn't resent to a slow node, which would add to its load. The caller
+// keeps waiting (`caller_options::reliable_transport`), and sends small probes to other nodes. It
+// resends the request only if they report a different leader.
 //
-// A node that can't be reached from here is asked by way of one that can (`detours`). The request
-// stays the same, so a write still takes effect once.
+// A request for an unreachable node is forwarded by a reachable node (`forwarding_routes`). The
+// request is unchanged, so a write still takes effect at most once.
 //
-// Thread safety: none; one owner. Complexity: O(log calls) an event, and for each call that is due.
+// Thread safety: not thread-safe. Complexity: O(log calls) per event and per due call.
 #pragma once
 
 #include "messages/controller.hpp"
@@ -41,47 +40,48 @@
 
 namespace quorate::client_side {
 
-/// Tells the calls of one caller apart.
+/// Identifies a call within one caller.
 using call_id = strong<struct client_call_tag, std::uint64_t>;
 
-/// A call as the user made it.
+/// A request as the user submitted it.
 using client_request = std::variant<kv::put, kv::erase, kv::read_request, kv::change,
                                     kv::invocation, kv::store_request,
                                     membership::reconfigure_request, ops::question,
                                     ops::nodes_request, ops::transfer_request, auth::change>;
 
-/// Its final answer.
+/// The final result of a `client_request`.
 using client_reply = std::variant<error, kv::write_result, kv::read_result, kv::store_reply,
                                   membership::reconfigure_reply, base::boxed<ops::question_reply>,
                                   base::boxed<ops::nodes_reply>, ops::transfer_reply>;
 
-/// What connections carry for callers. The last two enclose one of the others, and no caller says
-/// them itself.
+/// A request on the wire. The two forwarding types wrap another request; `caller` never creates
+/// them.
 using request_content = std::variant<
   kv::request, kv::store_request, membership::reconfigure_request, ops::question,
   ops::nodes_request, ops::transfer_request, wire::forward_request, wire::forwarded_request>;
 
-/// One request to one node. The attempt comes back with the reply.
+/// One request to one node. The reply is matched by its attempt number.
 struct outgoing_request {
   std::string address;
   std::uint64_t attempt = 0;
   request_content content;
-  std::uint64_t deadline_ms = 0; ///< Then nobody waits for the reply any more.
-  std::string forward_to;        ///< `to` is to forward it to that address; empty: `to` answers.
-  std::uint64_t connect_until_ms = 0; ///< Refused if there is no connection by then; 0: any time.
+  std::uint64_t deadline_ms = 0; ///< The reply is no longer needed after this time.
+  std::string forward_to; ///< The final destination, if the receiver should forward the request.
+  std::uint64_t connect_until_ms = 0; ///< The deadline for connecting, or 0 for none.
   principal requester{};
 };
 
-/// The last one only answers what was forwarded for others than callers.
+/// A reply on the wire. `node_status` occurs only for forwarded status requests, which `caller`
+/// doesn't send.
 using reply_content = std::variant<error, kv::reply, kv::store_reply, membership::reconfigure_reply,
                                    base::boxed<ops::question_reply>, base::boxed<ops::nodes_reply>,
                                    ops::transfer_reply, base::boxed<node_status>>;
 
-/// Its user sets it when it waits no more. It is looked at before each attempt; may be null.
+/// Set by the user to cancel a call. Checked before each attempt. May be null.
 using cancellation_flag = std::shared_ptr<const std::atomic<bool>>;
 
 struct submit_options {
-  /// Until its deadline, if that of the options is later.
+  /// Applies if shorter than `caller_options::deadline_ms`.
   std::uint64_t timeout_ms = std::numeric_limits<std::uint64_t>::max();
   principal requester{};
   cancellation_flag abandoned{};
@@ -99,20 +99,20 @@ struct caller_effects {
 
 struct caller_options {
   std::vector<std::string> nodes; ///< Addresses where the cluster may be found.
-  std::string local_node; ///< The node of this process, which answers local reads; empty: any may.
-  std::uint64_t deadline_ms = 10'000; ///< For each call, from its submission.
-  /// A request without an answer for so long is repeated, unless the caller `waits`.
+  std::string local_node; ///< This process's node, for local reads. If empty, any node serves them.
+  std::uint64_t deadline_ms = 10'000; ///< The timeout of each call.
+  /// The timeout of one attempt, after which it is retried unless `reliable_transport` is set.
   std::uint64_t attempt_ms_max = 1'000;
-  /// Each request is answered, or `node_gone` says that it won't be: so it is repeated only if
-  /// somebody else leads, for whom the caller looks after `attempt_ms_max`.
+  /// Whether every request gets either a reply or `on_disconnect`. If so, a slow attempt triggers a
+  /// leader probe, and is retried only if the leader has changed.
   bool reliable_transport = false;
-  /// Between attempts, doubled up to the maximum, jittered. What has failed for long fails longer:
-  /// then it is a part of that time.
+  /// Exponential backoff with jitter. After prolonged failure, the limit grows in proportion to the
+  /// call's age.
   std::uint64_t backoff_ms_min = 5;
   std::uint64_t backoff_ms_max = 250;
-  std::size_t writes_in_flight_max = 128; ///< Below what a session remembers.
+  std::size_t writes_in_flight_max = 128; ///< Fewer than the replies that a session retains.
   std::size_t calls_waiting_max = 65'536; ///< More are refused as `overloaded`.
-  /// A connection is waited for only so long where another node can forward the request.
+  /// The connect timeout when another node could forward the request instead.
   std::uint64_t connect_ms_max = 1'000;
 };
 
@@ -124,21 +124,21 @@ public:
 
   void submit(call_id id, client_request request, std::uint64_t now_ms, submit_options terms = {});
   void received(std::uint64_t attempt, reply_content reply, std::uint64_t now_ms);
-  /// The node there is gone: what was asked of it is asked elsewhere.
+  /// Retries the requests that were in flight to a disconnected node.
   void on_disconnect(const std::string& address, std::uint64_t now_ms);
-  /// Nodes may come and go; the newest list counts.
+  /// Replaces the list of node addresses.
   void nodes_changed(std::vector<std::string> addresses, std::string local_node = {});
   void tick(std::uint64_t now_ms);
-  /// Answers everything with `why`.
+  /// Fails all calls with `reason`, or with `outcome_unknown` if they may have been proposed.
   void stop(errc reason);
 
   caller_effects take_effects();
 
-  /// Of each call, from its submission.
+  /// Returns the timeout of each call.
   std::uint64_t deadline_ms() const noexcept {
     return options_.deadline_ms;
   }
-  /// When `tick` has something to do next; none: nothing is under way.
+  /// Returns when `tick` is next due, or nullopt if no timer is pending.
   std::optional<std::uint64_t> next_due_ms() const;
 
 private:
@@ -148,26 +148,26 @@ private:
     cancellation_flag abandoned;
     std::uint64_t started_ms = 0;
     std::uint64_t deadline_ms = 0;
-    std::uint64_t sequence = 0;         ///< Of a write that was given one.
-    std::uint64_t attempt = 0;          ///< Under way; 0: none.
-    std::uint64_t attempt_until_ms = 0; ///< 0: it is waited for.
-    std::uint64_t retry_ms = 0;         ///< Not before.
+    std::uint64_t sequence = 0;         ///< A write's sequence number; 0 until assigned.
+    std::uint64_t attempt = 0;          ///< The attempt in flight, or 0.
+    std::uint64_t attempt_until_ms = 0; ///< The attempt's timeout; 0 waits indefinitely.
+    std::uint64_t retry_ms = 0;         ///< The earliest time of the next attempt.
     std::uint64_t backoff_ms = 0;
-    std::uint64_t due_ms = 0;   ///< When `tick` has something to do for it.
+    std::uint64_t due_ms = 0;   ///< The call's entry in `due_`.
     std::uint32_t attempts = 0; ///< Requests that may have been proposed.
-    std::string target;         ///< The node that is to answer,
-    std::string forwarder;      ///< and the one that forwards the request there; empty: none.
-    std::uint32_t unsupported_forwards = 0; ///< Attempts that failed because a build doesn't know
-                                            ///< forwarding.
-    bool allows_follower = false;           ///< Any replica may answer: that one needn't lead.
-    std::string last_error;                 ///< Why the last attempt was refused, if one was.
+    std::string target;         ///< The node that should handle the request.
+    std::string forwarder;      ///< The forwarding node; empty if sent directly.
+    /// Attempts that failed because a node's version lacks forwarding.
+    std::uint32_t unsupported_forwards = 0;
+    bool allows_follower = false; ///< The target needn't be the leader.
+    std::string last_error;       ///< Why the last attempt was refused, if one was.
 
     bool was_sent_to(const std::string& address) const noexcept {
       return (forwarder.empty() ? target : forwarder) == address;
     }
   };
 
-  /// Under which the caller's own requests travel; users' calls never have them.
+  /// Ids reserved for the caller's internal requests.
   static constexpr call_id session_call{0};
   static constexpr call_id probe_call{~std::uint64_t{0}};
   static constexpr call_id direct_probe_call{~std::uint64_t{1}};
@@ -191,7 +191,7 @@ private:
   bool is_retryable(errc code, const pending_call& pending) const;
   std::uint64_t lowest_pending_sequence() const;
 
-  // -- whom a call is for, and the way there (ways.cpp) -------------------------------------------
+  // -- routing (caller_routing.cpp) ---------------------------------------------------------------
   std::string leader_or_next_node(std::uint64_t now_ms);
   std::string target_of(pending_call& pending, std::uint64_t now_ms);
   void choose_route(outgoing_request& out, pending_call& pending, std::uint64_t now_ms);
@@ -200,7 +200,7 @@ private:
   void update_routes(pending_call& pending, const reply_content& reply, std::uint64_t now_ms);
   bool will_be_forwarded(const pending_call& pending) const;
 
-  // -- whether somebody else leads meanwhile (leader_probe.cpp) ----------------------------------------
+  // -- detecting a new leader (leader_probe.cpp) --------------------------------------------------
   void mark_stalled(call_id id, pending_call& pending, std::uint64_t now_ms);
   void probe_if_stalled(std::uint64_t now_ms);
   void probe_leader(std::uint64_t now_ms);
@@ -213,21 +213,20 @@ private:
   base::random rng_;
   std::string leader_;
   forwarding_routes routes_;
-  std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that asks a node itself again; 0: none
-                                           ///< yet.
-  std::string direct_probe_address_;       ///< That node.
+  std::uint64_t direct_probe_attempt_ = 0; ///< The attempt that tests a direct connection, or 0.
+  std::string direct_probe_address_;       ///< The target of that attempt.
   std::size_t next_node_ = 0;
   kv::session_id session_{};
-  pending_call session_request_; ///< The session request; `attempt` is 0 while none is under way.
-  std::set<call_id> stalled_calls_; ///< Under way where perhaps nobody leads any more.
-  pending_call probe_;              ///< The question who leads, as long as there are such.
+  pending_call session_request_;    ///< Its `attempt` is 0 unless a session is being opened.
+  std::set<call_id> stalled_calls_; ///< Calls whose target is slow and may no longer lead.
+  pending_call probe_;              ///< The leader probe, active while calls are stalled.
   std::uint64_t next_sequence_ = 1;
   std::uint64_t next_attempt_ = 1;
   std::map<call_id, pending_call> calls_;
   std::map<std::uint64_t, call_id> attempts_;
-  std::map<std::uint64_t, call_id> sequences_; ///< Writes with a number, lowest first.
-  std::deque<call_id> waiting_writes_; ///< For a session, or for room among those in flight.
-  std::set<std::pair<std::uint64_t, call_id>> due_; ///< Of all calls and the caller's own.
+  std::map<std::uint64_t, call_id> sequences_; ///< Unfinished writes by sequence number.
+  std::deque<call_id> waiting_writes_; ///< Writes that await a session or an in-flight slot.
+  std::set<std::pair<std::uint64_t, call_id>> due_; ///< Timers of user and internal calls.
   caller_effects effects_;
 };
 

@@ -1,14 +1,15 @@
-// Which nodes a client can't connect to itself, and which node forwards what is for them: that of
-// the one published port of a container, or at the end of a tunnel.
+// Tracks the nodes that a client can't connect to, and a reachable node that forwards requests to
+// them, such as the node behind a container's only published port or a tunnel.
 //
-//   detours ways;
-//   ways.answered("127.0.0.1:7400");           // which names db1:7400 as the leader
-//   ways.failed("db1:7400", now_ms);           // no such host, seen from here
-//   ways.by_whom("db1:7400");                  // 127.0.0.1:7400
+// Example:
+//   forwarding_routes routes;
+//   routes.on_direct_reply("127.0.0.1:7400");      // names db1:7400 as the leader
+//   routes.on_connect_failed("db1:7400", now_ms);  // unknown host for this client
+//   routes.forwarder_for("db1:7400");              // 127.0.0.1:7400
 //
-// The node itself is tried again from time to time, so that a client comes back to it.
+// The direct connection is retried periodically, so that the client can return to it.
 //
-// Thread safety: none; one owner. Complexity: O(log failed).
+// Thread safety: not thread-safe. Complexity: O(log failed).
 #pragma once
 
 #include <cstddef>
@@ -20,30 +21,30 @@ namespace quorate::client_side {
 
 class forwarding_routes {
 public:
-  /// Nodes that failed; more are forgotten, and fail again.
+  /// The most unreachable nodes that are tracked. An evicted node is tried directly again.
   static constexpr std::size_t unreachable_max = 64;
-  /// Until a node is tried again that failed, doubled up to the maximum.
+  /// Exponential backoff before a direct connection is retried.
   static constexpr std::uint64_t backoff_ms_min = 1'000;
   static constexpr std::uint64_t backoff_ms_max = 60'000;
 
-  /// The node there has answered a request that came directly.
+  /// Records that the node replied to a direct request.
   void on_direct_reply(const std::string& address);
-  /// No connection to it came about.
+  /// Records a failure to connect to the node.
   void on_connect_failed(const std::string& address, std::uint64_t now_ms);
-  /// The connection to it has ended, or it forwards nothing.
+  /// Stops using the node as a forwarder, because it disconnected or can't forward.
   void drop_forwarder(const std::string& address);
 
-  /// The node that forwards what is for `to`; empty: `to` is asked itself.
+  /// Returns the node that forwards requests to `to`, or "" if they should be sent directly.
   const std::string& forwarder_for(const std::string& to) const;
-  /// Whether somebody could forward it if no connection came about.
+  /// Returns whether a forwarder is available in case connecting to `to` fails.
   bool can_forward_to(const std::string& to) const noexcept {
     return !forwarder_.empty() && forwarder_ != to;
   }
-  /// Whether it is time to try that node itself, although another one forwards what is for it. Then
-  /// the next time is later.
+  /// Returns whether a direct probe of an unreachable node is due, and if so schedules the next
+  /// one.
   bool take_due_probe(const std::string& to, std::uint64_t now_ms);
-  /// Whether that node can be asked itself by whoever looks for the leader: it never failed, or so
-  /// long ago that it may be back. The one that is reached may know nobody who leads.
+  /// Returns whether a leader search should contact `to` directly: it needs no forwarder, or its
+  /// backoff has expired. The forwarder may not know the leader.
   bool should_try_directly(const std::string& to, std::uint64_t now_ms);
 
 private:
@@ -52,7 +53,7 @@ private:
     std::uint64_t backoff_ms = 0;
   };
 
-  std::string forwarder_; ///< Answered last; empty: none.
+  std::string forwarder_; ///< The node that last replied directly, if any.
   std::map<std::string, failure> unreachable_;
 };
 

@@ -1,4 +1,4 @@
-// A node that has taken a request doesn't answer: does somebody else lead meanwhile?
+// Checks for a new leader while a node is slow to reply to a request.
 #include "runtime/client/caller.hpp"
 #include "runtime/client/replies.hpp"
 
@@ -8,8 +8,8 @@ namespace quorate::client_side {
 
 namespace {
 
-/// The pause between two probes is this part of the time that has passed. So a new leader is found
-/// soon, measured by how long its election took, and a slow leader costs the other nodes little.
+/// The probe interval is the elapsed time divided by this number. A new leader is found within a
+/// fraction of the election's duration, and a slow leader causes few probes.
 constexpr std::uint64_t probe_interval_divisor = 8;
 
 } // namespace
@@ -28,8 +28,8 @@ void caller::probe_if_stalled(std::uint64_t now_ms) {
   probe_leader(now_ms);
 }
 
-/// Sends a read to the next of the other nodes. Only the leader answers it. The others name the
-/// leader, and stop doing so within an election timeout after it has fallen silent.
+/// Sends a linearizable read to the next other node. Only the leader serves it. A follower names
+/// the leader instead, but stops within an election timeout of losing contact.
 void caller::probe_leader(std::uint64_t now_ms) {
   clear_attempt(probe_call, probe_);
   probe_.retry_ms = 0;
@@ -72,8 +72,8 @@ void caller::on_probe_reply(const reply_content& reply, std::uint64_t now_ms) {
   schedule(probe_call, probe_);
 }
 
-/// Repeats there the requests that wait at other nodes. Those that wait at the leader itself stay:
-/// it is only slow.
+/// Resends to `leader` the requests that are stalled at other nodes. Requests at the leader itself
+/// keep waiting, because it is merely slow.
 void caller::redirect_to_leader(const std::string& leader, std::uint64_t now_ms) {
   std::set<std::string> deposed;
   for (const auto id : stalled_calls_)

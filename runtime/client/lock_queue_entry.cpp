@@ -55,7 +55,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   kv::range_query read_back;
   read_back.keys = kv::single_key(key_);
   read_back.keys_only = true;
-  // Whoever asks again keeps its place, and may have another value.
+  // If the key exists, keep its position in the queue and update the value.
   block.otherwise.emplace_back(std::move(put));
   block.otherwise.emplace_back(std::move(read_back));
   kv::txn out;
@@ -63,7 +63,7 @@ kv::txn lock_queue_entry::enqueue(shared_bytes value) const {
   return out;
 }
 
-/// The youngest first, from the own key on: before `created_` is known, that is the youngest.
+/// Lists entries from this one backwards. Until `created_` is known, this entry is the newest.
 kv::range_query lock_queue_entry::predecessor_query() const {
   kv::range_query out;
   out.keys = kv::prefix_range(prefix_);

@@ -1,11 +1,11 @@
-// An entry of the queue behind a lock or an election. The queue is a range of keys, and the oldest
-// key holds the lock. Pure: replies of the store in, the next request or wait out.
+// One entry in the wait queue of a lock or election. The queue is a key range, and the oldest key
+// holds the lock. Has no I/O: it maps the store's replies to the next step.
 //
-// Keys are `NAME/` and the id of their lease in hexadecimal digits, as etcd's clients write them.
-// They end with their leases, so a dead client doesn't block the queue. Each entry waits for its
-// predecessor only, so that one release wakes one waiter.
+// A key is `NAME/` plus its lease id in hexadecimal, as with etcd's clients. Keys expire with their
+// leases, so a dead client doesn't block the queue. Each entry watches only its predecessor, so a
+// release wakes one waiter.
 //
-// Thread safety: none; one owner. Complexity: O(1); the store sorts the queue for each question.
+// Thread safety: not thread-safe. Complexity: O(1); the store sorts the queue for each query.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -19,7 +19,7 @@ namespace quorate::client_side {
 
 /// The prefix of all keys of the queue.
 std::string queue_prefix(std::string_view name);
-/// Whether a key with that prefix is an entry of the queue: `a/b/1f` is one of `a/b`, but not of
+/// Returns whether a key under `prefix` is a direct entry: `a/b/1f` belongs to `a/b`, but not to
 /// `a`.
 bool is_queue_entry(std::string_view key, std::string_view prefix);
 
@@ -42,16 +42,16 @@ public:
 
   /// The key is the oldest one: its owner holds the lock.
   struct lock_grant {
-    revision from{}; ///< Watch the own key from there on.
+    revision from{}; ///< The revision from which to watch this entry's key.
   };
   /// Another entry is before this one.
   struct predecessor {
-    std::string key; ///< Send `predecessor_query` again when it is erased.
-    revision from{}; ///< Watch it from there on.
+    std::string key; ///< Query again when this key is deleted.
+    revision from{}; ///< The revision from which to watch `key`.
   };
   /// Send `predecessor_query` now.
   struct query_again {};
-  /// The key doesn't exist: its lease has ended, or somebody has erased it.
+  /// The entry's key was deleted, or its lease expired.
   struct lost {};
   using next_step = std::variant<lock_grant, predecessor, query_again, lost>;
 
@@ -62,8 +62,9 @@ private:
   std::string prefix_;
   std::string key_;
   revision created_{};
-  revision last_seen_at_{}; ///< Of the store, when the own key was last found.
-  revision page_cursor_{};  ///< Entries created from there on have been examined; zero: none.
+  revision last_seen_at_{}; ///< The store's revision when this entry's key was last seen.
+  /// Paging cursor: only older entries remain to be examined. Zero on the first page.
+  revision page_cursor_{};
 };
 
 } // namespace quorate::client_side

@@ -9,7 +9,7 @@
 
 namespace quorate::client_side {
 
-/// One revision is read to its end, however many answers that takes.
+/// Reads all pages at the first page's revision.
 kv::store_request range_cache::next_read() {
   state_ = state::reading;
   kv::range_request out;
@@ -45,7 +45,7 @@ std::vector<range_cache::change> range_cache::on_read(result<kv::store_reply> fo
 
 std::vector<range_cache::change> range_cache::replace(std::vector<kv::record> fresh) {
   std::vector<change> out;
-  partial_events_.clear(); // What is left of that write was just read.
+  partial_events_.clear(); // The read includes the partially received write.
   auto before = std::exchange(records_, {});
   for (auto& record : fresh) {
     const auto old = before.find(record.key);

@@ -1,7 +1,7 @@
-// A copy of some keys that stays current, pure: it reads them once and watches them from then on.
-// If the history between is gone, it reads them again.
+// A cache of a key range, without I/O. Reads the range once and then watches it. Reads it again if
+// the watch fails, for example after a compaction.
 //
-// Thread safety: none; one owner. Complexity: O(log keys) a change.
+// Thread safety: not thread-safe. Complexity: O(log keys) per change.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -19,7 +19,7 @@ namespace quorate::client_side {
 
 class range_cache {
 public:
-  /// A key that was put, or erased: then `now` is none.
+  /// A changed key. `current` is empty if the key was deleted.
   struct change {
     std::string key;
     std::optional<kv::record> current;
@@ -29,32 +29,32 @@ public:
     // nop
   }
 
-  /// The keys have to be read, which `next_read` asks for.
+  /// Returns whether the owner should send the request from `next_read`.
   bool needs_read() const noexcept {
     return state_ == state::empty;
   }
   kv::store_request next_read();
-  /// What that found; or the error, after which they have to be read again.
+  /// Applies the reply to `next_read`, and returns the changes. An error restarts the read.
   std::vector<change> on_read(result<kv::store_reply> found);
 
-  /// The number of the watch that it needs at present; 0: none. Its owner keeps that one alone:
-  /// another number, another watch.
+  /// Returns the generation of the watch that should be open, or 0 for none. The owner must replace
+  /// the watch whenever the generation changes.
   std::uint64_t watch_generation() const noexcept {
     return state_ == state::watching ? watch_generation_ : 0;
   }
   kv::watch_begin watch_request() const;
-  /// The watch reported something. A batch has to be acknowledged.
+  /// Applies a watch notification, and returns the changes. The owner must acknowledge batches.
   std::vector<change> on_watch_event(watch_notification update);
 
-  /// The store's revision that it shows; zero: nothing was read yet. The parts of one write appear
-  /// together.
+  /// Returns the store revision that the cache reflects, or zero before the first read. The changes
+  /// of one write appear atomically.
   revision current_revision() const noexcept {
     return revision_;
   }
   const std::map<std::string, kv::record>& records() const noexcept {
     return records_;
   }
-  /// Why changes don't reach the copy at present; `none`: the copy is current.
+  /// Returns why the cache is stale, or `errc::none` if it is current.
   const error& failure() const noexcept {
     return failure_;
   }
@@ -68,14 +68,14 @@ private:
   std::vector<change> apply(kv::watch_batch batch);
 
   kv::key_range keys_;
-  std::uint64_t watch_generation_ = 0; ///< Of its watches.
+  std::uint64_t watch_generation_ = 0;
   state state_ = state::empty;
   revision revision_{};
   error failure_;
   std::map<std::string, kv::record> records_;
-  std::vector<kv::record> pages_;               ///< Of a range that takes several answers.
-  revision read_at_{};                          ///< The revision of those.
-  std::vector<kv::watch_event> partial_events_; ///< Of a write that isn't complete yet.
+  std::vector<kv::record> pages_;               ///< The records of an unfinished paged read.
+  revision read_at_{};                          ///< The revision of `pages_`.
+  std::vector<kv::watch_event> partial_events_; ///< The events of a partially received write.
 };
 
 /// Splits a batch into one batch per revision, for an owner that wants to see each write.

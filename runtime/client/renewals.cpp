@@ -8,9 +8,9 @@ namespace quorate::client_side {
 
 namespace {
 
-/// What is due within it is kept alive together.
+/// Leases due within this window are renewed in one request.
 constexpr std::uint64_t batch_window_ms = 1'000;
-/// After a request that failed at once.
+/// The delay before a failed keep-alive is retried.
 constexpr std::uint64_t renewal_retry_ms = 200;
 
 } // namespace

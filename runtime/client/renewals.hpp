@@ -1,10 +1,9 @@
-// When the leases of a process are to be kept alive, and which of them it has to count as lost.
-// Pure.
+// Schedules the keep-alives of a process's leases, and detects their expiry. Has no I/O.
 //
-// A lease's time counts from when the request left that was answered last, so it is over here
-// before the cluster ends it.
+// A TTL counts from when the last acknowledged request was sent, so a lease expires here before it
+// expires in the cluster.
 //
-// Thread safety: none; one owner. Complexity: O(log leases) for each lease.
+// Thread safety: not thread-safe. Complexity: O(log leases) for each lease.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -18,21 +17,20 @@
 
 namespace quorate::client_side {
 
-/// Requests in the time of a lease: two of them may fail before it is lost.
+/// Keep-alives are sent several times per TTL, so that a failed one doesn't lose the lease.
 inline constexpr std::uint64_t renewals_per_ttl = 3;
 
 class renewals {
 public:
-  /// It was granted or kept alive by a request that left then.
+  /// Records a successful grant or keep-alive whose request was sent at `sent_ms`.
   void renewed(lease_id id, std::uint64_t ttl_ms, std::uint64_t sent_ms);
   void remove(lease_id id);
 
-  /// Those whose time is over: they are forgotten.
+  /// Removes and returns the expired leases.
   std::vector<lease_id> take_expired(std::uint64_t now_ms);
-  /// Those that are kept alive by one request, which leaves now. Beside what is due, it takes what
-  /// would be soon.
+  /// Returns the leases to renew in one request now, including those that are due soon.
   std::vector<lease_id> take_due(std::uint64_t now_ms);
-  /// That request failed: it is repeated after a pause.
+  /// Schedules a retry after a failed keep-alive.
   void renewal_failed(const std::vector<lease_id>& ids, std::uint64_t now_ms);
 
   std::optional<std::uint64_t> next_due_ms() const;
@@ -40,8 +38,8 @@ public:
 private:
   struct lease {
     std::uint64_t expires_ms = 0;
-    std::uint64_t due_ms = 0; ///< When something is to be done for it: as in `due_`.
-    bool is_renewing = false; ///< A request for it is under way.
+    std::uint64_t due_ms = 0; ///< The lease's entry in `due_`.
+    bool is_renewing = false; ///< A keep-alive is in flight.
   };
 
   void schedule(lease_id id, lease& x, std::uint64_t due_ms);

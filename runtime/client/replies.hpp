@@ -1,4 +1,4 @@
-// What a reply says to the caller that asked.
+// Helpers that interpret a node's replies for `caller`.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -7,17 +7,18 @@
 
 namespace quorate::client_side {
 
-/// The error inside a reply, if it is one: the node's own, or that of the operation.
+/// Returns the node's or the operation's error in a reply, or null.
 const error* error_in(const reply_content& reply);
 
-/// How a write ended that was carried out, or refused by its session; else `none`.
+/// Returns the outcome of a write that was applied or rejected by its session, and `none` for other
+/// replies.
 errc outcome_in(const reply_content& reply);
 
-/// Whether it is that of a transaction which was done before and changed nothing, without what the
-/// transaction has read.
+/// Returns whether the reply is for a retried transaction that wrote nothing, and whose read
+/// results the session no longer has.
 bool is_evicted_read_only_reply(const reply_content& reply);
 
-/// What the user gets of it.
+/// Converts a wire reply to the result for the user.
 client_reply to_client_reply(reply_content reply);
 
 } // namespace quorate::client_side

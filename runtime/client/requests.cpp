@@ -40,7 +40,7 @@ bool is_local(const client_request& request) {
   if (store == nullptr)
     return false;
   if (std::holds_alternative<kv::image_request>(*store))
-    return true; // Nothing older than the question: the node itself sees to that.
+    return true; // The replica itself ensures that its snapshot image is up to date.
   return kv::consistency_of(*store) == kv::consistency::local;
 }
 

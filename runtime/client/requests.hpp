@@ -1,4 +1,4 @@
-// What a call is, and what is asked of a node for it.
+// Classifies client requests, and converts them to wire requests.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -10,18 +10,18 @@
 
 namespace quorate::client_side {
 
-/// Whether the store would take it; other calls are judged by whoever leads.
+/// Validates a request to the store. Other requests are validated by the leader.
 result<void> check_call(const client_request& request);
 
-/// It belongs to a session.
+/// Returns whether the request is a write, which needs a session.
 bool is_write(const client_request& request);
-/// It is content with what any replica has applied.
+/// Returns whether any replica may serve the request.
 bool is_local(const client_request& request);
 
-/// The one node that can answer it; empty: another may, too.
+/// Returns the node that must serve the request, or "" if there is no such restriction.
 const std::string& required_node_of(const client_request& request);
 
-/// Under which a write stands in its session.
+/// Identifies a write within its session.
 struct session_position {
   kv::session_id session{};
   std::uint64_t sequence = 0;
@@ -29,7 +29,7 @@ struct session_position {
 };
 request_content write_request_of(const client_request& request, const session_position& position);
 
-/// Of a call that changes nothing.
+/// Returns the wire request for a read-only call.
 request_content read_request_of(const client_request& request);
 
 } // namespace quorate::client_side

@@ -11,16 +11,15 @@ namespace quorate::client_side {
 
 namespace {
 
-/// How many attempts of one watch have different ids. Messages about the first one have long
-/// arrived when its id is used again.
+/// Attempt ids wrap around after this many attempts, long after any old message has arrived.
 constexpr std::uint64_t distinct_attempts = 4'096;
 
-/// The pause before an attempt doubles each time. Once it has grown so much, the leader is asked.
+/// Returns the backoff above which a watch stops trying random nodes and tries the leader.
 std::uint64_t random_node_backoff_max(const watch_client_options& x) {
   return std::min(4 * x.backoff_ms_min, x.backoff_ms_max / 2);
 }
 
-/// Unique in the process, because all its watches share connections.
+/// Returns an id that is unique in the process, because all its watches share connections.
 kv::watch_id id_of_attempt(kv::watch_id watch, std::uint64_t attempt) {
   if (mutated(mutant::watch_attempts_share_an_id))
     attempt = 0;
@@ -31,7 +30,7 @@ kv::watch_id watch_of_attempt(kv::watch_id attempt) {
   return kv::watch_id{attempt.value / distinct_attempts};
 }
 
-/// Whether another node would answer the same.
+/// Returns whether every node would refuse with the same error.
 bool is_permanent(errc why) {
   return base::has_trait(why, base::same_on_all_nodes | base::permanent);
 }
@@ -44,7 +43,7 @@ watch_client::watch_client(watch_client_options from, base::random rng)
   // nop
 }
 
-// -- of users -------------------------------------------------------------------------------------
+// -- user requests --------------------------------------------------------------------------------
 
 void watch_client::start(kv::watch_begin request, bool progress, std::uint64_t now_ms,
                          std::optional<std::uint64_t> deadline_ms) {
@@ -73,7 +72,8 @@ void watch_client::acknowledge(kv::watch_id id) {
   acknowledge_to_node(watched);
 }
 
-/// Only to the node that waits for it: one that has sent no batch yet would send two.
+/// Acknowledges only if the current node has sent a batch. A spurious acknowledgement would let it
+/// send two batches at once.
 void watch_client::acknowledge_to_node(watch& watched) {
   if (std::exchange(watched.ack_pending, false))
     send(watched.node, kv::watch_acknowledge{watched.attempt});
@@ -98,7 +98,8 @@ void watch_client::request_progress(kv::watch_id id, revision reached) {
     send(x.node, kv::watch_request_progress{x.attempt, x.progress_target});
 }
 
-/// If it was requested. False: it was, and the watch isn't there yet.
+/// Reports progress if the requested revision is reached. Returns false if a request is still
+/// pending.
 bool watch_client::report_progress(watch& watched) {
   if (!watched.progress_target)
     return true;
@@ -117,11 +118,11 @@ void watch_client::remove(map::iterator entry) {
   watches_.erase(entry);
 }
 
-// -- where it is served ---------------------------------------------------------------------------
+// -- node selection -------------------------------------------------------------------------------
 
-/// At the process's own node first; else at any, so that they share the work. Where few of many
-/// nodes have the data, chance finds none of them: then at the leader, if the others name it, or
-/// where another watch has begun.
+/// Tries the local node first, then random nodes to spread the load. Random choice rarely succeeds
+/// if few nodes are replicas, so after repeated failures uses the leader hint, or the node that
+/// last started a watch.
 void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
   if (watched.next_batch) // Keep one batch at most for a slow user.
     return schedule(watched, now_ms + options_.backoff_ms_max);
@@ -149,7 +150,7 @@ void watch_client::start_attempt(watch& watched, std::uint64_t now_ms) {
   send(watched.node, std::move(begin));
 }
 
-/// At another node, after a pause.
+/// Reports the interruption, and schedules another attempt after a backoff.
 void watch_client::retry(watch& watched, std::uint64_t now_ms) {
   if (!watched.node.empty())
     watches_by_node_[watched.node].erase(watched.request.id);
@@ -166,7 +167,7 @@ void watch_client::retry(watch& watched, std::uint64_t now_ms) {
     watched.backoff_ms);
 }
 
-/// Zero: no timer.
+/// Sets the watch's timer. Zero cancels it.
 void watch_client::schedule(watch& watched, std::uint64_t due_ms) {
   if (watched.due_ms != 0)
     due_.erase({watched.due_ms, watched.request.id});
@@ -209,7 +210,7 @@ void watch_client::tick(std::uint64_t now_ms) {
       cancel(found->first);
     } else if (watched.node.empty()) {
       start_attempt(watched, now_ms);
-    } else { // The node doesn't answer.
+    } else { // The attempt timed out.
       send(watched.node, kv::watch_end{watched.attempt});
       retry(watched, now_ms);
     }
@@ -220,7 +221,7 @@ std::optional<std::uint64_t> watch_client::next_due_ms() const {
   return due_.empty() ? std::nullopt : std::optional{due_.begin()->first};
 }
 
-// -- of nodes -------------------------------------------------------------------------------------
+// -- messages from nodes --------------------------------------------------------------------------
 
 void watch_client::received(const std::string& from, kv::watch_notification message,
                             std::uint64_t now_ms) {
@@ -234,7 +235,7 @@ void watch_client::received(const std::string& from, kv::watch_notification mess
     on(from, std::get<kv::watch_ended>(message), now_ms);
 }
 
-/// Null: the watch has ended, or has begun another attempt since.
+/// Returns the attempt's watch, or null if the watch was cancelled or has a newer attempt.
 watch_client::watch* watch_client::find_attempt(const std::string& at, kv::watch_id attempt) {
   const auto found = watches_.find(watch_of_attempt(attempt));
   return found != watches_.end() && found->second.node == at && found->second.attempt == attempt
@@ -242,7 +243,7 @@ watch_client::watch* watch_client::find_attempt(const std::string& at, kv::watch
            : nullptr;
 }
 
-/// Null: the watch isn't served there any more, and the node is told to end it.
+/// Like `find_attempt`, but also tells the node to cancel a stale attempt.
 watch_client::watch* watch_client::find_or_cancel_attempt(const std::string& from,
                                                           kv::watch_id attempt) {
   auto* out = find_attempt(from, attempt);
@@ -267,7 +268,7 @@ void watch_client::on(const std::string& from, const kv::watch_begun& begun) {
   if (std::exchange(watched->interrupted, false))
     effects_.notifications.emplace_back(watched->request.id,
                                         watch_availability{true, watched->request.from});
-  if (!report_progress(*watched)) // The node before this one didn't answer the request.
+  if (!report_progress(*watched)) // Repeat the pending progress request at the new node.
     send(from, kv::watch_request_progress{begun.id, watched->progress_target});
 }
 
@@ -284,7 +285,7 @@ void watch_client::on(const std::string& from, kv::watch_batch batch) {
   batch.events.erase(batch.events.begin(),
                      batch.events.begin() + static_cast<std::ptrdiff_t>(repeated));
   watched->events_to_skip -= repeated;
-  // Of a revision that isn't complete, the next node must skip what the user has.
+  // Count the events of an incomplete revision, so that they can be skipped after a failover.
   const auto of_next = static_cast<std::size_t>(
     std::count_if(batch.events.begin(), batch.events.end(),
                   [&](const kv::watch_event& e) { return e.current.modified == batch.next; }));

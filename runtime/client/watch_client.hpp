@@ -1,16 +1,14 @@
-// A client's watches, pure: where each of them is served, how far it has come, and where it goes on
-// when its node can't.
+// A client's watches as a state machine without I/O. Tracks each watch's node and revision, and
+// resumes the watch at another node after a failure.
 //
-// Requests of users and messages of nodes in, messages to nodes and news for users out. A watch
-// reports every change of its keys once and in order, whichever nodes serve it; or `compacted`, if
-// it begins too late.
+// A watch reports every change of its keys exactly once and in order, across failovers. It fails
+// with `compacted` if its start revision is no longer available.
 //
-// Each attempt has an id of its own, by which the node knows the watch. A message about an earlier
-// attempt may arrive after the next one has begun, even at the same node, and must not be taken for
-// one about that.
+// Each attempt has its own id, which the node uses for the watch. A message for an earlier attempt
+// may arrive after the next attempt has started, even from the same node, and must be ignored.
 //
-// Thread safety: none; one owner. Complexity: O(log watches) an event, O(watches there) for a mark
-// or a node that is gone.
+// Thread safety: not thread-safe. Complexity: O(log watches) per event, and O(watches at the node)
+// for a progress mark or a disconnect.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -28,31 +26,31 @@
 
 namespace quorate::client_side {
 
-/// The watch has begun, and reports everything from that revision on.
+/// The watch has started, and reports all changes since revision `from`.
 struct watch_started {
   revision from{};
 };
 
-/// All changes before that revision have been reported.
+/// All changes before revision `next` have been reported.
 struct watch_progress {
   revision next{};
 };
 
-/// No node serves the watch at present, so its user may miss changes; or one does again.
+/// The watch was interrupted because no node serves it, or has resumed.
 struct watch_availability {
   bool is_available = false;
-  revision next{}; ///< All changes before it were reported. Zero: the watch has never begun.
+  revision next{}; ///< All earlier changes were reported. Zero if the watch never started.
 };
 
-/// What the user of a watch gets. An error is the last one: with `compacted`, its `at` is the
-/// revision to go on with.
+/// A notification for a watch's user. An error is final; for `compacted`, `error::at` is the
+/// revision from which to resume.
 using watch_notification = std::variant<watch_started, kv::watch_batch, watch_progress,
                                         watch_availability, error>;
 
 struct watch_client_options {
-  std::vector<std::string> nodes; ///< Addresses where the cluster may be found.
-  std::string local_node;         ///< The node of this process, which is asked first; empty: none.
-  std::uint64_t deadline_ms = 10'000; ///< Until the watch has begun.
+  std::vector<std::string> nodes;     ///< Addresses where the cluster may be found.
+  std::string local_node;             ///< This process's node, if any. Tried first.
+  std::uint64_t deadline_ms = 10'000; ///< The timeout for starting a watch.
   std::uint64_t attempt_ms_max = 3'000;
   std::uint64_t backoff_ms_min = 20;
   std::uint64_t backoff_ms_max = 1'000;
@@ -62,10 +60,10 @@ class watch_client {
 public:
   watch_client(watch_client_options from, base::random rng);
 
-  // -- requests of users: each watch has an id that no other has ----------------------------------
+  // -- user requests; watch ids must be unique ----------------------------------------------------
 
-  /// `progress`: report it without being asked. `deadline_ms`: until the watch has begun; none:
-  /// that of the options.
+  /// Starts a watch. `progress` enables periodic progress notifications. `deadline_ms` overrides
+  /// the default timeout for starting.
   void start(kv::watch_begin request, bool progress, std::uint64_t now_ms,
              std::optional<std::uint64_t> deadline_ms = std::nullopt);
   /// The user has processed the last batch, and is ready for the next.
@@ -78,7 +76,7 @@ public:
 
   void received(const std::string& from, kv::watch_notification message, std::uint64_t now_ms);
   void on_disconnect(const std::string& address, std::uint64_t now_ms);
-  /// Watches that had no node to ask begin at once.
+  /// Replaces the node addresses. Watches that were waiting for a first address start immediately.
   void nodes_changed(std::vector<std::string> addresses, std::string local_node,
                      std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
@@ -95,24 +93,25 @@ public:
 
 private:
   struct watch {
-    kv::watch_begin request; ///< `from` is where it goes on; zero before it has begun.
-    std::string node;        ///< The node that serves it, or is asked to; empty: none.
-    kv::watch_id attempt;    ///< The id by which that node knows it.
+    kv::watch_begin request; ///< `from` is the revision to resume at; zero if not known yet.
+    std::string node;        ///< The node of the current attempt, if any.
+    kv::watch_id attempt;    ///< The watch's id at that node.
     std::uint64_t attempts = 0;
-    bool is_confirmed = false;   ///< The node at `at` has confirmed it.
-    bool ack_pending = false;    ///< The node waits for that of its last batch.
+    bool is_confirmed = false;   ///< The node has confirmed the attempt.
+    bool ack_pending = false;    ///< The node awaits the acknowledgement of a batch.
     bool start_reported = false; ///< The user has got `watch_started`.
     bool interrupted = false;    ///< The user has got `watch_service{false}`.
     bool wants_progress = false;
-    revision progress_target{}; ///< The user gets `watch_progress` once the watch is there.
+    revision progress_target{}; ///< Report progress once this revision is reached.
     bool user_is_busy = false;  ///< The user hasn't acknowledged its last batch.
-    std::optional<kv::watch_batch> next_batch; ///< Another node has sent it meanwhile.
-    std::size_t events_reported = 0; ///< Events of the revision `what.from` that the user has got.
-    std::size_t events_to_skip = 0;  ///< Those of them that this node repeats.
-    std::uint64_t start_deadline_ms = 0; ///< The deadline; zero: none any more.
+    /// Received from a new node while the user was busy.
+    std::optional<kv::watch_batch> next_batch;
+    std::size_t events_reported = 0; ///< Events of revision `request.from` already received.
+    std::size_t events_to_skip = 0;  ///< Duplicate events that the current node will still send.
+    std::uint64_t start_deadline_ms = 0; ///< The deadline for starting; zero once started.
     std::uint64_t due_ms = 0;
     std::uint64_t backoff_ms = 0;
-    std::string leader; ///< Named by the last node that couldn't serve it; empty: by none.
+    std::string leader; ///< The leader hint from the last refusal, if any.
   };
   using map = std::map<kv::watch_id, watch>;
 
@@ -136,8 +135,8 @@ private:
   base::random rng_;
   map watches_;
   std::set<std::pair<std::uint64_t, kv::watch_id>> due_;
-  std::map<std::string, std::set<kv::watch_id>> watches_by_node_; ///< By the node that serves them.
-  std::string last_server_; ///< Has begun a watch last, and failed none since; empty: none.
+  std::map<std::string, std::set<kv::watch_id>> watches_by_node_;
+  std::string last_server_; ///< The node that last started a watch, unless it has failed since.
   effects effects_;
 };
 

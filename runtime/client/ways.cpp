@@ -1,4 +1,5 @@
-// Whom a call is for, and how its request comes there: directly, or by way of another node.
+// Chooses the target node of a call, and whether to send the request directly or through a
+// forwarder.
 #include "runtime/client/caller.hpp"
 #include "runtime/client/replies.hpp"
 #include "runtime/client/requests.hpp"
@@ -8,7 +9,8 @@
 
 namespace quorate::client_side {
 
-/// A local read goes to the process's own node, else to any; once that has refused, as all others.
+/// Sends a local read to this process's node, or else to a random node. After a refusal, it goes to
+/// the leader like other calls.
 std::string caller::target_of(pending_call& pending, std::uint64_t now_ms) {
   if (const auto& only = required_node_of(pending.request); !only.empty()) {
     pending.allows_follower = true;
@@ -34,8 +36,7 @@ std::string caller::leader_or_next_node(std::uint64_t now_ms) {
   return options_.nodes[next_node_++ % options_.nodes.size()];
 }
 
-/// Where another node would forward the request, a connection that doesn't come about is waited for
-/// only so long.
+/// Routes the request. If a forwarder is available, a direct connection gets only a short timeout.
 void caller::choose_route(outgoing_request& out, pending_call& pending, std::uint64_t now_ms) {
   pending.forwarder = routes_.forwarder_for(pending.target);
   if (pending.forwarder.empty()) {
@@ -50,7 +51,8 @@ void caller::choose_route(outgoing_request& out, pending_call& pending, std::uin
     send_direct_probe(pending.target, now_ms);
 }
 
-/// Beside the calls, which go on by way of another node: so none of them waits for the outcome.
+/// Tests the direct connection with a separate request, so that user calls don't wait for the
+/// result.
 void caller::send_direct_probe(const std::string& address, std::uint64_t now_ms) {
   attempts_.erase(direct_probe_attempt_);
   direct_probe_attempt_ = next_attempt_++;
@@ -70,8 +72,8 @@ void caller::on_direct_probe_reply(const reply_content& reply) {
     routes_.on_direct_reply(direct_probe_address_);
 }
 
-/// Nodes answer with replies; a plain error comes from the connection, here or behind the node that
-/// forwards.
+/// Updates the routes from a reply. Nodes send typed replies, so a plain error comes from a
+/// connection: either the client's or the forwarder's.
 void caller::update_routes(pending_call& pending, const reply_content& reply,
                            std::uint64_t now_ms) {
   const auto* failed = std::get_if<error>(&reply);
@@ -88,7 +90,7 @@ void caller::update_routes(pending_call& pending, const reply_content& reply,
   pending.unsupported_forwards += !pending.forwarder.empty() && too_old ? 1 : 0;
 }
 
-/// The node couldn't be reached, and another one forwards what is for it from now on.
+/// Returns whether the call was sent directly, but its target now needs a forwarder.
 bool caller::will_be_forwarded(const pending_call& pending) const {
   return pending.forwarder.empty() && !routes_.forwarder_for(pending.target).empty();
 }

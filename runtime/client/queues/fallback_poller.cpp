@@ -30,7 +30,7 @@ kv::store_request read_range(kv::key_range keys, std::uint64_t limit) {
   return out;
 }
 
-/// Job number `position` in the answer to `read_jobs`.
+/// Extracts the job at `position` from the reply to `read_jobs`.
 std::optional<stored_job> extract_job(const kv::txn_result& found, std::size_t position,
                                       std::string_view name) {
   const auto record_at = [&](std::size_t step) -> const kv::record* {

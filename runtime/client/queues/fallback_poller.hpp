@@ -1,11 +1,11 @@
-// Answers a worker's polls by ordinary reads and transactions, for a cluster below feature level 5,
-// whose leader has no dispatcher.
+// Emulates a worker's polls with ordinary reads and transactions, for a cluster below feature level
+// 5, whose leader has no dispatcher.
 //
 //   record results -> read claims -> read a page -> fire schedules -> claim -> read claims -> fetch
 //
-// It is correct, but simple: priorities hold within a page only, and crashes aren't counted.
+// Limitations: priorities apply only within a page, and crashes aren't counted.
 //
-// Thread safety: none. Complexity: O(page + claims of the queue) per poll.
+// Thread safety: not thread-safe. Complexity: O(page + claims of the queue) per poll.
 #pragma once
 
 #include "runtime/client/sharding/request.hpp"
@@ -27,9 +27,9 @@ public:
   fallback_poller(std::string_view queue, zone_source zones, std::uint64_t done_retention_ms,
                   base::random rng);
 
-  /// No other poll may be in progress.
+  /// Starts a poll. No other poll may be in progress.
   step start(kv::poll_request poll, std::uint64_t now_ms, std::uint64_t wall_ms);
-  /// Takes the answer to the last request.
+  /// Continues the poll with the reply to the last request.
   step resume(sharding::store_response response);
 
   /// How long to wait after a poll that brought no job.
@@ -68,8 +68,9 @@ private:
     phase awaited = phase::record;
     bool is_store_full = false;
     bool has_read_page = false;
-    std::optional<kv::txn_result> failed_job; ///< As read for the first result.
-    std::set<std::string> claimed_names;      ///< By any worker.
+    /// The stored job of the first result, if that is a failure.
+    std::optional<kv::txn_result> failed_job;
+    std::set<std::string> claimed_names; ///< Jobs claimed by any worker.
     std::vector<kv::job_claim> new_claims;
     txn_builder claims;
   };

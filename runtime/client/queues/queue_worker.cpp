@@ -58,7 +58,7 @@ void queue_worker::set_lease(lease_id lease) {
   while (!running_.empty())
     abandon_attempt(running_.begin());
   results_.clear();
-  polls_.clear(); // Their claims end with the old lease, so their answers don't matter.
+  polls_.clear(); // Their claims expire with the old lease, so their replies don't matter.
   fallback_poll_.reset();
   received_ = {};
 }
@@ -128,7 +128,8 @@ bool queue_worker::should_poll() const {
   const auto latest = polls_.find(request_id{next_sequence_ - 1});
   if (latest == polls_.end())
     return !results_.empty() || !running_.empty() || !is_drain_confirmed_;
-  // A poll with results is answered soon. Its reply must come first, or `held` would be ambiguous.
+  // A poll with results returns promptly. Wait for its reply, or the next poll's count of held
+  // claims would be ambiguous.
   const auto& last = latest->second;
   if (!last.results.empty())
     return false;

@@ -5,7 +5,7 @@
 // of a dead process become ready again. One poll is always open, also while no slot is free,
 // because its reply tells the worker of cancellations.
 //
-// Thread safety: none. Complexity: O(log running jobs) per job.
+// Thread safety: not thread-safe. Complexity: O(log running jobs) per job.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -100,7 +100,7 @@ private:
   };
   struct pending_result {
     kv::attempt_result content;
-    bool must_send_alone = false; ///< It was in a refused batch, so it is sent alone.
+    bool must_send_alone = false; ///< Part of a refused batch, so retried alone.
   };
   struct sent_poll {
     revision received{};
@@ -143,7 +143,7 @@ private:
 
   fallback_poller fallback_;
   std::optional<request_id> fallback_poll_;
-  std::uint64_t fallback_until_ms_ = 0; ///< Then the worker tries the leader's dispatcher again.
+  std::uint64_t fallback_until_ms_ = 0; ///< When to try the leader's dispatcher again.
   std::uint64_t idle_until_ms_ = 0;     ///< The fallback can't wait for jobs, so it pauses.
 
   std::string reported_problem_;

@@ -13,7 +13,7 @@ namespace quorate::sharding {
 
 namespace {
 
-/// All numbers have as many digits, so keys are in the order of their numbers.
+/// Shard numbers are zero-padded, so that keys sort numerically.
 constexpr std::size_t number_digits = 4;
 
 std::string padded_number(std::uint32_t number) {
@@ -26,7 +26,7 @@ std::optional<std::uint32_t> read_shard_number(std::string_view text) {
   return number ? std::optional{static_cast<std::uint32_t>(*number)} : std::nullopt;
 }
 
-/// The text behind `prefix`, if it begins so.
+/// Returns `text` without `prefix`, or nullopt if it doesn't start with it.
 std::optional<std::string_view> without_prefix(std::string_view text, std::string_view prefix) {
   if (text.substr(0, prefix.size()) != prefix)
     return std::nullopt;

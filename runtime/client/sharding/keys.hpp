@@ -1,5 +1,4 @@
-// Where the store has what processes share about their work: which of them are there, and who does
-// which shard.
+// The store keys for sharding: which processes are alive, and which process owns each shard.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -18,23 +17,23 @@ namespace quorate::sharding {
 using kv::escaped;
 using kv::unescaped;
 
-/// Of the processes that are there; each key hangs on its process's lease.
+/// Returns the prefix of the live processes' keys. Each key is attached to its process's lease.
 std::string processes_prefix();
 std::string key_of_process(std::string_view name);
-/// Has the value `announced_no` while the process has no `presence`. Release 0.3.0 doesn't write
-/// it.
+/// Returns the key whose value is `announced_no` while the process has no `presence`. Release 0.3.0
+/// doesn't write this key.
 std::string key_of_announcement(std::string_view name);
 inline constexpr std::string_view announced_no = "no";
 
-/// What a key of a set of shards is about.
+/// The kinds of keys in a shard set.
 enum class shard_key_kind : std::uint8_t {
   count,       ///< The `shard_layout`.
-  step,        ///< How many changes the plan has had.
-  member,      ///< A process that takes part. Hangs on its lease.
-  successor,   ///< A process that waits until the former one of its name is gone. On its lease.
-  deaths,      ///< How often a process has ended without giving back what it had.
-  assigned,    ///< A shard that the plan gives to a process.
-  held,        ///< A shard that a process has. Hangs on its lease.
+  step,        ///< A counter of the coordinator's writes.
+  member,      ///< A member of the set. Attached to its lease.
+  successor,   ///< A restarted process that waits for its name. Attached to its lease.
+  deaths,      ///< How often a process has died without releasing its shards.
+  assigned,    ///< The coordinator has assigned a shard to a process.
+  held,        ///< A process owns a shard. Attached to the owner's lease.
   quota,       ///< The most shards that a failing process accepts. Attached to its lease.
   unreachable, ///< A caller can't connect to a process. Attached to the caller's lease.
   evicted,     ///< An operator has evicted a process.
@@ -42,12 +41,12 @@ enum class shard_key_kind : std::uint8_t {
 
 struct shard_key {
   shard_key_kind kind{};
-  std::string process;      ///< Unless it is about the whole set, or `held`.
-  std::uint32_t number = 0; ///< Of `assigned` and `held`.
+  std::string process;      ///< Empty for `count`, `step` and `held`.
+  std::uint32_t number = 0; ///< The shard, for `assigned` and `held`.
   std::string reporter{};   ///< The caller that wrote an `unreachable` key.
 };
 
-/// The keys of the shards of one name.
+/// Builds and parses the keys of one shard set.
 class shard_keys {
 public:
   explicit shard_keys(std::string_view name);
@@ -91,18 +90,18 @@ public:
     return prefix_ + "held/";
   }
   std::string held(std::uint32_t number) const;
-  /// Who has what, and what members say of themselves: all that a reader needs.
+  /// Returns the range of ownership and member keys, which suffices for routing calls.
   kv::key_range held_and_members() const;
 
-  /// None: the key has another form, so somebody else has written it.
+  /// Returns nullopt if `key` isn't a valid key of this set.
   std::optional<shard_key> parse(std::string_view key) const;
 
 private:
   std::string prefix_;
 };
 
-/// What a member says of itself: `WEIGHT ADDRESS VALUE`. The address is where it takes calls, or
-/// `-`.
+/// The value of a member key: `WEIGHT ADDRESS VALUE`. The address is `-` if the member accepts no
+/// calls.
 struct member_value {
   std::uint32_t weight = 0;
   std::string address;
@@ -112,11 +111,12 @@ struct member_value {
 std::string to_text(const member_value& x);
 std::optional<member_value> read_member_value(std::string_view text);
 
-/// `64` or `64 mixed`. Release 0.3.0 compares this text, so it can't join a set with another hash.
+/// Formats a layout as `64` or `64 mixed`. Release 0.3.0 compares this text, so it can't join a set
+/// with another hash.
 std::string to_text(const shard_layout& layout);
 std::optional<shard_layout> read_layout(std::string_view text);
 
-/// A number that stands alone in a value. None: something else does.
+/// Parses a decimal number. Returns nullopt if `text` contains anything else.
 std::optional<std::uint64_t> read_number(std::string_view text);
 
 } // namespace quorate::sharding

@@ -1,6 +1,7 @@
-// Who holds each shard of a set, as its keys say.
+// Tracks the owner of each shard of a set, from the set's keys.
 //
-// Thread safety: none; one owner. Complexity: O(log shards) for a holder, O(shards) for a member.
+// Thread safety: not thread-safe. Complexity: O(log shards) per ownership change, O(shards) per
+// member change.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -18,7 +19,7 @@ namespace quorate::sharding {
 
 struct known_owner {
   std::string process;
-  std::string address; ///< Where it takes calls; empty: it takes none.
+  std::string address; ///< Empty if the owner accepts no calls.
   std::string value;
   revision token{};
 };
@@ -29,8 +30,8 @@ public:
     // nop
   }
 
-  /// Takes changes of `shard_keys::held_and_members`. Returns the shards with another holder than
-  /// before, or one that says something else of itself.
+  /// Applies changes in `shard_keys::held_and_members`. Returns the shards whose owner, or whose
+  /// owner's member value, has changed.
   std::vector<std::uint32_t> on_change(
     const std::vector<client_side::range_cache::change>& updates);
 

@@ -2,7 +2,7 @@
 // that it can't reach. The keys are attached to the member's lease, so they survive a change of the
 // coordinator and expire with the member.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/kv/txn_builder.hpp"
@@ -29,7 +29,7 @@ public:
       values_.erase(found);
   }
 
-  /// The store has lost the keys.
+  /// Marks all keys for writing, after the store has lost them.
   void rewrite_all() {
     for (const auto& [key, value] : values_)
       unwritten_.insert(key);

@@ -1,7 +1,6 @@
-// What a member of a set of shards writes: each transaction holds only for this member, and only
-// under its lease.
+// Builds the transactions of one member of a shard set, for its current lease.
 //
-// Thread safety: none. What it is made of outlives it.
+// Thread safety: not thread-safe. The constructor's arguments must outlive the object.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -22,24 +21,24 @@ public:
     // nop
   }
 
-  /// Joins if all agree on the count. Whoever comes when nobody takes part may change it. The last
-  /// step of the block that was entered last finds this member, or the count that others have.
+  /// Joins if the layout matches the stored one, or replaces the layout if the set has no members.
+  /// The last executed step reads this member's key on success, and the stored layout otherwise.
   kv::txn join(const shard_layout& layout, const member_value& member) const;
-  /// Tells the others that this process waits for its name. Its first steps read the layout and up
-  /// to two members.
+  /// Publishes that this process waits for its name. The first steps read the layout and up to two
+  /// members.
   kv::txn wait_for_name() const;
-  /// From then on it is to get nothing. `as`: without weight.
+  /// Publishes that the member accepts no more shards. `member` must have weight 0.
   kv::txn_block drain(revision joined, const member_value& member) const;
   kv::txn leave() const;
-  /// Its first steps read the member's key and the keys of all owned shards. Deletes the member's
-  /// `member_reports`, which may be outdated too.
+  /// Reads the member's key and all ownership keys. Deletes the member's `member_reports`, which
+  /// may be outdated.
   kv::txn verify() const;
 
-  /// Takes a shard that is assigned to it and free. Else its steps find who holds it, and whether
-  /// it is still assigned.
+  /// Claims a shard if it is free and assigned to this member. Otherwise reads its owner and its
+  /// assignment.
   kv::txn_block claim(std::uint32_t number) const;
-  /// `token` zero: whatever hangs on this lease was put there by this process, also if it never got
-  /// the answer.
+  /// Releases a shard. With a zero `token`, deletes the key if it is attached to this lease, which
+  /// covers a claim whose reply was lost.
   kv::txn_block release(std::uint32_t number, revision token) const;
 
 private:

@@ -19,9 +19,10 @@ participant::shard_set::shard_set(const shard_options& options, const std::strin
   // nop
 }
 
-// -- of its user ----------------------------------------------------------------------------------
+// -- user requests --------------------------------------------------------------------------------
 
-/// It hears of the end of its lease first: whoever stood still would begin what others have by now.
+/// Returns the set's `shard_owner` after updating its lease. Otherwise a process that was paused
+/// could start shards that have been reassigned.
 shard_owner& participant::refreshed_owner(shard_set& set, std::uint64_t now_ms) {
   set.owner.on_lease(entry_.lease(now_ms), entry_.current_name_state(now_ms), now_ms);
   return set.owner;
@@ -60,7 +61,7 @@ void participant::on_callback_returned(set_id id, std::uint32_t number, bool fai
     refreshed_owner(found->second, now_ms).on_callback_returned(number, failed, now_ms);
 }
 
-// -- of the cluster -------------------------------------------------------------------------------
+// -- events from the cluster ----------------------------------------------------------------------
 
 void participant::on_reply(request_id id, store_response reply, std::uint64_t now_ms) {
   const auto found = requests_.find(id);
@@ -191,7 +192,8 @@ void participant::step_set(set_id id, shard_set& set, effects& out, std::uint64_
                   set.owner_cache ? &*set.owner_cache : nullptr, out);
 }
 
-/// The coordinator and the standbys have a planner, which restarts when their role changes.
+/// Creates, replaces or drops the `shard_coordinator` when the role changes. Only the elected
+/// coordinator and the standbys have one.
 void participant::update_role(set_id id, shard_set& set) {
   set.election.on_joined(set.owner.joined());
   const bool plans = set.election.is_coordinator() || set.election.is_standby();
@@ -226,7 +228,7 @@ void participant::request_cache_reads(set_id id, shard_set& set, effects& out,
     send_request({id, component::owners}, request{set.owner_cache->next_read(), never}, out);
 }
 
-/// Ends the present watch if another one is wanted, or none.
+/// Opens, replaces or cancels a watch to match the generation that `wanted` requires.
 template <class Part>
 void participant::reconcile_watch(component_id source, watch& present, const Part* wanted,
                                   effects& out) {

@@ -1,12 +1,11 @@
-// All that one process does for the work that it shares with others: its entry among the processes,
-// and its part in each set of shards. Pure: requests, watches and calls of users go out, and what
-// became of them comes in.
+// The sharding state machine of one process: its lease and name, and its membership in each shard
+// set. Has no I/O: it emits requests, watches and user callbacks, and receives their results.
 //
 //   participant self{{"n1"}, rng};
 //   self.join({"orders"});
 //   auto todo = self.take_effects(now);
 //
-// Thread safety: none; one owner. Complexity: O(sets) an event, beside that of the parts.
+// Thread safety: not thread-safe. Complexity: O(sets) per event, plus the cost of the components.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -30,7 +29,7 @@
 
 namespace quorate::sharding {
 
-/// Names a request, so that its answer finds back.
+/// Matches a reply to its request.
 using request_id = strong<struct work_request_tag, std::uint64_t>;
 /// Names a set of shards that this process has joined.
 using set_id = strong<struct shard_set_tag, std::uint64_t>;
@@ -39,8 +38,7 @@ using set_id = strong<struct shard_set_tag, std::uint64_t>;
 struct set_status {
   /// The process has accepted the join: calls for the set's name belong to this set.
   bool is_registered = false;
-  /// Why the process isn't a member; `unreachable` until the cluster responds. `none`: it is a
-  /// member.
+  /// Why the process isn't a member, or `none` if it is. `unreachable` until the cluster responds.
   error membership_error;
   std::vector<std::uint32_t> stuck_shards; ///< Shards whose callback has timed out or thrown.
   bool is_drained = false;
@@ -50,17 +48,17 @@ class participant {
 public:
   participant(entry_options options, base::random rng);
 
-  // -- of its user --------------------------------------------------------------------------------
+  // -- user requests ------------------------------------------------------------------------------
 
   /// Lists the process until `withdraw`. The announcement with the highest id provides the value.
   void announce(std::uint64_t id, std::string value);
   void withdraw(std::uint64_t id);
-  /// The outcome of `announce`; none: it isn't known yet.
+  /// Returns the outcome of `announce`, or nullopt while it is pending.
   std::optional<result<void>> announce_result(std::uint64_t now_ms) const;
 
   /// A second join of one name waits while the first set drains, and is refused otherwise.
   set_id join(const shard_options& options);
-  /// Hands off the set's shards. The set still follows the owners, so that calls keep working.
+  /// Hands off the set's shards. The set keeps tracking the owners, so that calls still work.
   void drain(set_id id, std::uint64_t now_ms);
   /// Drains the set, and then removes it.
   void close(set_id id, std::uint64_t now_ms);
@@ -72,23 +70,24 @@ public:
   void set_has_queue_workers(bool has) noexcept {
     has_queue_workers_ = has;
   }
-  /// Passes on what the set's calls have found out about the process at `address`.
+  /// Records whether shard calls can reach the process at `address`.
   void set_reachable(set_id id, const std::string& process, const std::string& address,
                      bool is_reachable);
-  /// From now on it knows who holds each shard of that set.
+  /// Starts tracking the owners of the set's shards.
   void subscribe_to_owners(set_id id);
-  /// Null: nobody has asked for that, or it isn't read yet.
+  /// Returns the set's owners, or null until `subscribe_to_owners` was called and they have been
+  /// read.
   const known_owners* owners(set_id id) const;
-  /// The callback that `effects::calls` asked for has returned.
+  /// Reports that a callback from `effects::callbacks` has returned.
   void on_callback_returned(set_id id, std::uint32_t number, bool failed, std::uint64_t now_ms);
 
   const process_entry& entry() const noexcept {
     return entry_;
   }
-  /// Null: there is no such set.
+  /// Returns null if there is no such set.
   const shard_owner* find(set_id id) const;
 
-  // -- of the cluster -----------------------------------------------------------------------------
+  // -- events from the cluster --------------------------------------------------------------------
 
   void on_reply(request_id id, store_response reply, std::uint64_t now_ms);
   void on_watch_event(kv::watch_id id, client_side::watch_notification event, std::uint64_t now_ms);
@@ -105,15 +104,15 @@ public:
                                                   ///< participant.
     std::vector<kv::watch_id> watches_to_cancel;
     std::vector<user_callback> callbacks;
-    /// Shards with another holder than before; none: the holders of the set are known now.
+    /// Shards whose owner changed. Even an empty list signals that the set's owners are known.
     std::vector<std::pair<set_id, std::vector<std::uint32_t>>> owner_changes;
     std::vector<std::pair<set_id, set_status>> statuses; ///< Only those that have changed.
     /// Unreachable addresses whose process has left the set, and which need no more probes.
     std::vector<std::pair<set_id, std::string>> departed;
   };
-  /// Also notices what time has changed.
+  /// Processes expired timers, and returns the pending effects.
   effects take_effects(std::uint64_t now_ms);
-  /// When to call it again, if nothing happens before.
+  /// Returns when `take_effects` is next due if no event arrives.
   std::uint64_t due_ms() const;
 
 private:
@@ -123,13 +122,13 @@ private:
     component kind = component::entry;
   };
   struct watch {
-    std::uint64_t generation = 0; ///< As its part calls it; 0: there is none.
+    std::uint64_t generation = 0; ///< The component's watch generation; 0 if no watch is open.
     kv::watch_id id{};
   };
 
   enum class registration { pending, accepted, refused };
 
-  /// One set, with the copies of keys that its parts need.
+  /// The components and key caches of one joined shard set.
   struct shard_set {
     shard_set(const shard_options& options, const std::string& process);
 
@@ -148,7 +147,7 @@ private:
     retry_backoff read_backoff;
     registration registered = registration::pending;
     bool is_closed = false;
-    bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off`.
+    bool is_in_shutdown = false; ///< The set's callbacks count for `hand_off_result`.
     std::optional<set_status> reported;
     std::map<std::string, std::string> unreachable; ///< The names of processes, by address.
   };

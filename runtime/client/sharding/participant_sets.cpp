@@ -41,7 +41,7 @@ set_id participant::join(const shard_options& options) {
   return id;
 }
 
-/// Two sets of one name would both take each shard of the process for their own.
+/// Accepts one set per name at a time. Two would both treat the process's shards as their own.
 void participant::register_set(shard_set& joining, std::uint64_t now_ms) {
   if (joining.registered != registration::pending || joining.owner.is_draining())
     return;

@@ -12,8 +12,8 @@ namespace quorate::sharding {
 
 namespace {
 
-/// Whether a process has the shard, or is to have it, and keeps it. Whoever has no weight gives
-/// back by itself what it has.
+/// Returns whether the shard is assigned to a member that will keep it. A member with weight 0
+/// releases its shards unprompted.
 bool has_stable_assignment(const plan_input& in, const shard_in_plan& x) {
   return x.assigned_to != no_member && in.members[x.assigned_to].weight > 0;
 }
@@ -21,8 +21,8 @@ bool has_stable_assignment(const plan_input& in, const shard_in_plan& x) {
 /// Processes whose quota is below their share get their quota. The others share the rest by weight.
 struct share_split {
   std::vector<bool> is_capped;
-  std::uint64_t shards = 0;  ///< The rest.
-  std::uint64_t weights = 0; ///< The sum over the processes that share the rest.
+  std::uint64_t shards = 0;  ///< The shards left for uncapped processes.
+  std::uint64_t weights = 0; ///< The total weight of uncapped processes.
   bool ignores_quotas = false;
 };
 
@@ -46,8 +46,8 @@ share_split split_shares(const plan_input& input) {
   return out.weights > 0 ? out : by_weight;
 }
 
-/// How many shards each process lacks to its part. Counted in parts of a shard, so that nothing is
-/// rounded.
+/// Tracks how far each process is below its share. Deficits are scaled by the total weight to avoid
+/// rounding.
 class balance {
 public:
   explicit balance(const plan_input& input)
@@ -75,7 +75,8 @@ public:
     return shares_.ignores_quotas;
   }
 
-  /// Adds a shard to the process that lacks most. Returns that.
+  /// Gives a shard to the process with the largest deficit, skipping `avoids` if possible. Returns
+  /// that process.
   member_index add(member_index avoids) {
     auto first = order_.begin();
     if (std::get<2>(*first) == avoids) {
@@ -92,11 +93,11 @@ public:
     adjust_deficit(from, weights_);
   }
 
-  /// Whether all are within one shard of their part.
+  /// Returns whether every process is within one shard of its share.
   bool is_balanced() const {
     return deficits_[least_loaded()] < weights_ && !has_one_too_many(most_loaded());
   }
-  /// Who gets the next shard.
+  /// Returns the process with the largest deficit.
   member_index least_loaded() const {
     return std::get<2>(*order_.begin());
   }
@@ -111,7 +112,7 @@ public:
   }
 
 private:
-  /// In order: who lacks most, then who joined last, because that one is restarted last.
+  /// Sorts by largest deficit, then by latest join, because the newest process is restarted last.
   using sort_key = std::tuple<std::int64_t, std::uint64_t, member_index>;
 
   sort_key sort_key_of(member_index i) const {
@@ -126,11 +127,11 @@ private:
   const std::vector<member_in_plan>& members_;
   const share_split shares_;
   const std::int64_t weights_;
-  std::vector<std::int64_t> deficits_; ///< Times `weights_`.
-  std::set<sort_key> order_;           ///< Of all that have a weight.
+  std::vector<std::int64_t> deficits_; ///< Scaled by `weights_`.
+  std::set<sort_key> order_;           ///< The members with a positive weight.
 };
 
-/// All shards, the one that moved last first.
+/// Returns all shard numbers, most recently moved first.
 std::vector<std::uint32_t> latest_first(const std::vector<shard_in_plan>& shards) {
   std::vector<std::uint32_t> out(shards.size());
   std::iota(out.begin(), out.end(), 0U);
@@ -140,7 +141,7 @@ std::vector<std::uint32_t> latest_first(const std::vector<shard_in_plan>& shards
   return out;
 }
 
-/// The shards that each process has, as places in `order`.
+/// Each member's shards, as indexes into the result of `latest_first`.
 using shards_of_members = std::vector<std::set<std::size_t>>;
 
 shards_of_members settled_shards(const plan_input& input, const std::vector<std::uint32_t>& order) {
@@ -151,9 +152,9 @@ shards_of_members settled_shards(const plan_input& input, const std::vector<std:
   return out;
 }
 
-/// Takes the shards that moved last from whoever is above its part, until the plan is fair. In a
-/// rolling restart, these are the ones that the newcomer had before it restarted. A shard that
-/// avoids whoever lacks most stays, because it would only come back.
+/// Unassigns the most recently moved shards from members above their share, until the plan is
+/// balanced. In a rolling restart, these are the shards that the restarted process owned before.
+/// Skips a shard that avoids the least loaded member, because it would only return.
 void unassign_excess(const plan_input& input, const std::vector<std::uint32_t>& order,
                      balance& shares, std::vector<shard_change>& out) {
   auto settled = settled_shards(input, order);
@@ -200,8 +201,8 @@ std::vector<shard_change> plan_shards(const plan_input& input, bool rebalances) 
     const auto& shard = input.shards[number];
     if (has_stable_assignment(input, shard))
       continue;
-    const auto to = shares.add(shard.avoided_member); // One that is held yet is on its way to
-                                                      // somebody.
+    // A shard being released counts for its future owner.
+    const auto to = shares.add(shard.avoided_member);
     if (!shard.held)
       out.push_back({number, to});
   }

@@ -1,7 +1,7 @@
-// Which process should have which shard. Pure: the same picture gives the same changes.
+// Computes shard assignments. Deterministic: the same input gives the same changes.
 //
-// A process's part is as large as its weight among all. Whoever is within one shard of its part
-// keeps what it has, so as few shards move as possible.
+// A process's share is proportional to its weight. Nothing is rebalanced while all processes are
+// within one shard of their share, so as few shards as possible move.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -12,23 +12,24 @@
 
 namespace quorate::sharding {
 
-/// The place of a process in `shard_picture::members`.
+/// An index into `plan_input::members`.
 using member_index = std::size_t;
 inline constexpr member_index no_member = SIZE_MAX;
 inline constexpr std::uint64_t no_quota = UINT64_MAX;
 
 struct member_in_plan {
-  std::uint64_t weight = 1;    ///< 0: it gets nothing, and gives back what it has.
-  std::uint64_t joined_at = 0; ///< Larger for whoever joined later.
+  std::uint64_t weight = 1;    ///< With weight 0, a member gets no shards and releases its own.
+  std::uint64_t joined_at = 0; ///< Larger for members that joined later.
   /// The most shards that the process accepts. Ignored if the quotas leave shards without an owner.
   std::uint64_t quota = no_quota;
 };
 
 struct shard_in_plan {
   member_index assigned_to = no_member;
-  bool held = false;                       ///< Some process has it, or hasn't given it back yet.
-  std::uint64_t moved_at = 0;              ///< Larger for a shard that moved later.
-  member_index avoided_member = no_member; ///< Has just failed to take it: others come first.
+  bool held = false;          ///< A process owns the shard, or is still releasing it.
+  std::uint64_t moved_at = 0; ///< Larger for a shard that moved later.
+  /// A member that recently failed this shard; others are preferred.
+  member_index avoided_member = no_member;
 };
 
 struct plan_input {
@@ -38,12 +39,13 @@ struct plan_input {
 
 struct shard_change {
   std::uint32_t number = 0;
-  member_index new_owner = no_member; ///< Nobody: its present owner gives it back.
+  member_index new_owner = no_member; ///< `no_member` tells the current owner to release the shard.
 };
 
-/// Gives every free shard, which nobody holds and no process with a weight is to have, to the
-/// process that lacks most. With `rebalances`, also takes shards from whoever has too many; they
-/// are given away once they are free. O(shards x log(shards) + members x members).
+/// Assigns each free shard (not owned, and not assigned to a member with weight) to the member
+/// furthest below its share. With `rebalances`, also unassigns shards from members above their
+/// share; a later plan assigns them once they are released. O(shards x log(shards) + members x
+/// members).
 std::vector<shard_change> plan_shards(const plan_input& input, bool rebalances);
 
 } // namespace quorate::sharding

@@ -17,7 +17,7 @@ namespace {
 
 using client_side::renewals_per_ttl;
 
-/// Between two looks at a name that another process has.
+/// How often to check whether another process has released the name.
 constexpr std::uint64_t name_poll_interval_ms = 200;
 
 } // namespace
@@ -85,7 +85,7 @@ std::optional<request> process_entry::next_request(std::uint64_t now_ms) {
   return std::nullopt;
 }
 
-/// For requests that must not hold up the next renewal.
+/// Returns a timeout short enough that a request can't delay the next renewal for long.
 std::uint64_t process_entry::request_timeout_ms() const {
   return std::max<std::uint64_t>(options_.ttl_ms / renewals_per_ttl, 1);
 }
@@ -113,7 +113,7 @@ kv::txn process_entry::registration_txn() const {
   return first_match(std::move(cases));
 }
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void process_entry::on_reply(store_response reply, std::uint64_t now_ms) {
   switch (std::exchange(in_flight_, step::none)) {
@@ -132,7 +132,8 @@ void process_entry::on_reply(store_response reply, std::uint64_t now_ms) {
   }
 }
 
-/// Of a lease that was answered for. It counts from the question, so it ends here first.
+/// Returns the lease's expiry, counted from when the request was sent, so that it expires here
+/// before it does in the cluster.
 std::uint64_t process_entry::expiry_for(std::uint64_t ttl_ms) const {
   return mutated(mutant::lease_believed_for_ever) ? never : sent_ms_ + ttl_ms;
 }
@@ -141,7 +142,7 @@ void process_entry::on_grant(store_response reply, std::uint64_t now_ms) {
   const auto done = to_change_result(std::move(reply));
   if (!done) {
     if (done.error().code == errc::outcome_unknown)
-      old_leases_.push_back(request_lease_); // Perhaps it was granted.
+      old_leases_.push_back(request_lease_); // The lease may have been granted.
     return backoff_.failed(now_ms, done.error());
   }
   backoff_.succeeded();
@@ -213,7 +214,7 @@ void process_entry::on_revocation(store_response reply, std::uint64_t now_ms) {
 
 std::uint64_t process_entry::due_ms() const {
   if (in_flight_ != step::none)
-    return lease_ ? expires_ms_ : never; // Whatever is asked, its end has to be noticed.
+    return lease_ ? expires_ms_ : never; // Detect expiry even while a request is in flight.
   if (is_leaving_ && old_leases_.empty())
     return never;
   const bool waits = !old_leases_.empty() || !lease_ || !is_registered_ || has_new_value_

@@ -1,11 +1,11 @@
-// A process among the others: its one lease, and its name, which nobody else has meanwhile. What it
-// does for the others hangs on that lease, so all of it goes when the process is gone.
+// Maintains a process's lease and its exclusive name in the store. The process's shards and job
+// claims are attached to that lease, so they are released when the process dies.
 //
-// What was lost comes back by itself: a process that stood still for longer than its lease gets a
-// new one, and its name again. An entry that another client has overwritten or deleted is repaired
-// within one TTL.
+// Recovery is automatic: a process paused for longer than its TTL gets a new lease and registers
+// its name again. An entry that another client has overwritten or deleted is repaired within one
+// TTL.
 //
-// Thread safety: none; one owner. Complexity: O(1).
+// Thread safety: not thread-safe. Complexity: O(1).
 #pragma once
 
 #include "quorate/result.hpp"
@@ -20,16 +20,17 @@
 
 namespace quorate::sharding {
 
-/// Whose the name of a process is.
+/// Whether this process has registered its name.
 enum class name_state : std::uint8_t {
   unknown,
   registered,
-  taken, ///< Another process has it, or had it, and its lease hasn't ended.
+  taken, ///< Registered under another lease, which hasn't expired yet.
 };
 
 struct entry_options {
   std::string name;
-  std::uint64_t ttl_ms = 10'000; ///< So long others wait for a process that has died.
+  /// The lease's TTL: how long a dead process keeps its name and shards.
+  std::uint64_t ttl_ms = 10'000;
 };
 
 class process_entry {
@@ -45,7 +46,7 @@ public:
   /// Revokes the lease. Unless the process leaves, it then requests a new lease.
   void abandon_lease();
 
-  /// What the cluster is asked next; none: nothing now. Its answer comes before the next call.
+  /// Returns the next request to send, if any. At most one request is in flight.
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response reply, std::uint64_t now_ms);
   /// When to call `next_request` again, if nothing happens before.
@@ -54,15 +55,15 @@ public:
   const std::string& name() const noexcept {
     return options_.name;
   }
-  /// None: it has none, or its time is over by the process's own clock.
+  /// Returns the lease, or zero if there is none or it has expired by the local clock.
   lease_id lease(std::uint64_t now_ms) const noexcept {
     return now_ms < expires_ms_ ? lease_ : lease_id{};
   }
-  /// Until when the lease surely lives, unless it is renewed; 0: there is none.
+  /// Returns the earliest time at which the lease can expire, or 0 without a lease.
   std::uint64_t valid_until_ms() const noexcept {
     return expires_ms_;
   }
-  /// Whether the name is its own.
+  /// Returns whether this process holds its name under a valid lease.
   bool is_registered(std::uint64_t now_ms) const noexcept {
     return is_registered_ && lease(now_ms);
   }
@@ -75,14 +76,14 @@ public:
                                  : name_state::unknown;
   }
 
-  /// Why the cluster has refused its last request, unless it was answered.
+  /// Returns the error of the last request, or `errc::none` after a success.
   const error& failure() const noexcept {
     return backoff_.failure();
   }
 
-  /// Ends the lease, and all that hangs on it.
+  /// Revokes the lease, which deletes all attached keys.
   void leave();
-  /// It takes part again.
+  /// Undoes `leave`, so that the process requests a lease again.
   void rejoin() noexcept {
     is_leaving_ = false;
   }
@@ -108,15 +109,15 @@ private:
   base::random rng_;
   retry_backoff backoff_;
   step in_flight_ = step::none;
-  std::uint64_t sent_ms_ = 0; ///< When the request left that is under way.
-  lease_id request_lease_{};  ///< The lease that it is about.
+  std::uint64_t sent_ms_ = 0; ///< When the in-flight request was sent.
+  lease_id request_lease_{};  ///< The lease of the in-flight request.
   lease_id lease_{};
   std::uint64_t expires_ms_ = 0;
   std::uint64_t renew_ms_ = 0;
-  std::vector<lease_id> old_leases_; ///< That may still live, and keep the name.
+  std::vector<lease_id> old_leases_; ///< Leases to revoke, because they may still hold the name.
   std::optional<std::string> value_;
   bool is_registered_ = false;
-  revision created_{}; ///< Of its entry, while it is registered.
+  revision created_{}; ///< The entry's create revision, while registered.
   bool has_new_value_ = false;
   std::uint64_t renewals_ = 0;
   bool is_check_due_ = false; ///< The entry is read once per TTL, after a renewal.

@@ -1,8 +1,8 @@
-// How the parts of this module ask the cluster: one request at a time, and a pause after one that
-// failed. What has to be asked follows from what is known, never from what was asked before, so a
-// lost answer changes nothing but the time.
+// Request types for the sharding components. Each component sends one request at a time and backs
+// off after a failure. The next request depends only on the known state, so a lost reply only
+// causes a delay.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -20,17 +20,17 @@ namespace quorate::sharding {
 
 inline constexpr std::uint64_t never = std::numeric_limits<std::uint64_t>::max();
 
-/// Between failed requests to the store.
+/// The backoff after a failed request to the store.
 inline constexpr base::backoff request_backoff{20, 1'000};
 
 struct request {
   std::variant<kv::change, kv::store_request> content;
-  std::uint64_t deadline_ms = never; ///< Nobody needs an answer that comes later.
+  std::uint64_t deadline_ms = never; ///< The reply is useless after this time.
 };
 
 using store_response = result<kv::store_reply>;
 
-/// What a change did, or why nothing happened.
+/// Returns the result of a successful write, or its error.
 inline result<kv::change_result> to_change_result(store_response&& from) {
   if (!from)
     return from.error();
@@ -41,17 +41,18 @@ inline result<kv::change_result> to_change_result(store_response&& from) {
                                      : make_error(done->outcome);
 }
 
-/// Whether the same request may succeed a little later. Clients ask again by themselves, so any
-/// other refusal has come to stay.
+/// Returns whether the same request may succeed later. The client already retries internally, so
+/// any other refusal is permanent.
 inline bool is_transient(errc refusal) noexcept {
   return refusal == errc::deadline_exceeded || refusal == errc::outcome_unknown
          || refusal == errc::lease_unknown || base::has_trait(refusal, base::retryable);
 }
 
-/// When the next request may leave.
+/// Tracks when the next request may be sent.
 class retry_backoff {
 public:
-  /// To be asked whenever time has passed: a pause that is over wakes nobody any more.
+  /// Returns whether a request may be sent now. Call it on every tick: it clears an expired delay,
+  /// which would otherwise keep the timer due.
   bool may_send(std::uint64_t now_ms) noexcept {
     if (now_ms < not_before_ms_)
       return false;
@@ -70,14 +71,14 @@ public:
   void delay(std::uint64_t now_ms, std::uint64_t for_ms) noexcept {
     not_before_ms_ = now_ms + for_ms;
   }
-  /// 0: at any time.
+  /// Returns the end of the current delay, or 0 if there is none.
   std::uint64_t not_before_ms() const noexcept {
     return not_before_ms_;
   }
   bool has_failed() const noexcept {
     return backoff_ms_ != 0;
   }
-  /// Why the last request failed, unless it succeeded.
+  /// Returns the error of the last request, or `errc::none` after a success.
   const error& failure() const noexcept {
     return failure_;
   }

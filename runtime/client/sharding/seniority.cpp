@@ -16,7 +16,8 @@ void coordinator_election::on_joined(revision joined) {
   state_ = joined ? state::unknown : state::not_member;
 }
 
-/// Reads the nearest older members. Where they are mostly observers, the set gets a spare standby.
+/// Reads the nearest older members. If most of them have weight 0, the set may get an extra
+/// standby.
 std::optional<request> coordinator_election::next_request(std::uint64_t now_ms) {
   if (state_ != state::unknown || in_flight_for_ || !backoff_.may_send(now_ms))
     return std::nullopt;

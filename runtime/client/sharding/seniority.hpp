@@ -1,8 +1,8 @@
-// Elects the planners. The oldest member is the coordinator. The two oldest members that can own
+// Elects a shard set's coordinator, which is the oldest member. The two oldest members that can own
 // shards are standbys, unless they coordinate. A member watches at most two older members, so a
 // departure wakes few processes, however large the set is.
 //
-// Thread safety: none; one owner. Complexity: O(1) an event.
+// Thread safety: not thread-safe. Complexity: O(1) per event.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -19,21 +19,21 @@ namespace quorate::sharding {
 
 class coordinator_election {
 public:
-  /// `members`: what their keys begin with.
+  /// `members` is the prefix of the member keys.
   coordinator_election(std::string members, bool can_own_shards)
     : members_prefix_(std::move(members)),
       can_own_shards_(can_own_shards) {
     // nop
   }
 
-  /// When this process joined; zero: it isn't a member.
+  /// Sets the revision at which this process joined, or zero if it isn't a member.
   void on_joined(revision joined);
 
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response response, std::uint64_t now_ms);
   std::uint64_t due_ms() const;
 
-  /// An older member whose departure may change this member's role. Watched like a `range_copy`.
+  /// An older member whose departure may change this member's role. Watched like a `range_cache`.
   struct predecessor {
     std::string key;
     revision from{};
@@ -45,7 +45,7 @@ public:
     kv::watch_begin watch_request() const;
   };
   static constexpr std::size_t watched_max = 2;
-  /// Null: fewer members are watched.
+  /// Returns the watched predecessor at `index`, or null if there is none.
   const predecessor* watched(std::size_t index) const noexcept {
     return state_ == state::waiting && index < watched_.size() ? &watched_[index] : nullptr;
   }
@@ -67,7 +67,7 @@ private:
   retry_backoff backoff_;
   state state_ = state::not_member;
   revision joined_{};
-  revision in_flight_for_{}; ///< `joined_` when the request left that is under way; zero: none is.
+  revision in_flight_for_{}; ///< The value of `joined_` for the in-flight request, or zero.
   std::vector<predecessor> watched_;
   std::uint64_t last_generation_ = 0;
 };

@@ -10,10 +10,10 @@ namespace quorate::sharding {
 
 namespace {
 
-/// Until a shard is wanted again whose callback has failed.
+/// How long a shard isn't claimed again after its callback failed.
 constexpr std::uint64_t failure_cooldown_ms = 10'000;
-/// A process that drains says so with the first shards that it gives back. Only if its callbacks
-/// take longer, it says so before, and gets no more.
+/// A drain is normally published with the first release. If the callbacks take longer than this, it
+/// is published separately, so that no more shards are assigned.
 constexpr std::uint64_t drain_publish_delay_ms = 10;
 
 } // namespace
@@ -29,7 +29,7 @@ kv::key_range shard_owner::assigned_keys() const {
   return kv::prefix_range(keys_.assigned(process_));
 }
 
-// -- what it knows --------------------------------------------------------------------------------
+// -- process state --------------------------------------------------------------------------------
 
 void shard_owner::on_lease(lease_id lease, name_state name, std::uint64_t now_ms) {
   name_state_ = name;
@@ -46,8 +46,8 @@ void shard_owner::on_lease(lease_id lease, name_state name, std::uint64_t now_ms
   reconcile_all(now_ms);
 }
 
-/// What was assigned as of `at`. Shards are looked at behind all of it: one that is taken away and
-/// given back in between stays.
+/// Applies the whole batch of assignment changes before it re-evaluates any shard, so a shard that
+/// is unassigned and reassigned within the batch keeps running.
 void shard_owner::on_assigned(const std::vector<client_side::range_cache::change>& updates,
                               revision as_of, std::uint64_t now_ms) {
   std::set<std::uint32_t> changed;
@@ -72,10 +72,11 @@ bool shard_owner::should_own(const shard& x) const {
          && options_.weight > 0;
 }
 
-/// What follows for a shard from what is known of it.
+/// Decides from a shard's state whether to claim, start, stop or release it.
 void shard_owner::reconcile(std::uint32_t number, shard& entry, std::uint64_t now_ms) {
   const bool has_ended = entry.user == user_state::idle && entry.token == entry.started_token;
-  const bool wanted = should_own(entry) && !(entry.token && has_ended); // Each token begins once.
+  // Start at most once per token.
+  const bool wanted = should_own(entry) && !(entry.token && has_ended);
   if (entry.user == user_state::idle && entry.token && wanted)
     start_callback(number, entry, true, now_ms);
   else if (entry.user == user_state::running && (entry.token != entry.started_token || !wanted))
@@ -100,7 +101,7 @@ void shard_owner::reconcile_all(std::uint64_t now_ms) {
     reconcile(number, x, now_ms);
 }
 
-// -- its user -------------------------------------------------------------------------------------
+// -- user callbacks -------------------------------------------------------------------------------
 
 void shard_owner::start_callback(std::uint32_t number, shard& entry, bool is_start,
                                  std::uint64_t now_ms) {
@@ -159,7 +160,7 @@ void shard_owner::report_quota() {
   reports_.set(keys_.quota(process_), std::to_string(breaker_.quota(running, starting)));
 }
 
-/// Gives up shards whose callbacks take too long, and wants those again that have rested.
+/// Releases shards whose callback has timed out, and ends expired cooldowns.
 void shard_owner::process_timers(std::uint64_t now_ms) {
   breaker_.tick(now_ms);
   if (now_ms >= publish_drain_at_ms_)

@@ -1,13 +1,13 @@
-// A process's part in the shards of one name: it joins, takes what the plan assigns to it, calls
-// its user, and gives back what it isn't to have any more.
+// A process's membership in one shard set. Joins the set, claims the shards assigned to it, runs
+// the user's callbacks, and releases shards that are no longer assigned.
 //
-//   assigned by the plan -> held in the store -> begun by the user
-//   not assigned any more -> ended by the user -> free in the store
+// Acquire: assigned by the coordinator -> claimed in the store -> `on_begin`.
+// Release: unassigned -> `on_end` -> released in the store.
 //
-// So whoever begins a shard knows that its former holder has ended it, unless that one was lost:
-// its lease is over then, and it may not know it yet.
+// A shard therefore starts only after its previous owner has stopped it, unless that owner's
+// callback timed out or its lease expired, which it may not have noticed yet.
 //
-// Thread safety: none; one owner. Complexity: O(log shards) an event.
+// Thread safety: not thread-safe. Complexity: O(log shards) per event.
 #pragma once
 
 #include "quorate/entities/stop_reason.hpp"
@@ -35,8 +35,8 @@ struct shard_options {
   std::uint32_t count = 64;
   std::uint32_t weight = 1;
   std::string value;
-  std::string address; ///< Where it takes calls; empty: it takes none.
-  /// A callback that takes longer gets its shard taken from it.
+  std::string address; ///< Empty if the process accepts no calls.
+  /// A shard is released if its callback takes longer than this.
   std::uint64_t callback_timeout_ms = 30'000;
   shard_hash hash = shard_hash::fnv1a;
 
@@ -45,10 +45,10 @@ struct shard_options {
   }
 };
 
-/// Begins or ends a shard at its user.
+/// A request to run the user's `on_begin` or `on_end` for a shard.
 struct shard_event {
   std::uint32_t number = 0;
-  revision token{}; ///< Since when this process holds it.
+  revision token{}; ///< The fencing token: the revision of the claim.
   bool is_start = false;
   stop_reason reason = stop_reason::none; ///< Why the shard is released.
 
@@ -62,13 +62,13 @@ class shard_owner {
 public:
   shard_owner(shard_options options, std::string process);
 
-  // -- what it knows of its process ---------------------------------------------------------------
+  // -- process state ------------------------------------------------------------------------------
 
-  /// `lease` none: the process has none, so nothing is held any more.
+  /// Sets the process's lease, or zero for none. Any change of lease loses all owned shards.
   void on_lease(lease_id lease, name_state name, std::uint64_t now_ms);
   void on_assigned(const std::vector<client_side::range_cache::change>& updates, revision as_of,
                    std::uint64_t now_ms);
-  /// The keys of all that is assigned to it.
+  /// Returns the key range of this process's assignments.
   kv::key_range assigned_keys() const;
   /// The store's history has a gap, as after a restore: compares the owned shards with the store.
   void verify_ownership() noexcept {
@@ -81,30 +81,30 @@ public:
   /// Reports to the coordinator whether this process can connect to `owner`.
   void set_reachable(const std::string& owner, bool is_reachable);
 
-  // -- requests, as those of `process_entry` ------------------------------------------------------
+  // -- store requests, one at a time --------------------------------------------------------------
 
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response reply, std::uint64_t now_ms);
   std::uint64_t due_ms() const;
 
-  // -- its user -----------------------------------------------------------------------------------
+  // -- user callbacks -----------------------------------------------------------------------------
 
   std::vector<shard_event> take_events();
-  /// `failed`: the callback has thrown, so the shard is given back.
+  /// Reports that a shard's callback has returned. If it `failed`, the shard is released.
   void on_callback_returned(std::uint32_t number, bool failed, std::uint64_t now_ms);
 
-  /// Gives all back, and takes nothing any more.
+  /// Releases all shards, and claims no more.
   void drain(std::uint64_t now_ms);
-  /// Whoever plans gives away what it had before it takes its leave: the next one would have to
-  /// read the whole plan first.
+  /// Keeps a draining coordinator in the set until it has reassigned its shards. A new coordinator
+  /// would first have to read all of the set's keys.
   void set_delay_leave(bool stays) noexcept {
     delays_leave_ = stays;
   }
-  /// As of when all is given back.
+  /// Returns the revision of the latest shard release.
   revision last_release_revision() const noexcept {
     return last_release_revision_;
   }
-  /// It has given all back and taken its leave, or lost everything.
+  /// Returns whether the drain is complete: the process has no shards and has left the set.
   bool is_drained() const;
   bool is_draining() const noexcept {
     return is_draining_;
@@ -118,9 +118,9 @@ public:
     return has_failed_hand_off_;
   }
 
-  // -- how it stands ------------------------------------------------------------------------------
+  // -- status -------------------------------------------------------------------------------------
 
-  /// Since when it takes part, which orders the members; zero: it doesn't yet.
+  /// Returns the revision of the join, which orders the members, or zero if not a member.
   revision joined() const noexcept {
     return joined_;
   }
@@ -128,15 +128,15 @@ public:
   bool is_successor() const noexcept {
     return is_successor_;
   }
-  /// It can't take part: others have joined with another count.
+  /// Returns an error if the process can't join because the set has a different layout.
   const error& refusal() const noexcept {
     return refusal_;
   }
-  /// Why the cluster has refused its last request, unless it was answered.
+  /// Returns the error of the last request, or `errc::none` after a success.
   const error& failure() const noexcept {
     return backoff_.failure();
   }
-  /// Shards whose callback takes longer than allowed, or has failed lately.
+  /// Returns the shards whose callback has timed out or failed recently.
   std::vector<std::uint32_t> stuck_shards() const;
 
 private:
@@ -144,17 +144,17 @@ private:
 
   struct shard {
     bool assigned = false;
-    revision known_at{};         ///< As of when `assigned` is known.
-    revision token{};            ///< Zero: not held.
-    bool claim_in_doubt = false; ///< Perhaps the store says that this process holds it.
-    bool is_releasing = false;   ///< It is being given back, and perhaps others have it already.
+    revision known_at{};         ///< The revision that `assigned` reflects.
+    revision token{};            ///< Zero unless owned.
+    bool claim_in_doubt = false; ///< A claim's outcome is unknown.
+    bool is_releasing = false;   ///< A release was sent, so another process may own the shard.
     user_state user = user_state::idle;
     revision started_token{};               ///< The token that the user was given.
-    std::uint64_t callback_deadline_ms = 0; ///< When the present callback has taken too long.
-    bool callback_timed_out = false;        ///< It has: the shard is given back before it returns.
-    bool in_cooldown = false;               ///< A callback has hung or failed: others may have it.
+    std::uint64_t callback_deadline_ms = 0; ///< When the running callback times out.
+    bool callback_timed_out = false; ///< The shard is released without waiting for the callback.
+    bool in_cooldown = false;        ///< Not claimed for a while after a failed callback.
 
-    /// Answers and watches overtake each other.
+    /// Ignores stale information, because replies and watch events can arrive out of order.
     void update_assignment(bool is_assigned, revision at) noexcept {
       if (at < known_at)
         return;
@@ -192,32 +192,32 @@ private:
   std::string process_;
   lease_id lease_{};
   name_state name_state_ = name_state::unknown;
-  bool is_successor_ = false; ///< The others know that it waits for its name.
+  bool is_successor_ = false; ///< The process has published that it waits for its name.
   revision joined_{};
-  bool may_be_member_ = false; ///< It has asked to be one.
+  bool may_be_member_ = false; ///< A join may have been applied.
   error refusal_;
   bool is_draining_ = false;
-  bool drain_published_ = false;          ///< That it drains.
-  bool batch_publishes_drain_ = false;    ///< In the exchange that is under way.
-  std::uint64_t publish_drain_at_ms_ = 0; ///< It says so then, if it has given back nothing before.
+  bool drain_published_ = false;
+  bool batch_publishes_drain_ = false;    ///< The in-flight batch includes the drain.
+  std::uint64_t publish_drain_at_ms_ = 0; ///< When to publish the drain if no release has done so.
   bool delays_leave_ = false;
   bool has_failed_hand_off_ = false;
   bool needs_verification_ = false;
   bool has_diverged_ = false;
-  bool last_report_failed_ = false; ///< Then claims and releases go first.
+  bool last_report_failed_ = false; ///< If set, claims and releases precede the next report.
   start_breaker breaker_;
   member_reports reports_;
   revision last_release_revision_{};
   retry_backoff backoff_;
   step in_flight_ = step::none;
   lease_id request_lease_{};           ///< The lease under which the request was made.
-  std::vector<std::uint32_t> claimed_; ///< The shards that it is about, in this order.
+  std::vector<std::uint32_t> claimed_; ///< The claims of the in-flight batch, in order.
   std::vector<std::uint32_t> released_;
-  std::map<std::uint32_t, shard> shards_; ///< All that were ever assigned to it.
+  std::map<std::uint32_t, shard> shards_; ///< Every shard ever assigned to this process.
   std::set<std::uint32_t> to_claim_;
   std::set<std::uint32_t> to_release_;
-  timers callback_deadlines_; ///< Those under way.
-  timers cooldowns_;          ///< When a shard is wanted again: all that have `shard::rests`.
+  timers callback_deadlines_; ///< The timeouts of running callbacks.
+  timers cooldowns_;          ///< The expiry times of the shards' cooldowns.
   std::vector<shard_event> events_;
 };
 

@@ -1,4 +1,4 @@
-// The requests that a `shard_holder` sends to the store, and their responses.
+// The requests that a `shard_owner` sends to the store, and their responses.
 #include "runtime/base/mutants.hpp"
 #include "runtime/client/sharding/shard_holder.hpp"
 #include "runtime/kv/txn_builder.hpp"
@@ -10,9 +10,9 @@ namespace quorate::sharding {
 
 namespace {
 
-/// Shards that one transaction takes or gives back: each has up to six comparisons and steps.
+/// The most claims and releases per transaction. Each needs up to six comparisons and steps.
 constexpr std::size_t shards_per_batch_max = 100;
-/// Until it is tried again to take a shard that another process still holds.
+/// The delay before retrying to claim a shard that another process still owns.
 constexpr std::uint64_t claim_retry_ms = 50;
 
 const kv::record* first_record_of(const kv::txn_step_result& x) {
@@ -80,7 +80,7 @@ member_writes shard_owner::writes() const {
   return {keys_, process_, lease_};
 }
 
-/// Gives back first: that is what others wait for.
+/// Batches releases and claims. Releases have priority, because other processes wait for them.
 kv::txn shard_owner::build_batch() {
   const auto take = [](const std::set<std::uint32_t>& from, std::size_t at_most) {
     const auto count = std::min(from.size(), at_most);
@@ -103,7 +103,7 @@ kv::txn shard_owner::build_batch() {
   return std::move(out).take();
 }
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void shard_owner::on_reply(store_response reply, std::uint64_t now_ms) {
   const auto completed = std::exchange(in_flight_, step::none);
@@ -204,7 +204,8 @@ void shard_owner::on_batch_applied(const kv::change_result& done, std::uint64_t 
     return blocks.at(std::get<kv::block_step>(blocks.front().steps.at(index++)).block);
   };
   for (const auto number : released_) {
-    static_cast<void>(next_block()); // Whether it was still held or not, it isn't now.
+    // Either outcome means that this process no longer owns the shard.
+    static_cast<void>(next_block());
     auto& entry = shards_.at(number);
     entry.token = {};
     entry.claim_in_doubt = entry.is_releasing = false;
@@ -230,7 +231,7 @@ void shard_owner::on_claimed(shard& entry, const kv::block_result& done, revisio
   }
   const auto* held = first_record_of(done.steps.at(0));
   if (held != nullptr && (held->lease == lease_ || mutated(mutant::held_shard_adopted))) {
-    entry.token = held->created; // By a request whose answer was lost.
+    entry.token = held->created; // An earlier claim succeeded, but its reply was lost.
     return;
   }
   if (entry.assigned)

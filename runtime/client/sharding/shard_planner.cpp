@@ -12,20 +12,20 @@ namespace quorate::sharding {
 
 namespace {
 
-/// Joins are gathered for so long since the last one, and since the first one, before shards move
-/// for them.
+/// Rebalancing waits for more joins: for the first delay after the latest join, but at most for the
+/// second delay after the earliest.
 constexpr std::uint64_t rebalance_delay_ms = 250;
 constexpr std::uint64_t rebalance_delay_ms_max = 2'000;
 
-/// So long the shards of a process that has died wait for its next life, if that is there already.
+/// How long a dead process's shards are reserved for its successor, if one is already waiting.
 constexpr std::uint64_t successor_grace_ms = 1'000;
 
-/// A process that has died gets nothing for so long; twice as long after each further death.
+/// A process that has died gets no shards during this backoff, which doubles with each death.
 constexpr base::backoff crash_backoff{2'000, 300'000};
-/// A death is forgotten when nothing has happened for so long.
+/// A process's death count is reset after this long without a join or departure.
 constexpr std::uint64_t death_retention_ms = 600'000;
 
-/// A shard that its owner hasn't taken by then goes to another one, and doesn't come back for a
+/// A shard that isn't claimed within this timeout is reassigned, and avoids that process for a
 /// while.
 constexpr std::uint64_t claim_timeout_ms = 3'000;
 constexpr std::uint64_t avoid_duration_ms = 60'000;
@@ -49,7 +49,7 @@ kv::key_range shard_coordinator::keys() const {
   return kv::prefix_range(keys_.prefix());
 }
 
-// -- what there is --------------------------------------------------------------------------------
+// -- observed state -------------------------------------------------------------------------------
 
 void shard_coordinator::on_change(const std::vector<client_side::range_cache::change>& updates,
                                   revision as_of, std::uint64_t now_ms) {
@@ -59,7 +59,8 @@ void shard_coordinator::on_change(const std::vector<client_side::range_cache::ch
   for (const auto& each : updates)
     if (auto key = keys_.parse(each.key))
       known_keys.emplace_back(std::move(*key), &each.current);
-  // Whoever drains says so in the same write in which it gives back.
+  // Apply weights first: a draining member publishes weight 0 in the same write that releases its
+  // shards.
   for (const auto& [key, current] : known_keys)
     if (key.kind == shard_key_kind::member)
       if (const auto value = *current ? read_member_value((*current)->value.view()) : std::nullopt)
@@ -69,13 +70,13 @@ void shard_coordinator::on_change(const std::vector<client_side::range_cache::ch
     may_change_plan = may_change_plan || !is_expected_change(key, *current);
   }
   if (is_first)
-    first_join_ms_ = 0; // All that it finds were there before.
+    first_join_ms_ = 0; // Members found by the initial read aren't new joins.
   revision_ = as_of;
   if (may_change_plan)
     due_ms_ = std::min(due_ms_, now_ms);
 }
 
-/// Processes take what they are to have: most news are of that.
+/// Returns whether a change needs no new plan. Most changes are claims of assigned shards.
 bool shard_coordinator::is_expected_change(const shard_key& key,
                                            const std::optional<kv::record>& current) {
   return key.kind == shard_key_kind::step || (key.kind == shard_key_kind::held && current);
@@ -145,7 +146,8 @@ void shard_coordinator::on_member(process& member, const std::optional<kv::recor
   member.joined = joined;
   member.changed_ms = now_ms;
   if (!joined) {
-    member.has_died = member.shards > 0 && !has_drained; // What it has got since isn't its fault.
+    // A drained member may have late assignments.
+    member.has_died = member.shards > 0 && !has_drained;
     return;
   }
   last_join_ms_ = now_ms;
@@ -178,7 +180,7 @@ void shard_coordinator::on_assigned(const shard_key& key, const std::optional<kv
   entry.assigned_ms = now_ms;
 }
 
-// -- what should be -------------------------------------------------------------------------------
+// -- planning -------------------------------------------------------------------------------------
 
 std::optional<request> shard_coordinator::next_request(std::uint64_t now_ms) {
   if (request_in_flight_ || !revision_ || revision_ < last_write_revision_ || now_ms < due_ms_
@@ -245,7 +247,7 @@ void shard_coordinator::on_reply(store_response reply, std::uint64_t now_ms) {
   due_ms_ = now_ms;
   const auto done = to_change_result(std::move(reply));
   if (!done || done->results.blocks.empty() || !done->results.blocks.front().succeeded)
-    return backoff_.failed(now_ms); // What it knows is outdated, or it isn't the first any more.
+    return backoff_.failed(now_ms); // The cache is stale, or this process is no longer a member.
   backoff_.succeeded();
   last_write_revision_ = mutated(mutant::plan_of_outdated_copy) ? revision{} : done->at_revision;
 }
@@ -262,13 +264,15 @@ bool shard_coordinator::may_rebalance(std::uint64_t now_ms) {
   return true;
 }
 
-/// Whoever has shards has rested, even if this planner hasn't seen it.
+/// Returns whether the process is in its crash backoff. A process with shards has completed the
+/// backoff, possibly under an earlier coordinator.
 bool shard_coordinator::is_in_crash_backoff(const process& x, std::uint64_t now_ms) {
   return x.deaths > 0 && x.shards == 0
          && !is_due(x.changed_ms + crash_backoff.after(x.deaths), now_ms);
 }
 
-/// Once. A process that dies again and again would keep its shards from others each time.
+/// Reserves shards for a successor only after the first death. Otherwise a crash-looping process
+/// would keep its shards unavailable.
 bool shard_coordinator::is_reserved_for_successor(const process& x, std::uint64_t now_ms) {
   return !x.joined && x.has_successor && x.deaths == 0
          && !is_due(x.changed_ms + successor_grace_ms, now_ms);

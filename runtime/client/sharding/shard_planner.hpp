@@ -3,11 +3,11 @@
 // coordinator blocks no hand-off until its lease expires. Each change compares and increments a
 // step number, so two planners can't mix their plans.
 //
-// What it remembers for itself alone (how long somebody has been there, who hasn't taken a shard)
-// is lost with it. The next one then waits a little longer, or tries once more.
+// Some state exists only in memory, such as when a member joined and which member failed to claim a
+// shard. A new coordinator lacks it, and merely waits longer or retries an assignment.
 //
-// Thread safety: none; one owner. Complexity: O(shards + members) a change of the plan, and
-// O(log shards) to notice one.
+// Thread safety: not thread-safe. Complexity: O(shards + members) per plan, and O(log shards) per
+// changed key.
 #pragma once
 
 #include "runtime/client/range_copy.hpp"
@@ -28,7 +28,7 @@ namespace quorate::sharding {
 
 class shard_coordinator {
 public:
-  /// `self`: the process that plans, and since when it is a member.
+  /// `self` is this process's name, and `joined` the revision at which it joined the set.
   shard_coordinator(const std::string& name, std::uint32_t count, std::string self, revision joined,
                     bool is_standby = false);
 
@@ -36,14 +36,15 @@ public:
     return is_standby_;
   }
 
-  /// All keys of these shards, which it has to know.
+  /// Returns the key range whose changes must be passed to `on_change`.
   kv::key_range keys() const;
   void on_change(const std::vector<client_side::range_cache::change>& updates, revision as_of,
                  std::uint64_t now_ms);
 
   std::optional<request> next_request(std::uint64_t now_ms);
   void on_reply(store_response reply, std::uint64_t now_ms);
-  /// Everything that was free then has an owner, or can't have one now.
+  /// Returns whether all shards that were free at revision `since` are assigned, or can't be
+  /// assigned now.
   bool has_planned(revision since, std::uint64_t now_ms) const noexcept {
     const bool is_current = revision_ >= std::max(since, last_write_revision_) && now_ms < due_ms_;
     return !request_in_flight_ && (is_current || backoff_.has_failed());
@@ -56,25 +57,25 @@ public:
 
 private:
   struct process {
-    revision joined{}; ///< Zero: it isn't there.
+    revision joined{}; ///< Zero if not a member.
     std::uint64_t weight = 0;
-    std::uint64_t changed_ms = 0; ///< When it came or went, or was first heard of.
-    std::uint64_t deaths = 0;     ///< As written down.
-    bool has_died = false;        ///< Once more, which isn't written down yet.
-    bool has_successor = false;   ///< Its next life waits for the name.
-    std::size_t shards = 0;       ///< That are assigned to it.
+    std::uint64_t changed_ms = 0; ///< When the process joined, left, or was first seen.
+    std::uint64_t deaths = 0;     ///< The count recorded in the store.
+    bool has_died = false;        ///< A death that isn't recorded in the store yet.
+    bool has_successor = false;   ///< A restarted process waits for this name.
+    std::size_t shards = 0;       ///< The number of assigned shards.
     std::uint64_t quota = no_quota;
     bool is_evicted = false;
   };
 
   struct shard {
-    std::string owner;              ///< To whom it is assigned; empty: to nobody.
-    std::string duplicate_assignee; ///< Somebody to whom it is assigned, too: by mistake.
+    std::string owner;              ///< The assigned process, or empty.
+    std::string duplicate_assignee; ///< A duplicate assignment that must be deleted.
     bool held = false;
-    bool moved_by_plan = false;    ///< By the plan, so its owner hasn't failed.
-    revision assigned_at{};        ///< Its last assignment.
-    std::uint64_t assigned_ms = 0; ///< When that was noticed.
-    std::string avoided_process;   ///< Who has given it back by itself, or hasn't taken it,
+    bool moved_by_plan = false;    ///< The coordinator moved the shard; its owner didn't fail.
+    revision assigned_at{};        ///< The revision of the last assignment.
+    std::uint64_t assigned_ms = 0; ///< When that assignment was seen.
+    std::string avoided_process;   ///< A process that gave up the shard or failed to claim it.
     std::uint64_t avoids_until_ms = 0;
   };
 
@@ -98,7 +99,7 @@ private:
   void record_deaths(txns::txn_builder& write, std::uint64_t now_ms);
   void add_move(txns::txn_builder& write, const shard_change& move);
 
-  /// Whether that time has come; else it is when to look again.
+  /// Returns whether `at_ms` has passed. Otherwise schedules a wakeup for that time.
   bool is_due(std::uint64_t at_ms, std::uint64_t now_ms) noexcept {
     if (now_ms < at_ms)
       due_ms_ = std::min(due_ms_, at_ms);
@@ -114,13 +115,13 @@ private:
   unreachable_reports unreachable_;
   std::map<std::string, process> processes_;
   std::vector<shard> shards_;
-  std::vector<std::string> names_; ///< Of the members in the present picture.
+  std::vector<std::string> names_; ///< The members' names, by `member_index`.
   std::uint64_t step_ = 0;
-  revision revision_{};             ///< What is known is as of then.
-  revision last_write_revision_{};  ///< Of its own last change, which it has to know to go on.
-  std::uint64_t first_join_ms_ = 0; ///< Of those that the plan doesn't consider yet; 0: none.
+  revision revision_{};             ///< The store revision that this state reflects.
+  revision last_write_revision_{};  ///< Planning waits until this write has been observed.
+  std::uint64_t first_join_ms_ = 0; ///< The first join that awaits rebalancing, or 0.
   std::uint64_t last_join_ms_ = 0;
-  std::uint64_t due_ms_ = never; ///< When there may be something to change.
+  std::uint64_t due_ms_ = never; ///< When to plan again.
   retry_backoff backoff_;
   bool request_in_flight_ = false;
 };

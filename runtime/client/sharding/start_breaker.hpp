@@ -2,7 +2,7 @@
 // down. While the breaker is open, the process keeps its running shards and accepts no more. After
 // a backoff it accepts one shard as a trial, and a success closes the breaker.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "runtime/base/backoff.hpp"

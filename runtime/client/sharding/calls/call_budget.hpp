@@ -2,7 +2,7 @@
 // The main budget is first come, first served. Beyond it lies a reserve, of which each key gets
 // only a small share.
 //
-// Thread safety: none; one owner. Complexity: O(1) within the main budget.
+// Thread safety: not thread-safe. Complexity: O(1) within the main budget.
 #pragma once
 
 #include "runtime/base/limits.hpp"
@@ -21,7 +21,7 @@ public:
     bool is_from_reserve = false;
   };
 
-  /// None: the call has to be rejected.
+  /// Reserves capacity for a call. Returns nullopt if the call must be rejected.
   std::optional<ticket> acquire(const std::string& key, std::size_t bytes) {
     if (main_.has_room(bytes, 1))
       return reacquire(bytes);
@@ -34,7 +34,7 @@ public:
     return ticket{bytes, true};
   }
 
-  /// For a call that was admitted before. Never fails.
+  /// Reserves capacity for a call that was admitted before. Never fails.
   ticket reacquire(std::size_t bytes) noexcept {
     main_.add(bytes);
     return {bytes, false};
@@ -79,7 +79,7 @@ private:
 
   usage main_;
   usage reserve_;
-  std::map<std::string, usage> by_key_; ///< Within the reserve.
+  std::map<std::string, usage> by_key_; ///< Each key's usage of the reserve.
 };
 
 } // namespace quorate::calls

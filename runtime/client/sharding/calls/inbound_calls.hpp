@@ -12,7 +12,7 @@
 // leaves only while the process owns the shard; otherwise the caller gets `outcome_unknown`. Calls
 // for one key start one at a time, and keys take turns.
 //
-// Thread safety: none; one owner. Complexity: O(log calls) per event; O(calls) when a connection
+// Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
 // closes or a shard drains, and once per second while calls are queued.
 #pragma once
 
@@ -98,7 +98,8 @@ public:
 
   // -- entities -------------------------------------------------------------------------------------
 
-  /// Finished calls alone are worth a wake-up only if the entity table `awaits_replies`.
+  /// Returns whether the entity table has input. Finished calls count only if `awaits_replies` is
+  /// set.
   bool has_entity_input(bool awaits_replies) const noexcept;
   entity_input take_entity_input(std::uint64_t now_ms);
   void apply(entity_output output, std::uint64_t now_ms);
@@ -167,7 +168,7 @@ private:
   };
   struct draining_shard {
     std::size_t running = 0;
-    std::uint64_t abandon_ms = 0; ///< `never`: that time has passed.
+    std::uint64_t abandon_ms = 0; ///< When to abandon calls without a reply; `never` once overdue.
     bool awaits_entities = false;
     bool is_graceful = true;
   };

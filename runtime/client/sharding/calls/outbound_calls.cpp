@@ -9,9 +9,9 @@ namespace quorate::calls {
 
 namespace {
 
-/// A shard that moves has its next holder within milliseconds, as a rule.
+/// Short, because a moving shard usually has a new owner within milliseconds.
 constexpr base::backoff refusal_backoff{2, 200};
-/// For calls of a shard that is to end: ordinary ones are done by then.
+/// The timeout for calls made by a draining shard. Ordinary calls finish well within it.
 constexpr std::uint64_t draining_call_timeout_ms = 1'000;
 constexpr base::backoff connect_backoff{20, 1'000};
 /// Added to the lease's TTL, so that a crashed process has left before it would be reported.
@@ -27,7 +27,7 @@ error outcome_unknown_error(const std::string& reason) {
 
 } // namespace
 
-// -- of the user ----------------------------------------------------------------------------------
+// -- user requests --------------------------------------------------------------------------------
 
 result<wire::call_id> outbound_calls::start(call_to_shard content, std::uint64_t now_ms) {
   const auto ticket = budget_.acquire(content.key, bytes_of(content));
@@ -71,7 +71,7 @@ void outbound_calls::close(const error& reason) {
     next = fail_without_reply(next, reason.code, reason.message);
 }
 
-// -- what it learns -------------------------------------------------------------------------------
+// -- ownership and connection events --------------------------------------------------------------
 
 void outbound_calls::set_owner(std::uint32_t number, std::optional<owner_endpoint> owner,
                                std::uint64_t now_ms) {
@@ -126,7 +126,8 @@ void outbound_calls::connect_failed(const std::string& address, connection& fail
     effects_.reachable.push_back({failed.process, address, false});
 }
 
-/// Needs no call, so a process that has lost its shards gets them back when it is reachable again.
+/// Reconnects even without a pending call, so that a process that lost its shards regains them once
+/// it is reachable.
 void outbound_calls::probe(const std::string& address, std::uint64_t now_ms) {
   const auto found = connections_.find(address);
   if (found == connections_.end())
@@ -186,7 +187,7 @@ void outbound_calls::requeue(calls::iterator entry) {
 
 // -- one shard ------------------------------------------------------------------------------------
 
-/// Sends what waits, unless something that was sent later is still under way.
+/// Sends the shard's queued calls, unless that could reorder them with calls in flight.
 void outbound_calls::send_queued(std::uint32_t number, shard_queue& queue, std::uint64_t now_ms) {
   if (queue.waiting.empty() || !queue.owner || now_ms < queue.not_before_ms)
     return;
@@ -207,7 +208,7 @@ void outbound_calls::send_queued(std::uint32_t number, shard_queue& queue, std::
   while (!queue.waiting.empty()
          && (queue.sent.empty() || *queue.sent.rbegin() < *queue.waiting.begin())) {
     const auto next = calls_.find(*queue.waiting.begin());
-    if (next->second.content.deadline_ms <= now_ms) // And `tick` comes later.
+    if (next->second.content.deadline_ms <= now_ms) // Expired before `tick` noticed.
       fail_without_reply(next, errc::deadline_exceeded, timeout_reason(next->second));
     else
       send(number, queue, now_ms);
@@ -267,7 +268,7 @@ void outbound_calls::send(std::uint32_t number, shard_queue& queue, std::uint64_
   effects_.sent.push_back({call.sent_to, {id, std::move(out)}});
 }
 
-// -- its end --------------------------------------------------------------------------------------
+// -- completion -----------------------------------------------------------------------------------
 
 outbound_calls::calls::iterator outbound_calls::complete(calls::iterator entry,
                                                          result<shared_bytes> answer) {
@@ -284,7 +285,8 @@ outbound_calls::calls::iterator outbound_calls::complete(calls::iterator entry,
   return calls_.erase(entry);
 }
 
-/// Before there is an answer.
+/// Fails a call that has no reply: with `outcome_unknown` if it was sent, and with `unsent`
+/// otherwise.
 outbound_calls::calls::iterator outbound_calls::fail_without_reply(calls::iterator entry,
                                                                    errc unsent,
                                                                    const std::string& reason) {

@@ -1,19 +1,21 @@
-// The calls that a process makes to the holders of shards, pure: calls of users, what is known of
-// holders, and what came of connections go in; messages and results come out.
+// A process's outgoing calls to shard owners, as a state machine without I/O. Takes user calls,
+// ownership changes and connection events, and emits messages and results.
 //
+// Example:
 //   outbound_calls calls{{"carts", 64}};
-//   calls.on_holder(7, holder{"n2", "10.0.0.7:7400", token}, now);
+//   calls.set_owner(7, owner_endpoint{"n2", "10.0.0.7:7400", token}, now);
 //   auto id = calls.start({7, "customer/17", "add", now + 10'000}, now);
-//   auto todo = calls.take_effects();   // connect to n2; then, once that is done, send
+//   auto effects = calls.take_effects();  // connect to n2; the call is sent after on_open
 //
-// A call has one of three ends: an answer; an error which says that nobody has seen it; or
-// `outcome_unknown`. Only what was certainly not begun is sent again.
+// A call completes with a reply, with an error that guarantees it wasn't handled, or with
+// `outcome_unknown`. A call is resent only if it certainly hasn't started.
 //
-// Calls for one shard are sent in their order. If one was refused, because the shard has moved, all
-// behind it are, too (`request::round`), and wait until it is sent again. Another holder is asked
-// once nothing is under way to the one before.
+// Calls to one shard are sent in order. If the owner refuses a call because the shard has moved, it
+// also refuses the later calls of that `request::round`, and all are resent in order. Nothing is
+// sent to a new owner while calls to the previous owner are in flight.
 //
-// Thread safety: none; one owner. Complexity: O(log calls) an event; O(calls) if a connection ends.
+// Thread safety: not thread-safe. Complexity: O(log calls) per event; O(calls) when a connection
+// closes.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -37,28 +39,29 @@ namespace quorate::calls {
 
 using sharding::never;
 
-/// Who has a shard, as far as this process knows.
+/// The last known owner of a shard.
 struct owner_endpoint {
   std::string process;
-  std::string address; ///< Empty: it takes no calls.
+  std::string address; ///< Empty if the owner accepts no calls.
   revision token{};
 };
 
 struct outbound_options {
   std::string shards;              ///< The name of the set.
-  std::uint64_t first_id = 1;      ///< Of its calls, which rise from there.
+  std::uint64_t first_id = 1;      ///< The id of the first call; later ids increase.
   std::uint32_t count = 0;         ///< The set's shard count, which the owner verifies.
   std::uint64_t lease_ms = 10'000; ///< The TTL of a process's lease.
 };
 
-/// Connections to a process have failed for longer than a crash would explain, or work again.
+/// Reports that a process has been unreachable for longer than a crash would explain, or is
+/// reachable again.
 struct reachability {
   std::string process;
   std::string address;
   bool is_reachable = false;
 };
 
-/// A shard whose own call makes another one.
+/// The shard whose handler started a nested call.
 struct origin {
   std::string shards;
   std::uint32_t number = 0;
@@ -85,32 +88,32 @@ public:
     // nop
   }
 
-  // -- of the user --------------------------------------------------------------------------------
+  // -- user requests ------------------------------------------------------------------------------
 
-  /// Errors: `overloaded`, if as many are under way as a process may have.
+  /// Starts a call. Returns `overloaded` if the process has too many calls in flight.
   result<wire::call_id> start(call_to_shard content, std::uint64_t now_ms);
-  /// That shard of this process is to end, and waits for its own calls: what they ask has a moment
-  /// from now on, so that two which wait for each other don't hold up a move.
+  /// Shortens the deadlines of the calls made by a draining shard's handlers, so that handlers that
+  /// wait for each other can't block the hand-off.
   void shorten_deadlines_from(const origin& from, std::uint64_t now_ms);
-  /// It has ended.
+  /// Stops shortening deadlines for a shard that has finished draining.
   void remove_origin(const origin& from) {
     drain_deadlines_.erase(from);
   }
-  /// Ends all of them. Those that wait are refused with `why`.
+  /// Fails all calls: unsent calls with `reason`, and sent calls with `outcome_unknown`.
   void close(const error& reason);
 
-  // -- what it learns -----------------------------------------------------------------------------
+  // -- ownership and connection events ------------------------------------------------------------
 
-  /// None: nobody has it, as far as is known.
+  /// Sets a shard's owner. Nullopt means that no owner is known.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
-  /// The connection that `effects::connect` asks for is there,
+  /// Reports that a connection requested by `effects::connect` is open.
   void on_open(const std::string& address, std::uint64_t now_ms);
-  /// or can't be made, or has ended.
+  /// Reports that a connection has closed or couldn't be opened.
   void on_closed(const std::string& address, const error& reason, std::uint64_t now_ms);
   /// The unreachable process at this address has left the set.
   void stop_probing(const std::string& address);
   void on_reply(wire::call_id id, reply content, std::uint64_t now_ms);
-  /// Nobody has seen the call.
+  /// Queues a refused call for resending. No handler has seen it.
   void on_refused(wire::call_id id, error reason, std::uint64_t now_ms);
 
   // -- effects ------------------------------------------------------------------------------------
@@ -124,18 +127,18 @@ public:
     result<shared_bytes> outcome;
   };
   struct effects {
-    /// Connect there, if that isn't done yet; `process` is who has to be there.
+    /// Connections to open, unless open already. `process` is the expected peer.
     std::vector<owner_endpoint> connect;
-    std::vector<outgoing> sent; ///< In this order.
+    std::vector<outgoing> sent; ///< Must be sent in this order.
     std::vector<completed_call> completed;
     std::vector<reachability> reachable;
   };
   effects take_effects() {
     return std::exchange(effects_, {});
   }
-  /// Notices what time has changed.
+  /// Processes expired deadlines and backoffs.
   void tick(std::uint64_t now_ms);
-  /// When to call that, if nothing happens before.
+  /// Returns when `tick` is next due.
   std::uint64_t due_ms() const;
 
   std::size_t in_flight() const noexcept {
@@ -146,8 +149,8 @@ private:
   struct pending_call {
     call_to_shard content;
     std::uint64_t round = 0;
-    std::string sent_to; ///< Empty: it waits.
-    error refusal;       ///< The last one.
+    std::string sent_to; ///< Empty while the call is queued.
+    error refusal;       ///< The most recent refusal.
     call_budget::ticket ticket;
   };
   using calls = std::map<wire::call_id, pending_call>;
@@ -156,23 +159,24 @@ private:
   struct shard_queue {
     std::optional<owner_endpoint> owner;
     std::set<wire::call_id> waiting;
-    std::set<wire::call_id> sent; ///< And neither answered nor refused.
-    revision sent_token{};        ///< The holder's token, when the last of them was.
+    std::set<wire::call_id> sent; ///< Calls awaiting a reply or refusal.
+    revision sent_token{};        ///< The owner's fencing token at the last send.
     std::uint64_t round = 1;
-    /// With which the round before ended: what was sent behind it is on its way back.
+    /// The first refused call of the previous round. Sending waits until the later calls have been
+    /// refused too.
     std::optional<wire::call_id> refused_first;
     std::uint64_t backoff_ms = 0;
-    std::uint64_t not_before_ms = 0; ///< The holder isn't asked again before.
+    std::uint64_t not_before_ms = 0; ///< Nothing is sent before this time.
   };
 
   struct connection {
     bool is_open = false;
     bool is_connecting = false;
     std::uint64_t backoff_ms = 0;
-    std::uint64_t not_before_ms = 0; ///< No attempt to connect is made before.
+    std::uint64_t not_before_ms = 0; ///< The earliest time to reconnect.
     error failure;
     std::string process;             ///< Empty: no call of this set has needed the connection.
-    std::uint64_t report_ms = never; ///< From then on, a failed attempt is reported.
+    std::uint64_t report_ms = never; ///< Failures after this time are reported.
     bool is_reported = false;
   };
 
@@ -193,14 +197,15 @@ private:
   std::uint64_t next_id_;
   calls calls_;
   std::set<std::pair<std::uint64_t, wire::call_id>> deadlines_;
-  std::map<origin, std::uint64_t> drain_deadlines_; ///< Until when calls of an ending shard may
-                                                    ///< take.
+  /// The deadline for the calls of each draining shard.
+  std::map<origin, std::uint64_t> drain_deadlines_;
   call_budget budget_;
   std::map<std::uint32_t, shard_queue> queues_;
   std::map<std::string, connection> connections_;
-  std::set<std::pair<std::uint64_t, std::uint32_t>> backoffs_; ///< When a lane goes on.
-  std::set<std::pair<std::uint64_t, std::string>> probes_;     ///< When a failed address is tried
-                                                               ///< again.
+  /// When each shard's backoff expires.
+  std::set<std::pair<std::uint64_t, std::uint32_t>> backoffs_;
+  std::set<std::pair<std::uint64_t, std::string>> probes_; ///< When a failed address is tried
+                                                           ///< again.
   effects effects_;
 };
 

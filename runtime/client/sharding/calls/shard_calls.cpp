@@ -6,7 +6,7 @@ namespace quorate::calls {
 
 namespace {
 
-/// In place of an address; no address has that form.
+/// Stands for this process. No real address has this form.
 constexpr const char* local_address = "here";
 
 template <class T>
@@ -34,7 +34,8 @@ shard_calls::effects shard_calls::take_effects(std::uint64_t now_ms) {
   return out;
 }
 
-/// Whether anything went from this process to itself: more may follow from that.
+/// Delivers local messages, and appends the other effects to `out`. Returns whether a local
+/// delivery may have produced more effects.
 bool shard_calls::route_effects(effects& out, std::uint64_t now_ms) {
   bool any = false;
   auto made = outbound_.take_effects();

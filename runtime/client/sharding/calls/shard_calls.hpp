@@ -1,7 +1,7 @@
-// All calls of one process that have to do with one set of shards: those that it makes, and those
-// that it handles. What it asks of itself doesn't leave it.
+// A process's outgoing and incoming calls for one shard set. Calls to its own shards bypass the
+// network.
 //
-// Thread safety: none; one owner. Complexity: as `outbound_calls` and `inbound_calls`.
+// Thread safety: not thread-safe. Complexity: as `outbound_calls` and `inbound_calls`.
 #pragma once
 
 #include "runtime/client/sharding/calls/inbound_calls.hpp"
@@ -18,7 +18,7 @@ namespace quorate::calls {
 
 class shard_calls {
 public:
-  /// `process`: the name of this one.
+  /// `process` is the name of this process.
   shard_calls(outbound_options outbound, inbound_options inbound, std::string process)
     : outbound_(std::move(outbound)),
       inbound_(std::move(inbound)),
@@ -26,7 +26,7 @@ public:
     // nop
   }
 
-  /// Replaces `outbound_calls::on_holder`: calls to this process's own shards need no connection.
+  /// Replaces `outbound_calls::set_owner`: calls to this process's own shards need no connection.
   void set_owner(std::uint32_t number, std::optional<owner_endpoint> owner, std::uint64_t now_ms);
 
   outbound_calls& outbound() noexcept {

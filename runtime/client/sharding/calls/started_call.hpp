@@ -1,4 +1,5 @@
-// What `inbound_calls` exchanges with the code that runs handlers: a thread, or an `entity_table`.
+// Types passed between `inbound_calls` and the code that runs handlers: a thread or an
+// `entity_table`.
 #pragma once
 
 #include "quorate/entities/stop_reason.hpp"
@@ -36,7 +37,7 @@ struct drained_shard {
 struct entity_input {
   std::vector<run_id> finished;
   std::vector<started_call> started;
-  std::vector<run_id> contended; ///< Calls for which the next call of the same key waits.
+  std::vector<run_id> contended; ///< Running calls that block a queued call for the same key.
   std::vector<std::pair<std::uint32_t, stop_reason>> draining;
 };
 

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint32_t failed_activations_max = 3;
 /// A reserved slot is freed if its call has expired instead of coming back.
 constexpr std::uint64_t reservation_ms = 1'000;
-/// Finished calls wake nobody, so their memory is collected at this interval.
+/// Finished calls don't wake the table, so their memory is collected at this interval.
 constexpr std::uint64_t collect_interval_ms = 1'000;
 /// Bounds the work of one step when most entities are busy, and says when the search continues.
 constexpr std::size_t eviction_skips_max = 256;
@@ -105,7 +105,8 @@ void entity_table::remove(entity& target) {
 
 // -- calls ----------------------------------------------------------------------------------------
 
-/// A new key waits for a slot for half of its call's time, so that the caller learns the cause.
+/// A new key waits for a slot for only half of its call's remaining time, so that the caller gets
+/// `overloaded` instead of a timeout.
 entity_table::entity& entity_table::find_or_add(const calls::started_call& call,
                                                 std::uint64_t now_ms) {
   const auto& content = call.content;

@@ -10,7 +10,7 @@
 // gets a key's next message when the actor has taken the previous message, and returns the messages
 // that no handler has seen.
 //
-// Thread safety: none; one owner. Complexity: O(log entities + the entity's open requests) per
+// Thread safety: not thread-safe. Complexity: O(log entities + the entity's open requests) per
 // event.
 #pragma once
 
@@ -38,8 +38,8 @@ using activation_id = strong<struct activation_tag, std::uint64_t>;
 struct entity_options {
   std::size_t actors_max = 1'000'000;
   std::uint64_t idle_timeout_ms = 120'000;
-  std::uint64_t drain_timeout_ms = 3'000; ///< For outstanding replies, before the exit message.
-  std::uint64_t passivation_timeout_ms = 30'000; ///< For the whole passivation.
+  std::uint64_t drain_timeout_ms = 3'000; ///< The wait for replies before the exit message.
+  std::uint64_t passivation_timeout_ms = 30'000;
 };
 
 struct entity_counts {
@@ -61,7 +61,7 @@ struct deliver {
   calls::run_id call{};
   shared_bytes message;
 };
-/// Calls `inbound_calls::let_next_begin` when the actor is ready for the message after this call.
+/// Calls `inbound_calls::unblock_key` when the actor is ready for the message after this call.
 struct probe {
   calls::run_id call{};
 };
@@ -86,7 +86,7 @@ public:
   // -- events; each must be followed by `step` ------------------------------------------------------
 
   void request_passivation(activation_id id, std::uint64_t now_ms);
-  /// `unhandled`: the calls that were still in the actor's mailbox.
+  /// Reports an actor's termination. `unhandled` lists the calls that were still in its mailbox.
   void terminated(activation_id id, const std::vector<calls::run_id>& unhandled);
   /// Passivates all entities, including those that the next input activates.
   void shut_down() noexcept {
@@ -101,7 +101,7 @@ public:
   /// When to call `step` again, if nothing happens before.
   std::uint64_t due_ms() const;
 
-  /// Whether a finished call can make a difference now.
+  /// Returns whether a finished call could unblock a draining or waiting entity.
   bool awaits_replies() const noexcept {
     return count(phase::draining) + count(phase::waiting) > 0;
   }
@@ -135,7 +135,7 @@ private:
     std::uint64_t since_ms = 0;              ///< The last use, or the start of the passivation.
     std::uint64_t timer_ms = never;          ///< When the phase times out.
     std::uint64_t awaited_until_ms = 0;      ///< The latest deadline of a delivered call.
-    std::uint64_t delivered = 0; ///< Without the calls that the actor has left unhandled.
+    std::uint64_t delivered = 0;             ///< Excludes calls that the actor left unhandled.
     std::vector<calls::run_id> open_calls{}; ///< Delivered calls without a reply.
     std::vector<calls::run_id> buffered{};   ///< Calls for the key's next actor.
   };
@@ -175,13 +175,13 @@ private:
   entity_options options_;
   std::map<activation_id, entity> entities_;
   std::map<std::pair<std::uint32_t, std::string_view>, entity*> by_key_;
-  /// In the order of entering the phase. Active entities are in the order of their last use.
+  /// The entities of each phase, in order of entry. Active entities are in LRU order.
   std::array<std::list<entity*>, phase_count> by_phase_;
   std::set<std::pair<std::uint64_t, activation_id>> timers_;
   std::map<calls::run_id, tracked_call> calls_;
   std::map<std::uint32_t, calls::drained_shard> draining_;
   std::uint64_t last_id_ = 0;
-  std::uint64_t poll_ms_ = never; ///< The next step that no entity's timer asks for.
+  std::uint64_t poll_ms_ = never; ///< When the next periodic step is due.
   bool is_shutting_down_ = false;
   entity_counts counts_;
   effects effects_;
