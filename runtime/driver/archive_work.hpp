@@ -1,4 +1,4 @@
-// What a node with a log remembers for the history on disks, beside the chunks themselves.
+// A replica's in-memory state for the archive, which is the store's history on disk.
 #pragma once
 
 #include "runtime/driver/effects.hpp"
@@ -13,7 +13,7 @@
 
 namespace quorate::driver {
 
-/// A caller who waits for chunks.
+/// A range read at an old revision that waits for archive chunks.
 struct past_read {
   request_token token{};
   kv::past_range range;
@@ -27,15 +27,15 @@ struct archive_work {
 
   kv::chunk_search search;
   std::list<past_read> reads;
-  bool store_has_archive = false; ///< When that was looked at last.
-  std::uint64_t log_bytes = 0;    ///< That were applied, and haven't allowed a chunk yet.
-  std::uint64_t spare_bytes = 0;  ///< Of chunks that may be cut beside those, until the next tick.
+  bool store_has_archive = false; ///< The value at the last check.
+  std::uint64_t log_bytes = 0;    ///< Applied log bytes not yet spent on a chunk.
+  std::uint64_t spare_bytes = 0;  ///< Additional chunk bytes that may be written in this tick.
 
   leader_reminder wish_told;
 
-  std::optional<std::uint64_t> wish_heard_ms; ///< By this node as the leader, of any member.
-  log_index proposed{};                       ///< Its last `archiving`,
-  std::uint64_t proposed_ms = 0;              ///< and when.
+  std::optional<std::uint64_t> wish_heard_ms; ///< When a member last requested archiving.
+  log_index proposed{};                       ///< Index of the last proposed archiving entry.
+  std::uint64_t proposed_ms = 0;              ///< Time of that proposal.
 };
 
 } // namespace quorate::driver

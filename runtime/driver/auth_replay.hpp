@@ -23,7 +23,7 @@ public:
 
 private:
   log_index last_enable_{};
-  log_index last_change_{}; ///< Of users or roles. Tokens restrict nothing.
+  log_index last_change_{}; ///< Last change of users or roles. Tokens never restrict access.
 };
 
 } // namespace quorate::driver

@@ -11,7 +11,7 @@ namespace quorate::driver {
 
 namespace {
 
-// Ids, versions, boots and lengths have about so many bytes in each.
+// Approximate fixed overhead (ids, versions, boot numbers, lengths) of each structure.
 constexpr std::uint64_t envelope_bytes = 96;
 constexpr std::uint64_t entry_bytes = 16;
 constexpr std::uint64_t row_bytes = 48;
@@ -90,13 +90,13 @@ struct message_size_estimator {
   }
 };
 
-/// About how many bytes a message has on a wire: texts, payloads and images are counted exactly,
-/// what is fixed around them is a round figure. O(entries and rows in it).
+/// Estimates the wire size of a message. Strings, payloads and snapshot data are counted exactly,
+/// and the fixed fields approximately. O(entries + rows).
 std::uint64_t bytes_of(const node_message& message) {
   return std::visit(message_size_estimator{}, message);
 }
 
-/// The same for a write on a disk.
+/// Estimates the size of a write batch on disk.
 std::uint64_t bytes_of(const storage::write_batch& batch) {
   auto sum = bytes_of_entries(batch.entries);
   if (batch.identity)
@@ -106,7 +106,7 @@ std::uint64_t bytes_of(const storage::write_batch& batch) {
   return sum;
 }
 
-/// Whether the message carries the members, and not only the version of them.
+/// Returns whether the message carries the member list rather than only its version.
 bool carries_view(const node_message& message) {
   const auto* reply = std::get_if<membership::join_reply>(&message);
   return reply != nullptr && !reply->current.members.empty();
@@ -188,7 +188,7 @@ namespace {
 
 using base::metric;
 
-/// Zero if the node doesn't say.
+/// Returns the counter's value, or zero if the status doesn't include it.
 std::uint64_t value_of(const node_status& x, metric wanted) noexcept {
   for (const auto& entry : x.counters)
     if (entry.name == name_of(wanted))

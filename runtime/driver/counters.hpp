@@ -1,4 +1,4 @@
-// The node's table of counters: one place, exported by later layers under these names.
+// The node's counters. The metrics endpoint exports them under the same names.
 #pragma once
 
 #include "quorate/errc.hpp"
@@ -14,7 +14,7 @@
 
 namespace quorate::driver {
 
-/// Thread safety: none. Bounded: one row for each event and code.
+/// Thread safety: not thread-safe. Bounded: one row for each event and code.
 class counters {
 public:
   void count(lifecycle_event transition);
@@ -24,15 +24,13 @@ public:
   void count_encoded(std::uint64_t bytes);
   void count_stored(const storage::write_batch& batch);
   void count_sync(std::uint64_t took_us);
-  /// The disk has begun to hang, or answers again.
+  /// Counts the start or the end of a disk stall.
   void count_disk_stall(bool begins);
-  /// A message that is on its way: its bytes, and what it is about.
+  /// Counts an outgoing message by size and type.
   void count_sent(const node_message& message);
 
-  /// `transitions_total{event}`, `refusals_total{code}`, `bytes_total` that were encoded (entries
-  /// and snapshots), handed to storage and mailed, the durations of syncs as a histogram
-  /// (`storage_sync_us_bucket{le}`: how many took at most so long), and the plain ones, ascending
-  /// by name and, of a histogram, by bucket.
+  /// Returns all counters, sorted by name. The buckets of the sync latency histogram are in
+  /// ascending order.
   std::vector<ops::counter> table() const;
 
 private:
@@ -44,12 +42,12 @@ private:
   std::uint64_t bytes_sent_ = 0;
   std::uint64_t bytes_stored_ = 0;
   base::latency_histogram syncs_;
-  std::uint64_t disk_stalls_ = 0; ///< Of the disk; as many are over, or one fewer.
+  std::uint64_t disk_stalls_ = 0; ///< Disk stalls that have started.
   std::uint64_t disk_stalls_ended_ = 0;
-  std::uint64_t heartbeats_sent_ = 0; ///< Of a node outside of consensus.
+  std::uint64_t heartbeats_sent_ = 0; ///< Join heartbeats, not Raft heartbeats.
   std::uint64_t registrations_sent_ = 0;
   std::uint64_t views_sent_ = 0;
-  std::uint64_t messages_sent_ = 0; ///< All of them.
+  std::uint64_t messages_sent_ = 0; ///< Messages of all types.
 };
 
 } // namespace quorate::driver

@@ -1,8 +1,7 @@
-// What space the disks of this node and of its peers have left, as far as this node has heard
-// (docs/adr/0015).
+// Tracks the free disk space of this node and of its peers (docs/adr/0015).
 //
-// A peer says it with each of its messages of consensus, so what is known is as old as the last one
-// that arrived. A peer that was never heard is taken to have enough.
+// Peers report their free space in every Raft message, so a value is as old as the peer's last
+// message. A peer that has never reported is assumed to have enough.
 #pragma once
 
 #include "quorate/status.hpp"
@@ -15,8 +14,8 @@
 
 namespace quorate::driver {
 
-/// Thread safety: none. Bounded by the replicas of the active configuration. Complexity: O(log
-/// replicas), and O(1) where every disk has enough.
+/// Thread safety: not thread-safe. Bounded by the replicas of the active configuration. Complexity:
+/// O(log replicas), and O(1) while every disk has enough space.
 class disk_space {
 public:
   disk_room local() const noexcept {
@@ -24,42 +23,43 @@ public:
   }
   void set_local(disk_room space, std::uint64_t now_ms) noexcept;
 
-  /// A peer has sent what room its disk has. It counts if `active` names that replica.
+  /// Records the free space that a peer reported. Low space is ignored unless the peer is in
+  /// `active`.
   void set_peer(const raft::configuration& active, const raft::replica& from, disk_room space);
-  /// What replicas said that `active` doesn't name is forgotten.
+  /// Discards the reports of replicas that are not in `active`.
   void retain_peers_in(const raft::configuration& active);
 
-  /// Whether that peer has enough.
   bool has_enough(node_id peer) const {
     return short_of_space_.count(peer) == 0;
   }
-  /// Whether a quorum of the voters of `active` has space for what is proposed: it could be
-  /// committed without any of those whose disks are almost full.
+  /// Returns whether the voters with enough space form a quorum of `active`, so that a proposal can
+  /// commit without the almost full disks.
   bool quorum_has_enough(const raft::configuration& active, node_id self) const;
-  /// Nobody is known to have less than enough.
+  /// Returns whether no disk is known to be low on space.
   bool all_have_enough() const noexcept {
     return local_ == disk_room::enough && short_of_space_.empty();
   }
-  /// Voters of `active` that haven't enough, ascending.
+  /// Returns the voters of `active` that are low on space, sorted by id.
   std::vector<node_id> voters_low_on_space(const raft::configuration& active, node_id self) const;
-  /// The same voters by name, as a client is told.
+  /// Returns the `storage_full` error for clients, which names the voters that are low on space.
   error full_error(const raft::configuration& active, node_id self,
                    const membership::nodes_config& nodes) const;
 
-  // -- a leader whose own disk is almost full hands over ------------------------------------------
+  // -- leadership transfer when the local disk is almost full -------------------------------------
 
-  /// There are many attempts, because whoever could take over may be away, or full as well.
+  /// Returns whether the leader should attempt a transfer now. Attempts repeat, because the other
+  /// voters may be down or full too.
   bool handover_due(std::uint64_t now_ms) const noexcept {
     return local_ != disk_room::enough && now_ms >= next_handover_ms_;
   }
-  /// The next attempt is due after two election timeouts, then after twice as long, and so on: each
-  /// of those that found a successor holds up changes of members for an election timeout.
+  /// Schedules the next attempt in two election timeouts. The delay doubles with each attempt that
+  /// found a successor, because a transfer blocks membership changes for an election timeout.
   void record_handover_attempt(bool found, std::uint64_t now_ms,
                                std::uint64_t election_timeout_ms) noexcept;
 
 private:
   disk_room local_ = disk_room::enough;
-  std::map<node_id, raft::replica> short_of_space_; ///< Peers that haven't enough.
+  std::map<node_id, raft::replica> short_of_space_; ///< Peers that are low on space.
   std::uint64_t next_handover_ms_ = 0;              ///< When the next attempt is due.
   std::uint32_t handovers_ = 0; ///< Attempts that found a successor, since the space changed.
 };

@@ -1,4 +1,4 @@
-// The writes that a node has given to its disk, and how far the disk has come with them.
+// Tracks the writes that a node has submitted to its storage, and which of them are durable.
 #pragma once
 
 #include "messages/storage.hpp"
@@ -11,17 +11,17 @@
 
 namespace quorate::driver {
 
-/// All writes of one life of a node are numbered in one sequence, those of its core and those of
-/// the driver.
+/// The Raft core and the driver number their writes from one sequence, which restarts with the
+/// node.
 ///
-/// Thread safety: none. Complexity: O(1).
+/// Thread safety: not thread-safe. Complexity: O(1).
 class disk_writes {
 public:
-  /// The number of a write of the driver's own.
+  /// Allocates the sequence number for a write by the driver.
   storage::write_sequence next() noexcept {
     return newest_ = storage::write_sequence{newest_.value + 1};
   }
-  /// The core has numbered the next write itself.
+  /// Records a write that the Raft core has numbered.
   void add(storage::write_sequence sequence) {
     QUORATE_CHECK(sequence > newest_, "sequence", sequence.value);
     newest_ = sequence;
@@ -40,13 +40,13 @@ public:
   bool all_durable() const noexcept {
     return durable_ >= newest_;
   }
-  /// By the disk's newest word, it is writing a snapshot.
+  /// Returns whether the storage last reported that it is writing a snapshot.
   bool is_writing_snapshot() const noexcept {
     return is_writing_snapshot_;
   }
 
-  /// The disk hangs if it is `awaited`, and has made no step for `patience_ms`. This is looked at
-  /// with each tick and with each word of the disk. Returns whether `hangs` has changed.
+  /// Marks the disk as stalled if a write is `awaited` and there was no progress for `timeout_ms`.
+  /// Called on every tick and storage confirmation. Returns whether `is_stalled` changed.
   bool update_stall_state(bool awaited, std::uint64_t now_ms, std::uint64_t timeout_ms) noexcept {
     progress_.update(durable_.value, awaited ? newest_.value : durable_.value, now_ms);
     const bool stalled = progress_.elapsed(now_ms) >= timeout_ms;

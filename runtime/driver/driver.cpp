@@ -1,4 +1,4 @@
-// The life of a node: its start, its events and effects, and how it halts.
+// A node's startup, its main event handlers, and the collection of effects.
 #include "runtime/driver/driver.hpp"
 
 #include "runtime/base/check.hpp"
@@ -41,7 +41,7 @@ result<void> validate(const options& settings) {
   return {};
 }
 
-/// The name of the cluster that a storage belongs to. It never changes, and the first entry has it.
+/// Returns the name of the storage's cluster, from the snapshot or else from the first log entry.
 std::string cluster_name_in(const machine::machine& state,
                             const std::vector<raft::entry>& entries) {
   if (state.nodes().version())
@@ -110,7 +110,7 @@ driver::driver(options settings, const storage::recovered& disk, base::random rn
 
 void driver::restore(storage::recovered disk) {
   if (disk.damage.code != errc::none) {
-    effects_.writes.clear(); // Whoever repairs it shall find what was there.
+    effects_.writes.clear(); // Leave damaged storage untouched for repair.
     return halt(disk.damage);
   }
   if (marker_.name != options_.name) {
@@ -149,8 +149,7 @@ void driver::restore(storage::recovered disk) {
   halt_if_excluded();
 }
 
-/// Halts the node if the table that it has applied excludes it. Only another disk or another build
-/// would change that.
+/// Halts the node if the applied nodes config marks its storage as lost, or requires a newer build.
 void driver::halt_if_excluded() {
   const auto& nodes = replica_->state.nodes();
   const auto* row = nodes.find(marker_.id);
@@ -170,7 +169,7 @@ void driver::halt_if_excluded() {
 
 void driver::tick(std::uint64_t now_ms) {
   QUORATE_CHECK(now_ms >= now_ms_, "now", now_ms, "before", now_ms_);
-  constexpr std::uint64_t late_ticks_max = 2; // What is later wasn't waiting but sleep.
+  constexpr std::uint64_t late_ticks_max = 2; // A longer gap means that the process was paused.
   const auto late_ms = late_ticks_max * options_.tick_ms;
   awake_ms_ += std::min(now_ms - now_ms_,
                         late_ms + (only_awaits_disk() ? election_timeout_ms() : 0));
@@ -216,8 +215,8 @@ void driver::receive(node_mail incoming) {
   std::visit([&](auto& m) { on(incoming.from, m); }, incoming.message);
   if (!is_active())
     fail_all_after_halt(); // The message may have halted this node.
-  // The controller acts on what it is told, so a node that has become ready for its next step
-  // needn't wait for the next regular observation.
+  // Report to the controller immediately if a node has become ready for its next transition,
+  // instead of waiting for the periodic report.
   if (leads() && leadership_->take_early_report())
     report_to_controller();
   reply_to_join_waiters();
@@ -225,7 +224,7 @@ void driver::receive(node_mail incoming) {
 
 void driver::persisted(const storage::persisted& done) {
   if (done.failure.code != errc::none) {
-    halt_reason_unwritten_ = false; // The disk will never know.
+    halt_reason_unwritten_ = false; // A failed disk can't store the halt reason.
     halt_reason_sequence_ = {};
     halt(done.failure);
     return fail_all_after_halt();
@@ -242,7 +241,7 @@ void driver::persisted(const storage::persisted& done) {
   } else if (replica_ != nullptr && is_active()) {
     replica_->core.persisted(done.sequence);
   }
-  if (replica_ == nullptr && is_online()) { // It was only waiting to be allowed to.
+  if (replica_ == nullptr && is_online()) { // The node may have been waiting for this write.
     advance_restoration();
     group_bootstrap_.tick(now_ms_);
     advance_group_bootstrap();
@@ -299,14 +298,14 @@ std::uint64_t driver::next_due_ms() const noexcept {
   return std::max<std::uint64_t>(std::min({due_ms, group_bootstrap_.due_ms(), disk_ms}), 1);
 }
 
-/// Such a node needs ticks only to notice a disk that hangs, so it asks for few: when ten thousand
-/// nodes start at once, most of them wait for their disks, and the ticks alone would take all the
-/// time.
+/// A node that only waits for its disk needs ticks just to detect a stall, so it requests few. When
+/// ten thousand nodes start together, most wait for their disks, and regular ticks would use all
+/// the CPU.
 bool driver::only_awaits_disk() const noexcept {
   return is_waiting_for_disk() && !stopping_ && !(is_online() && replica_ != nullptr);
 }
 
-// -- writes of the driver's own, and mail ---------------------------------------------------------
+// -- the driver's writes and messages -------------------------------------------------------------
 
 storage::write_batch driver::next_write() {
   storage::write_batch batch;
@@ -338,16 +337,16 @@ std::uint64_t driver::election_timeout_ms() const noexcept {
 
 void driver::send(const std::string& to, node_message message) {
   if (to.empty() || !is_active() || departed())
-    return; // The node is silent, whatever its controller still has to say.
+    return; // A halted or departed node sends nothing, even for its controller.
   counters_.count_sent(message);
   effects_.messages.push_back(
     {options_.address, to, std::move(message), nullptr, options_.has_exposed_port});
 }
 
-// -- who may speak to this node -------------------------------------------------------------------
+// -- sender validation ----------------------------------------------------------------------------
 
-/// Whether a message counts. If another process speaks for the sender's storage, the sender gets
-/// `storage_in_use`.
+/// Returns whether to process the message. If another process already uses the sender's storage,
+/// the sender gets `storage_in_use`.
 bool driver::accept_sender(const node_mail& incoming) {
   const auto* nodes = replica_ != nullptr ? &replica_->state.nodes() : nullptr;
   if (is_impersonating(incoming, marker_.cluster, nodes, outsider_.view())) {
@@ -366,10 +365,10 @@ bool driver::accept_sender(const node_mail& incoming) {
   return false;
 }
 
-/// A disk that has seen this process has never seen the boot of another with the same or a higher
-/// number, so that one is proof. An earlier one is none: a message of this node's own previous
-/// process may be late, or somebody's clock. So a copy that came later is refused for as long as
-/// the other one lives, and counts that.
+/// Halts if a peer knows another process of this storage with the same or a higher boot counter,
+/// which proves that the disk was cloned or rolled back. A lower counter proves nothing: a message
+/// of this node's previous process may be late. So a clone that started later is only refused, and
+/// counts the refusals, while the original runs.
 void driver::on(const std::string&, storage_in_use& m) {
   if (m.storage != marker_.storage || !(m.to == boot_) || m.other == boot_
       || mutated(mutant::copies_go_on))

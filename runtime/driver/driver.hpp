@@ -1,27 +1,27 @@
-// One node, whole and pure: it joins consensus, machine, lifecycle and storage. Events go in, and
-// effects come out.
+// A complete node as a deterministic state machine without I/O. It combines Raft, the replicated
+// state machine, membership and storage: events go in, and effects come out.
 //
 // The same object runs inside `node_actor` and in the simulator. It owns no clock, thread, disk or
-// socket: time comes with `tick`, the disk's word with `persisted`, other nodes' with `receive`;
-// `take_effects` says what to do next.
+// socket: `tick` delivers the time, `persisted` storage confirmations, and `receive` messages from
+// other nodes. `take_effects` returns the writes, messages and replies to carry out.
 //
-// A node is in one of three conditions, which follow from what it has:
-// - *unprovisioned*: no id. It asks its seeds for one, or is told to found a cluster.
-// - *outsider*: an id and a view of the cluster, no log. It sends heartbeats and waits for its
-//   turn.
-// - *replica*: a log. It is a learner or voter, or was one and doesn't know better yet.
+// A node is in one of three phases:
+// - *unprovisioned*: it has no id. It registers through its seeds, or bootstraps a cluster.
+// - *outsider*: it has an id and a view of the cluster, but no log. It sends heartbeats and
+//   waits to be admitted.
+// - *replica*: it has a log. It is a learner or voter, or hasn't learned of its demotion yet.
 //
-// A replica drops its log only on a *confirmed* answer of a leader: a linearizable read, asked for
-// in this life of the node, that says that it takes no part. Dropping it on its own applied
-// demotion alone would not be safe: a node that was taken in again and replays its past would drop
-// entries which the leader counts on (docs/adr/0003).
+// A replica drops its log only on a *confirmed* reply from a leader: a linearizable read, requested
+// since the node's last start, which shows that the node is no longer a replica. Applying its own
+// demotion is not enough, because a re-admitted node that replays its log would then drop entries
+// that the leader relies on (docs/adr/0003).
 //
-// What has a state of its own is a value beside this class, and decides for itself: `founding`,
-// `founders` and `restoration` while the node is unprovisioned, `outsider` without a log, `replica`
-// with one, and `leadership` while it leads. This class passes events to them and carries out what
-// they decide, in driver_*.cpp, by subject, as the private section says.
+// Each phase keeps its state and decisions in a separate class: `solo_bootstrap`, `founders` and
+// `restoration` while the node is unprovisioned, `outsider` without a log, `replica` with a log,
+// and `leadership` while the node leads. The driver routes events to them and carries out their
+// decisions.
 //
-// Thread safety: none; one owner. Complexity: that of the core and the machine.
+// Thread safety: not thread-safe. Complexity: dominated by the Raft core and the state machine.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -66,16 +66,16 @@ namespace quorate::driver {
 
 class driver {
 public:
-  /// A node with what its storage remembers. Refused: a storage of another name
-  /// (`storage_id_differs`), an option out of range (`invalid_argument`).
+  /// Starts a node from its recovered storage. Errors: `storage_id_differs` if the storage belongs
+  /// to another node, `invalid_argument` if an option is out of range.
   static result<std::unique_ptr<driver>> start(options settings, storage::recovered disk,
                                                base::random rng, std::uint64_t now_ms,
                                                kv::archive_contents archive = {});
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// Time passes; called every `options::tick_ms` while the node has a log, else at least when
-  /// `next_due_ms` has come. `now_ms` never falls, and is this node's own.
+  /// Advances the node's monotonic clock. Call it every `options::tick_ms` while the node has a
+  /// log, otherwise no later than `next_due_ms`.
   void tick(std::uint64_t now_ms);
   /// Unix time, for the due times of jobs and schedules. Set it before each tick. It may jump.
   void set_wall_clock(std::uint64_t wall_ms) noexcept {
@@ -84,80 +84,82 @@ public:
   void receive(node_mail incoming);
   void persisted(const storage::persisted& done);
   void on_chunk_read(kv::chunk_read found);
-  /// Whether this node has clients that expect minutes of history, as those of etcd do. While any
-  /// member has, what leaves the memory stays on the members' disks.
+  /// Sets whether this node has clients that expect minutes of history, such as etcd clients. While
+  /// any member does, all members keep history on disk after it is evicted from memory.
   void set_archive_wanted(bool has_such_clients) noexcept {
     archive_wanted_ = has_such_clients;
   }
-  /// Where the process serves etcd clients at present; empty: nowhere. Set it before each tick.
+  /// Sets the URL at which the process serves etcd clients, or empty if it doesn't. Call it before
+  /// each tick.
   void set_client_url(std::string url);
-  /// The storage has room for more or for less than it said last. At first it has enough.
+  /// Reports a change of free disk space. The initial value is `enough`.
   void on_disk_space_changed(disk_room space);
-  /// The connection to that address closed: its process died.
+  /// Reports that the connection to `address` closed, which is treated as the death of that
+  /// process.
   void peer_down(const std::string& address);
-  /// What answered at that address refuses to be connected.
+  /// Reports that the peer at `address` rejected the handshake.
   void peer_refused(const std::string& address, const error& reason);
   void on_controller_output(const membership::controller_output& output);
-  /// The process is to end in order. A leader hands over first, to whoever has most of its log, and
-  /// waits for the successor's first word, for an election timeout at most; then the node says
-  /// goodbye to all members, and nothing after it. It has `stopped` when all that it wrote is
-  /// durable, or after another election timeout. Idempotent.
+  /// Starts a graceful shutdown. A leader first transfers leadership to the most up-to-date voter,
+  /// and waits up to an election timeout for the successor's first message. The node then sends a
+  /// shutdown notice to all members, and nothing afterwards. It has `stopped` when all its writes
+  /// are durable, or after another election timeout. Idempotent.
   void stop();
 
-  // -- callers: each token is answered once -------------------------------------------------------
+  // -- requests: each token gets exactly one reply ------------------------------------------------
 
   void request(request_token token, kv::request content, const principal& caller = {});
-  /// What needs history. Refused with `feature_level_too_low` as long as a member doesn't know it.
+  /// Handles a request that needs a store with history. Fails with `feature_level_too_low` until
+  /// all members support it.
   void request(request_token token, kv::store_request content, const principal& caller = {});
   void request(request_token token, membership::reconfigure_request content,
                const principal& caller = {});
-  /// Answered by the leader's controller; anybody else shows the way to it.
+  /// The leader's controller replies to the query; other nodes reply with a leader hint.
   void request(request_token token, ops::question question);
-  /// Answered when somebody else leads: by this node with the way to the new leader, and by that
-  /// one with success. `no_successor` after an election timeout in which nobody took over.
+  /// Transfers leadership. The old leader replies with a hint to the new leader, which replies to
+  /// the retried request with success. Fails with `no_successor` after an election timeout.
   void request(request_token token, ops::transfer_request wanted, const principal& caller = {});
   void request(request_token token, membership::provision_request wanted);
-  /// Answered when the cluster is founded, which may be never.
+  /// Replies when the cluster is bootstrapped. There is no timeout.
   void request(request_token token, membership::forced_provision_request content);
-  /// Answered when the node has joined or halted, which may be never. Refused beyond
-  /// `limits::joined_waiting_max`.
+  /// Replies when the node has joined or halted. There is no timeout, and at most
+  /// `limits::join_waiters_max` requests may wait.
   void request(request_token token, ops::joined_request content);
 
-  /// Why a request for the node at `to` isn't forwarded for a caller of that role; `none`: it is.
-  /// An address that isn't known as one of this cluster's nodes is none to connect to. But a node
-  /// without a log knows the members only, so it takes the word of whoever may change the
-  /// membership. O(nodes).
+  /// Returns why this node won't forward a request to the address `to`, or `none`. It forwards only
+  /// to known nodes of its cluster. A node without a log knows only the members, so it accepts any
+  /// address from a node or an operator. O(nodes).
   error check_forwarding(const std::string& to, wire::peer_role role) const;
 
-  // -- those who watch keys -----------------------------------------------------------------------
+  // -- watches ------------------------------------------------------------------------------------
 
-  /// Answered by `effects::news`. A watch that is refused, or ends by itself, may go on elsewhere.
+  /// Handles a watch request; the replies appear in `effects::watch_updates`. A client may resume a
+  /// refused or cancelled watch on another node.
   void watch(kv::watcher_id watcher, kv::watch_request call);
-  /// That watcher is gone, with all that it watched.
+  /// Removes a disconnected watcher and all its watches.
   void remove_watcher(kv::watcher_id id);
 
   // -- effects ------------------------------------------------------------------------------------
 
-  /// All that is to be done after any number of events. Only here does the core say what it has
-  /// ready: events that come together share one write, one append to each peer, one round of reads.
+  /// Returns the effects of all events since the last call. The Raft core's ready state is
+  /// collected here, so these events share one write, one append per peer and one read-index round.
   effects take_effects();
   /// Whether `take_effects` would return anything.
   bool has_effects() const noexcept;
-  /// Whether it left work for the next turn, which is to come at once: old events of watches, calls
-  /// of procedures, a long erasure, chunks of the archive, and a snapshot that somebody waits for.
-  /// What comes meanwhile has its turn between.
+  /// Returns whether `take_effects` should be called again immediately to continue incremental
+  /// work: watch catch-up, procedure calls, a large deletion, archive chunks or a snapshot. Other
+  /// events may be delivered between the calls.
   bool has_pending_work() const noexcept;
 
-  /// When `tick` next has something to do, if nothing else happens until then: a log wants every
-  /// tick (0), and so does a node whose storage owes an answer; one that has halted none (the
-  /// maximum).
+  /// Returns when `tick` is next needed if no other event arrives: 0 (every tick) for a node that
+  /// has a log or is stopping, and the maximum for a halted node.
   std::uint64_t next_due_ms() const noexcept;
 
   // -- observers ----------------------------------------------------------------------------------
 
   ops::node_status status() const;
   ops::nodes_reply nodes() const;
-  /// As this node has applied it, without history; of version 0 if it has no log.
+  /// Returns the locally applied nodes config without its history. The version is 0 without a log.
   nodes_view applied_nodes() const;
   std::vector<slow_procedure> slow_procedures() const {
     return procedures_.slow();
@@ -165,30 +167,31 @@ public:
   std::vector<faulty_procedure> faulty_procedures() const {
     return procedures_.faulty();
   }
-  /// Null if it has no log.
+  /// Both return null if the node has no log.
   const raft::core* consensus() const noexcept;
   const machine::machine* state() const noexcept;
   const membership::view& cluster_view() const noexcept {
     return outsider_.view();
   }
-  /// Who leads, as far as this node hears of it now; none: nobody, or it has halted.
+  /// Returns the current leader, or none if the node knows no leader or has halted.
   node_id leader() const noexcept;
   const storage::marker& identity() const noexcept {
     return marker_;
   }
-  /// The cluster that it speaks for; none: it belongs to none, or to one that hasn't begun.
+  /// Returns the fingerprint that the node presents to peers. It is empty if the node has no
+  /// cluster, or its restored cluster hasn't started.
   fingerprint advertised_cluster() const noexcept {
     return restored_ ? fingerprint{} : marker_.cluster;
   }
-  /// Null, unless the node was restored from a backup and its cluster hasn't begun.
+  /// Returns null unless the node was restored from a backup and its cluster hasn't started.
   const restoration* restoring() const noexcept {
     return restored_ ? &restored_->discovery : nullptr;
   }
   const membership::bootstrapper& group_bootstrap() const noexcept {
     return group_bootstrap_;
   }
-  /// How many nodes have founded the cluster in this life of this one, which is among them; 0: it
-  /// was there already.
+  /// Returns how many initial nodes, including this one, bootstrapped the cluster since this node
+  /// started; 0 if the cluster already existed.
   std::size_t bootstrap_node_count() const noexcept {
     return bootstrap_node_count_;
   }
@@ -198,47 +201,47 @@ public:
   boot_number boot() const noexcept {
     return boot_;
   }
-  /// Why it stopped taking part; `none` if it didn't. What it was told of its own storage is on its
-  /// disk before it stands here: whoever restarts it for that finds a node that knows it, too.
+  /// Returns why the node halted, or `none`. A reason that retires the storage is reported only
+  /// once it is durable, so a restart can't clear it.
   const error& halted() const noexcept;
-  /// Another cluster of the same name was met; `none`: there was none in this life.
+  /// Describes the last cluster with the same name that the node met since its start, or `none`.
   const error& other_cluster() const noexcept {
     return other_cluster_;
   }
-  /// Its storage knows in which life it is, and it hasn't ended. It hears nothing otherwise.
+  /// Returns whether the node sends and receives messages: its id and boot number are durable, and
+  /// it has neither halted nor sent its shutdown notice.
   bool is_online() const noexcept;
-  /// False as soon as the node has halted, whether its disk knows that already or not.
+  /// Returns false as soon as the node has halted, even before the reason is durable.
   bool is_active() const noexcept {
     return halted_.code == errc::none;
   }
   disk_room free_space() const noexcept {
     return space_.local();
   }
-  /// It was elected, and has applied an entry of its own term: callers are served.
+  /// Returns whether the node is the leader and has applied an entry of its own term.
   bool leads() const noexcept {
     return leadership_ && leadership_->established();
   }
-  /// The term in which the node leads, unless it was asked to stop. None if it doesn't.
+  /// Returns the term in which the node leads, or none if it doesn't lead or is stopping.
   quorate::term leading_term() const noexcept {
     return leads() && !stopping_ ? leadership_->elected_in() : quorate::term{};
   }
-  /// It was asked to stop.
   bool stopping() const noexcept {
     return stopping_.has_value();
   }
-  /// It has said goodbye: a silent node, that only waits for its disk.
+  /// Returns whether the node has sent its shutdown notice and only waits for its disk.
   bool departed() const noexcept {
     return stopping_ && stopping_->departed;
   }
-  /// Nothing is left to be done: the process may end.
+  /// Returns whether the shutdown is complete, so that the process may exit.
   bool stopped() const noexcept;
-  /// It knows its id, durably, and the nodes config with its own row in it.
+  /// Returns whether the node's id is durable and the node has seen its row in the nodes config.
   bool joined() const noexcept;
 
 private:
   driver(options settings, const storage::recovered& disk, base::random rng, std::uint64_t now_ms);
 
-  // -- start and mail (driver.cpp), halting (driver_halting.cpp) ----------------------------------
+  // -- startup and messages (driver.cpp), halting (driver_halting.cpp) ----------------------------
   void restore(storage::recovered disk);
   void halt_if_excluded();
   storage::write_batch next_write();
@@ -273,7 +276,7 @@ private:
   bool may_be_readmitted_since(const membership::join_reply& confirmed) const;
   void drop_log(const membership::join_reply& confirmed);
 
-  // -- founding together with others (driver_founders.cpp) ----------------------------------------
+  // -- bootstrap from a list of initial nodes (driver_bootstrap.cpp) ------------------------------
   membership::bootstrapper make_group_bootstrap(const storage::recovered& disk);
   void on(const std::string& from, membership::founder_word& m);
   void on(const std::string& from, membership::first_entry& m);
@@ -281,12 +284,12 @@ private:
   void on_bootstrap_write_durable();
   void reply_to_bootstrap_waiters(const ops::provision_reply& response);
 
-  // -- the beginning of a restored cluster (restored/driver_restored.cpp) -------------------------
+  // -- startup of a restored cluster (restored/driver_restored.cpp) -------------------------------
   bool defer_restored_start(raft::boot_state& log, machine::machine& state);
   void advance_restoration();
   void discard_restore_and_join(const std::string& address);
 
-  // -- founding, registration and heartbeats (driver_joining.cpp) ---------------------------------
+  // -- single-node bootstrap, registration and heartbeats (driver_joining.cpp) --------------------
   void start_solo_bootstrap(membership::provision_request content);
   void probe_seeds();
   void write_first_entry();
@@ -305,7 +308,7 @@ private:
   void register_again();
   void reply_to_join_waiters();
 
-  // -- what a leader does beside consensus (driver_leading.cpp) -----------------------------------
+  // -- the leader's membership duties (driver_leading.cpp) ----------------------------------------
   void update_leadership();
   void establish_leadership();
   void end_leadership(membership::leadership_lost reason);
@@ -407,7 +410,7 @@ private:
   void refuse_polls();
   void count_queues(std::vector<counter>& counters) const;
 
-  // -- rights (driver_rights.cpp) -----------------------------------------------------------------
+  // -- auth (driver_auth.cpp) ---------------------------------------------------------------------
   void change_rights(request_token token, auth::session_change content, const principal& caller);
   error check_can_enable_auth() const;
   error check_auth_without_tls() const;
@@ -429,7 +432,7 @@ private:
   void notify_watchers();
   void end_isolated_watches();
 
-  // -- handing over and stopping (driver_stopping.cpp) --------------------------------------------
+  // -- leadership transfer and shutdown (driver_stopping.cpp) -------------------------------------
   std::vector<node_id> successors(bool only_with_space) const;
   bool hand_over_to(const std::vector<node_id>& successors);
   result<node_id> choose_successor(node_id wanted) const;
@@ -444,47 +447,47 @@ private:
   options options_;
   base::random rng_;
   std::uint64_t now_ms_;
-  /// Time in which this node was awake, for its controller: while it stood still, or its clock
-  /// leapt, the others weren't silent.
+  /// Elapsed time without process pauses and clock jumps, so that the controller doesn't mistake a
+  /// local pause for unresponsive peers.
   std::uint64_t awake_ms_ = 0;
 
-  // -- its disk, and what that remembers ----------------------------------------------------------
+  // -- storage and persistent state ---------------------------------------------------------------
   disk_writes writes_;
-  disk_space space_; ///< Also of its peers' disks.
+  disk_space space_; ///< Free space of the local disk and of the peers' disks.
   storage::marker marker_;
   boot_number boot_;
-  storage::write_sequence identity_sequence_{}; ///< Nothing is said before this one is durable.
+  storage::write_sequence identity_sequence_{}; ///< Must be durable before the node sends.
   storage::floor floor_;
   storage::hard_state saved_hard_state_;    ///< Term and vote, while there is no log.
-  std::uint64_t saved_read_requests_ = 0;   ///< Likewise, though only for this life.
-  storage::write_sequence drop_sequence_{}; ///< Of the newest write that drops the log.
+  std::uint64_t saved_read_requests_ = 0;   ///< The core's read counter, while there is no log.
+  storage::write_sequence drop_sequence_{}; ///< The last write that dropped the log.
   error halted_;
-  bool halt_reason_unwritten_ = false; ///< The reason has yet to be written to its disk.
-  storage::write_sequence halt_reason_sequence_{}; ///< Of the write that does.
+  bool halt_reason_unwritten_ = false;             ///< The halt reason has yet to be written.
+  storage::write_sequence halt_reason_sequence_{}; ///< The write that stores the halt reason.
 
-  // -- the cluster, as far as it is known without a log -------------------------------------------
+  // -- knowledge of the cluster that needs no log -------------------------------------------------
   outsider outsider_;
   leader_contact last_leader_contact_;
-  peer_processes peer_processes_; ///< Those of other nodes that are heard.
-  std::string refused_by_;        ///< The node that was asked which other cluster it belongs to.
-  error other_cluster_;           ///< Of the same name: the last that was met.
+  peer_processes peer_processes_; ///< The current process of each peer.
+  std::string refused_by_;        ///< The last peer that replied `foreign_cluster`.
+  error other_cluster_;           ///< The last cluster with the same name that the node met.
   std::uint64_t seeds_probed_ms_;
   exposed_peers exposed_peers_;
-  std::deque<std::string> unregistered_; ///< Nodes that wanted an id while there was no leader.
+  std::deque<std::string> unregistered_; ///< Nodes that tried to register without a leader.
 
-  // -- its part in the cluster --------------------------------------------------------------------
+  // -- the node's role in the cluster -------------------------------------------------------------
   membership::bootstrapper group_bootstrap_;
-  storage::write_sequence bootstrap_sequence_{}; ///< Of the write that they wait for.
+  storage::write_sequence bootstrap_sequence_{}; ///< The pending bootstrap write.
   std::size_t bootstrap_node_count_ = 0;
-  std::vector<request_token> bootstrap_waiters_; ///< They wait until the cluster is founded.
-  std::vector<request_token> join_waiters_;      ///< They wait until this node has joined.
+  std::vector<request_token> bootstrap_waiters_; ///< Requests waiting for a forced bootstrap.
+  std::vector<request_token> join_waiters_;      ///< Requests waiting for this node to join.
   std::optional<solo_bootstrap> solo_bootstrap_;
   std::optional<restored_cluster> restored_;
-  std::unique_ptr<replica> replica_;     ///< Null while it has no log.
-  std::optional<leadership> leadership_; ///< From the core's election on.
+  std::unique_ptr<replica> replica_;     ///< Null while the node has no log.
+  std::optional<leadership> leadership_; ///< Set while the Raft core is the leader.
   std::optional<stopping_node> stopping_;
 
-  // -- its procedures -----------------------------------------------------------------------------
+  // -- procedures ---------------------------------------------------------------------------------
   procedures::catalog procedures_;
   leader_reminder procedures_listed_;
 
@@ -495,15 +498,15 @@ private:
   /// The dispatcher's unapplied grants. A lease's time starts when its grant is applied.
   std::vector<std::pair<log_index, kv::lease_grant>> granted_done_leases_;
 
-  // -- those who watch keys -----------------------------------------------------------------------
+  // -- watches ------------------------------------------------------------------------------------
   kv::watches watches_;
-  std::uint64_t led_ms_ = 0;    ///< When it was the leader last.
-  std::uint64_t marked_ms_ = 0; ///< When watchers were told last how far they have come.
-  bool history_needed_ = false; ///< By somebody who may watch soon; the leader doesn't know yet.
+  std::uint64_t led_ms_ = 0;    ///< When this node was last the leader.
+  std::uint64_t marked_ms_ = 0; ///< When watchers last got a progress notification.
+  bool history_needed_ = false; ///< A client may watch soon; not yet reported to the leader.
 
   // -- history on disks ---------------------------------------------------------------------------
   kv::archive archive_;
-  std::optional<archive_work> archive_work_; ///< While it has a log.
+  std::optional<archive_work> archive_work_; ///< Set while the node has a log.
   bool archive_wanted_ = false;
 
   effects effects_;

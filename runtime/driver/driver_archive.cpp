@@ -1,4 +1,5 @@
-// History on disks: when the cluster keeps it, what this node writes, and who reads it.
+// The archive, which is the store's history on disk: when the cluster keeps it, and how chunks are
+// written and read.
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
 
@@ -9,22 +10,25 @@ namespace quorate::driver {
 
 namespace {
 
-/// How often a leader is told the wish, and compacts the archive at most.
+/// Interval between archive requests to the leader, and minimum interval between archive
+/// compactions.
 constexpr std::uint64_t archive_upkeep_ms = 1'000;
-/// Whoever wished for it may be restarted meanwhile.
+/// Minimum time for which an archive request stays valid, so that the requesting member can
+/// restart.
 constexpr std::uint64_t archive_request_ttl_ms_min = 60'000;
-/// Of a range: no caller waits longer.
+/// Timeout for a range read from the archive.
 constexpr std::uint64_t archive_read_timeout_ms = 60'000;
-/// A chunk has what a put gave and what it replaced; the rest is to catch up.
+/// A chunk stores both the new and the previous value of a put; the third share allows catching up.
 constexpr std::uint64_t chunk_bytes_per_log_byte = 3;
-/// Beside that, as for the values of a long erasure: the log's syncs wait behind them.
+/// Extra write budget, such as for the values of a large deletion. It is limited because log syncs
+/// queue behind chunk writes.
 constexpr std::uint64_t chunk_bytes_per_ms = 40'000;
 
 } // namespace
 
-// -- whether there is one -------------------------------------------------------------------------
+// -- enabling and disabling the archive -----------------------------------------------------------
 
-/// The store is another one, or has begun or ended its archive.
+/// Restarts the archive after the store was replaced, or archiving was enabled or disabled.
 void driver::begin_archive() {
   const auto& store = replica_->state.store();
   archive_work_->store_has_archive = store.has_archive();
@@ -32,7 +36,6 @@ void driver::begin_archive() {
   replica_->state.pin_for_archive(archive_.first_unarchived());
 }
 
-/// With each tick.
 void driver::tend_archive() {
   auto& archiving = *archive_work_;
   archiving.spare_bytes = options_.tick_ms * chunk_bytes_per_ms;
@@ -92,7 +95,7 @@ bool driver::has_chunk_to_cut() const noexcept {
   return archive_work_->spare_bytes != 0 && archive_.is_chunk_due(replica_->state.store());
 }
 
-/// As many as the log needs that was applied, and one more with each turn while the tick allows it.
+/// Writes chunks in proportion to the applied log, plus one per call while the tick's budget lasts.
 void driver::cut_chunks() {
   auto& archiving = *archive_work_;
   const auto& store = replica_->state.store();
@@ -126,7 +129,7 @@ void driver::read_past(request_token token, kv::range_query content) {
   archiving.search.fetch(archiving.reads.back().range.next_position());
 }
 
-/// With each turn, behind the watches.
+/// Fetches the chunks that watches and reads need. Call it after the watches have scanned.
 void driver::search_chunks() {
   auto& search = archive_work_->search;
   for (const auto& each : watches_.take_chunk_requests())

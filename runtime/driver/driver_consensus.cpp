@@ -1,4 +1,4 @@
-// How a node runs its core and its machine.
+// Runs the Raft core and applies committed entries to the state machine.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/succession.hpp"
@@ -13,14 +13,13 @@ namespace quorate::driver {
 
 namespace {
 
-/// Whether only a leader says this, which says it to replicas alone.
+/// Returns whether this is a message that only a leader sends, and only to replicas.
 bool is_leader_message(const raft::body& content) {
   return std::holds_alternative<raft::append>(content)
          || std::holds_alternative<raft::heartbeat>(content)
          || std::holds_alternative<raft::install_snapshot>(content);
 }
 
-/// Whether this decides an election.
 bool is_election_message(const raft::body& content) {
   return std::holds_alternative<raft::pre_vote>(content)
          || std::holds_alternative<raft::pre_vote_reply>(content)
@@ -28,12 +27,11 @@ bool is_election_message(const raft::body& content) {
          || std::holds_alternative<raft::vote_reply>(content);
 }
 
-/// The most peers whose addresses are remembered from their messages: those of a few
-/// configurations.
+/// Maximum number of peer addresses learned from messages; enough for a few configurations.
 constexpr std::size_t addresses_max = 64;
 
-/// Whether the disk of that node has been given up. It is fed until it has applied that, and halts;
-/// but it votes for nobody any more.
+/// Returns whether the node's storage was declared lost. Such a node still receives entries until
+/// it applies that declaration and halts, but its election messages are ignored.
 bool is_lost(const membership::nodes_config& nodes, node_id id) {
   const auto* row = nodes.find(id);
   return row != nullptr && row->lost && !mutated(mutant::lost_storage_votes);
@@ -60,13 +58,13 @@ void driver::start_replica(raft::boot_state from, machine::machine state) {
 void driver::on(const std::string& from, raft::envelope& m) {
   if (!marker_.id || m.cluster != marker_.cluster || m.to != self()) {
     counters_.count_message_dropped();
-    if (base::is_recovered_from(marker_.cluster, m.cluster)) // It may know nobody else to ask.
+    if (base::is_recovered_from(marker_.cluster, m.cluster)) // The sender may know no other node.
       send(from, discover_reply{marker_.cluster, options_.cluster_name});
     return;
   }
   if (replica_ == nullptr) {
-    // A leader took this node in: its log begins here. Whatever is older than the floor doesn't
-    // count, and a log that is being dropped is dropped first.
+    // A leader has admitted this node, so its log starts here. Ignore messages from configurations
+    // up to the last dismissal, and wait until a pending drop of the log is durable.
     if (!is_leader_message(m.content) || m.config <= floor_.version
         || !writes_.is_durable(drop_sequence_)
         || (options_.versions.kind == node_kind::worker && !mutated(mutant::worker_admitted)))
@@ -107,7 +105,7 @@ std::string driver::address_of(node_id id) const {
   }
   if (const auto* row = outsider_.find_member(id))
     return row->address;
-  // Before the first entry counts, nothing else knows the members.
+  // Until the first entry is applied, only the bootstrap state knows the members.
   if (const auto& first = group_bootstrap_.accepted())
     for (const auto& row : first->members())
       if (row.id == id)
@@ -134,27 +132,27 @@ bool driver::is_waiting_for_disk() const noexcept {
   return !writes_.all_durable() && !has_halted;
 }
 
-/// Only counts, for the node's status: what a disk that hangs means for consensus is decided by the
-/// core.
+/// Counts disk stalls for the node's status. The Raft core handles their effect on consensus.
 void driver::check_disk_stall() {
   const auto timeout_ms = raft::disk_stuck_timeouts * election_timeout_ms();
   if (writes_.update_stall_state(is_waiting_for_disk(), awake_ms_, timeout_ms))
     counters_.count_disk_stall(writes_.is_stalled());
-  // It can't apply the entries that these reads need. The leader can, so callers get its address.
+  // A stalled follower can't apply the entries that its reads wait for, so redirect them to the
+  // leader.
   if (writes_.is_stalled() && replica_ != nullptr
       && replica_->core.current().role != raft::role_kind::leader)
     fail_confirmed_reads();
 }
 
-// -- what the core has ready ----------------------------------------------------------------------
+// -- the Raft core's ready state ------------------------------------------------------------------
 
 void driver::process_ready() {
   if (replica_ != nullptr) {
     if (replica_->state.is_applying() && is_active())
       resume_applying();
     counters_.count_encoded(replica_->continue_snapshot(now_ms_));
-    if (replica_->download.needs_new_snapshot()) // Another one was under way, and there may be
-                                                 // nothing to apply.
+    // Start the snapshot even if there is nothing to apply.
+    if (replica_->download.needs_new_snapshot())
       replica_->begin_snapshot_if_due(now_ms_);
   }
   while (replica_ != nullptr && replica_->core.has_ready() && is_active()) {
@@ -215,7 +213,8 @@ void driver::serve_confirmed_reads() {
     serve(due);
 }
 
-/// The next step of a long erasure, and with the last one all that has waited behind it.
+/// Continues a large deletion. When it completes, applies the entries and serves the reads that
+/// waited for it.
 void driver::resume_applying() {
   auto& state = replica_->state;
   auto outcome = state.resume(options_.keys_per_iteration);
@@ -240,7 +239,7 @@ void driver::install_snapshot(const raft::snapshot& image) {
   outsider_.set_view(
     membership::make_view(replica_->state.nodes(), marker_.id, outsider_.view().leader));
   halt_if_excluded();
-  // Writes that were proposed here and are part of the snapshot: their outcome isn't known here.
+  // The snapshot covers these locally proposed writes, so their outcome is unknown.
   for (auto it = replica_->writes.begin();
        it != replica_->writes.end() && it->first <= image.last.index;
        it = replica_->writes.erase(it))
@@ -280,7 +279,7 @@ void driver::on_applied(machine::outcome& outcome) {
     return;
   const auto pending = waiting->second;
   replica_->writes.erase(waiting);
-  // Another leader's entry has that index, so this one will never be committed.
+  // Another leader's entry took this index, so the proposed write can never commit.
   if (pending.entry_term != entry.entry_term && !mutated(mutant::answers_by_index_alone))
     respond(pending.token, kv::reply{not_leader()});
   else if (auto* opened = std::get_if<kv::session_opened>(&outcome))
@@ -310,10 +309,10 @@ void driver::on_config_changed(const machine::config_changed& change) {
   space_.retain_peers_in(replica_->core.active_config());
   if (change.done.event == lifecycle_event::update)
     for (auto id : change.done.nodes)
-      replica_->addresses.erase(id); // Its row knows better now.
+      replica_->addresses.erase(id); // The updated row has the newer address.
   for (const auto& m : change.moves) {
     if (m.id == marker_.id && m.from != m.to)
-      outsider_.search().request_now(now_ms_); // If it is out, it asks at once whether it may go.
+      outsider_.search().request_now(now_ms_); // A demoted node asks whether to drop its log.
     if (m.to == membership::position::removed && leadership_)
       leadership_->remove_node(m.id);
   }
@@ -321,11 +320,11 @@ void driver::on_config_changed(const machine::config_changed& change) {
 
 // -- dropping the log -----------------------------------------------------------------------------
 
-/// Whether a leader may have taken this node in again since the answer was read: then it counts on
-/// the log. In this life its messages would have told: a later config in the same term, or a later
-/// term. In an earlier life, it would have left a later config in the log, in the answer's term or
-/// a later one. A later config of an *earlier* term is dead: a leader that answers has applied an
-/// entry of its own term, and so everything of earlier terms that there will ever be.
+/// Returns whether a leader may have re-admitted this node after the reply was read, and so relies
+/// on its log. Since the node's start, leader messages would show that: a later config in the same
+/// term, or a later term. Before the start, it would have left a later config in the log, in the
+/// reply's term or a later one. A later config from an *earlier* term can never commit, because the
+/// replying leader has applied an entry of its own term.
 bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) const {
   const auto& core = replica_->core;
   const auto version = confirmed.current.version;
@@ -340,13 +339,13 @@ bool driver::may_be_readmitted_since(const membership::join_reply& confirmed) co
          && core.current().last.entry_term >= confirmed.leader_term;
 }
 
-/// By the cluster's record, which a leader has confirmed by a quorum and this node has asked for in
-/// this life, it takes no part in consensus.
+/// Drops the log after a quorum-confirmed reply, requested since the node's start, has shown that
+/// the node is no longer a replica.
 void driver::drop_log(const membership::join_reply& confirmed) {
   QUORATE_CHECK(confirmed.confirmed && replica_ != nullptr);
   if (may_be_readmitted_since(confirmed))
     return;
-  process_ready(); // What was ready is still said.
+  process_ready(); // Flush pending writes and messages first.
   if (!is_active())
     return;
   const auto& core = replica_->core;

@@ -1,5 +1,5 @@
-// How a node founds a cluster together with others, by a list that all of them have
-// (runtime/membership/founders.hpp decides).
+// Bootstraps a cluster together with the other initial nodes. `membership::bootstrapper` makes the
+// decisions.
 #include "runtime/base/limits.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/membership/feature_levels.hpp"
@@ -10,8 +10,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// The node that has proposed the first entry campaigns at once when a majority has begun, and the
-/// others only if it isn't elected.
+/// The proposer of the first entry campaigns within this many ticks. The other initial nodes
+/// campaign only if it isn't elected.
 constexpr std::uint64_t proposer_campaign_ticks = 2;
 
 } // namespace
@@ -38,7 +38,7 @@ void driver::on(const std::string& from, membership::first_entry& m) {
   advance_group_bootstrap();
 }
 
-/// Writes and says what they have decided.
+/// Sends the messages and starts the write that the bootstrap protocol requests.
 void driver::advance_group_bootstrap() {
   for (auto& message : group_bootstrap_.take_messages())
     send(message.address, std::move(message.message));
@@ -61,13 +61,14 @@ void driver::advance_group_bootstrap() {
     marker_.cluster = next->entry.cluster();
     marker_.id = next->id;
     batch.identity = marker_;
-    identity_sequence_ = batch.sequence; // It is silent until its disk knows.
+    identity_sequence_ = batch.sequence; // The node sends nothing until its id is durable.
   }
   bootstrap_sequence_ = batch.sequence;
   effects_.writes.push_back(std::move(batch));
 }
 
-/// The disk has what the founders wanted to be there.
+/// Continues the bootstrap after its write became durable, and starts the replica once the node has
+/// an id.
 void driver::on_bootstrap_write_durable() {
   bootstrap_sequence_ = {};
   group_bootstrap_.written();

@@ -1,5 +1,4 @@
-// How a node halts: it is silent from then on, and writes the reason to its disk if that is about
-// the disk.
+// Halts a node. A halted node sends nothing, and persists the reason if it concerns the storage.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/verdict.hpp"
@@ -13,13 +12,12 @@ namespace quorate::driver {
 void driver::halt(error reason) {
   if (is_active())
     halted_ = std::move(reason);
-  effects_.messages.clear(); // It is silent from now on.
+  effects_.messages.clear(); // A halted node sends nothing.
   reply_to_join_waiters();
 }
 
-/// For a reason that is still true after a restart, because it is about the disk. It is written
-/// there: a node that had forgotten it would vote and acknowledge with a disk that lacks what it
-/// has promised.
+/// Halts for a reason that concerns the storage and so survives a restart. The reason is persisted:
+/// otherwise the restarted node would vote and acknowledge with a disk that lacks promised data.
 void driver::halt_permanently(error reason) {
   if (!is_active())
     return;
@@ -27,8 +25,8 @@ void driver::halt_permanently(error reason) {
   halt(std::move(reason));
 }
 
-/// The write comes after all that the core has handed out, because those have their numbers
-/// already.
+/// Must run after the Raft core's writes were collected, because they already have sequence
+/// numbers.
 void driver::write_halt_reason() {
   if (!std::exchange(halt_reason_unwritten_, false))
     return;
@@ -39,7 +37,7 @@ void driver::write_halt_reason() {
   effects_.writes.push_back(std::move(batch));
 }
 
-/// Whether the disk knows why the node halted, if it has to.
+/// Also returns true if there is no halt reason to persist.
 bool driver::halt_reason_is_durable() const noexcept {
   return !halt_reason_unwritten_ && writes_.is_durable(halt_reason_sequence_);
 }
@@ -49,12 +47,12 @@ const error& driver::halted() const noexcept {
   return halt_reason_is_durable() ? halted_ : none;
 }
 
-/// Answers all callers that wait, and ends the controller's work.
+/// Fails all pending requests and watches, and stops the controller.
 void driver::fail_all_after_halt() {
   QUORATE_CHECK(!is_active());
   fail_pending_requests(errc::outcome_unknown, halted_.code);
   if (solo_bootstrap_) {
-    // Whether the first entry is durable is as unknown as with any other write.
+    // As with any pending write, the first entry may or may not be durable.
     finish_solo_bootstrap(
       {solo_bootstrap_->is_writing() ? make_error(errc::outcome_unknown) : halted_, false, {}});
   }

@@ -1,5 +1,4 @@
-// What a leader proposes by itself for the store: the end of leases, and compactions of the
-// history.
+// The entries that a leader proposes on its own: lease expiry and history compaction.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
@@ -12,26 +11,26 @@ namespace quorate::driver {
 
 namespace {
 
-/// Each is an entry of the log.
+/// Minimum interval between compactions, each of which is a log entry.
 constexpr std::uint64_t compact_every_ms = 1'000;
-/// The same while writers add more than this to the history that is kept: within a second, they
-/// would add many times as much.
+/// The shorter interval applies while the history exceeds its limit by more than the tolerated
+/// surplus, because busy writers would add many times that amount in a second.
 constexpr std::uint64_t busy_compact_every_ms = 20;
 constexpr std::uint64_t tolerated_surplus_bytes = std::uint64_t{1} << 20;
-/// A keep-alive may have waited since the last tick, so the time since then doesn't count against a
-/// lease. After more ticks than this the process was asleep, and nothing waited.
+/// A keep-alive may have been queued since the last tick, so this many ticks don't count against a
+/// lease. Longer gaps are process pauses, which the lease clock excludes.
 constexpr std::uint64_t lease_grace_ticks = 2;
 
 } // namespace
 
-/// To be called after all events that waited, so that a keep-alive among them arrives in time.
+/// Call it after all queued events, so that a keep-alive among them still arrives in time.
 void driver::propose_housekeeping() {
   if (!leads() || !has_history() || !leadership_->housekeeping_due(now_ms_))
     return;
   if (replica_->state.is_applying())
-    return; // Keep-alives wait for it.
+    return; // Keep-alives are blocked until the entry is applied.
   if (check_disk_space().code != errc::none)
-    return; // Nobody could write the keys that a lease frees.
+    return; // No client could write the keys that an expiry would free.
   propose_archiving();
   const auto& store = replica_->state.store();
   kv::housekeeping todo;
@@ -57,14 +56,15 @@ void driver::propose_housekeeping() {
   clock.on_expiry_proposed(std::move(ends), at ? at->index : log_index{}, lease_now_ms());
 }
 
-/// Whether anybody watches at this node, or has needed history since the leader was last told.
-/// Clients of etcd may begin to at any time, so without a disk for them it stays in memory.
+/// Returns whether a client watches on this node, or has needed history since the last report to
+/// the leader. etcd clients may start a watch at any time, so without an archive they always need
+/// it.
 bool driver::take_history_needed() noexcept {
   return std::exchange(history_needed_, false) || watches_.size() > 0
          || (archive_wanted_ && !archive_.is_usable());
 }
 
-/// Whether more history than usual waits for the next compaction.
+/// Returns whether the history exceeds its limit by more than the tolerated surplus.
 bool driver::history_waits(bool watched) const {
   return has_history()
          && replica_->state.store().history_bytes()
@@ -73,7 +73,7 @@ bool driver::history_waits(bool watched) const {
                                                      watched);
 }
 
-/// What the history may take before the leader compacts it.
+/// Returns the history size above which the leader compacts.
 std::uint64_t driver::history_limit_bytes() const noexcept {
   const bool watched = leadership_ ? leadership_->is_watched(now_ms_)
                                    : last_leader_contact_.watched || watches_.size() > 0;

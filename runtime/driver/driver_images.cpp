@@ -1,11 +1,12 @@
-// Copies of the whole state, for backups.
+// Snapshot downloads, for backups.
 #include "runtime/driver/driver.hpp"
 
 #include <utility>
 
 namespace quorate::driver {
 
-/// A new image has all that was acknowledged before it was asked for, whichever replica takes it.
+/// A new download starts with a linearizable read, so the snapshot includes every acknowledged
+/// write on any replica.
 void driver::copy_image(request_token token, const kv::image_request& content) {
   if (content.offset != 0 || replica_->download.has(content.id))
     return respond(token, part_of_image(content));

@@ -1,4 +1,4 @@
-// How a node gets into a cluster: it founds one, or registers with one and sends heartbeats.
+// Brings a node into a cluster: the node either bootstraps one, or registers and sends heartbeats.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
@@ -19,20 +19,21 @@ namespace quorate::driver {
 
 namespace {
 
-/// Election timeouts without a leader's word after which a replica asks whether it is still in.
+/// After this many election timeouts without a leader message, a replica checks whether it is still
+/// in the configuration.
 constexpr std::uint64_t leaderless_timeouts_max = 3;
 
-/// How often a leader asks those of its seeds that are no nodes of its cluster what they are.
+/// How often a leader probes the seeds that are not in its cluster.
 constexpr std::uint64_t seed_probe_interval_ms = 10'000;
 
-/// To a node whose cluster was recovered without it.
+/// The end of the error message for a node whose cluster was recovered without it.
 constexpr const char* obsolete_storage_advice =
   " was recovered from another disk. This storage is obsolete: start the node with an empty "
   "directory to rejoin (docs/recovery.md).";
 
 } // namespace
 
-// -- founding -------------------------------------------------------------------------------------
+// -- single-node bootstrap ------------------------------------------------------------------------
 
 void driver::start_solo_bootstrap(membership::provision_request content) {
   QUORATE_CHECK(!solo_bootstrap_ && !marker_.id);
@@ -47,8 +48,8 @@ void driver::probe_seeds() {
 
 void driver::on(const std::string& from, discover_request&) {
   const bool is_bootstrapping = solo_bootstrap_ && !solo_bootstrap_->is_writing();
-  // A name without a fingerprint says that the cluster is being founded; a fingerprint without a
-  // name, that it was restored and hasn't begun.
+  // A name without a fingerprint means that a bootstrap is in progress. A fingerprint without a
+  // name means that the cluster was restored and hasn't started.
   const bool has_name = is_bootstrapping || (marker_.id && !restored_);
   send(from, discover_reply{marker_.cluster, has_name ? options_.cluster_name : ""});
   if (restored_) {
@@ -97,7 +98,7 @@ void driver::write_first_entry() {
   batch->sequence = identity_sequence_ = writes_.next();
   batch->identity = marker_;
   solo_bootstrap_->set_write_sequence(batch->sequence);
-  // They may have asked before this node could hear them, and take their time to ask again.
+  // The seeds may have tried to register before this node was ready, and now be in their backoff.
   for (const auto& seed : options_.seeds)
     if (seed != options_.address)
       remember_unregistered(seed);
@@ -132,8 +133,8 @@ void driver::contact_leader() {
     send(*target, outsider_.registration(marker_, boot_));
 }
 
-/// Whether this node doubts that its log still counts: the log itself says that the node is out, or
-/// no leader has spoken to it for a while.
+/// Returns whether the node may no longer be a replica: its active configuration excludes it, or no
+/// leader has contacted it for a while.
 bool driver::lost_contact() const {
   if (replica_ == nullptr || replica_->core.current().role == raft::role_kind::leader)
     return false;
@@ -144,11 +145,11 @@ bool driver::lost_contact() const {
          > leaderless_timeouts_max * election_timeout_ms();
 }
 
-/// Whether the row of this node doesn't say where it is, or which build it runs: the leader is told
-/// until it does. (A leader tells its controller.)
+/// Returns whether the node's row has an outdated address, version or label. The node sends
+/// heartbeats until the row is updated; a leader notifies its controller directly.
 bool driver::has_outdated_row() const {
   if (replica_ == nullptr || replica_->core.current().role == raft::role_kind::leader)
-    return false; // Each heartbeat of an outsider says it.
+    return false; // An outsider reports these fields in every heartbeat.
   const auto* row = replica_->state.nodes().find(marker_.id);
   return row != nullptr
          && membership::is_row_outdated(replica_->state.nodes(), *row, local_node_info());
@@ -171,22 +172,22 @@ void driver::set_client_url(std::string url) {
 void driver::on(const std::string& from, membership::register_reply& m) {
   if (marker_.id || (solo_bootstrap_ && solo_bootstrap_->is_writing())
       || group_bootstrap_.has_undecided_entry())
-    return; // This is a second answer, to a retry, or one that came too late.
+    return; // A duplicate or late reply.
   switch (m.refusal.code) {
   case errc::none:
     break;
-  case errc::not_leader: // A leader also says it unasked, see `call_unregistered`.
+  case errc::not_leader: // A new leader also sends this hint unsolicited.
     outsider_.search().on_hint(m.refusal.leader_address, now_ms_);
     return contact_leader();
-  case errc::transition_in_flight: // It waits at the leader, and is answered without asking again.
+  case errc::transition_in_flight: // Queued at the leader, which will reply later.
     return outsider_.search().on_queued(from, now_ms_);
-  case errc::overloaded: // Too many wait there for it to remember this one.
+  case errc::overloaded: // The leader's registration queue is full.
     counters_.count(m.refusal.code);
     return outsider_.search().on_queued(from, now_ms_);
   case errc::cluster_name_differs:
   case errc::foreign_cluster:
   case errc::protocol_unsupported:
-    return halt(m.refusal); // Asking again wouldn't change it.
+    return halt(m.refusal); // These errors are permanent.
   case errc::no_leader:
   case errc::unprovisioned:
     counters_.count(m.refusal.code);
@@ -196,22 +197,22 @@ void driver::on(const std::string& from, membership::register_reply& m) {
     return outsider_.search().abandon_target();
   }
   if (m.storage != marker_.storage)
-    return; // It was given to a disk that stood here before, and would halt this one for good.
+    return; // The id belongs to a previous disk; using it would retire this storage.
   if (marker_.cluster && m.cluster != marker_.cluster)
-    return outsider_.search().abandon_target(); // It was forgotten by its own, and this is another.
+    return outsider_.search().abandon_target(); // A node registers again only with its own cluster.
   outsider_.search().on_reply(from, now_ms_, 0);
   marker_.id = m.id;
   marker_.cluster = m.cluster;
   group_bootstrap_.joined(m.cluster);
   outsider_.clear_local_row();
   write_identity();
-  outsider_.search().request_now(now_ms_); // It speaks once the disk knows.
+  outsider_.search().request_now(now_ms_); // Sent once the identity is durable.
 }
 
 void driver::on(const std::string& from, membership::join_reply& m) {
   if (m.to != marker_.id)
     return;
-  // A leader also says this unasked, see `call_silent_outsiders`.
+  // A leader also sends this hint unsolicited; see `send_hints_to_silent_outsiders`.
   if (m.refusal.code == errc::not_leader)
     return outsider_.search().on_hint(m.refusal.leader_address, now_ms_);
   if (!(m.boot == boot_))
@@ -220,10 +221,10 @@ void driver::on(const std::string& from, membership::join_reply& m) {
   case errc::no_leader:
   case errc::unprovisioned:
     return outsider_.search().on_leader_unknown(now_ms_);
-  case errc::foreign_cluster: // Which of the two goes on, their fingerprints say.
+  case errc::foreign_cluster: // The peer's fingerprint decides whether this node must halt.
     refused_by_ = from;
     return send(from, discover_request{});
-  case errc::storage_id_differs: // An id has one storage for ever.
+  case errc::storage_id_differs: // A node id is bound to one storage permanently.
     if (replica_ == nullptr)
       halt_permanently(m.refusal);
     return;
@@ -246,19 +247,19 @@ void driver::on(const std::string& from, membership::join_reply& m) {
     register_again();
 }
 
-/// Its row has gone while it was away. Under another id it is another replica; its disk still knows
-/// what it has promised, and to which cluster it belongs.
+/// Registers for a new id, because the cluster deleted this node's row while it was down. The node
+/// becomes a different replica, but keeps its term, vote and cluster fingerprint.
 void driver::register_again() {
   marker_.id = node_id{};
   outsider_.clear_local_row();
   write_identity();
-  outsider_.search().request_now(now_ms_); // It speaks once the disk knows.
+  outsider_.search().request_now(now_ms_); // Sent once the identity is durable.
 }
 
-/// Another cluster says who it is. It was asked, because it had said that this node isn't one of
-/// its own, or it says so by itself, because it was made of this node's cluster. Only the latter
-/// stops a node with a log, and only one that has no leader any more. No node is stopped by the
-/// cluster of which its own was made.
+/// Handles the identity of another cluster. Either this node requested it after a `foreign_cluster`
+/// refusal, or the other cluster sent it because it was recovered from this node's cluster. Only
+/// the second case halts a node with a log, and only if the node has lost its leader. The cluster
+/// from which the node's own cluster was recovered never halts it.
 void driver::on_other_cluster(const std::string& from, const discover_reply& other) {
   const bool refused = !refused_by_.empty() && from == refused_by_;
   if (refused)
@@ -278,7 +279,7 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
                       + to_string(marker_.cluster)
                       + ". Give the node seeds of its own cluster, or empty storage."));
   } else if (refused) {
-    outsider_.search().abandon_target(); // Others are asked next.
+    outsider_.search().abandon_target(); // Try another address next.
   }
   if (other.cluster_name == options_.cluster_name
       && !base::is_recovered_from(other.cluster, marker_.cluster)
@@ -287,8 +288,8 @@ void driver::on_other_cluster(const std::string& from, const discover_reply& oth
                                                    other.cluster);
 }
 
-/// Nodes of one cluster know each other, and those of two may never meet, although somebody wanted
-/// them to: each has the others as its seeds.
+/// Detects a split bootstrap: two clusters that list each other as seeds would otherwise never
+/// exchange a message.
 void driver::probe_for_other_clusters() {
   if (now_ms_ < seeds_probed_ms_ + seed_probe_interval_ms)
     return;
@@ -301,7 +302,7 @@ void driver::probe_for_other_clusters() {
       send(seed, discover_request{});
 }
 
-// -- who waits until the node has joined ----------------------------------------------------------
+// -- requests that wait until the node has joined -------------------------------------------------
 
 bool driver::joined() const noexcept {
   if (!marker_.id || !is_online())

@@ -1,4 +1,4 @@
-// What a leader does beside consensus.
+// The leader's membership duties: registrations, heartbeats, and the link to the controller.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
@@ -18,12 +18,12 @@ namespace quorate::driver {
 
 namespace {
 
-/// Heartbeats that an outsider may miss before it is called.
+/// Heartbeats that an outsider may miss before the leader sends it a hint.
 constexpr std::uint64_t outsider_missed_heartbeats_max = 3;
-/// Nodes without an id that are remembered: others come by themselves.
+/// Maximum number of unregistered nodes to remember. Any others retry after their backoff.
 constexpr std::size_t unregistered_max = 16;
 
-/// A refusal that names this leader, as another node would send it.
+/// Returns a `not_leader` error that points to the given leader.
 error make_leader_hint(node_id leader, const std::string& address) {
   auto out = make_error(errc::not_leader);
   out.leader = leader;
@@ -50,14 +50,13 @@ void mark_added_learners(std::vector<membership::replica_seen>& replicas,
 
 } // namespace
 
-/// Leadership begins with the core's election. It is established, and the controller works, from
-/// the moment when this node has applied an entry of its own term.
+/// Tracks the Raft core's role. Leadership starts with the election, and is established once the
+/// node has applied an entry of its own term; only then does the controller run.
 void driver::update_leadership() {
   const auto now = replica_->core.current();
   const bool elected = now.role == raft::role_kind::leader;
   if (outsider_.view().leader != now.leader && !elected)
-    fail_confirmed_reads(); // A follower's reads may wait for entries that nobody sends it any
-                            // more.
+    fail_confirmed_reads(); // The reads may wait for entries that will never arrive.
   outsider_.set_leader(now.leader);
   if (leadership_ && (!elected || leadership_->elected_in() != now.current_term))
     end_leadership({now.leader, now.leader ? address_of(now.leader) : ""});
@@ -69,7 +68,7 @@ void driver::update_leadership() {
     return;
   if (!leadership_) {
     leadership_.emplace(now.current_term, replica_->state.log_time_ms(), now_ms_);
-    if (history_waits(false)) // The last leader knew of somebody.
+    if (history_waits(false)) // The previous leader kept history for a watcher.
       leadership_->record_watch_activity(now_ms_);
   }
   if (!leads()
@@ -81,9 +80,9 @@ void driver::update_leadership() {
 void driver::establish_leadership() {
   send_hints_to_unregistered();
   archive_work_->proposed = {};
-  if (replica_->state.store().has_archive()) // The last leader has heard a wish.
+  if (replica_->state.store().has_archive()) // A member requested it from the previous leader.
     archive_work_->wish_heard_ms = now_ms_;
-  // What earlier leaders stamped is applied only now.
+  // The timestamps of all earlier leaders are applied only now.
   leadership_->establish(log_time_ms(), now_ms_);
   const auto away_ms = mutated(mutant::lease_end_outlives_leadership)
                          ? std::min(awake_ms_, now_ms_ - led_ms_)
@@ -115,7 +114,7 @@ std::uint64_t driver::log_time_ms() const {
   return leadership_ ? leadership_->log_time_ms(applied_ms, now_ms_) : applied_ms;
 }
 
-/// The leader leaves a committed joint change, also one that an earlier leader has entered.
+/// Proposes leaving a committed joint configuration, even if an earlier leader entered it.
 void driver::leave_joint() {
   if (!leads() || !replica_->state.nodes().joint())
     return;
@@ -123,7 +122,7 @@ void driver::leave_joint() {
   const bool settled = now.joint && now.active_config == replica_->state.nodes().version();
   if ((!settled && !mutated(mutant::second_change_in_flight)) || now.transferring)
     return;
-  // A refusal is retried with the next observation: leadership is being lost or handed over.
+  // The proposal fails only while leadership is lost or transferred. The next report retries it.
   static_cast<void>(propose_change(membership::make_leave(replica_->state.nodes())));
 }
 
@@ -134,9 +133,9 @@ result<raft::log_position> driver::propose_change(membership::delta change) {
   return replica_->core.propose_membership(std::move(change.config), std::move(payload));
 }
 
-// -- observations ---------------------------------------------------------------------------------
+// -- reports to the controller --------------------------------------------------------------------
 
-/// Tells the controller what this leader sees.
+/// Sends the controller the replicas' progress and the outsiders' heartbeats.
 void driver::report_to_controller() {
   membership::nodes_seen seen;
   seen.now_ms = awake_ms_;
@@ -162,7 +161,7 @@ void driver::report_to_controller() {
   leave_joint();
 }
 
-/// Whether the learner has caught up since the controller was last told.
+/// Requests an early report to the controller if the learner has caught up since the last report.
 void driver::check_learner_caught_up(node_id id) {
   if (leadership_->was_caught_up(id))
     return;
@@ -171,8 +170,8 @@ void driver::check_learner_caught_up(node_id id) {
       leadership_->request_early_report();
 }
 
-/// Proposes an entry for the question, because older acknowledgements don't show who is alive now.
-/// If the disks have no room for it, the end of the log is used instead.
+/// Proposes an empty entry for a health query, because older acknowledgements don't show which
+/// replicas are alive now. If the disks are full, the last log entry is used instead.
 result<membership::log_seen> driver::probe_replication(const ops::health_request& query) {
   const auto now = replica_->core.current();
   membership::log_seen out;
@@ -207,7 +206,8 @@ void driver::on(const std::string& from, membership::register_request& m) {
 }
 
 void driver::on(const std::string& from, membership::join_request& m) {
-  // A voter may have moved that can't campaign, and so says nothing else to those who wait for it.
+  // A voter that has a new address and can't campaign sends no Raft messages, so learn the address
+  // from its heartbeat.
   if (replica_ != nullptr && m.cluster == marker_.cluster
       && (replica_->addresses.count(m.from.id) != 0
           || raft::has_replica(replica_->core.active_config(), m.from)))
@@ -228,9 +228,8 @@ void driver::on(const std::string& from, membership::join_request& m) {
                                          m.versions, m.zone, m.client_url};
     if (membership::is_row_outdated(nodes, *row, reported))
       effects_.controller.push_back(reported);
-    // A node that still has a log must not be admitted again: it would drop that later, and with it
-    // entries that the leader counts on (docs/adr/0003). So it counts as one that doesn't know its
-    // record yet.
+    // A node that still has a log must not be re-admitted: it would drop the log later, including
+    // entries that the leader relies on (docs/adr/0003). So report it as not knowing its row yet.
     const auto known = m.has_log ? config_version{} : m.known;
     leadership_->add_contact({m.from.id, known, m.wants_join, every_ms}, now_ms_);
     const bool has_vacancy = replica_->core.active_config().voters.size()
@@ -253,17 +252,16 @@ void driver::on(const std::string& from, membership::join_request& m) {
   send(from, std::move(reply));
 }
 
-/// The more nodes there are, the longer is the interval: the leader gets
-/// `heartbeats_per_second_max` in all.
+/// Returns the heartbeat interval for outsiders. It grows with the cluster, so that the leader
+/// receives at most `heartbeats_per_second_max` in total.
 std::uint64_t driver::heartbeat_ms() const {
   const auto nodes = replica_->state.nodes().rows().size();
   return std::max(options_.heartbeat_ms, nodes * 1'000 / options_.heartbeats_per_second_max);
 }
 
-/// A node without a log asks whom it knows: its seeds, and the members of the newest view. All of
-/// them may be gone: it was restarted and had no seed that is still a member, or was away while the
-/// members changed. The leader does know where it was, and tells it there whom to ask. That is a
-/// hint and nothing more, so it needs no answer, and does no harm if it is late or goes astray.
+/// A node without a log contacts only its seeds and the members of its last view, and all of those
+/// may have left the cluster. So the leader sends a hint to the node's recorded address. A hint
+/// needs no reply, and is harmless if it is late or misdelivered.
 void driver::send_hints_to_silent_outsiders() {
   const auto every_ms = heartbeat_ms();
   if (!leadership_->take_hints_due(now_ms_, every_ms))
@@ -278,8 +276,8 @@ void driver::send_hints_to_silent_outsiders() {
   }
 }
 
-/// A node that asked for an id while there was no leader would ask again only after its backoff, so
-/// the next leader calls it.
+/// Remembers a node that tried to register while there was no leader. If this node becomes the
+/// leader, it sends a hint that saves the other node its backoff.
 void driver::remember_unregistered(const std::string& address) {
   if (std::find(unregistered_.begin(), unregistered_.end(), address) != unregistered_.end())
     return;
@@ -288,7 +286,7 @@ void driver::remember_unregistered(const std::string& address) {
   unregistered_.push_back(address);
 }
 
-/// There is a leader now: a hint like that of `call_silent_outsiders`.
+/// Tells the remembered unregistered nodes that this node is now the leader.
 void driver::send_hints_to_unregistered() {
   membership::register_reply hint;
   hint.refusal = make_leader_hint(marker_.id, options_.address);
@@ -320,7 +318,7 @@ void driver::on_controller_output(const membership::controller_output& output) {
 void driver::propose(const membership::propose_change& proposal) {
   QUORATE_CHECK(proposal.change != nullptr);
   if (!leads() || proposal.leader_term != leadership_->elected_in())
-    return; // The controller hears of the lost leadership right behind this.
+    return; // The controller is about to be notified of the lost leadership.
   error refusal;
   if (proposal.change->base != replica_->state.nodes().version())
     refusal = make_error(errc::base_differs);

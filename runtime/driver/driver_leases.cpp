@@ -1,4 +1,4 @@
-// Leases of the store: keep-alives, and what their holders are told.
+// Lease keep-alives and lease queries.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 
@@ -31,11 +31,11 @@ kv::lease_reply driver::look_up(const kv::lease_request& request) const {
   return out;
 }
 
-/// The leases don't end while the quorum is asked. They are extended when it has answered, because
-/// a deposed leader can't promise anything.
+/// Keeps the leases from expiring during the read-index round. They get their full TTL only after
+/// the quorum has replied, because a deposed leader must not promise one.
 ///
-/// A process keeps all its leases alive by one request. One that it may not keep is answered as
-/// gone, unless it may keep none.
+/// A process renews all its leases in one request. A lease that it may not renew is reported as
+/// expired, and the request fails only if all leases are denied.
 void driver::keep_alive(request_token token, std::vector<lease_id> ids, const principal& caller) {
   const auto authorizer = replica_->state.authorizer_for(caller);
   const auto& leases = replica_->state.store().leases();
@@ -55,7 +55,8 @@ void driver::keep_alive(request_token token, std::vector<lease_id> ids, const pr
   await_read(token, std::move(renewal));
 }
 
-/// If the end of one is being committed, the answer waits for that.
+/// Renews the leases. If the expiry of one of them is being committed, the reply waits for that
+/// entry.
 void driver::serve(const pending_keep_alive& renewal) {
   if (!leads())
     return respond(renewal.token, kv::reply{not_leader()});
@@ -79,7 +80,7 @@ std::uint64_t driver::lease_now_ms() const noexcept {
   return mutated(mutant::lease_counts_standstill) ? now_ms_ : awake_ms_;
 }
 
-/// Keep-alives that waited for the end of a lease.
+/// Serves the keep-alives that waited for a lease expiry to be applied.
 void driver::serve_late_keep_alives(log_index applied) {
   if (!leads() || !leadership_->leases().on_applied(applied))
     return;

@@ -1,4 +1,4 @@
-// Calls of procedures: the leader runs them, and the log has what they wrote (docs/adr/0029).
+// Procedure calls: the leader runs the procedure and replicates its writes (docs/adr/0029).
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
@@ -15,7 +15,8 @@ namespace quorate::driver {
 namespace {
 
 constexpr std::uint64_t procedure_list_interval_ms = 1'000;
-/// Then the node is gone, or was started again without procedures.
+/// A peer's procedure list expires after this time: the peer is down, or restarted without
+/// procedures.
 constexpr std::uint64_t procedure_list_ttl_ms = 3 * procedure_list_interval_ms;
 
 kv::write_id name_of_call(const kv::procedure_request& x) {
@@ -24,9 +25,9 @@ kv::write_id name_of_call(const kv::procedure_request& x) {
 
 } // namespace
 
-// -- one call -------------------------------------------------------------------------------------
+// -- running a call -------------------------------------------------------------------------------
 
-/// Only a leader that has applied an entry of its own term knows all that was before.
+/// Requires an established leader, which has applied everything that earlier leaders committed.
 void driver::call(request_token token, kv::procedure_request content, const principal& caller) {
   if (!leads() || replica_->core.current().role != raft::role_kind::leader)
     return respond(token, kv::reply{not_leader()});
@@ -41,8 +42,9 @@ void driver::call(request_token token, kv::procedure_request content, const prin
   take_turn({token, std::move(content), {}, {}, 0, caller});
 }
 
-/// Also a call that doesn't run gets an entry. If it is a repetition, the session answers that with
-/// what it has kept; else the answer that it leaves keeps an earlier attempt from ever counting.
+/// Runs, postpones or fails a call. Even a call that doesn't run gets a log entry: for a retry, the
+/// session returns its cached reply; otherwise the recorded failure keeps an earlier attempt from
+/// taking effect.
 void driver::take_turn(procedures::waiting_call call) {
   follow_log();
   const auto& name = call.request.content.name;
@@ -79,7 +81,8 @@ void driver::record_start(procedures::waiting_call call) {
                                     "not retried. Nothing was written.")));
 }
 
-/// Entries of other kinds are read only now, so they cost nothing where nobody calls.
+/// Records the keys that unapplied entries may write. Entries are decoded only here, so a cluster
+/// without procedure calls pays nothing.
 void driver::follow_log() {
   auto& ahead = leadership_->calls().unapplied;
   const auto& state = replica_->state;
@@ -138,7 +141,7 @@ void driver::propose(procedures::waiting_call call, const kv::txn& writes,
   calls.proposed.emplace_back(*index, std::move(call));
 }
 
-/// Its entry is applied. `reply` null: it has to run again.
+/// Completes a call whose entry was applied. A null `reply` means that the call must run again.
 void driver::finish_call(request_token token, log_index entry, kv::procedure_reply* reply) {
   std::optional<procedures::waiting_call> pending;
   if (auto* calls = leadership_ ? &leadership_->calls() : nullptr;
@@ -179,7 +182,7 @@ void driver::on(const std::string&, faulty_call& m) {
     procedures_.quarantine(m, row->name);
 }
 
-// -- what waits -----------------------------------------------------------------------------------
+// -- the backlog ----------------------------------------------------------------------------------
 
 void driver::postpone(procedures::waiting_call call, log_index until) {
   auto& waiting = leadership_->calls().waiting;
@@ -190,7 +193,8 @@ void driver::postpone(procedures::waiting_call call, log_index until) {
   waiting.add(std::move(call));
 }
 
-/// Whether a client's write waits for calls, or is refused because too much does.
+/// Returns true if the write was queued behind waiting calls, or refused because the backlog is
+/// full.
 bool driver::hold_back(request_token token, const kv::write_id& name, const shared_bytes& command,
                        const principal& caller) {
   if (!leadership_ || leadership_->calls().waiting.empty())
@@ -208,7 +212,7 @@ bool driver::hold_back(request_token token, const kv::write_id& name, const shar
   return true;
 }
 
-/// What has no entry, and may have waited.
+/// Fails a request that has no log entry, including any retries that joined it.
 void driver::refuse(request_token token, const kv::write_id& name, error reason) {
   replica_->writes.unreserve(name);
   respond(token, kv::reply{std::move(reason)});
@@ -219,7 +223,7 @@ bool driver::has_calls_due() const noexcept {
          && leadership_->calls().waiting.is_due(replica_->state.applied().index);
 }
 
-/// With every turn of the node. All calls run before any write that they have held back.
+/// Runs the calls that are due, and then proposes the writes that they held back.
 void driver::resume_calls() {
   procedures_.begin_iteration();
   if (!has_calls_due())
@@ -234,7 +238,7 @@ void driver::resume_calls() {
   process_ready();
 }
 
-/// The leadership ends. Nothing of what waits is in any log.
+/// Fails the whole backlog when leadership ends. None of these requests is in a log.
 void driver::refuse_backlog() {
   auto& waiting = leadership_->calls().waiting;
   for (const auto& call : waiting.take_calls())
@@ -243,7 +247,7 @@ void driver::refuse_backlog() {
     refuse(write.token, write.name, make_error(errc::no_leader));
 }
 
-// -- who has which procedure ----------------------------------------------------------------------
+// -- the procedure lists of other nodes -----------------------------------------------------------
 
 void driver::tell_procedures() {
   if (procedures_.empty() || replica_->state.nodes().feature_level() < kv::procedures_feature_level)

@@ -110,7 +110,8 @@ void driver::dispatch_jobs() {
     process_ready();
 }
 
-/// An entry was applied.
+/// Notifies the dispatcher of an applied entry, and starts the TTL of a lease that the entry
+/// granted.
 void driver::update_dispatcher(log_index applied) {
   if (!granted_done_leases_.empty() && granted_done_leases_.front().first == applied) {
     const auto& granted = granted_done_leases_.front().second;

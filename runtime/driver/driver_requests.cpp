@@ -1,4 +1,4 @@
-// What clients and operators ask, and what they get.
+// Requests from clients and operators, and the node's status.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/tables/metrics.hpp"
@@ -22,7 +22,7 @@ void driver::request(request_token token, kv::request content, const principal& 
     return respond(token, kv::reply{make_error(errc::node_halted)});
   const auto size_limits = replica_ == nullptr || has_history() ? kv::size_limits{}
                                                                 : kv::legacy_size_limits;
-  kv::command decoded; // Stays the opening of a session unless it is a user's write.
+  kv::command decoded; // Decoded only for a write that needs authorization.
   if (auto fits = kv::check_request(content, size_limits, is_trusted(caller) ? nullptr : &decoded);
       !fits)
     return respond(token, kv::reply{fits.error()});
@@ -37,14 +37,14 @@ void driver::request(request_token token, kv::request content, const principal& 
   propose(token, name, std::move(write->command), caller, decoded);
 }
 
-/// `read` is the same command, unless `by` is trusted.
+/// `decoded` is the decoded `command`. It is unused for a trusted caller.
 void driver::propose(request_token token, const std::optional<kv::write_id>& name,
                      shared_bytes command, const principal& caller, const kv::command& decoded) {
-  // Until it has applied an entry of its own term, a leader doesn't know whether there are rights.
+  // Until a leader has applied an entry of its own term, it doesn't know whether auth is enabled.
   const bool needs_authorization = !is_trusted(caller);
   if (replica_->core.current().role != raft::role_kind::leader || (needs_authorization && !leads()))
     return respond(token, kv::reply{not_leader()});
-  // A write in another one's session does nothing, and waits with nobody.
+  // A write in another user's session has no effect, and must not join that user's pending write.
   const bool is_named = name && (!needs_authorization || may_use_session(caller, name->session));
   if (is_named && replica_->writes.join(*name, token))
     return;
@@ -64,7 +64,7 @@ void driver::propose(request_token token, const std::optional<kv::write_id>& nam
     respond(token, kv::reply{at.error()});
 }
 
-/// `token` is answered when the entry is applied, unless there is none.
+/// Appends the command to the log. On success, `token` gets its reply when the entry is applied.
 result<log_index> driver::append(request_token token, const std::optional<kv::write_id>& name,
                                  shared_bytes command, const principal& caller) {
   auto refusal = check_disk_space();
@@ -86,7 +86,7 @@ result<log_index> driver::append(request_token token, const std::optional<kv::wr
   return position->index;
 }
 
-/// Why what a client asks for isn't proposed; none: it may be.
+/// Returns the error for proposals while disk space is low, or `none`.
 error driver::check_disk_space() const {
   if (space_.all_have_enough() || mutated(mutant::full_leader_proposes))
     return {};
@@ -95,7 +95,7 @@ error driver::check_disk_space() const {
   if (committable && space_.local() == disk_room::enough)
     return {};
   if (committable && !successors(true).empty())
-    return make_error(errc::transfer_in_progress); // One of them is asked, or will be soon.
+    return make_error(errc::transfer_in_progress); // Leadership moves to a peer with space.
   return space_.full_error(active, marker_.id, replica_->state.nodes());
 }
 
@@ -122,7 +122,7 @@ kv::reply driver::look_up(const std::string& key, const principal& caller) const
   return replica_->state.store().get(key);
 }
 
-/// It is served when a quorum has confirmed how far the log goes, and that much is applied.
+/// Starts a read-index round. The read is served once the confirmed index is applied.
 void driver::await_read(request_token token, pending_read content) {
   if (!options_.follower_reads && replica_->core.current().role != raft::role_kind::leader)
     return respond(token, kv::reply{not_leader()});
@@ -149,8 +149,8 @@ void driver::serve(const client_read& content) {
 }
 
 void driver::serve(const join_confirmation& confirmation) {
-  // An admission that is under way counts on the log already, which this node may have forgotten:
-  // it acknowledged the beginning, and crashed before the rest came. It asks again.
+  // A pending admission already relies on the node's log: the node may have acknowledged the first
+  // entries and crashed before the rest arrived. Don't reply; the node will retry.
   if (raft::has_replica(replica_->core.active_config(), confirmation.request.from)
       && replica_->state.nodes().role_of(confirmation.request.from.id) == node_role::outsider
       && !mutated(mutant::confirms_against_admission))
@@ -163,7 +163,7 @@ void driver::serve(const join_confirmation& confirmation) {
   send(confirmation.reply_to, std::move(reply));
 }
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void driver::respond(request_token token, reply_body body) {
   if (replica_ != nullptr)
@@ -172,7 +172,7 @@ void driver::respond(request_token token, reply_body body) {
   send_reply({token, std::move(body), 0});
 }
 
-/// Many come at once under load, and are large to move.
+/// Grows the vector in large steps, because replies come in bursts and are expensive to move.
 void driver::send_reply(reply response) {
   constexpr std::size_t initial_capacity = 64;
   auto& all = effects_.replies;
@@ -181,7 +181,7 @@ void driver::send_reply(reply response) {
   all.push_back(std::move(response));
 }
 
-/// A node that asked whether it is still a replica asks again by itself.
+/// Fails a pending read. A join confirmation needs no reply, because the node retries.
 void driver::fail(const pending_read& content, error reason) {
   if (const auto* watch = std::get_if<kv::pending_watch>(&content))
     watches_.refuse(*watch, reason);
@@ -193,8 +193,8 @@ void driver::fail(const pending_read& content, error reason) {
     respond(kept->token, kv::reply{std::move(reason)});
 }
 
-/// Every caller is answered once. What was proposed may still be committed by the next leader;
-/// reads did nothing, and the core names those that it gives up itself (`none`).
+/// Fails pending writes and reads with the given codes. The next leader may still commit the
+/// writes. If `reads` is `none`, reads stay pending until the Raft core fails them.
 void driver::fail_pending_requests(errc writes, errc reads) {
   if (replica_ == nullptr)
     return;
@@ -224,7 +224,7 @@ error driver::not_leader() const {
   auto out = make_error(errc::not_leader);
   out.leader = replica_ != nullptr ? replica_->core.current().leader : outsider_.view().leader;
   if (out.leader == marker_.id)
-    out.leader = node_id{}; // This node leads, but not yet for callers.
+    out.leader = node_id{}; // This node is elected, but can't serve requests yet.
   if (!out.leader)
     return make_error(errc::no_leader);
   out.leader_address = address_of(out.leader);
@@ -233,7 +233,7 @@ error driver::not_leader() const {
   return out;
 }
 
-// -- for callers that reach no other node ---------------------------------------------------------
+// -- request forwarding ---------------------------------------------------------------------------
 
 error driver::check_forwarding(const std::string& to, wire::peer_role role) const {
   if (!marker_.id)
@@ -384,7 +384,7 @@ ops::node_status driver::status() const {
   return out;
 }
 
-/// Only the leader's table is sure to be of this time; whoever asks another node is shown the way.
+/// Only the leader's nodes config is known to be current, so other nodes reply with a leader hint.
 ops::nodes_reply driver::nodes() const {
   ops::nodes_reply out;
   if (!leads()) {

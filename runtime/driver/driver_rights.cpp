@@ -1,4 +1,4 @@
-// Rights: their changes, and where requests are judged by them (docs/adr/0030).
+// Auth changes, and the authorization of requests (docs/adr/0030).
 #include "quorate/endpoint.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
@@ -26,7 +26,8 @@ void driver::change_rights(request_token token, auth::session_change content,
   propose(token, name, kv::make_auth_entry(std::move(content)), caller, decoded);
 }
 
-/// The user `root` is applied before the entry is made, so all writes behind that have a principal.
+/// Requires the user `root` to be applied already, so that every write after the enabling entry
+/// carries its principal.
 error driver::check_can_enable_auth() const {
   if (const auto code = replica_->state.auth_registry().check_can_enable(); code != errc::none)
     return make_error(code, "Auth can't be enabled without a user root that has the role root.");
@@ -92,8 +93,9 @@ void driver::on(const std::string&, tls_required& m) {
     halt(exposed_port_error());
 }
 
-/// Decides when the log has been replayed at the start, and while this node leads. At other times
-/// the node may be replaying a period in which auth was enabled, so the leader decides.
+/// Halts a node with an exposed port if auth is enabled. The check runs after the startup replay
+/// and while the node leads. At other times the node may be replaying a past period with auth
+/// enabled, so it leaves the decision to the leader.
 void driver::halt_if_exposed() {
   if (!options_.has_exposed_port || replica_ == nullptr)
     return;
@@ -139,12 +141,12 @@ bool driver::may_use_session(const principal& caller, kv::session_id session) co
   return owner == nullptr || replica_->state.sessions().belongs_to(session, *owner);
 }
 
-/// Before the log. A repetition passes, because its session has the answer, whatever has become of
-/// the rights since.
+/// Authorizes a write before it is proposed. A retry is always allowed, because its session has the
+/// cached reply regardless of later auth changes.
 ///
-/// An entry is applied behind exactly what the log has before it now. So where no change of rights
-/// is among that, the verdict on a write of one key is already that of every replica. Others also
-/// depend on what hangs on leases by then.
+/// If no auth change is unapplied, every replica would reach the same decision for a single-key
+/// write, so the decision is final. Other writes also depend on the keys attached to leases at
+/// apply time.
 result<driver::allowance> driver::judge_write(const std::optional<kv::write_id>& name,
                                               const kv::command& content, const principal& caller) {
   const auto& state = replica_->state;
@@ -169,15 +171,17 @@ result<void> driver::judge_watch(const kv::watch_begin& content) const {
   return replica_->state.authorizer_for(content.caller).check_range(auth::mode::read, content.keys);
 }
 
-/// Behind each entry, so that a watch gets no event from after its right was lost.
+/// Called after each applied entry, so that a watch gets no event from after it lost its
+/// permission.
 void driver::follow_rights() {
   const auto now = replica_->state.auth_registry().revision();
   if (std::exchange(replica_->enforced_auth_revision, now) == now)
     return;
   if (!mutated(mutant::watch_outlives_permission))
     watches_.cancel_unauthorized([this](const kv::watch_begin& what) { return judge_watch(what); });
-  refuse_polls(); // The workers repeat their polls, which are then authorized anew.
-  // So a restart without a leader enforces the change, instead of refusing all local reads.
+  refuse_polls(); // Workers retry their polls, which are then authorized again.
+  // Persist the commit index, so that after a restart without a leader the node enforces the change
+  // instead of refusing all local reads.
   if (!mutated(mutant::restart_forgets_auth_change))
     replica_->core.persist_commit();
 }

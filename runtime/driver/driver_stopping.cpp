@@ -1,4 +1,4 @@
-// Handing leadership over, and stopping in order.
+// Leadership transfer and graceful shutdown.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
@@ -14,13 +14,13 @@ namespace quorate::driver {
 
 namespace {
 
-/// Election timeouts that a disk is waited for. Beyond, the end is as safe as a crash.
+/// Election timeouts that a shutdown waits for the disk. Exiting afterwards is as safe as a crash.
 constexpr std::uint64_t flush_timeouts_max = 2;
 
 } // namespace
 
-/// The nodes that could lead instead, the best first: those whose disks aren't stalled, then those
-/// with enough space, then those with most of the log.
+/// Returns the candidates for a leadership transfer, best first: by a disk that isn't stalled, then
+/// by enough free space, then by the longest log.
 std::vector<node_id> driver::successors(bool only_with_space) const {
   auto peers = replica_->core.peers();
   const auto is_ineligible = [&](const raft::peer_status& x) {
@@ -40,7 +40,7 @@ std::vector<node_id> driver::successors(bool only_with_space) const {
   return out;
 }
 
-/// Asks the first of them that has a vote. False if none has.
+/// Transfers leadership to the first candidate that is a voter. Returns false if there is none.
 bool driver::hand_over_to(const std::vector<node_id>& successors) {
   auto& core = replica_->core;
   if (core.current().transferring)
@@ -53,7 +53,7 @@ bool driver::hand_over_to(const std::vector<node_id>& successors) {
   return false;
 }
 
-// -- by an operator -------------------------------------------------------------------------------
+// -- transfer requested by an operator ------------------------------------------------------------
 
 void driver::request(request_token token, ops::transfer_request wanted, const principal& caller) {
   if (auto refusal = check_operator(caller); refusal.code != errc::none)
@@ -66,7 +66,7 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
   if (!leads() || departed())
     return refuse(not_leader());
   if (wanted.to ? wanted.to == marker_.id : wanted.from != marker_.id)
-    return respond(token, ops::transfer_reply{{}, marker_.id}); // It is so already.
+    return respond(token, ops::transfer_reply{{}, marker_.id}); // Leadership has already moved.
   const auto target = choose_successor(wanted.to);
   if (!target)
     return refuse(target.error());
@@ -76,12 +76,13 @@ void driver::request(request_token token, ops::transfer_request wanted, const pr
     return refuse(make_error(errc::transfer_in_progress));
   if (auto begun = replica_->core.transfer(*target); !begun)
     return refuse(begun.error().code == errc::unknown_node
-                    ? make_error(errc::transition_in_flight) // It isn't a voter in both halves.
+                    ? make_error(errc::transition_in_flight) // Not a voter in both joint halves.
                     : begun.error());
   replica_->transfer = pending_transfer{token, *target};
 }
 
-/// The node that is asked to lead. Errors: `unknown_node`, `no_successor`.
+/// Returns the transfer target: `wanted` if it is set, otherwise the best candidate. Errors:
+/// `unknown_node`, `no_successor`.
 result<node_id> driver::choose_successor(node_id wanted) const {
   const auto& nodes = replica_->state.nodes();
   const auto votes = [&](node_id id) { return nodes.members().count(id) != 0; };
@@ -98,7 +99,8 @@ result<node_id> driver::choose_successor(node_id wanted) const {
                       + " responded for an election timeout.");
 }
 
-/// With every turn of the node. One that succeeded ended with the leadership (`fail_callers`).
+/// Fails a transfer that has timed out. A successful transfer gets its reply in
+/// `fail_pending_requests`.
 void driver::finish_transfer() {
   if (replica_ == nullptr || !replica_->transfer || replica_->core.current().transferring)
     return;
@@ -111,7 +113,7 @@ void driver::finish_transfer() {
             {}});
 }
 
-// -- because the disk is almost full --------------------------------------------------------------
+// -- transfer because the disk is almost full -----------------------------------------------------
 
 void driver::on_disk_space_changed(disk_room space) {
   if (space == disk_room::enough && mutated(mutant::room_never_returns))
@@ -141,7 +143,7 @@ void driver::stop() {
   stopping_ = stopping_node{awake_ms_ + timeout_ms, awake_ms_ + flush_timeouts_max * timeout_ms};
 }
 
-/// With every turn of the node, behind all that the core has ready.
+/// Advances a graceful shutdown. Call it after the Raft core's ready state was processed.
 void driver::continue_stop() {
   if (!stopping_ || departed())
     return;
@@ -150,8 +152,8 @@ void driver::continue_stop() {
   announce_shutdown();
 }
 
-/// Whether the others still need this node: while it leads, and after that until the successor has
-/// sent its first message, because its vote and its acknowledgements may be needed.
+/// Transfers leadership, and returns whether the shutdown must keep waiting. A former leader stays
+/// until the successor's first message, because its vote and acknowledgements may be needed.
 bool driver::continue_handover() {
   if (replica_ == nullptr || mutated(mutant::leader_stops_at_once))
     return false;
@@ -163,7 +165,8 @@ bool driver::continue_handover() {
   return stopping_->was_leader && !now.leader;
 }
 
-/// Writes and sends what is ready, and answers all callers that wait with `outcome_unknown`.
+/// Flushes the Raft core, fails all pending requests, and sends the shutdown notice to the members
+/// and learners.
 void driver::announce_shutdown() {
   if (is_online()) {
     process_ready();
@@ -193,9 +196,9 @@ bool driver::stopped() const noexcept {
              || halted().code != errc::none || mutated(mutant::stops_before_durable));
 }
 
-// -- others that stop -----------------------------------------------------------------------------
+// -- shutdown of other nodes ----------------------------------------------------------------------
 
-/// A goodbye is like a connection that closed.
+/// Treats a shutdown notice like a closed connection.
 void driver::on(const std::string& from, goodbye& m) {
   if (!marker_.id || m.cluster != marker_.cluster || replica_ == nullptr)
     return;

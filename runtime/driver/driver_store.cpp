@@ -1,4 +1,4 @@
-// Requests that need a store with history: ranges, transactions, leases and images.
+// Requests that need a store with history: ranges, transactions, leases and snapshot downloads.
 #include "runtime/base/mutants.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/kv/commands.hpp"
@@ -14,7 +14,7 @@ namespace quorate::driver {
 
 namespace {
 
-/// Whoever lists keys may ask for the next page as of then, or watch what comes after.
+/// A client that lists keys may request the next page at the same revision, or watch from it.
 bool needs_history(const kv::store_request& content) {
   const auto* range = std::get_if<kv::range_request>(&content);
   return range != nullptr && (range->query.at_revision || !kv::is_one_key(range->query.keys));
@@ -71,14 +71,15 @@ void driver::request(request_token token, kv::store_request content, const princ
     return keep_alive(token, std::move(renewal->leases), caller);
   if (kv::consistency_of(content) == kv::consistency::local || mutated(mutant::range_without_round))
     return read_store({token, std::move(content), caller});
-  // A lease serves only what is answered at once: the clock has to confirm it as the answer leaves.
+  // The read lease covers only immediate replies, because it is checked again when the reply is
+  // sent.
   if (const auto until_ms = replica_->read_lease_expiry_ms();
       now_ms_ < until_ms && !needs_archive(content, replica_->state.store()))
     return send_reply({token, look_up(content, caller), until_ms});
   await_read(token, store_read{token, std::move(content), caller});
 }
 
-/// The replica has applied as much as the caller has to see.
+/// Serves a read for which the replica has applied enough of the log.
 void driver::read_store(const store_read& read) {
   const auto& state = replica_->state;
   if (state.is_applying())
@@ -103,7 +104,7 @@ error driver::without_history() const {
   return below_level(machine::store_feature_level, "ranges, transactions, watches and leases");
 }
 
-/// A replica that lags behind may not know yet that the others have come further.
+/// Only the leader reports a low feature level; a lagging replica may not know that it has risen.
 error driver::below_level(std::uint16_t needed, const char* feature) const {
   if (!leads())
     return not_leader();

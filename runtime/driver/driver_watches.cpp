@@ -11,12 +11,12 @@ namespace quorate::driver {
 
 namespace {
 
-/// How often watchers get the position of their watches. Without it, a client that reconnects would
-/// have to read again from the last event of its keys.
+/// Interval between progress notifications. Without them, a reconnecting client would have to
+/// resume from the last event on its keys.
 constexpr std::uint64_t watch_progress_interval_ms = 10'000;
-/// Election timeouts without a leader after which a replica ends its watches.
+/// Election timeouts without a leader after which a replica cancels its watches.
 constexpr std::uint64_t isolated_timeouts = 3;
-/// Events that are freed with a tick, where nothing is written.
+/// Compacted events that are freed per tick, so that an idle store releases memory too.
 constexpr std::size_t events_freed_per_tick = 2'000;
 
 } // namespace
@@ -32,7 +32,7 @@ void driver::watch(kv::watcher_id watcher, kv::watch_request call) {
   const auto refuse = [&](const error& reason) { watches_.refuse(watcher, begun.id, reason); };
   if (!is_active())
     return refuse(make_error(errc::node_halted));
-  if (replica_ == nullptr || !is_online()) // It ignores leaders until its boot number is durable.
+  if (replica_ == nullptr || !is_online()) // The node ignores leaders until it is online.
     return refuse(not_leader());
   if (!has_history())
     return refuse(without_history());
@@ -40,13 +40,13 @@ void driver::watch(kv::watcher_id watcher, kv::watch_request call) {
     return refuse(not_leader());
   if (kv::is_empty(begun.keys))
     return refuse(make_error(errc::invalid_argument, "The watched range is empty."));
-  history_needed_ = true; // Also if it pauses before the leader is told next.
+  history_needed_ = true; // Even if the watch is paused before the next report to the leader.
   const auto& store = replica_->state.store();
   const revision next{store.current().value + 1};
-  if (begun.from >= next && judge_watch(begun)) // Else the right may be newer than this replica.
+  if (begun.from >= next && judge_watch(begun)) // If denied, this replica may be stale.
     return watches_.start(watcher, std::move(begun), store);
-  // Ask the leader first: a watch from now on then misses no write, and one from the past learns of
-  // a compaction.
+  // Get the leader's commit index first, so that a watch from "now" misses no write, and a watch
+  // from the past sees any compaction.
   const bool wants_history = static_cast<bool>(begun.from);
   const auto awaited = watches_.add_pending(watcher, std::move(begun));
   if (!awaited)
@@ -73,7 +73,7 @@ void driver::remove_watcher(kv::watcher_id id) {
   watches_.remove_watcher(id);
 }
 
-/// Sends what the last scan has found, and what is new.
+/// Scans new events and queues the resulting updates for the watchers.
 void driver::notify_watchers() {
   if (has_history()) {
     watches_.scan(replica_->state.store());
@@ -84,7 +84,8 @@ void driver::notify_watchers() {
   std::move(updates.begin(), updates.end(), std::back_inserter(effects_.watch_updates));
 }
 
-/// Ends all watches if no leader is heard: silence must not look like "no changes".
+/// Cancels all watches if the node has lost its leader, so that a partition doesn't look like "no
+/// changes". Also sends progress notifications and frees compacted events.
 void driver::end_isolated_watches() {
   const bool elected = replica_->core.current().role == raft::role_kind::leader;
   if (elected)
@@ -101,7 +102,7 @@ void driver::end_isolated_watches() {
   replica_->state.free_compacted(events_freed_per_tick);
 }
 
-/// Whether a message to that node has to say that somebody needs history here.
+/// Returns whether a Raft message to that node must report that clients need history.
 bool driver::reports_watches_to(node_id to) noexcept {
   if (leadership_)
     return leadership_->is_watched(now_ms_);

@@ -1,4 +1,4 @@
-// What a driver wants done, taken after any number of events.
+// The output of a driver: the writes, messages and replies that its host must carry out.
 #pragma once
 
 #include "messages/archive.hpp"
@@ -24,17 +24,17 @@ using reply_body = std::variant<kv::reply, kv::store_reply, membership::reconfig
                                 base::boxed<ops::question_reply>, ops::provision_reply,
                                 ops::joined_reply, ops::transfer_reply>;
 
-/// The answer to one caller. Each token is answered exactly once.
+/// The reply to one request. Each token gets exactly one reply.
 struct reply {
   request_token token{};
   reply_body body;
-  /// A read by lease is true until then, by this node's clock; whoever delivers it looks at the
-  /// clock first (`expire`). Zero if it stays true.
+  /// For a read served under the leader's read lease: when the lease expires, by this node's clock.
+  /// The host must call `expire` before delivery. Zero for all other replies.
   std::uint64_t not_after_ms = 0;
 };
 
-/// A lease may have ended between the answer and its delivery: the process stood still. Then the
-/// caller is told to ask again.
+/// Replaces the reply with a retryable error if its read lease expired before delivery, which
+/// happens when the process is paused.
 inline void expire(reply& late, std::uint64_t now_ms) {
   if (late.not_after_ms == 0 || now_ms < late.not_after_ms)
     return;
@@ -50,23 +50,22 @@ struct applied_auth_change {
   shared_bytes command;
 };
 
-/// Each kind is carried out in the order in which it was made; the kinds may be in any order. Mail
-/// doesn't wait for the writes beside it: the core holds back what promises something until that is
-/// durable.
+/// Each list must be carried out in order, but the lists are independent. Messages need not wait
+/// for the writes: the Raft core holds back a message until the state that it promises is durable.
 struct effects {
   std::vector<storage::write_batch> writes;
   std::vector<node_mail> messages;
   std::vector<reply> replies;
   std::vector<membership::controller_input> controller;
-  /// Subscribers and the log are told what this node has applied.
+  /// Applied membership transitions, for subscribers and logging.
   std::vector<transition> transitions;
-  /// Those who watch keys.
+  /// Events and status changes for watchers.
   std::vector<kv::watcher_update> watch_updates;
-  /// The log is told what the controller refuses.
+  /// Membership changes that the controller refused, for logging.
   std::vector<membership::refused> refusals;
-  /// For the history on its disk.
+  /// File operations for the history archive.
   std::vector<kv::archive_io_request> archive;
-  /// For the audit trail.
+  /// Applied auth changes, for the audit trail.
   std::vector<applied_auth_change> auth_changes;
 
   bool empty() const noexcept {

@@ -1,5 +1,5 @@
-// The nodes that have recently reported an exposed port (`node_mail::exposed`). Auth is not enabled
-// while one of them runs.
+// Tracks the nodes that recently reported an exposed port: one without TLS that other machines can
+// reach. Auth can't be enabled while such a node runs.
 //
 // Thread safety: none; owned by the driver.
 #pragma once
@@ -15,7 +15,7 @@
 
 namespace quorate::driver {
 
-/// Why a node with an exposed port halts.
+/// Returns the error with which a node halts if auth is enabled and its port is exposed.
 inline error exposed_port_error() {
   return make_error(
     errc::tls_needed,
@@ -36,7 +36,8 @@ public:
     last_contact_ms_[incoming.from] = now_ms;
   }
 
-  /// The address of an exposed node that has sent a message since then; empty if there is none.
+  /// Returns the address of an exposed node that sent a message since `since_ms`, or an empty
+  /// string.
   std::string find_since(std::uint64_t since_ms) const {
     const auto found = std::find_if(last_contact_ms_.begin(), last_contact_ms_.end(),
                                     [&](const auto& peer) { return peer.second >= since_ms; });
@@ -44,7 +45,7 @@ public:
   }
 
 private:
-  /// A single recent address is enough to refuse.
+  /// Evicting addresses is safe, because one recent address is enough to refuse enabling auth.
   static constexpr std::size_t tracked_max = 64;
 
   std::map<std::string, std::uint64_t> last_contact_ms_;

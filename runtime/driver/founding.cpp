@@ -28,8 +28,8 @@ bool solo_bootstrap::on_probe(const std::string& address) {
   return true;
 }
 
-/// Of several nodes that found a cluster at the same time, the one with the lowest address does. A
-/// seed that answers from another address is waited for until `is_due`.
+/// If several nodes bootstrap concurrently, the one with the lowest address wins. A seed that
+/// replies from a different address is awaited until `is_due`.
 solo_bootstrap::outcome solo_bootstrap::on_reply(const std::string& from,
                                                  const discover_reply& response) {
   if (response.cluster)

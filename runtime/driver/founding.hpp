@@ -1,7 +1,7 @@
-// How an unprovisioned node founds a cluster of which it is the first member: it asks its seeds
-// whether they belong to one, and if none does, writes the first entry, which it commits alone.
+// Bootstraps a cluster with this node as its only member. The node probes its seeds, and if none of
+// them has a cluster, writes the first log entry and commits it alone.
 //
-// Thread safety: none. Complexity: O(seeds) for each event.
+// Thread safety: not thread-safe. Complexity: O(seeds) for each event.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -21,8 +21,8 @@ class solo_bootstrap {
 public:
   enum class decision {
     wait,
-    create_cluster, ///< No seed has a cluster: the first entry is to be written.
-    give_up,        ///< Another node founds one or has one, says `why`.
+    create_cluster, ///< No seed has a cluster: write the first entry.
+    give_up,        ///< Another node has a cluster, or is bootstrapping one.
   };
 
   struct outcome {
@@ -35,16 +35,16 @@ public:
 
   // -- the seeds ----------------------------------------------------------------------------------
 
-  /// Those that haven't said that they have no cluster. They are asked with each tick: one that
-  /// starts together with this node hears the second question.
+  /// Returns the seeds that haven't replied yet. They are probed on every tick, because a seed that
+  /// starts together with this node may miss the first probe.
   const std::vector<std::string>& pending_seeds() const noexcept {
     return pending_seeds_;
   }
-  /// A node there asks the same. Returns whether it has to be asked back, because it may be
-  /// founding a cluster, too, or have one.
+  /// Handles a probe from another node, which may be bootstrapping too or have a cluster. Returns
+  /// whether this node must probe it in return.
   bool on_probe(const std::string& address);
   outcome on_reply(const std::string& from, const discover_reply& response);
-  /// The seeds have had their time.
+  /// Returns whether the wait for the seeds has timed out.
   bool is_due(std::uint64_t now_ms) const noexcept {
     return now_ms >= deadline_ms_;
   }
@@ -54,7 +54,8 @@ public:
   const std::string& cluster_name() const noexcept {
     return request_.cluster_name;
   }
-  /// Makes the entry, for a write that the caller numbers. Errors: those of `make_provision`.
+  /// Builds the write batch with the first entry; the caller assigns its sequence number. Errors:
+  /// see `make_provision`.
   result<storage::write_batch> make_first_write(const membership::cluster_identity& identity,
                                                 const membership::initial_member& self);
   void set_write_sequence(storage::write_sequence sequence) noexcept {
@@ -66,7 +67,7 @@ public:
   storage::write_sequence sequence() const noexcept {
     return sequence_;
   }
-  /// The log that begins with the entry, once that is durable.
+  /// The entry and hard state with which the replica starts once the write is durable.
   const raft::entry& first_entry() const noexcept {
     return first_entry_;
   }
@@ -74,7 +75,7 @@ public:
     return state_;
   }
 
-  // -- who wants it -------------------------------------------------------------------------------
+  // -- waiting requests ---------------------------------------------------------------------------
 
   void add_caller(request_token token) {
     callers_.push_back(token);
@@ -84,7 +85,7 @@ public:
   }
 
 private:
-  std::string address_; ///< This node's.
+  std::string address_; ///< The local node's address.
   membership::provision_request request_;
   std::vector<request_token> callers_;
   std::uint64_t deadline_ms_;

@@ -6,7 +6,7 @@ namespace quorate::driver {
 
 namespace {
 
-/// Much for a disk, and little beside what others are sent.
+/// Large enough for efficient disk writes, and small enough not to delay other traffic.
 constexpr std::size_t part_bytes = std::size_t{1} << 20;
 
 } // namespace

@@ -1,7 +1,8 @@
-// The image that somebody copies from this replica (messages/image.hpp). It is taken like any
-// snapshot, and becomes one. Its bytes stay in memory for as long as they are asked for.
+// The snapshot that a client downloads from this replica (messages/image.hpp). It is taken like any
+// other snapshot and also compacts the log. Its bytes stay in memory while the client keeps
+// requesting parts.
 //
-// Thread safety: none. Complexity: O(1); parts share the bytes.
+// Thread safety: not thread-safe. Complexity: O(1); parts share the bytes.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -16,44 +17,44 @@ namespace quorate::driver {
 
 class snapshot_download {
 public:
-  /// A client that hasn't asked for so long has gone.
+  /// A download is abandoned after this time without a request.
   static constexpr std::uint64_t idle_timeout_ms = 30'000;
 
-  // -- whoever copies -----------------------------------------------------------------------------
+  // -- client requests ----------------------------------------------------------------------------
 
   bool has(kv::image_id id) const noexcept {
     return id_ == id;
   }
-  /// The next image that is begun will be that. Errors: `overloaded` while somebody else copies,
-  /// because an image may be as large as the store.
+  /// Starts a download of the next snapshot that the replica takes. Fails with `overloaded` during
+  /// another download, because a snapshot may be as large as the store.
   result<void> begin(kv::image_id id, std::uint64_t now_ms);
-  /// Lets go of the image if there is nothing behind the offset. Errors: `deadline_exceeded` if it
-  /// isn't there any more.
+  /// Returns the part at the requested offset; an offset at or past the end releases the snapshot.
+  /// Fails with `deadline_exceeded` if the snapshot was already released.
   result<kv::image_part> part(const kv::image_request& request, std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
 
-  // -- the replica, which takes images ------------------------------------------------------------
+  // -- snapshot events from the replica -----------------------------------------------------------
 
-  /// One has to begin.
+  /// Returns whether the replica must start a snapshot for the download.
   bool needs_new_snapshot() const noexcept {
     return id_ && !metadata_;
   }
-  /// Somebody waits for one to be complete.
+  /// Returns whether the download waits for a snapshot to complete.
   bool is_waiting_for_snapshot() const noexcept {
     return id_ && image_.empty();
   }
-  /// An image of that state has begun, whoever wants it.
+  /// Called when the replica starts a snapshot of `state`, for any reason.
   void on_snapshot_started(const machine::machine& state);
-  /// The image is complete.
   void on_snapshot_completed(log_index at, const shared_bytes& image);
-  /// The image will never be complete.
+  /// Called when the snapshot in progress is discarded.
   void on_snapshot_aborted();
 
 private:
   void release(kv::image_id id);
 
-  kv::image_id id_{};          ///< Zero: nobody copies.
-  kv::image_id released_id_{}; ///< Released last: a late request for it begins no new image.
+  kv::image_id id_{}; ///< Zero if there is no download.
+  /// The last released download, which a late request must not restart.
+  kv::image_id released_id_{};
   std::optional<kv::image_metadata> metadata_;
   shared_bytes image_;
   std::uint64_t last_request_ms_ = 0;

@@ -1,5 +1,4 @@
-// Which function of a leader task is called next: it gets every change of leadership, and returns
-// the call that is due.
+// Turns leadership changes into the sequence of callbacks for a user's leader task.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -8,24 +7,24 @@
 
 namespace quorate::driver {
 
-/// The user's functions may take long, and leadership may change several times meanwhile: one that
-/// has ended before the user could be called is skipped. Calls alternate: elected, deposed,
-/// elected, …; each elected one has a higher term than all before.
+/// Callbacks may be slow, and leadership may change several times meanwhile. A term that ends
+/// before its callback could run is skipped. Callbacks alternate between elected and deposed, and
+/// the elected terms strictly increase.
 ///
-/// Thread safety: none. Complexity: O(1).
+/// Thread safety: not thread-safe. Complexity: O(1).
 class leader_callbacks {
 public:
   struct callback {
-    quorate::term elected_in{}; ///< None if it was deposed.
+    quorate::term elected_in{}; ///< None for a "deposed" callback.
   };
 
-  /// The node leads in that term. None if it doesn't lead, or not for long any more.
+  /// Sets the term in which the node leads; none if it doesn't lead or is stopping.
   void set_leadership(quorate::term leads_in) noexcept {
     current_term_ = leads_in > deposed_term_ && leads_in >= notified_term_ ? leads_in
                                                                            : quorate::term{};
   }
 
-  /// The next call, to be made before this is asked again.
+  /// Returns the next callback, if one is due. Run it before calling `next` again.
   std::optional<callback> next() noexcept {
     if (notified_term_ == current_term_)
       return std::nullopt;
@@ -40,8 +39,8 @@ public:
 
 private:
   quorate::term current_term_{};
-  quorate::term notified_term_{}; ///< The user works in it.
-  quorate::term deposed_term_{};  ///< The newest that the user was deposed from.
+  quorate::term notified_term_{}; ///< The term in which the user's task currently runs.
+  quorate::term deposed_term_{};  ///< The last term for which "deposed" was reported.
 };
 
 } // namespace quorate::driver

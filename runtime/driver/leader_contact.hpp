@@ -1,4 +1,4 @@
-// What this node has heard of its leaders.
+// Tracks the messages that this node receives from leaders.
 #pragma once
 
 #include "messages/raft.hpp"
@@ -8,7 +8,7 @@
 
 namespace quorate::driver {
 
-/// The newest message of any leader since the node started.
+/// Summarizes the leader messages received since the node started.
 struct leader_contact {
   void add(const raft::envelope& m, std::uint64_t now_ms) {
     config = m.sender_term == leader_term  ? std::max(config, m.config)
@@ -20,9 +20,9 @@ struct leader_contact {
   }
 
   quorate::term leader_term{};
-  config_version config{}; ///< The newest in messages of that term.
+  config_version config{}; ///< The highest config version seen in `leader_term`.
   std::uint64_t received_ms = 0;
-  bool watched = false; ///< The leader keeps history because somebody watches, at whichever node.
+  bool watched = false; ///< The leader retains history for a watcher on some node.
 };
 
 } // namespace quorate::driver

@@ -1,4 +1,4 @@
-// When a replica repeats what its leader keeps in memory only.
+// Schedules the periodic resending of state that a leader keeps only in memory.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -10,8 +10,8 @@ namespace quorate::driver {
 
 class leader_reminder {
 public:
-  /// Whether `leader` is to be told now: a new one at once, the same one after `every_ms`. Never
-  /// the node itself.
+  /// Returns whether to send now: immediately to a new leader, and every `every_ms` to the same
+  /// leader. A leader never sends to itself.
   bool is_due(node_id leader, node_id self, std::uint64_t now_ms, std::uint64_t every_ms) noexcept {
     const bool is_new = std::exchange(last_leader_, leader) != leader;
     if (!leader || leader == self || (!is_new && now_ms - last_sent_ms_ < every_ms))

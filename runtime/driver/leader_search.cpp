@@ -9,10 +9,10 @@ namespace quorate::driver {
 
 namespace {
 
-/// Requests without an answer before somebody else is asked: one may be lost.
+/// Unanswered requests before another address is tried. This tolerates one lost message.
 constexpr std::uint32_t unanswered_max = 2;
 
-/// In heartbeats, how long an answer shows that there is a leader.
+/// Number of heartbeat intervals for which a reply shows that there is a leader.
 constexpr std::uint64_t reply_validity_heartbeats = 3;
 
 } // namespace
@@ -53,12 +53,12 @@ void leader_search::on_hint(const std::string& leader_address, std::uint64_t now
   if (leader_address.empty() || leader_address == options_.address)
     return on_leader_unknown(now_ms);
   if (leader_address == preferred_)
-    return; // It was asked already, and may not know yet that it leads: wait for the next turn.
+    return; // Already contacted; that node may not know yet that it leads, so keep the schedule.
   preferred_ = leader_address;
   unanswered_ = 0;
   leaderless_replies_ = 0;
   regular_due_ms_ = 0;
-  // A hint is followed soon, but two nodes that point at each other must not make a storm.
+  // Follow the hint quickly, but at most once per tick, in case two nodes point at each other.
   due_ms_ = std::min(due_ms_, std::max(now_ms, last_request_ms_ + options_.tick_ms));
 }
 
@@ -71,7 +71,7 @@ void leader_search::on_reply(const std::string& from, std::uint64_t now_ms,
   backoff_ms_ = options_.join_backoff_ms_min;
   last_reply_ms_ = now_ms;
   reply_validity_ms_ = reply_validity_heartbeats * std::max(options_.heartbeat_ms, heartbeat_ms);
-  if (heartbeat_ms > options_.heartbeat_ms) // Very many, which may have joined at one moment.
+  if (heartbeat_ms > options_.heartbeat_ms) // Spread out nodes that joined simultaneously.
     due_ms_ = std::max(due_ms_, now_ms + heartbeat_ms / 2 + rng_.below(heartbeat_ms + 1));
 }
 

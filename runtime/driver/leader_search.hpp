@@ -1,7 +1,8 @@
-// How a node finds the leader: when it asks next, and whom. A node that isn't in consensus first
-// asks for an id; then it sends heartbeats, and gets its view with the answers.
+// Decides when and where a node sends its next request in search of the leader. A node without a
+// log first registers for an id, and then sends heartbeats, whose replies carry its view of the
+// cluster.
 //
-// Thread safety: none. Complexity: O(1) a tick, O(members) when a view arrives.
+// Thread safety: not thread-safe. Complexity: O(1) a tick, O(members) when a view arrives.
 #pragma once
 
 #include "messages/membership.hpp"
@@ -19,43 +20,44 @@ class leader_search {
 public:
   leader_search(const options& settings, base::random rng);
 
-  /// Whether a request is due now; if so, where it goes. The next one is then due after the backoff
-  /// (while `registered` is false) or the node's own heartbeat interval, and later if the answer
-  /// says so: silence is noticed at a node's own pace, however many nodes there are.
+  /// Returns the target address if a request is due. Schedules the next request after the backoff
+  /// (while unregistered) or the node's heartbeat interval. Only a reply can lengthen that delay,
+  /// so an unresponsive leader is detected equally fast in any cluster size.
   std::optional<std::string> next_request(std::uint64_t now_ms, bool registered);
 
-  /// When the next request is due.
+  /// Returns when the next request is due.
   std::uint64_t due_ms() const noexcept {
     return due_ms_;
   }
 
-  /// The next request is due at once.
+  /// Makes the next request due immediately.
   void request_now(std::uint64_t now_ms);
 
-  /// Somebody leads there: the next request goes to that address.
+  /// Directs the next request to the hinted leader.
   void on_hint(const std::string& leader_address, std::uint64_t now_ms);
 
-  /// An answer came that isn't a hint: the backoff starts anew, and whoever answered keeps being
-  /// asked. A leader of many nodes asks for fewer heartbeats, one in `heartbeat_ms`.
+  /// Handles a reply other than a hint: resets the backoff, and keeps sending to that node. The
+  /// leader of a large cluster requests a longer interval through `heartbeat_ms`.
   void on_reply(const std::string& from, std::uint64_t now_ms, std::uint64_t heartbeat_ms);
 
-  /// Whether a leader answers: it has within the time of three heartbeats, of which two may be
-  /// lost.
+  /// Returns whether a leader replied within the last three heartbeat intervals, which tolerates
+  /// two lost heartbeats.
   bool has_recent_reply(std::uint64_t now_ms) const noexcept {
     return last_reply_ms_ && now_ms <= *last_reply_ms_ + reply_validity_ms_;
   }
 
-  /// The leader there has heard the request, has others before it, and will answer unasked. Unless
-  /// it ends before: so it is asked again, later each time. The more nodes wait, the less they say.
+  /// Handles a registration that the leader has queued and will reply to later. The leader may fail
+  /// first, so the request is repeated with a growing backoff.
   void on_queued(const std::string& leader, std::uint64_t now_ms);
 
-  /// The node that was asked doesn't answer: the next one is asked, when its time has come.
+  /// Gives up on the current target; the next request goes to another address.
   void abandon_target();
 
-  /// It answered that it knows no leader: the next one is asked at once, until all were.
+  /// Handles a reply that names no leader: tries the next address without backoff, until all
+  /// addresses were tried.
   void on_leader_unknown(std::uint64_t now_ms);
 
-  /// There is a newer view. The members' addresses are where the cluster is found from now on.
+  /// Adds the members of a newer view to the seeds as targets, replacing the previous members.
   void on_view(const membership::view& newest);
 
 private:
@@ -67,16 +69,15 @@ private:
   std::uint64_t due_ms_ = 0;
   std::uint64_t last_request_ms_ = 0;
   std::uint64_t backoff_ms_;
-  std::uint64_t queued_backoff_ms_ = 0; ///< How long it waited last before it asked a leader with
-                                        ///< others.
-  std::string preferred_;               ///< The leader, as far as known.
-  std::size_t leaderless_replies_ = 0;  ///< Who didn't know it, one after another.
-  std::uint64_t regular_due_ms_ = 0;    ///< When the next request was due before that; 0: it is so.
-  std::optional<std::uint64_t> last_reply_ms_; ///< When a leader answered last.
-  std::uint64_t reply_validity_ms_ = 0;        ///< For how long that shows that it leads.
-  std::uint32_t unanswered_ = 0;               ///< Requests to `preferred_` since its last answer.
-  std::vector<std::string> members_;           ///< Addresses of the newest view.
-  std::size_t next_ = 0;                       ///< Among seeds and members, in turn.
+  std::uint64_t queued_backoff_ms_ = 0; ///< The current backoff while queued at the leader.
+  std::string preferred_;               ///< The address of the presumed leader.
+  std::size_t leaderless_replies_ = 0;  ///< Consecutive replies that named no leader.
+  std::uint64_t regular_due_ms_ = 0;    ///< The due time to restore after an early retry, or 0.
+  std::optional<std::uint64_t> last_reply_ms_; ///< When a leader last replied.
+  std::uint64_t reply_validity_ms_ = 0;        ///< How long that reply shows a live leader.
+  std::uint32_t unanswered_ = 0;               ///< Requests to `preferred_` since its last reply.
+  std::vector<std::string> members_;           ///< Member addresses from the latest view.
+  std::size_t next_ = 0;                       ///< Round-robin index into members and seeds.
 };
 
 } // namespace quorate::driver

@@ -10,16 +10,16 @@ namespace quorate::driver {
 
 namespace {
 
-/// Between two ticks. Each costs as much as there are peers; in a storm of joins, the regular ones
-/// have to do.
+/// Maximum early reports per tick. Each costs O(peers), so a burst of joins falls back to the
+/// periodic reports.
 constexpr std::uint32_t early_reports_max = 4;
 
-/// Rows that are looked at in a turn: a large cluster is walked in parts.
+/// Maximum rows scanned per round of hints; a large cluster takes several rounds.
 constexpr std::size_t rows_scanned_max = 256;
-/// Outsiders that are called in a turn.
+/// Maximum leader hints sent per round.
 constexpr std::size_t hints_per_round_max = 16;
-/// Nodes that are down for good are called ever more seldom: each call is an attempt to connect,
-/// and the actor for the connection takes memory.
+/// Caps the backoff between hints to a dead node. The backoff exists because each hint opens a
+/// connection, whose actor takes memory.
 constexpr std::uint64_t hint_backoff_factor_max = 10;
 
 } // namespace

@@ -1,8 +1,7 @@
-// What a node has only while it leads, beside its core's own part (runtime/raft/roles.hpp). Created
-// with each leadership, and destroyed at its end.
+// The driver's state for one term as the leader; the Raft core's part is in runtime/raft/roles.hpp.
+// It is created at the election and destroyed when leadership ends.
 //
-// Thread safety: none; owned by the driver. Complexity: O(log outsiders), except where it says
-// otherwise.
+// Thread safety: none; owned by the driver. Complexity: O(log outsiders), unless noted.
 #pragma once
 
 #include "messages/controller.hpp"
@@ -23,25 +22,25 @@ namespace quorate::driver {
 
 class leadership {
 public:
-  /// This node was elected. `log_time_ms` is the newest stamp that it has applied.
+  /// `log_time_ms` is the timestamp of the last applied entry.
   leadership(quorate::term elected_in, std::uint64_t log_time_ms, std::uint64_t now_ms);
 
   quorate::term elected_in() const noexcept {
     return elected_in_;
   }
 
-  /// The leader has applied an entry of its own term, and so all that was committed before it: from
-  /// now on, callers are served and the controller works.
+  /// Called when the leader has applied an entry of its own term, and so all earlier committed
+  /// entries. From then on it serves requests and its controller runs.
   void establish(std::uint64_t log_time_ms, std::uint64_t now_ms);
   bool established() const noexcept {
     return established_;
   }
 
-  /// The time that entries are stamped with. It goes on from the newest stamp that was `applied`,
-  /// at the pace of this node's own clock.
+  /// Returns the timestamp for new entries. It continues from the last applied timestamp at the
+  /// rate of this node's clock.
   std::uint64_t log_time_ms(std::uint64_t applied_ms, std::uint64_t now_ms) const;
 
-  // -- what hangs on leases, and what is done for the store ---------------------------------------
+  // -- leases, procedures and store housekeeping --------------------------------------------------
 
   lease_clock& leases() noexcept {
     return leases_;
@@ -55,7 +54,7 @@ public:
   const procedure_calls& calls() const noexcept {
     return *calls_;
   }
-  /// Whether a tick has passed since the last time.
+  /// Returns true at most once per tick.
   bool housekeeping_due(std::uint64_t now_ms) noexcept {
     return std::exchange(housekeeping_ms_, now_ms) != now_ms;
   }
@@ -65,16 +64,16 @@ public:
     compacted_ms_ = now_ms;
     return true;
   }
-  /// Somebody watches the store, at this member or another one, or is likely to soon.
+  /// Records that a client watches the store on some member, or is likely to soon.
   void record_watch_activity(std::uint64_t now_ms) noexcept {
     watched_ms_ = now_ms;
   }
-  /// True while somebody watches, and for a minute after: clients may reconnect.
+  /// Returns true while a client watches, and for a minute afterwards in case it reconnects.
   bool is_watched(std::uint64_t now_ms) const noexcept {
     constexpr std::uint64_t reconnect_grace_ms = 60'000;
     return watched_ms_ && now_ms - *watched_ms_ < reconnect_grace_ms;
   }
-  /// A keep-alive waits until a lease of it has ended.
+  /// Defers a keep-alive until the proposed expiry of one of its leases is applied.
   void defer_keep_alive(pending_keep_alive renewal) {
     deferred_keep_alives_.push_back(std::move(renewal));
   }
@@ -82,7 +81,7 @@ public:
     return std::exchange(deferred_keep_alives_, {});
   }
 
-  // -- when the controller is told what the leader sees -------------------------------------------
+  // -- scheduling of reports to the controller ----------------------------------------------------
 
   void tick() noexcept {
     early_reports_ = 0;
@@ -90,36 +89,37 @@ public:
   bool is_report_due(std::uint64_t now_ms, std::uint64_t every_ms) const noexcept {
     return now_ms - last_report_ms_ >= every_ms;
   }
-  /// The controller is told now, also of these replicas, which have caught up.
+  /// Records that a report was sent, and which replicas it showed as caught up.
   void record_report(std::set<node_id> caught_up, std::uint64_t now_ms) noexcept {
     last_report_ms_ = now_ms;
     caught_up_ = std::move(caught_up);
   }
-  /// Whether it was told that this replica has caught up.
+  /// Returns whether the last report showed this replica as caught up.
   bool was_caught_up(node_id id) const {
     return caught_up_.count(id) != 0;
   }
-  /// A node may have become what the controller waits for.
+  /// Requests an early report, because a node may be ready for its next transition.
   void request_early_report() noexcept {
     early_report_requested_ = true;
   }
-  /// Whether an observation is due because of that, before the next regular one.
+  /// Consumes a request for an early report. Returns false if there is none, or too many in this
+  /// tick.
   bool take_early_report() noexcept;
 
-  // -- outsiders: nodes without a place in consensus, which send heartbeats -----------------------
+  // -- outsiders: registered nodes that are not replicas and send heartbeats ----------------------
 
   void add_contact(const membership::outsider_seen& contact, std::uint64_t now_ms);
   void on_shutdown_notice(node_id id);
-  /// It was removed.
+  /// Discards all state about a node that was removed from the cluster.
   void remove_node(node_id id);
-  /// Those that were heard since the last call.
+  /// Returns the outsiders that sent a heartbeat since the last call.
   std::vector<membership::outsider_seen> take_contacts();
 
-  /// Whether it is time to look for outsiders that are silent.
+  /// Returns whether it is time to send leader hints to unresponsive outsiders.
   bool take_hints_due(std::uint64_t now_ms, std::uint64_t every_ms);
-  /// The next outsiders, in the order of their ids and around, that have said nothing for
-  /// `silent_ms`. At most 16 of them, and 256 rows are looked at. Each comes again after as long as
-  /// it has been silent, or ten times `silent_ms`.
+  /// Returns up to 16 outsiders that have sent nothing for `silent_ms`, scanning up to 256 rows in
+  /// round-robin order. A node is returned again when its silence has doubled, but after at most
+  /// ten times `silent_ms`.
   std::vector<const node_record*> next_silent_outsiders(const membership::nodes_config& nodes,
                                                         const raft::configuration& active,
                                                         std::uint64_t silent_ms,
@@ -128,27 +128,27 @@ public:
 private:
   quorate::term elected_in_{};
   bool established_ = false;
-  std::uint64_t since_ms_;    ///< When it was elected, then when it was established.
-  std::uint64_t log_time_ms_; ///< The newest stamp that was applied at that time.
+  std::uint64_t since_ms_;    ///< Time of the election, later of `establish`.
+  std::uint64_t log_time_ms_; ///< The log time at `since_ms_`.
 
   lease_clock leases_;
   std::uint64_t housekeeping_ms_ = 0;
   std::uint64_t compacted_ms_ = 0;
-  std::optional<std::uint64_t> watched_ms_; ///< When that was heard last.
+  std::optional<std::uint64_t> watched_ms_; ///< When a watcher was last reported.
   std::vector<pending_keep_alive> deferred_keep_alives_;
-  /// Apart, because each node has room for a leadership, and few lead.
+  /// On the heap, because every driver embeds a `leadership` and few nodes lead.
   std::unique_ptr<procedure_calls> calls_ = std::make_unique<procedure_calls>();
 
   std::uint64_t last_report_ms_ = 0;
-  std::uint32_t early_reports_ = 0; ///< Since the last tick.
+  std::uint32_t early_reports_ = 0; ///< Early reports since the last tick.
   bool early_report_requested_ = false;
-  std::set<node_id> caught_up_; ///< At the last observation.
+  std::set<node_id> caught_up_; ///< Replicas that were caught up in the last report.
 
-  std::map<node_id, membership::outsider_seen> contacts_; ///< Since the controller was last told.
-  std::map<node_id, std::uint64_t> last_contact_ms_;      ///< When each was heard last.
-  std::map<node_id, std::uint64_t> next_hint_ms_;         ///< When each silent one is called again.
+  std::map<node_id, membership::outsider_seen> contacts_; ///< Heartbeats since the last report.
+  std::map<node_id, std::uint64_t> last_contact_ms_;      ///< Time of each node's last heartbeat.
+  std::map<node_id, std::uint64_t> next_hint_ms_;         ///< When each node's next hint is due.
   std::uint64_t last_hint_round_ms_ = 0;
-  node_id last_scanned_{}; ///< The last outsider that was looked at.
+  node_id last_scanned_{}; ///< The round-robin cursor of `next_silent_outsiders`.
 };
 
 } // namespace quorate::driver

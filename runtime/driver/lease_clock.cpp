@@ -8,9 +8,9 @@ namespace quorate::driver {
 
 namespace {
 
-/// Leases that are taken in with each tick: less than a millisecond.
+/// Existing leases scheduled per tick, which takes less than a millisecond.
 constexpr std::size_t leases_scheduled_per_tick = 5'000;
-/// Leases that end by one entry.
+/// Maximum number of leases that one log entry expires.
 constexpr std::size_t expiries_per_entry_max = 1'000;
 
 } // namespace
@@ -51,7 +51,7 @@ std::vector<lease_id> lease_clock::take_expired(const kv::leases& leases, std::s
   while (!expiry_queue_.empty() && expiry_queue_.begin()->first <= now_ms
          && now_ms >= pause_until_ms_ && out.size() < expiries_per_entry_max) {
     const auto id = expiry_queue_.begin()->second;
-    const auto* lease = leases.find(id); // Null: somebody has ended it.
+    const auto* lease = leases.find(id); // Null if the lease was revoked.
     if (lease != nullptr && !out.empty() && keys + lease->keys.size() > keys_max)
       break;
     expiry_queue_.erase(expiry_queue_.begin());

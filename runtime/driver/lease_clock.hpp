@@ -1,4 +1,4 @@
-// How long the leases of the store have still to live, as their leader counts.
+// The leader's expiry times for the store's leases.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -14,38 +14,38 @@
 
 namespace quorate::driver {
 
-/// Made anew with each leadership, which gives every lease its full time again: only the leader
-/// that answered a keep-alive knows of it. Times are those in which the node was awake, so a lease
-/// doesn't end because the process stood still.
+/// Each new leader creates a new clock and gives every lease its full TTL, because keep-alives are
+/// not replicated. Times exclude process pauses, so a paused leader expires no lease early.
 ///
-/// Thread safety: none. Complexity: O(log leases) for each lease.
+/// Thread safety: not thread-safe. Complexity: O(log leases) for each lease.
 class lease_clock {
 public:
-  /// The leadership is established: leases that were there before count from `now_ms`.
+  /// Starts the TTL of all existing leases at `now_ms`. Called when leadership is established.
   void begin(std::uint64_t now_ms) noexcept {
     started_ms_ = now_ms;
   }
 
-  /// Adds some of the leases that were there before. Even 250,000 are added before the first one
-  /// can end.
+  /// Schedules the next batch of leases that existed before this leadership. Even 250,000 are
+  /// scheduled before the first can expire.
   void schedule_existing(const kv::leases& leases);
 
-  /// It lives for that long from now on, if that is longer than it had.
+  /// Moves the lease's expiry to `now_ms + ttl_ms`, unless it is already later.
   void extend(lease_id id, std::uint64_t ttl_ms, std::uint64_t now_ms);
-  /// No lease ends before: a keep-alive may be on its way.
+  /// Suspends all expiry until `ms`, because keep-alives may still be queued.
   void pause_until(std::uint64_t ms) noexcept {
     pause_until_ms_ = ms;
   }
 
-  /// Leases whose time is over, up to `keys_max` keys on them, but for the first. They are to be
-  /// ended by the entry that is proposed next.
+  /// Removes and returns expired leases with at most `keys_max` attached keys in total; the first
+  /// lease may exceed that. The caller must propose their expiry next.
   std::vector<lease_id> take_expired(const kv::leases& leases, std::size_t keys_max,
                                      std::uint64_t now_ms);
-  /// That entry stands at `at`; none: it was refused, and they are due again.
+  /// Records the index of the expiry entry. Index 0 means that the proposal failed, and makes the
+  /// leases due again.
   void on_expiry_proposed(std::vector<lease_id> expired, log_index index, std::uint64_t now_ms);
-  /// The log has been applied up to there. Whether that ended some.
+  /// Discards the expiry entries up to the applied index, and returns whether there were any.
   bool on_applied(log_index up_to);
-  /// Whether an entry that ends it is under way.
+  /// Returns whether the lease's expiry is proposed but not yet applied.
   bool is_expiring(lease_id id) const {
     return expiring_.count(id) != 0;
   }
@@ -67,7 +67,7 @@ private:
   std::map<lease_id, std::uint64_t> expiry_by_lease_;
   std::set<std::pair<std::uint64_t, lease_id>> expiry_queue_;
   std::deque<proposed_expiry> proposed_;
-  std::set<lease_id> expiring_; ///< All of `proposed_`.
+  std::set<lease_id> expiring_; ///< All leases in `proposed_`.
 };
 
 } // namespace quorate::driver

@@ -1,4 +1,4 @@
-// What a node is started with.
+// The options with which a driver starts.
 #pragma once
 
 #include "messages/founding.hpp"
@@ -18,56 +18,56 @@
 namespace quorate::driver {
 
 struct options {
-  std::string name;               ///< Unique in the cluster, 1 to 255 bytes; kept with the storage.
-  std::string address;            ///< Where others reach it.
-  std::string cluster_name;       ///< The cluster to join or to found, 1 to 255 bytes.
-  std::vector<std::string> seeds; ///< Addresses that may know a cluster.
-  bool parked = false;            ///< It registers as `standby`. Counts at the first time only.
-  /// What the build understands. Tests of upgrades set another one.
+  std::string name;               ///< Unique in the cluster, 1 to 255 bytes; stored on disk.
+  std::string address;            ///< The address that other nodes connect to.
+  std::string cluster_name;       ///< The cluster to join or bootstrap, 1 to 255 bytes.
+  std::vector<std::string> seeds; ///< Addresses at which to look for the cluster.
+  bool parked = false;            ///< Register as `standby`; first registration only.
+  /// The protocol versions and feature level of this build. Upgrade tests override them.
   node_versions versions = membership::this_build;
 
   /// How often `tick` is called; the unit of all election timing.
   std::uint64_t tick_ms = 20;
   raft::settings consensus;
-  /// Whether a member that doesn't lead answers linearizable reads, too: it asks the leader up to
-  /// where it has to see. Else it names the leader.
+  /// Whether followers serve linearizable reads, using the leader's read index. Otherwise they
+  /// reply with a leader hint.
   bool follower_reads = false;
-  /// An outsider's heartbeat, jittered by a quarter to both sides.
+  /// The heartbeat interval of a node without a log, with 25 % jitter in both directions.
   std::uint64_t heartbeat_ms = 1'000;
-  /// Heartbeats that a leader wants to hear in a second: where there are more nodes than that, it
-  /// tells each to send fewer (docs/adr/0008).
+  /// The maximum total heartbeat rate at the leader. In larger clusters the leader lengthens the
+  /// interval (docs/adr/0008).
   std::uint64_t heartbeats_per_second_max = 1'000;
-  /// The pause between attempts to register. It is doubled up to the maximum, and jittered.
+  /// The backoff between registration attempts. It is jittered, and doubles up to the maximum.
   std::uint64_t join_backoff_ms_min = 100;
   std::uint64_t join_backoff_ms_max = 5'000;
-  /// How long a node that is to be provisioned waits for its seeds to say that they have no
-  /// cluster.
+  /// How long a bootstrapping node waits for its seeds to confirm that they have no cluster.
   std::uint64_t discovery_timeout_ms = 500;
-  /// How often a leader tells its controller what it sees.
+  /// How often a leader reports the state of the other nodes to its controller.
   std::uint64_t report_interval_ms = 100;
-  /// A snapshot is taken, and the log cut, after so many entries.
+  /// The number of entries after which the node takes a snapshot and compacts its log.
   std::uint64_t snapshot_entries = 10'000;
-  /// It isn't taken before the log since the last one has so many times the bytes that it would
-  /// have: taking one costs time in proportion to the whole state, so a put's share of it stays the
-  /// same however large that is.
+  /// A snapshot also waits until the log since the last one is this many times the snapshot's size.
+  /// A snapshot costs time proportional to the state, so this keeps the amortized cost per put
+  /// constant.
   std::uint64_t snapshot_log_ratio = 2;
-  /// So much of the applied log stays in memory for late followers, or a quarter of the last
-  /// snapshot's bytes if that is more: to send that one would take longer than to send the log.
+  /// Bytes of applied log retained in memory for lagging followers. A quarter of the last
+  /// snapshot's size is retained if that is more, because sending the log is faster than sending
+  /// the snapshot.
   std::uint64_t log_memory_bytes_min = std::uint64_t{32} << 20;
-  /// A snapshot is written in steps of about so many bytes at most, one with a turn of the node, so
-  /// that nobody waits for all of it; and one with each tick at least, whatever is written.
+  /// Approximate maximum size of one snapshot step. The node encodes at most one step per
+  /// event-loop iteration, so that requests aren't blocked, and at least one per tick.
   std::size_t snapshot_step_bytes = std::size_t{64} << 10;
-  /// It is done after so long, however little is written and however large it is: until then it is
-  /// in memory beside the store.
+  /// Target for the maximum duration of a snapshot, regardless of size and write load. An
+  /// unfinished snapshot takes memory in addition to the store.
   std::uint64_t snapshot_ms_max = 120'000;
-  /// What the data may take in memory (`machine::memory_bytes`) before this node, if it leads,
-  /// proposes nothing that adds to it. Zero: whatever it takes.
+  /// Above this memory use (`machine::memory_bytes`), the leader refuses writes that add data. Zero
+  /// means no limit.
   std::uint64_t memory_limit_bytes = 0;
-  /// Those that found the cluster together, this one among them; none: an operator founds it. Their
-  /// addresses are among the seeds, too.
+  /// The nodes that bootstrap the cluster together, including this one; their addresses are also
+  /// seeds. If empty, an operator bootstraps the cluster.
   std::vector<membership::initial_node> initial_nodes;
-  membership_policy initial_policy; ///< Of the cluster that they found.
-  /// What it runs for clients while it leads; null: nothing.
+  membership_policy initial_policy; ///< The policy of the bootstrapped cluster.
+  /// The procedures that the node runs while it leads. May be null.
   std::shared_ptr<const procedures::table> procedures;
   /// The names of the procedures whose calls fail instead of running again after a failover.
   std::set<std::string> procedures_without_retry;
@@ -76,12 +76,12 @@ struct options {
   /// The port has no TLS and doesn't listen on loopback only: the node halts while auth is enabled.
   bool has_exposed_port = false;
   kv::archive_settings archive;
-  /// Keys that are erased, and events that watches read, with one turn of the node: some
-  /// milliseconds.
+  /// Maximum keys deleted, or events scanned for watches, per event-loop iteration. The default
+  /// takes a few milliseconds.
   std::size_t keys_per_iteration = 10'000;
   queues::dispatcher_options queues;
   std::string zone; ///< The node's failure domain; empty: unknown.
-  /// Where etcd clients reach the node; empty: nowhere. None: not known yet.
+  /// The URL for etcd clients. Empty if the node serves none; unset if not known yet.
   std::optional<std::string> client_url;
 };
 

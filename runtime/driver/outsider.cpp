@@ -35,8 +35,8 @@ void outsider::redirect_if_leader_down(error& hint, node_id self) const {
     }
 }
 
-/// An older view is from a leader that was behind. One without members says that nothing which this
-/// node knows has changed up to its version.
+/// An older view comes from a stale leader. A view without members means that nothing relevant to
+/// this node has changed up to its version.
 bool outsider::adopt_view(const membership::join_reply& response, std::uint64_t now_ms) {
   disconnected_leader_ = node_id{}; // Only leaders send views.
   if (response.current.version < view_.version)
@@ -69,7 +69,7 @@ membership::register_request outsider::registration(const storage::marker& self,
   out.storage = self.storage;
   out.boot = boot;
   out.versions = membership::reported_versions(options_.versions);
-  out.parked = options_.parked && !self.cluster; // One that joins again isn't new.
+  out.parked = options_.parked && !self.cluster; // Applies to the first registration only.
   return out;
 }
 

@@ -1,9 +1,9 @@
-// What a node has without a log: a view of its cluster, and the way to the leader. It registers for
-// an id, then sends heartbeats, which are answered with newer views.
+// The state of a node without a log: its view of the cluster and its search for the leader. The
+// node registers for an id and then sends heartbeats, whose replies carry newer views.
 //
-// A replica keeps this up to date from its own log, for the time when it has none any more.
+// A replica updates the view from its log, in case it drops the log later.
 //
-// Thread safety: none. Complexity: O(members) for each event.
+// Thread safety: not thread-safe. Complexity: O(members) for each event.
 #pragma once
 
 #include "messages/membership.hpp"
@@ -20,43 +20,43 @@ class outsider {
 public:
   outsider(const options& settings, base::random rng);
 
-  // -- what it knows ------------------------------------------------------------------------------
+  // -- the view -----------------------------------------------------------------------------------
 
   const membership::view& view() const noexcept {
     return view_;
   }
-  /// Who leads, if it has answered lately. What was known before is good for asking there again,
-  /// and nothing to be told as of now.
+  /// Returns the leader if it has replied recently. An older leader is still worth contacting, but
+  /// must not be reported as current.
   node_id leader(std::uint64_t now_ms) const noexcept {
     return search_.has_recent_reply(now_ms) ? view_.leader : node_id{};
   }
-  /// Null: it isn't a member, as far as the view says.
+  /// Returns null if the view has no such member.
   const node_record* find_member(node_id id) const noexcept;
   bool knows_address(const std::string& address) const noexcept;
-  /// If the hint's leader is gone, names another member instead: a node without a log hears of the
-  /// next leader with its next heartbeat, and members elect it.
+  /// Redirects the hint to another member if its leader has disconnected. Members learn the next
+  /// leader at the election, but this node only with its next heartbeat.
   void redirect_if_leader_down(error& hint, node_id self) const;
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// Takes the view of a leader's answer, if it isn't older. Returns whether the leader waits to
-  /// hear that the view has arrived.
+  /// Adopts the view in a leader's reply unless it is older. Returns whether the leader waits for
+  /// an acknowledgement of the view.
   bool adopt_view(const membership::join_reply& response, std::uint64_t now_ms);
-  /// As a replica has applied it.
+  /// Sets the view from the nodes config that the replica has applied.
   void set_view(membership::view newest) {
     view_ = std::move(newest);
   }
   void set_leader(node_id leader) noexcept {
     view_.leader = leader;
   }
-  /// The connection to the leader has closed.
+  /// Records that the connection to the leader closed.
   void on_leader_disconnected() noexcept {
     disconnected_leader_ = view_.leader;
   }
-  /// The node gets another id: nothing is known under that.
+  /// Clears the node's own row and the view's version, because the node's id changes.
   void clear_local_row();
 
-  // -- what it asks of the leader -----------------------------------------------------------------
+  // -- requests to the leader ---------------------------------------------------------------------
 
   leader_search& search() noexcept {
     return search_;
@@ -71,7 +71,7 @@ public:
 private:
   const options& options_;
   membership::view view_;
-  node_id disconnected_leader_{}; ///< Its connection has closed, and no leader has answered since.
+  node_id disconnected_leader_{}; ///< A disconnected leader, until any leader replies.
   leader_search search_;
 };
 

@@ -21,19 +21,19 @@
 
 namespace quorate::driver {
 
-/// A write that waits until its entry is applied. The entry is known by index *and* term: another
-/// leader's entry at the same index is not this one.
+/// A write that waits until its entry is applied. The entry is identified by index *and* term,
+/// because another leader may reuse the index.
 struct pending_write {
   quorate::term entry_term{};
-  request_token token{};            ///< Of whoever asked first.
-  std::optional<kv::write_id> name; ///< None if it opens a session.
+  request_token token{};            ///< The original request, not a retry.
+  std::optional<kv::write_id> name; ///< None for a request that opens a session.
 };
 
-/// A client that repeats what it asked for waits with its first request, instead of making another
-/// entry. Else a slow disk or network would get the more to do, the slower it is.
+/// A retried write joins the pending original instead of creating another entry. Otherwise a slow
+/// disk or network would cause retries that slow it down further.
 ///
-/// Thread safety: none. Bounded by what may be uncommitted, and by the requests that each
-/// connection may have under way. Complexity: O(log writes).
+/// Thread safety: not thread-safe. Bounded by the limits on uncommitted entries and on in-flight
+/// requests per connection. Complexity: O(log writes).
 class pending_writes {
 public:
   using iterator = std::map<log_index, pending_write>::iterator;
@@ -46,7 +46,8 @@ public:
     QUORATE_CHECK(fresh, "index", at.index.value);
   }
 
-  /// The write has no entry yet, but others may join it; or it isn't to get one any more.
+  /// Registers a write that has no log entry yet, so that retries can join it. `unreserve` undoes
+  /// that.
   void reserve(const kv::write_id& name, request_token token) {
     by_name_[name] = token;
   }
@@ -54,7 +55,7 @@ public:
     by_name_.erase(name);
   }
 
-  /// `who` waits, too, for the write of that name. False if none is under way.
+  /// Attaches a retry to the pending write with that name. Returns false if there is none.
   bool join(const kv::write_id& name, request_token token) {
     const auto found = by_name_.find(name);
     if (found == by_name_.end())
@@ -63,7 +64,7 @@ public:
     return true;
   }
 
-  /// Those who get the same answer as `first`: they joined it.
+  /// Removes and returns the retries that joined `first`, which get the same reply.
   std::vector<request_token> take_retries(request_token first) {
     const auto found = retries_.find(first);
     if (found == retries_.end())
@@ -73,7 +74,7 @@ public:
     return out;
   }
 
-  // -- all of them, by the index of their entries -------------------------------------------------
+  // -- access by log index ------------------------------------------------------------------------
 
   iterator begin() noexcept {
     return by_index_.begin();
@@ -84,7 +85,7 @@ public:
   iterator find(log_index at) {
     return by_index_.find(at);
   }
-  /// The write isn't under way any more. Whoever waits for it is yet to be answered.
+  /// Removes the write. The caller must still reply to it and to its retries.
   iterator erase(iterator it) {
     if (it->second.name)
       by_name_.erase(*it->second.name);
@@ -98,28 +99,28 @@ public:
 private:
   std::map<log_index, pending_write> by_index_;
   std::map<kv::write_id, request_token> by_name_;
-  std::map<request_token, std::vector<request_token>> retries_; ///< By who asked first.
+  std::map<request_token, std::vector<request_token>> retries_; ///< Keyed by original request.
 };
 
-/// A client's read.
+/// A client's read of a single key.
 struct client_read {
   request_token token{};
   std::string key;
   principal caller{};
 };
 
-/// A range, a transaction that only reads, or what is like it.
+/// A range read, a read-only transaction, or another read-only store request.
 struct store_read {
   request_token token{};
   kv::store_request request;
   principal caller{};
 };
 
-/// These leases are to live on.
+/// A keep-alive request that waits for its read-index round.
 struct pending_keep_alive {
   request_token token{};
   std::vector<lease_id> leases;
-  std::vector<lease_id> denied{}; ///< Of those: they are answered as gone.
+  std::vector<lease_id> denied{}; ///< Leases that the caller may not renew; reported as expired.
 };
 
 /// A node with a log asks whether it is still a replica.
@@ -131,30 +132,29 @@ struct join_confirmation {
 using pending_read = std::variant<client_read, join_confirmation, store_read, pending_keep_alive,
                                   kv::pending_watch>;
 
-/// A linearizable read waits for a quorum's word first, which says how much of the log it has to
-/// see, and then until that much is applied.
+/// A linearizable read first waits for a quorum to confirm its read index, and then until that
+/// index is applied.
 ///
-/// Thread safety: none. Bounded by the core, which refuses reads beyond its limit. Complexity:
-/// O(log reads), and O(reads) to take many.
+/// Thread safety: not thread-safe. Bounded by the core, which refuses reads beyond its limit.
+/// Complexity: O(log reads), and O(reads) to take many.
 class pending_reads {
 public:
-  /// For the next read.
   raft::read_token next_token() noexcept {
     return raft::read_token{next_token_++};
   }
-  /// The core has taken the read, and owes a word about it.
+  /// Registers a read that the Raft core has accepted and will confirm or fail.
   void add(raft::read_token token, pending_read read) {
     unconfirmed_.emplace(token, std::move(read));
   }
-  /// The read has to see the log up to `needs`.
+  /// Records the confirmed read index.
   void confirm(raft::read_token token, log_index read_index) {
     confirmed_.emplace(read_index, take(token));
   }
-  /// One that needs no quorum, but can't be served at the moment.
+  /// Queues a read that needs no quorum but can't be served right now.
   void postpone(pending_read read) {
     confirmed_.emplace(log_index{}, std::move(read));
   }
-  /// The core has given the read up.
+  /// Removes and returns an unconfirmed read.
   pending_read take(raft::read_token token) {
     const auto found = unconfirmed_.find(token);
     QUORATE_CHECK(found != unconfirmed_.end(), "token", token.value);
@@ -163,7 +163,7 @@ public:
     return out;
   }
 
-  /// The next reads that need no more than what is applied.
+  /// Removes and returns up to `count_max` reads whose read index is applied.
   std::vector<pending_read> take_ready(log_index applied, std::size_t count_max) {
     std::vector<pending_read> out;
     while (!confirmed_.empty() && confirmed_.begin()->first <= applied && out.size() < count_max) {
@@ -172,7 +172,6 @@ public:
     }
     return out;
   }
-  /// All that are confirmed.
   std::vector<pending_read> take_confirmed() {
     std::vector<pending_read> out;
     for (auto& [read_index, read] : confirmed_)
@@ -180,7 +179,6 @@ public:
     confirmed_.clear();
     return out;
   }
-  /// All that aren't.
   std::vector<pending_read> take_unconfirmed() {
     std::vector<pending_read> out;
     for (auto& [token, read] : unconfirmed_)

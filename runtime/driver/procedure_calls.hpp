@@ -1,4 +1,4 @@
-// What a leader has for the calls of procedures. All of it is empty where nobody calls one.
+// The leader's state for procedure calls. It stays empty in a cluster without procedures.
 //
 // Thread safety: none; owned by the driver.
 #pragma once
@@ -17,7 +17,7 @@
 namespace quorate::driver {
 
 struct procedure_calls {
-  /// What another replica has said last.
+  /// The procedure names that another replica last reported.
   struct peer_list {
     std::vector<std::string> names;
     std::uint64_t received_ms = 0;
@@ -25,9 +25,9 @@ struct procedure_calls {
 
   procedures::unapplied_writes unapplied;
   procedures::backlog waiting;
-  /// Those in the log, by the index of their entries: they may have to run again.
+  /// Proposed calls in log order. They are kept because they may have to run again.
   std::deque<std::pair<log_index, procedures::waiting_call>> proposed;
-  std::size_t proposed_bytes = 0; ///< Of their inputs.
+  std::size_t proposed_bytes = 0; ///< Total input size of `proposed`.
   std::map<node_id, peer_list> peer_lists;
 };
 

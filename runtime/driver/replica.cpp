@@ -9,13 +9,13 @@ namespace quorate::driver {
 
 namespace {
 
-/// So much of a snapshot is written for each byte of log that is applied meanwhile: a put's share
-/// of it is the same whatever the size of the store, and the log, which stays in memory as long,
-/// grows by a quarter of the snapshot.
+/// Snapshot bytes encoded per byte of log applied meanwhile. This makes the cost per put
+/// independent of the store's size, and limits the growth of the in-memory log to a quarter of the
+/// snapshot.
 constexpr std::uint64_t snapshot_bytes_per_log_byte = 4;
-/// A step is a quarter of the longest at least: to find where to go on costs, too.
+/// A step is at least a quarter of the maximum, because resuming the encoding has a fixed cost.
 constexpr std::size_t snapshot_min_step_divisor = 4;
-/// The log in memory is measured in steps of this part of it.
+/// Number of samples that `log_tail` takes within the retained log.
 constexpr std::uint64_t log_tail_steps = 16;
 
 raft::settings raft_settings_of(const options& config) {
@@ -38,14 +38,13 @@ replica::replica(const options& config, raft::boot_state from, machine::machine 
   ticks.add(0, now_ms);
 }
 
-/// With each tick, what only late followers need leaves the memory: they get a new snapshot
-/// instead.
+/// Also frees old log entries. A follower that still needs them gets a new snapshot instead.
 void replica::tick(std::uint64_t now_ms) {
   core.tick();
   ticks.add(core.current().now, now_ms);
   download.tick(now_ms);
   if (state.is_snapshotting() && !mutated(mutant::log_freed_under_image))
-    return; // The log continues it.
+    return; // The entries after the unfinished snapshot are still needed.
   constexpr std::uint64_t part_of_snapshot = 4;
   const auto kept = std::max(settings.log_memory_bytes_min, snapshot_bytes / part_of_snapshot);
   core.free_memory(tail.older_than(kept));
@@ -56,7 +55,7 @@ std::uint64_t replica::read_lease_expiry_ms() const {
   if (!basis || state.applied().index != core.current().commit)
     return 0;
   const auto began_ms = ticks.ms_of(*basis);
-  // Three quarters: by clocks that are wrong by less than 14 % each, the promise still holds.
+  // Use three quarters of the lease, which is safe if each clock drifts by less than 14 %.
   return began_ms ? *began_ms + core.active_config().lease_ms * 3 / 4 : 0;
 }
 
@@ -76,8 +75,8 @@ void replica::begin_snapshot_if_due(std::uint64_t now_ms) {
   download.on_snapshot_started(state);
 }
 
-/// A snapshot is urgent only if a follower can't go on without it, or somebody copies it. Else it
-/// keeps pace with the log and with the ticks, and is done in time where little is written.
+/// A snapshot runs at full speed only if a follower or a download waits for it. Otherwise it keeps
+/// pace with the log and the ticks, and finishes within `snapshot_ms_max` even on an idle node.
 std::size_t replica::snapshot_step(std::uint64_t now_ms) const noexcept {
   const auto image = state.current_snapshot_progress();
   if (!image)

@@ -1,5 +1,5 @@
-// What a node has only while it has a log: the core, the machine, and the callers that wait for
-// either.
+// The state that a node has only while it has a log: the Raft core, the state machine, and the
+// requests that wait for them.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -21,22 +21,22 @@
 
 namespace quorate::driver {
 
-/// An operator's handover that is under way, and who waits for its end.
+/// A leadership transfer in progress, and the operator's request that waits for it.
 struct pending_transfer {
   request_token token{};
   node_id target{};
 };
 
-/// When the core's last ticks were, by this node's clock: a lease is counted in ticks and ends at a
-/// time.
+/// Maps the Raft core's recent ticks to clock times, because the read lease starts at a tick but
+/// expires at a time.
 class tick_times {
 public:
-  /// `tick` is the newest one, and one more than the last.
+  /// Records the time of a tick. Ticks must be consecutive.
   void add(std::uint64_t tick, std::uint64_t at_ms) noexcept {
     newest_ = tick;
     at_ms_[tick % at_ms_.size()] = at_ms;
   }
-  /// None if it was too long ago to be remembered.
+  /// Returns the time of a tick, or none if the tick is too old.
   std::optional<std::uint64_t> ms_of(std::uint64_t tick) const noexcept {
     if (tick > newest_ || newest_ - tick >= at_ms_.size())
       return std::nullopt;
@@ -44,34 +44,34 @@ public:
   }
 
 private:
-  /// A basis that is older than so many ticks is no lease in any sensible configuration.
+  /// A read lease that started more ticks ago has expired in any sensible configuration.
   static constexpr std::size_t capacity = 256;
 
   std::uint64_t newest_ = 0;
   std::array<std::uint64_t, capacity> at_ms_{};
 };
 
-/// Where the last part of a log begins, by its bytes. It counts those of applied entries, and
-/// remembers a few indexes on the way.
+/// Finds the index at which the last N bytes of the applied log start. It sums the entry sizes and
+/// samples an index at regular intervals.
 ///
 /// Complexity: O(1) amortized. Memory: 16 bytes for each `step_bytes` of log
 /// since the last `older_than`.
 class log_tail {
 public:
-  /// `older_than` is right within `step_bytes`.
+  /// `step_bytes` is the sampling interval, and so the precision of `older_than`.
   explicit log_tail(std::uint64_t step_bytes) : step_bytes_(step_bytes) {
     // nop
   }
 
-  /// The entry at `applied`, the next one, has so many.
+  /// Records the size of the next applied entry.
   void add(log_index applied, std::size_t bytes) {
     bytes_ += bytes;
     if (samples_.empty() || bytes_ - samples_.back().bytes >= step_bytes_)
       samples_.push_back({applied, bytes_});
   }
 
-  /// Up to here, entries are older than the last `kept_bytes`. Zero: none is. `kept_bytes` may be
-  /// more than at the last call; what was older then stays so.
+  /// Returns the last index before the newest `kept_bytes` of the log, or zero. The result never
+  /// decreases, even if `kept_bytes` grows.
   log_index older_than(std::uint64_t kept_bytes) {
     for (; !samples_.empty() && bytes_ - samples_.front().bytes >= kept_bytes; samples_.pop_front())
       last_old_index_ = samples_.front().index;
@@ -81,11 +81,11 @@ public:
 private:
   struct sample {
     log_index index{};
-    std::uint64_t bytes = 0; ///< Of all entries up to there.
+    std::uint64_t bytes = 0; ///< Total size of the entries up to `index`.
   };
 
   std::uint64_t step_bytes_;
-  std::uint64_t bytes_ = 0; ///< Of all entries.
+  std::uint64_t bytes_ = 0; ///< Total size of all added entries.
   std::deque<sample> samples_;
   log_index last_old_index_{};
 };
@@ -96,50 +96,51 @@ struct replica {
           std::uint64_t now_ms);
 
   void tick(std::uint64_t now_ms);
-  /// Until when this leader may answer from its own state. Zero: it has no lease, or hasn't applied
-  /// all that it has committed.
+  /// Returns when the leader's read lease expires. Returns zero if there is no lease, or if
+  /// committed entries are unapplied.
   std::uint64_t read_lease_expiry_ms() const;
 
   // -- snapshots ----------------------------------------------------------------------------------
 
-  /// Begins one if the log has grown enough since the last, or somebody needs one.
+  /// Starts a snapshot if the log has grown enough, or if a follower or a download needs one.
   void begin_snapshot_if_due(std::uint64_t now_ms);
-  /// How many bytes of it are to be written now. Zero: none is being taken, or it is in time.
+  /// Returns how many snapshot bytes to encode now: zero if there is no snapshot in progress, or it
+  /// is on schedule.
   std::size_t snapshot_step(std::uint64_t now_ms) const noexcept;
-  /// Writes that step, so that no caller waits for the whole. Returns how many bytes a snapshot has
-  /// that is complete with it, or zero.
+  /// Encodes the next step of the snapshot. Returns the snapshot's size if it is now complete,
+  /// otherwise zero.
   std::size_t continue_snapshot(std::uint64_t now_ms);
-  /// Takes the place of the machine. Refused: an image that can't be read.
+  /// Replaces the state machine with the snapshot. Fails if the snapshot can't be decoded.
   result<void> install(const raft::snapshot& image);
 
-  auth_replay replayed_auth; ///< Before `core`, which takes the entries.
+  auth_replay replayed_auth; ///< Declared before `core`, which consumes the entries.
   raft::core core;
   machine::machine state;
-  std::deque<raft::entry> unapplied;        ///< Committed behind one that is applied in steps.
-  std::map<node_id, std::string> addresses; ///< Where messages of other cores came from.
+  std::deque<raft::entry> unapplied;        ///< Committed entries that wait for a large deletion.
+  std::map<node_id, std::string> addresses; ///< Peer addresses learned from their messages.
 
-  // -- callers ------------------------------------------------------------------------------------
+  // -- pending requests ---------------------------------------------------------------------------
 
   pending_writes writes;
   pending_reads reads;
   std::optional<pending_transfer> transfer;
   snapshot_download download;
-  std::uint64_t enforced_auth_revision = 0; ///< The revision of the rights by which watches were
-                                            ///< judged.
-  log_index last_auth_change{};             ///< The last one that this node has proposed.
-  /// The commit index at the start, until the node has applied that much.
+  /// The auth revision at which watches were last authorized.
+  std::uint64_t enforced_auth_revision = 0;
+  log_index last_auth_change{}; ///< The last auth change that this node proposed.
+  /// The commit index at startup; cleared once the node has applied it.
   std::optional<log_index> replay_end;
 
-  // -- how much there is of the log ---------------------------------------------------------------
+  // -- log size and snapshot progress -------------------------------------------------------------
 
   const options& settings;
   tick_times ticks;
-  log_tail tail;                         ///< Of what was applied.
-  log_index snapshot_index;              ///< Of the newest snapshot that was taken or installed.
-  bool snapshot_wanted = false;          ///< By the core, for a late follower.
-  std::uint64_t snapshot_bytes = 0;      ///< Its size.
-  std::uint64_t log_bytes = 0;           ///< Of the entries that were applied since.
-  std::uint64_t snapshot_started_ms = 0; ///< When that was, if it is still being taken.
+  log_tail tail;                         ///< Sizes of the applied entries.
+  log_index snapshot_index;              ///< Index of the last snapshot taken or installed.
+  bool snapshot_wanted = false;          ///< The core needs a snapshot for a lagging follower.
+  std::uint64_t snapshot_bytes = 0;      ///< Size of the last snapshot.
+  std::uint64_t log_bytes = 0;           ///< Entry bytes applied since the last snapshot.
+  std::uint64_t snapshot_started_ms = 0; ///< Start time of the snapshot in progress.
 };
 
 } // namespace quorate::driver

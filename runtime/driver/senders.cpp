@@ -10,11 +10,11 @@ namespace quorate::driver {
 
 namespace {
 
-/// From whom a message says that it is.
+/// The sender that a message claims to have.
 struct claimed_sender {
-  fingerprint cluster;             ///< None: the receiver's own, or not yet one.
-  raft::replica node;              ///< Without an id or a storage if the message doesn't say.
-  std::optional<boot_number> boot; ///< None: the message speaks for no process.
+  fingerprint cluster;             ///< Empty: the receiver's cluster, or no cluster yet.
+  raft::replica node;              ///< The id or storage is empty if the message has none.
+  std::optional<boot_number> boot; ///< None if the message identifies no process.
 };
 
 struct sender_extractor {
@@ -27,7 +27,7 @@ struct sender_extractor {
   claimed_sender operator()(const membership::join_request& m) const {
     return {m.cluster, m.from, m.boot};
   }
-  /// Only a leader gives out views, and each names it.
+  /// Only a leader sends views, and each view names that leader.
   claimed_sender operator()(const membership::join_reply& m) const {
     return {{}, {m.current.leader, storage_id{}}, {}};
   }
@@ -51,7 +51,7 @@ struct sender_extractor {
 
 } // namespace
 
-/// An id and a storage have one name for ever, so old rows are as good as new ones.
+/// A node id and a storage keep their name permanently, so stale rows are safe to use.
 bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
                       const membership::nodes_config* nodes, const membership::view& known) {
   if (incoming.speaker == nullptr)
@@ -63,7 +63,7 @@ bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
     return first->sender.self.name != name;
   auto claimed = std::visit(sender_extractor{}, incoming.message);
   if (claimed.cluster && claimed.cluster != own_cluster)
-    claimed.node.id = node_id{}; // Another cluster gives the same ids to others.
+    claimed.node.id = node_id{}; // Node ids are unique only within a cluster.
   if (nodes != nullptr) {
     const auto* row = nodes->find(claimed.node.id);
     if (row != nullptr && (row->name != name || row->storage == claimed.node.storage))
@@ -82,12 +82,12 @@ std::optional<storage_in_use> peer_processes::check_sender(const node_mail& inco
   const auto sender = std::visit(sender_extractor{}, incoming.message);
   const auto& storage = sender.node.storage;
   const bool is_local_storage = storage == self.identity.storage;
-  // Heartbeats and registrations count at the leader only; others just show the way.
+  // Only the leader processes heartbeats and registrations; other nodes just reply with a hint.
   const bool counts_everywhere = std::holds_alternative<raft::envelope>(incoming.message)
                                  || std::holds_alternative<goodbye>(incoming.message);
   if (!sender.boot || (!self.leads && !counts_everywhere && !is_local_storage))
     return std::nullopt;
-  // The directory of which this cluster was recovered may still be there, and no word of it counts.
+  // Ignore other clusters: the directory from which this cluster was recovered may still be in use.
   if (sender.cluster && sender.cluster != self.identity.cluster)
     return std::nullopt;
   if (is_local_storage && *sender.boot == self.boot)
@@ -127,7 +127,8 @@ const peer_processes::process* peer_processes::find_conflicting_process(const st
   return nullptr;
 }
 
-/// At most once in a window, so that whoever is beyond the limit costs no more than a look.
+/// Evicts silent processes. Runs at most once per window, so that a sender beyond the limit costs
+/// only a lookup.
 void peer_processes::sweep(std::uint64_t now_ms, std::uint64_t window_ms) {
   if (known_.size() < processes_max || now_ms - swept_ms_ < window_ms)
     return;

@@ -1,12 +1,12 @@
-// Who may speak to this node.
+// Validates the senders of incoming messages.
 //
-// A message says from which node it comes, and from which process of that node. Neither is taken on
-// trust: the certificate of the connection names a node, and of two processes that run on copies of
-// one data directory, or on one that was rolled back, only one is heard.
+// A message claims to come from a node and from one process of that node. Both claims are checked.
+// The connection's certificate must name the node, and if two processes run on a cloned or
+// rolled-back data directory, only one is accepted.
 //
-// A process writes a higher boot counter, with a nonce, before it says anything. So no two
-// processes of one storage have the same boot, and the later one has the higher counter. Peers hear
-// them over links that may delay, repeat and reorder.
+// A process persists a higher boot counter and a nonce before it sends anything. So no two
+// processes of one storage share a boot number, and the later one has the higher counter. The
+// network may delay, duplicate and reorder their messages.
 #pragma once
 
 #include "messages/node.hpp"
@@ -22,31 +22,32 @@
 
 namespace quorate::driver {
 
-/// Whether `mail` names a node of another name than the one at the other end of its connection. By
-/// `nodes`, which is null for a node without a log, and by the `known` members. A node that neither
-/// has counts as the one it says it is: this node may be behind.
+/// Returns whether the message claims a different sender than the connection's certificate names.
+/// The claim is looked up in `nodes` (null without a log) and in the `known` members. An unknown
+/// sender is accepted, because this node's view may be stale.
 bool is_impersonating(const node_mail& incoming, const fingerprint& own_cluster,
                       const membership::nodes_config* nodes, const membership::view& known);
 
-/// The node that hears a message, and when.
+/// The receiving node's identity and clock.
 struct receiver_info {
   const storage::marker& identity;
   boot_number boot;
   const std::string& address;
   bool leads = false;
   std::uint64_t now_ms = 0;
-  /// How long the earlier process of a storage has to be silent, before a later one at another
-  /// address is heard.
+  /// How long a storage's earlier process must be silent before a later process at another address
+  /// is accepted.
   std::uint64_t silence_ms = 0;
 };
 
-/// Storages whose processes are remembered: all nodes of a large cluster. Beyond, those that were
-/// silent for longest go first; the core remembers the boots of its replicas all the same.
+/// Maximum number of tracked storages, enough for a large cluster. At the limit, silent processes
+/// are evicted; the Raft core still tracks the boot numbers of its replicas.
 constexpr std::size_t processes_max = 16'384;
 
-/// Which process speaks for each storage, and which of them have said goodbye.
+/// Tracks the current process of each storage, and which processes have shut down.
 ///
-/// Thread safety: none. Complexity: O(log storages), and a sweep in each window when it is full.
+/// Thread safety: not thread-safe. Complexity: O(log storages), and a sweep in each window when it
+/// is full.
 class peer_processes {
 public:
   struct process {
@@ -55,16 +56,16 @@ public:
     std::uint64_t last_contact_ms = 0;
   };
 
-  /// What the sender is told if another process speaks for its storage; the message doesn't count
-  /// then. That does no harm to a message which is only late: the process that sent it has ended.
+  /// Returns the `storage_in_use` reply if another process holds the sender's storage; the caller
+  /// then drops the message. The reply is harmless for a delayed message, whose sender has exited.
   std::optional<storage_in_use> check_sender(const node_mail& incoming, const receiver_info& self);
 
-  /// A message in the name of `whose` came from there. Returns null if that process speaks for the
-  /// storage, else the one that does.
+  /// Records a message from the given process. Returns null if that process holds the storage,
+  /// otherwise the process that does.
   ///
-  /// A later process is heard at once if it comes from the same address (it was restarted), and
-  /// otherwise when the earlier one has been silent for `window_ms`: whoever starts a copy
-  /// elsewhere shall not push out the node that works.
+  /// A later process is accepted immediately from the same address (a restart), and from another
+  /// address only after the earlier process was silent for `window_ms`. So a clone can't displace a
+  /// running node.
   const process* find_conflicting_process(const storage_id& disk, const boot_number& boot,
                                           const std::string& from, std::uint64_t now_ms,
                                           std::uint64_t window_ms);
@@ -73,16 +74,17 @@ public:
     return known_.size();
   }
 
-  // -- goodbyes -----------------------------------------------------------------------------------
+  // -- shutdown notices ---------------------------------------------------------------------------
 
-  /// It counts as gone until a later process of that storage is heard; what still comes of this one
-  /// was said before.
+  /// Marks the storage as shut down until a later process of it sends a message. Delayed messages
+  /// from the stopped process don't clear the mark.
   void on_shutdown_notice(const storage_id& disk, const boot_number& boot);
   bool has_shut_down(const storage_id& disk) const {
     return shut_down_.count(disk) != 0;
   }
   bool has_shut_down(const storage_id& disk, const boot_number& boot) const;
-  /// The nodes of the config that are gone; others are forgotten.
+  /// Returns the nodes that have shut down, and discards the marks of storages that are not in
+  /// `nodes`.
   std::vector<node_id> shut_down_nodes(const membership::nodes_config& nodes);
 
 private:
@@ -91,7 +93,7 @@ private:
 
   std::map<storage_id, process> known_;
   std::uint64_t swept_ms_ = 0;
-  std::map<storage_id, boot_number> shut_down_; ///< The process that said goodbye.
+  std::map<storage_id, boot_number> shut_down_; ///< The processes that sent a shutdown notice.
 };
 
 } // namespace quorate::driver

@@ -1,19 +1,16 @@
-// The state of a node that stops in order.
+// The state of a graceful shutdown.
 #pragma once
 
 #include <cstdint>
 
 namespace quorate::driver {
 
-/// How far a node has come that stops in order. Times are those in which it was awake: a clock that
-/// leaps must not cut them short.
+/// The deadlines exclude process pauses and clock jumps, which must not shorten them.
 struct stopping_node {
-  std::uint64_t handover_deadline_ms = 0; ///< Then the node says goodbye, even if nobody has taken
-                                          ///< over.
-  std::uint64_t flush_deadline_ms = 0;    ///< Then the process may end, even if its disk hasn't
-                                          ///< answered.
-  bool was_leader = false;                ///< It led when it was asked, or since.
-  bool departed = false;                  ///< It has said goodbye.
+  std::uint64_t handover_deadline_ms = 0; ///< Deadline for the leadership transfer.
+  std::uint64_t flush_deadline_ms = 0;    ///< Deadline for pending writes to become durable.
+  bool was_leader = false;                ///< The node was the leader during the shutdown.
+  bool departed = false;                  ///< The shutdown notice was sent.
 };
 
 } // namespace quorate::driver

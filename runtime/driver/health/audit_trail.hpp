@@ -32,7 +32,7 @@ enum class request_class : std::uint8_t {
 request_class class_of(const kv::request& request);
 request_class class_of(const kv::store_request& request);
 
-/// Thread safety: none. Complexity: O(1) per event.
+/// Thread safety: not thread-safe. Complexity: O(1) per event.
 class audit_trail {
 public:
   static constexpr std::size_t records_max = 1'024;
@@ -55,7 +55,7 @@ public:
   void observe(const kv::watch_notification& update);
 
   std::vector<audit_record> records() const;
-  /// Includes the suppressed denials.
+  /// Returns the number of denials, including those suppressed by the rate limit.
   std::uint64_t denied_total() const noexcept {
     return denied_total_;
   }
@@ -64,7 +64,7 @@ private:
   void record_if_denied(request_class request, const std::string& requester, const error& reason);
   audit_record& append(audit_kind kind);
 
-  /// With their times. Unlike a deque, an empty list allocates nothing.
+  /// The records and their times. Unlike a deque, an empty list allocates nothing.
   std::list<std::pair<std::uint64_t, audit_record>> records_;
   log_index replay_end_{};
   std::uint64_t now_ms_ = 0;

@@ -28,7 +28,7 @@ std::vector<member_contact> member_contacts::list(const driver& node,
                                                   const options& settings) const {
   std::map<node_id, member_contact> members;
   const auto add = [&](const node_record* row, bool is_voter) {
-    if (row != nullptr) // Its registration may not be applied yet.
+    if (row != nullptr) // The node's registration may not be applied yet.
       members.emplace(row->id, member_contact{row->id, row->name, row->address, is_voter, {}, 0});
   };
   if (const auto* core = node.consensus()) {

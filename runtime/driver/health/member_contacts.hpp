@@ -12,10 +12,11 @@
 
 namespace quorate::driver {
 
-/// A leader goes by the responses to its heartbeats, and a node without a leader by the responses
-/// to its vote requests. An open connection proves nothing, because a paused process keeps it open.
+/// A leader uses the responses to its heartbeats, and a node without a leader uses the responses to
+/// its pre-vote requests. An open connection proves nothing, because a paused process keeps it
+/// open.
 ///
-/// Thread safety: none. Complexity: O(1) per message while there is a leader.
+/// Thread safety: not thread-safe. Complexity: O(1) per message while there is a leader.
 class member_contacts {
 public:
   void sent(const driver& node, const node_mail& outgoing);
@@ -26,14 +27,15 @@ public:
 
 private:
   struct vote_exchange {
-    /// In the core's ticks, which don't advance while this process is paused.
+    /// The Raft tick of the oldest unanswered request. Ticks don't advance while this process is
+    /// paused.
     std::optional<std::uint64_t> unanswered_since;
     bool responded = false;
   };
 
   void assess(member_contact& member, const driver& node, const options& settings) const;
 
-  std::map<node_id, vote_exchange> exchanges_; ///< Since the node lost its leader.
+  std::map<node_id, vote_exchange> exchanges_; ///< Pre-votes since the node lost its leader.
 };
 
 /// Returns whether too many voters are known to be unreachable for a quorum.

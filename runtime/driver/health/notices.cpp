@@ -69,7 +69,7 @@ std::vector<notice> notices::take_changes(const driver& node) {
       std::exchange(other_cluster_, met.message) != met.message)
     add(notice_kind::other_cluster).why = met;
   if (!node.is_active() || node.stopping())
-    return out; // It has no leader any more, and that isn't news.
+    return out; // Losing the leader is expected when halting or stopping.
   const auto leader = node.leader();
   if (std::exchange(leader_, leader) == leader)
     return out;

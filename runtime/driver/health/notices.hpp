@@ -1,4 +1,4 @@
-// What the service of a node's process is told of it.
+// Detects the state changes of a node that are reported to the embedding service.
 #pragma once
 
 #include "quorate/notice.hpp"
@@ -9,19 +9,19 @@
 
 namespace quorate::driver {
 
-/// Compares the node with how it was at the last look.
+/// Compares the node's state with its state at the previous call.
 ///
-/// Thread safety: none. Complexity: O(1).
+/// Thread safety: not thread-safe. Complexity: O(1).
 class notices {
 public:
-  /// What has changed, in the order in which it is to be told.
+  /// Returns the changes since the last call, in reporting order.
   std::vector<notice> take_changes(const driver& node);
 
 private:
   errc halted_ = errc::none;
   node_id leader_{};
   disk_room free_space_ = disk_room::enough;
-  std::string other_cluster_; ///< What was said of it.
+  std::string other_cluster_; ///< The last reported message about another cluster.
 };
 
 } // namespace quorate::driver

@@ -57,7 +57,7 @@ tracked_request slow_requests::track(const kv::request& request, log_index last,
 void slow_requests::check_pending(const tracked_request& oldest, std::uint64_t now_ms) {
   if (oldest.arrived_ms <= pending_reported_ms_ || now_ms - oldest.arrived_ms < threshold_ms_)
     return;
-  // Those that came at the same time wait for the same.
+  // Skip the other requests that are already pending: they wait for the same cause.
   pending_reported_ms_ = now_ms;
   add(oldest, errc::none, false, now_ms);
 }
@@ -82,7 +82,7 @@ void slow_requests::add(const tracked_request& request, errc outcome, bool answe
 void slow_requests::add_stages(slow_request& record, const tracked_request& request,
                                std::uint64_t now_ms) const {
   if (!request.entry) {
-    record.quorum_ms = record.took_ms; // A read writes nothing: a majority says who leads.
+    record.quorum_ms = record.took_ms; // A read writes nothing and only waits for the quorum.
     return;
   }
   const auto submitted_ms = std::max(request.arrived_ms,
@@ -94,8 +94,8 @@ void slow_requests::add_stages(slow_request& record, const tracked_request& requ
                      - submitted_ms;
 }
 
-/// When a tick first saw that part of the log reach the entry. 0 if that was before all ticks that
-/// are remembered.
+/// Returns the time of the first sample in which `part` reached the entry, or 0 if that happened
+/// before the oldest sample.
 std::uint64_t slow_requests::reached_ms(log_index sample::*part, log_index entry,
                                         std::uint64_t now_ms) const {
   const auto first = ticks_ - std::min(ticks_, samples_.size());

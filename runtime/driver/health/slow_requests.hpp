@@ -1,10 +1,8 @@
-// Which requests of clients took long, and where: in the queue of the node's disk, on that disk, or
-// with the others.
+// Finds slow client requests, and attributes their time to the disk queue, the disk or the quorum.
 //
-// It watches a node from beside it. What is in the log is known by its place there; how far the log
-// was written, was on the node's disk and was committed is noted with each tick, and looked up for
-// those few requests that took long. So a request that didn't costs nothing but its time of
-// arrival.
+// On each tick, the tracker samples the log indexes that were submitted, durable and committed.
+// Only a slow request is looked up in these samples, by its log index, so a fast request costs
+// little more than a timestamp.
 #pragma once
 
 #include "quorate/node_troubles.hpp"
@@ -18,24 +16,25 @@
 
 namespace quorate::driver {
 
-/// A request that waits for its answer.
+/// A request that waits for its reply.
 struct tracked_request {
-  std::uint64_t arrived_ms = 0; ///< 0 if it isn't watched.
-  log_index entry{};            ///< Where it is in the log, if it is a write; or just before.
-  shared_bytes command;         ///< What a write asks for.
-  std::string key;              ///< The beginning of what a read asks for.
+  std::uint64_t arrived_ms = 0; ///< Arrival time; 0 if the request isn't tracked.
+  log_index entry{};            ///< For a write: its log index, or slightly less.
+  shared_bytes command;         ///< The command of a write.
+  std::string key;              ///< The truncated key of a read.
 };
 
-/// Thread safety: none. Complexity: O(1), and O(ticks remembered) for a slow request of which the
-/// details are kept.
+/// Thread safety: not thread-safe. Complexity: O(1), and O(samples) for a slow request whose
+/// details are retained.
 class slow_requests {
 public:
-  /// So many are kept, and so many of one tick: they are for people.
+  /// Limits on retained records, in total and per tick. They are small because operators read the
+  /// records.
   static constexpr std::size_t records_max = 16;
   static constexpr std::size_t records_per_tick_max = 4;
   static constexpr std::size_t key_bytes_max = 64;
 
-  /// With 0, nothing is slow.
+  /// A threshold of 0 disables tracking.
   explicit slow_requests(std::uint64_t threshold_ms) : threshold_ms_(threshold_ms) {
     // nop
   }
@@ -44,13 +43,14 @@ public:
     return threshold_ms_ != 0;
   }
 
-  /// The log was handed to the disk up to there.
+  /// Records that the log was submitted to the disk up to this index.
   void on_submitted(log_index to) noexcept {
     submitted_ = to;
   }
   void tick(const raft::status& now, std::uint64_t now_ms);
 
-  /// What is remembered of a request that arrives; `last` is the end of the log before it.
+  /// Returns the tracking record for a new request. `last` is the last log index before the
+  /// request.
   tracked_request track(const kv::request& request, log_index last, std::uint64_t now_ms) const;
 
   void on_reply(const tracked_request& x, errc outcome, std::uint64_t now_ms) {
@@ -58,8 +58,8 @@ public:
       add(x, outcome, true, now_ms);
   }
 
-  /// The one that has waited for longest. It is told once, so that a log shows also what never gets
-  /// an answer.
+  /// Checks the oldest pending request. A slow one is reported once, so that requests that never
+  /// complete are logged too.
   void check_pending(const tracked_request& oldest, std::uint64_t now_ms);
 
   std::uint64_t total() const noexcept {
@@ -70,7 +70,7 @@ public:
   }
 
 private:
-  /// How far the log was at a tick.
+  /// The log's progress at one tick.
   struct sample {
     std::uint64_t at_ms = 0;
     log_index submitted{};
@@ -84,10 +84,10 @@ private:
 
   const std::uint64_t threshold_ms_;
   log_index submitted_{};
-  std::vector<sample> samples_; ///< Of the newest ticks, in turn; none without a log.
+  std::vector<sample> samples_; ///< Ring buffer of recent ticks; empty without a log.
   std::size_t ticks_ = 0;
   std::size_t records_this_tick_ = 0;
-  std::uint64_t pending_reported_ms_ = 0; ///< Of the newest that was told while it waited.
+  std::uint64_t pending_reported_ms_ = 0; ///< When a pending request was last reported.
   std::uint64_t total_ = 0;
   std::vector<slow_request> records_;
 };

@@ -10,7 +10,7 @@ namespace {
 
 constexpr int priority_max = 4;
 
-/// Of several reasons, the one that says most of what is to be done.
+/// Ranks errors by how much they help an operator; higher is more useful.
 int priority_of(errc code) {
   switch (code) {
   case errc::unreachable:
@@ -26,7 +26,7 @@ int priority_of(errc code) {
   }
 }
 
-/// What the other node said, as somebody would tell it.
+/// Formats a peer's refusal for an operator.
 std::string describe_refusal(const std::string& address, const error& refusal) {
   if (refusal.code == errc::unprovisioned)
     return address + " belongs to no cluster";
@@ -35,7 +35,7 @@ std::string describe_refusal(const std::string& address, const error& refusal) {
   return address + " refuses: " + refusal.message;
 }
 
-/// Whether a refusal says more than to ask somebody else, whose own answer counts.
+/// Returns whether the reply is an error other than a redirect to the leader.
 bool is_informative(const error& refusal) {
   return refusal.code != errc::none && refusal.code != errc::not_leader;
 }
@@ -123,7 +123,7 @@ error wait_reason::explain_unreachable_leader(const driver& node, const options&
   return out;
 }
 
-/// A majority of the voters has to be reached, this node included.
+/// Reports how many voters are reachable, including this node, and how many an election needs.
 error wait_reason::explain_no_leader(const driver& node, const connections& links) const {
   const auto& voters = node.consensus()->active_config().voters;
   std::string details;
@@ -156,7 +156,7 @@ error wait_reason::explain_no_leader(const driver& node, const connections& link
   return make_error(errc::no_leader, std::move(out));
 }
 
-/// What each of them said, or why it can't say anything; what matters most first.
+/// Describes each address's refusal or connection error, the most useful first.
 error wait_reason::describe_attempts(const std::vector<std::string>& addresses,
                                      const connections& links) const {
   std::vector<error> found;
@@ -173,11 +173,11 @@ error wait_reason::describe_attempts(const std::vector<std::string>& addresses,
       untried.push_back(make_error(errc::unreachable, address + " hasn't been reached yet"));
     left.erase(address);
   }
-  // Those that were pointed to, or that go by another address than the one they were asked at.
+  // Add hinted leaders, and peers that replied from a different address.
   for (const auto& [address, refusal] : left)
     if (is_informative(refusal))
       found.push_back(make_error(refusal.code, describe_refusal(address, refusal)));
-  // Who decides has been found, so nobody else has to be asked.
+  // After a definite refusal, the addresses that weren't tried don't matter.
   const bool decided = std::any_of(
     found.begin(), found.end(), [](const error& x) { return priority_of(x.code) == priority_max; });
   if (!decided)

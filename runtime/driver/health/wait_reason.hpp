@@ -1,4 +1,5 @@
-// Why a node waits that can't join or knows no leader: whom it tried, and how that failed.
+// Explains why a node can't join or has no leader: which addresses it tried, and how each attempt
+// failed.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -13,26 +14,27 @@
 
 namespace quorate::driver {
 
-/// How the last attempt to connect to each address ended: `none` if it is connected. Where nodes
-/// are not connected but live in one process, it is empty.
+/// The result of the last connection attempt to each address; `none` means connected. The map is
+/// empty if all nodes run in one process.
 using connections = std::map<std::string, error>;
 
-/// Hears what others answer, beside the driver, which only acts on it.
+/// Records the replies to registrations and heartbeats, which the driver acts on but doesn't keep.
 ///
-/// Thread safety: none. Complexity: O(log answers) for a message, O(addresses) for `why`.
+/// Thread safety: not thread-safe. Complexity: O(log replies) per message, O(addresses) for
+/// `explain`.
 class wait_reason {
 public:
-  /// Others that are remembered: seeds, members, and those that they have pointed to.
+  /// Maximum number of peers whose last reply is kept: seeds, members and hinted leaders.
   static constexpr std::size_t replies_max = 128;
-  /// Addresses that a sentence names; it is read by people.
+  /// Maximum number of addresses in one message, to keep it readable.
   static constexpr std::size_t listed_addresses_max = 9;
 
-  /// Whether there is something in it to be heard.
+  /// Returns whether `observe` needs this message.
   static bool is_relevant(const node_mail& incoming) noexcept;
   void observe(const node_mail& incoming);
 
-  /// `none` if it waits for nothing. A sentence without times and counts that only rise, so that
-  /// the same situation has the same one.
+  /// Returns why the node waits, or `none`. The message has no times or growing counts, so the same
+  /// situation always gives the same text.
   error explain(const driver& node, const options& settings, const connections& links) const;
 
 private:
@@ -44,8 +46,7 @@ private:
   error describe_attempts(const std::vector<std::string>& addresses,
                           const connections& links) const;
 
-  std::map<std::string, error> replies_; ///< The newest refusal of each; `none` if it took the
-                                         ///< word.
+  std::map<std::string, error> replies_; ///< Each peer's last refusal; `none` if it accepted.
 };
 
 } // namespace quorate::driver

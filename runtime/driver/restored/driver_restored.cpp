@@ -1,7 +1,7 @@
-// How the cluster of a node begins that was restored from a backup (restoration.hpp decides).
+// Starts the cluster of a node that was restored from a backup; restoration.hpp makes the decision.
 //
-// Until then the node has no log, so it serves nobody and votes for nobody. That it has begun is on
-// its disk with the first vote for itself: after that it never asks again.
+// Until then the node has no log, so it neither serves requests nor votes. Its first vote for
+// itself durably marks the cluster as started, and later restarts skip the check.
 #include "runtime/base/succession.hpp"
 #include "runtime/driver/driver.hpp"
 #include "runtime/storage/recovery.hpp"
@@ -13,7 +13,8 @@ namespace quorate::driver {
 
 namespace {
 
-/// Which backup the cluster on that disk is restored from, if nobody has led it yet; else zero.
+/// Returns the id of the backup that the storage was restored from, or zero if it wasn't restored
+/// or its cluster has already had a leader.
 std::uint64_t unstarted_backup_id(const raft::boot_state& log, const storage::hard_state& vote,
                                   const machine::machine& state) {
   const auto& history = state.nodes().history();
@@ -21,7 +22,7 @@ std::uint64_t unstarted_backup_id(const raft::boot_state& log, const storage::ha
   return is_new ? base::backup_hash_of(history.front().op) : 0;
 }
 
-/// Without this node itself, by whatever address the others know it.
+/// Returns the seeds without this node, even if it is listed under another address.
 std::vector<std::string> other_seeds(const options& settings) {
   std::vector<std::string> out;
   const auto is_own = [&settings](const std::string& address) {
@@ -39,7 +40,8 @@ std::vector<std::string> other_seeds(const options& settings) {
 
 } // namespace
 
-/// Takes what was read from the disk if the cluster can't begin at once, or at all.
+/// Returns true if the restored cluster must not start yet, or not at all. If the node has to probe
+/// its seeds first, it takes over `log` and `state`.
 bool driver::defer_restored_start(raft::boot_state& log, machine::machine& state) {
   const auto backup = unstarted_backup_id(log, saved_hard_state_, state);
   if (backup != 0 && state.auth_registry().enabled() && options_.has_exposed_port) {
@@ -86,14 +88,14 @@ void driver::advance_restoration() {
   }
 }
 
-/// The cluster there has all that was restored here. So this node forgets that, and registers like
-/// one with an empty disk.
+/// The cluster at `address` was restored from the same backup, so this node discards its data and
+/// registers like an empty node.
 void driver::discard_restore_and_join(const std::string& address) {
   restored_.reset();
   marker_.id = {};
   marker_.cluster = {};
   saved_hard_state_.commit = {};
-  floor_ = {config_version{1}, {}}; // Of the cluster that won't begin.
+  floor_ = {config_version{1}, {}}; // The only config version of the discarded cluster.
   storage::recovered fresh;
   fresh.identity = marker_;
   fresh.state = saved_hard_state_;
@@ -102,7 +104,7 @@ void driver::discard_restore_and_join(const std::string& address) {
   batch.identity = marker_;
   batch.drop_log = floor_;
   batch.state = saved_hard_state_;
-  identity_sequence_ = drop_sequence_ = batch.sequence; // It is silent until its disk knows.
+  identity_sequence_ = drop_sequence_ = batch.sequence; // Send nothing until this is durable.
   effects_.writes.push_back(std::move(batch));
   outsider_.search().on_hint(address, now_ms_);
 }

@@ -10,10 +10,10 @@ namespace quorate::driver {
 
 namespace {
 
-/// A process that wasn't awake for longer couldn't hear anybody.
+/// A longer gap between ticks is a process pause, during which no reply could be received.
 constexpr std::uint64_t process_pause_ms_min = 4 * restoration::probe_interval_ms;
 
-/// Addresses that a sentence names; it is read by people.
+/// Maximum number of addresses in one message, to keep it readable.
 constexpr std::size_t addresses_named_max = 9;
 
 } // namespace
@@ -45,7 +45,7 @@ std::vector<std::string> restoration::tick(std::uint64_t now_ms) {
   return out;
 }
 
-/// Null: more than those of a few lists have spoken.
+/// Finds or adds the contact. Returns null if there are too many unlisted addresses.
 restoration::contact* restoration::find_or_add_contact(const std::string& address) {
   const auto found = contacts_.find(address);
   if (found != contacts_.end())
@@ -53,16 +53,16 @@ restoration::contact* restoration::find_or_add_contact(const std::string& addres
   return unlisted_addresses_++ < unlisted_addresses_max ? &contacts_[address] : nullptr;
 }
 
-/// A node may answer from another address than the one it was asked at.
+/// A node may reply from a different address than the probed one.
 void restoration::on_reply(const std::string& from, const discover_reply& response,
                            std::uint64_t now_ms) {
   auto* known = response.cluster == cluster_ ? nullptr : find_or_add_contact(from);
   if (known == nullptr)
-    return; // A copy of this storage is noticed otherwise.
+    return; // Clones of this storage are detected by their boot numbers.
   auto& contact = *known;
   contact.deadline_ms = now_ms + probe_timeout_ms;
   if (!response.cluster && !response.cluster_name.empty())
-    return; // It is founding a cluster, and tells more when that is done.
+    return; // The peer is bootstrapping; wait for its fingerprint.
   contact.replied_ms = now_ms;
   contact.cluster = response.cluster;
   contact.cluster_name = response.cluster_name;
@@ -71,7 +71,7 @@ void restoration::on_reply(const std::string& from, const discover_reply& respon
 void restoration::on_probe(const std::string& from, std::uint64_t now_ms) {
   auto* peer = find_or_add_contact(from);
   if (peer == nullptr || std::exchange(peer->has_sent_probe, true))
-    return; // Once: nobody holds this node up by questions alone.
+    return; // Extend the deadline only once, so that probes can't delay this node indefinitely.
   peer->deadline_ms = now_ms + probe_timeout_ms;
   next_probe_ms_ = std::min(next_probe_ms_, now_ms);
 }
@@ -82,13 +82,13 @@ void restoration::on_refused(const std::string& address, const error& reason) {
     return;
   if (reason.code == errc::cluster_name_differs || reason.code == errc::foreign_cluster)
     found->second.refusal = reason.message;
-  else if (reason.code == errc::invalid_argument) // This node itself, by another name; or no node.
+  else if (reason.code == errc::invalid_argument) // An alias of this node, or not a node at all.
     found->second.deadline_ms = 0;
 }
 
-// -- what comes of them ---------------------------------------------------------------------------
+// -- the decision ---------------------------------------------------------------------------------
 
-/// Of several clusters that may begin, the one with the lowest fingerprint does.
+/// Among several restored clusters, the one with the lowest fingerprint starts.
 bool restoration::has_priority(const contact& peer) const noexcept {
   return peer.cluster
          && std::tie(peer.cluster.high, peer.cluster.low) < std::tie(cluster_.high, cluster_.low);

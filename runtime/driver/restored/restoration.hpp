@@ -1,13 +1,13 @@
-// Whether the cluster of a node that was restored from a backup may begin (docs/adr/0024).
+// Decides whether a node that was restored from a backup may start its cluster (docs/adr/0024).
 //
-// Before it serves anybody, the node asks the addresses in its own options who lives there. A
-// living cluster forbids a second one beside it. If several nodes were restored, one of them
-// begins, and those that were restored from the same backup join it.
+// Before it serves requests, the node probes the addresses in its options. If a cluster is running
+// there, the node must not start a second one. If several nodes were restored, one of them starts,
+// and those restored from the same backup join it.
 //
-// The question and its answer are those of a node that is provisioned, so builds of every release
-// understand them. A node that hasn't begun answers with its fingerprint and without a name.
+// The probes are the discovery messages of a normal bootstrap, which every release understands. A
+// restored node that hasn't started replies with its fingerprint and without a cluster name.
 //
-// Thread safety: none. Complexity: O(addresses) for each event.
+// Thread safety: not thread-safe. Complexity: O(addresses) for each event.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -25,22 +25,22 @@ namespace quorate::driver {
 
 class restoration {
 public:
-  /// Who is silent for so long isn't there: a process that starts with this one has opened its
-  /// storage by then.
+  /// An address counts as unused after this time without a reply. It is long enough for a
+  /// concurrently started process to open its storage.
   static constexpr std::uint64_t probe_timeout_ms = 10'000;
-  /// Between two questions to one address.
+  /// Interval between probes to one address.
   static constexpr std::uint64_t probe_interval_ms = 250;
-  /// For so long, an answer still says how it is there: less than others wait for this node, so
-  /// that they hear in time that it has begun.
+  /// How long a reply is considered current. This is shorter than the probe timeout, so that other
+  /// nodes learn in time that this node has started.
   static constexpr std::uint64_t reply_validity_ms = 3'000;
-  /// Addresses beyond the node's own options from which somebody speaks: those of a few lists.
+  /// Maximum number of tracked addresses that are not in the node's options.
   static constexpr std::size_t unlisted_addresses_max = 32;
 
   enum class decision {
     wait,
-    start,  ///< Nobody has a cluster: this one begins.
-    join,   ///< A cluster lives that began with the same backup, at `address`.
-    refuse, ///< Another cluster lives, says `why`.
+    start,  ///< No other cluster exists: start this one.
+    join,   ///< A cluster restored from the same backup runs at `address`.
+    refuse, ///< A different cluster is running; see `reason`.
   };
 
   struct outcome {
@@ -49,38 +49,39 @@ public:
     error reason;
   };
 
-  /// `own` is the cluster that would begin, `backup` what it was restored from.
+  /// `cluster` is the fingerprint of the restored cluster, and `backup` the id of its backup.
   restoration(const fingerprint& cluster, std::uint64_t backup,
               const std::vector<std::string>& addresses, std::uint64_t now_ms);
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// Returns the addresses that are to be asked now.
+  /// Returns the addresses to probe now.
   std::vector<std::string> tick(std::uint64_t now_ms);
   void on_reply(const std::string& from, const discover_reply& response, std::uint64_t now_ms);
-  /// Somebody there asks the same, and may be about to begin, too: its answer is waited for.
+  /// Handles a probe from another node. That node may be about to start a cluster too, so its reply
+  /// is awaited.
   void on_probe(const std::string& from, std::uint64_t now_ms);
-  /// What answered there refuses a connection. Some reasons show that a cluster lives there.
+  /// Handles a rejected handshake. Some errors prove that another cluster runs at the address.
   void on_refused(const std::string& address, const error& reason);
 
-  // -- what comes of them -------------------------------------------------------------------------
+  // -- the decision -------------------------------------------------------------------------------
 
   outcome decide(std::uint64_t now_ms) const;
-  /// When `tick` next has something to do.
+  /// Returns when `tick` is next needed.
   std::uint64_t due_ms() const noexcept {
     return next_probe_ms_;
   }
-  /// For people: whose answer it waits for.
+  /// Returns a message for operators that names the awaited addresses.
   error describe_wait() const;
 
 private:
-  /// What is known of one address.
+  /// The probe state of one address.
   struct contact {
-    std::uint64_t deadline_ms = 0; ///< If it is silent until then, nobody is there.
-    std::uint64_t replied_ms = 0;  ///< Zero: never.
-    fingerprint cluster;           ///< None: it has none.
-    std::string cluster_name;      ///< None: its cluster hasn't begun.
-    std::string refusal;           ///< Why it has nothing to do with this node, if it said so.
+    std::uint64_t deadline_ms = 0; ///< Without a reply by then, the address is unused.
+    std::uint64_t replied_ms = 0;  ///< Time of the last reply; zero if there was none.
+    fingerprint cluster;           ///< Empty if the peer has no cluster.
+    std::string cluster_name;      ///< Empty if the peer's cluster hasn't started.
+    std::string refusal;           ///< The peer's handshake error, if any.
     bool has_sent_probe = false;
   };
 
@@ -90,13 +91,13 @@ private:
 
   fingerprint cluster_;
   std::uint64_t backup_;
-  std::map<std::string, contact> contacts_; ///< By address.
+  std::map<std::string, contact> contacts_; ///< Keyed by address.
   std::size_t unlisted_addresses_ = 0;      ///< Addresses that aren't in the options.
   std::uint64_t last_tick_ms_;
   std::uint64_t next_probe_ms_;
 };
 
-/// A restored cluster that hasn't begun, as the disk has it.
+/// The recovered log and state of a restored cluster that hasn't started yet.
 struct restored_cluster {
   restoration discovery;
   raft::boot_state log;
