@@ -1,5 +1,5 @@
-// Watches that have been requested and wait until their node knows how far the leader's store is.
-// They can be ended, and asked for their progress, like all others.
+// Pending watches, which can't start until their node learns the leader's commit position. Like
+// active watches, they accept cancellations and progress requests.
 #include "runtime/kv/watches.hpp"
 
 #include <algorithm>
@@ -26,7 +26,7 @@ const watch_begin* watches::find_pending(const pending_watch& pending) const {
                                                                           : nullptr;
 }
 
-/// None: the watch has ended since.
+/// Removes and returns the pending request; nullopt if the watch was cancelled meanwhile.
 std::optional<watches::pending_request> watches::take_pending(const pending_watch& pending) {
   if (find_pending(pending) == nullptr)
     return std::nullopt;
@@ -49,7 +49,7 @@ void watches::refuse(const pending_watch& pending, const error& reason) {
     refuse(pending.owner, pending.id, reason);
 }
 
-/// Answered once the watch has begun.
+/// Records a progress request, to be served after the watch starts.
 void watches::request_pending_progress(watcher_id owner_id, watch_id id, revision reached) {
   const auto owner = watchers_.find(owner_id);
   if (owner == watchers_.end())

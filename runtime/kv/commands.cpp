@@ -11,7 +11,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// Room for everything but keys and values, and for that of a step.
+/// Encoded size of a command and of a step, excluding keys and values.
 constexpr std::size_t overhead_bytes = 64;
 constexpr std::size_t step_overhead_bytes = 16;
 
@@ -27,7 +27,7 @@ std::size_t size_of(const write& x) {
   return std::visit([](const auto& content) { return size_of(content); }, x);
 }
 
-/// Of what its steps put: the rest is short.
+/// Counts only the puts; the other parts are small.
 std::size_t size_of(const txn& x) {
   std::size_t out = 0;
   for (const auto& block : x.blocks)
@@ -51,7 +51,7 @@ std::size_t size_of(const session_procedure& x) {
   return size_of(x.writes) + x.output.text.size();
 }
 
-/// The encoding of a client's command, without room that nobody needs: logs keep it as it is.
+/// Encodes a client's command with little spare capacity, because the log retains the buffer.
 template <class What>
 std::string encode_command(std::uint16_t format, What payload) {
   std::string out;
@@ -60,18 +60,18 @@ std::string encode_command(std::uint16_t format, What payload) {
   return out;
 }
 
-/// Of commands that 0.1.0 doesn't know.
+/// The format of commands unknown to release 0.1.0.
 constexpr std::uint16_t second_format = 2;
-/// Of those that 0.2.0 doesn't know.
+/// The format of commands unknown to release 0.2.0.
 constexpr std::uint16_t third_format = 3;
-/// A principal, and a command of another format behind it. It is its own first byte.
+/// A principal followed by a command of another format. Encoded as a single leading byte.
 constexpr char format_with_principal = 4;
-/// Of a procedure's entry with `replaces_answer`, which 0.3.0 doesn't know.
+/// The format of procedure entries with `replaces_reply`; unknown to release 0.3.0.
 constexpr std::uint16_t replacing_format = 5;
-/// For the job dispatcher's entries, which 0.3.0 doesn't know either.
+/// The format of the job dispatcher's entries; unknown to release 0.3.0.
 constexpr std::uint16_t dispatch_format = 6;
 
-/// Where `Content` stands in a variant: so it is written.
+/// Returns the index of `Content` in `Variant`, which is its tag in the encoding.
 template <class Content, class Variant, std::uint8_t At = 0>
 constexpr std::uint8_t index_in() {
   if constexpr (std::is_same_v<std::variant_alternative_t<At, Variant>, Content>)
@@ -99,13 +99,13 @@ bool has_principal(std::string_view command) {
   return !command.empty() && command.front() == format_with_principal;
 }
 
-/// What stands behind the principal; empty: that can't be read.
+/// Decodes the principal, and returns the remaining bytes; empty if the principal is malformed.
 std::string_view strip_principal(std::string_view command, principal& caller) {
   base::decoder in{command.substr(1)};
   return in.value(caller) ? command.substr(command.size() - in.bytes_left()) : std::string_view{};
 }
 
-/// Decoded where it is returned: to move so wide a variant twice costs a put a tenth more.
+/// Decodes directly into the return value: moving this large variant twice slows a put by 10 %.
 result<command> read_plain_command(const shared_bytes& from) {
   result<command> out{command{}};
   base::decoder in{from};
@@ -167,7 +167,7 @@ shared_bytes make_open_session() {
 }
 
 result<session_write> read_write_request(const write_request& from) {
-  auto found = read_plain_command(from.command); // A client names no principal by itself.
+  auto found = read_plain_command(from.command); // Clients may not supply a principal.
   if (!found)
     return found.error();
   if (auto* content = std::get_if<session_write>(&found->content))
@@ -184,7 +184,7 @@ result<session_change> read_change_request(const change_request& from) {
   return make_error(errc::malformed, "The command isn't a change.");
 }
 
-/// The fields of `command` and of both writes up to those.
+/// Relies on `session_write` and `session_change` starting with the same fields.
 std::optional<write_id> write_id_of(const shared_bytes& command) {
   base::decoder in{command.view()};
   auto format = kv::command{}.format;
@@ -220,7 +220,7 @@ std::string_view key_of(const shared_bytes& command) {
     return {};
   if (index == session_write_index)
     return in.view(key) ? key : std::string_view{};
-  // A transaction that puts something without a comparison before it, as etcd's clients do.
+  // Recognize a transaction that starts with an unconditional put, as etcd clients send.
   std::uint64_t blocks = 0;
   std::uint64_t comparisons = 0;
   std::uint64_t steps = 0;

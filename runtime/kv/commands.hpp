@@ -1,4 +1,4 @@
-// Commands as bytes: what a client sends is what stands in the log.
+// Encodes and decodes commands. The log stores the bytes that the client sent.
 //
 // Thread safety: free functions without shared state. Complexity: O(bytes).
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace quorate::kv {
 
-/// What a write keeps however often it is repeated.
+/// Identifies a write across retries.
 struct write_id {
   session_id session{};
   std::uint64_t sequence = 0;
@@ -24,14 +24,14 @@ struct write_id {
   }
 };
 
-/// Copies key and value, for the only time on their way to the replicas.
+/// Encodes a write. This is the only copy of key and value on their way to the replicas.
 write_request make_write_request(session_write payload);
 
-/// Likewise for what needs feature level 3.
+/// These functions encode commands that need feature level 3.
 change_request make_change_request(session_change payload);
 shared_bytes make_housekeeping(housekeeping payload);
 
-/// Likewise for what needs feature level 4.
+/// These functions encode commands that need feature level 4.
 shared_bytes make_procedure_entry(session_procedure payload);
 shared_bytes make_auth_entry(auth::session_change payload);
 shared_bytes make_archiving(archiving payload);
@@ -39,31 +39,32 @@ shared_bytes make_archiving(archiving payload);
 /// Needs feature level 5.
 shared_bytes make_dispatch(dispatch changes);
 
-/// The same command with the principal in front, so that it is judged again when it is applied.
-/// What follows reads it as the command itself.
+/// Prefixes `command` with the principal, so that it is authorized again when applied.
+/// `read_command` accepts commands with and without the prefix.
 shared_bytes with_principal(const principal& caller, const shared_bytes& command);
 
-/// The payload of an entry that opens a session.
+/// Returns the payload of an entry that opens a session.
 shared_bytes make_open_session();
 
-/// Shares the value in `from`. Takes any input: `malformed` if it isn't a write.
+/// Decodes an untrusted write, whose value may share the request's buffer. Returns `malformed` if
+/// it isn't a write.
 result<session_write> read_write_request(const write_request& from);
 
 result<session_change> read_change_request(const change_request& from);
 
-/// Likewise, of any command.
+/// Decodes an untrusted command of any kind.
 result<command> read_command(const shared_bytes& from);
-/// With who has asked for it; `who` stays as it is if it has no principal.
+/// Also decodes the principal into `caller`, which is left unchanged if the command has none.
 result<command> read_command(const shared_bytes& from, principal& caller);
 
-/// Reads no more of it than that: O(1). None: it isn't a write.
+/// Decodes only the session and sequence number. Returns nullopt if `command` isn't a write. O(1).
 std::optional<write_id> write_id_of(const shared_bytes& command);
 
-/// O(1).
+/// Returns true if `command` is an auth change. O(1).
 bool is_auth_change(const shared_bytes& command);
 
-/// The key that it writes, or the first one; a part of `command`. Empty: it isn't a write, or one
-/// whose key stands further behind. Reads no more than that.
+/// Returns a view of the first key that `command` writes, decoding only its start. Returns an empty
+/// view if the command doesn't start with a write.
 std::string_view key_of(const shared_bytes& command);
 
 } // namespace quorate::kv

@@ -1,4 +1,4 @@
-// Whether a comparison holds of one key.
+// Evaluates a transaction's comparison against one key.
 //
 // Thread safety: free functions without shared state.
 #pragma once

@@ -62,7 +62,7 @@ void history::restore(key_entry& key, content before, revision at, bool erased) 
   append(key, std::move(before), at, erased);
   const auto back = get(end_ - 1).previous_distance;
   if (back != 0)
-    get(end_ - 1 - back).next_distance = back; // Its caller has just looked at that one.
+    get(end_ - 1 - back).next_distance = back; // Cheap: the caller has just read that event.
 }
 
 void history::append(key_entry& key, content before, revision rev, bool erased) {
@@ -90,7 +90,7 @@ void history::recompute_sums() {
     compute_sums(number, content_after(number));
 }
 
-/// `now` is what the event made of its key.
+/// Computes the event's running sums. `now` is the key's content after the event.
 void history::compute_sums(event_number number, const content& now) {
   auto& x = get(number);
   const auto bytes = x.key_bytes + now.value.size() + event_overhead_bytes;

@@ -1,4 +1,4 @@
-// What those who write and read a store's image have in common (store_image.cpp).
+// Definitions shared by the writers and readers of the store's snapshot format (store_image.cpp).
 #pragma once
 
 #include "runtime/base/encoder.hpp"
@@ -12,10 +12,10 @@ inline constexpr std::uint16_t plain = 1;
 inline constexpr std::uint16_t with_history = 2;
 inline constexpr std::uint16_t with_archive = 3;
 
-/// In front of each key and event from format 2 on.
+/// Precedes each key and event from format 2 on.
 enum class record_tag : std::uint8_t { end = 0, value = 1, erased = 2 };
 
-/// Chunks of the archive have it so, too.
+/// Archive chunks use the same encoding.
 inline void write_content(base::encoder& out, const content& item) {
   out.value(item.modified);
   if (!item)

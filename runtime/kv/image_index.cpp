@@ -14,7 +14,7 @@ bool is_earlier_change(const image_index::change& a, const image_index::change& 
   return std::tie(a.rev.value, a.key) < std::tie(b.rev.value, b.key);
 }
 
-/// `end` after an error, too.
+/// Returns `end` on errors, too.
 image_format::record_tag read_tag(base::decoder& in) {
   std::uint8_t out = 0;
   const bool is_valid = in.value(out)
@@ -23,7 +23,7 @@ image_format::record_tag read_tag(base::decoder& in) {
   return is_valid ? static_cast<image_format::record_tag>(out) : image_format::record_tag::end;
 }
 
-/// What is on disks isn't part of an image.
+/// Skips the archive's bounds: a snapshot doesn't contain the on-disk history.
 bool skip_archive(base::decoder& in, std::uint16_t format) {
   revision unused;
   return format != image_format::with_archive || (in.value(unused) && in.value(unused));

@@ -1,7 +1,8 @@
-// What a store's image has, in the order of revisions. Keys and values stay in the image, so that
-// takes 64 bytes for each of them, and no second store.
+// Indexes a store's snapshot image by revision, without building a second store. Keys and values
+// stay in the image; the index needs 64 bytes per value.
 //
-// Thread safety: none. Complexity: O(n log n) to load, and O(n + events * log n) to go through it.
+// Thread safety: not thread-safe. Complexity: O(n log n) to load, and O(n + events * log n) to
+// iterate.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -17,20 +18,21 @@ namespace quorate::kv {
 
 class image_index {
 public:
-  /// What a key got at a revision.
+  /// A put or deletion of one key.
   struct change {
     std::string_view key{};
     revision rev{};
-    revision created{}; ///< None: it was erased, and the rest is empty.
+    revision created{}; ///< Zero for a deletion, as are the following fields.
     std::uint64_t version = 0;
     std::string_view value{};
     lease_id lease{};
   };
 
-  /// Of a store with history. What `in` reads outlives this. False: `in` says why.
+  /// Loads the snapshot of a store with history. The input must outlive the index. On failure,
+  /// returns false and records the error in `in`.
   bool load(base::decoder& in);
 
-  /// The values from before history began, and then its events as they happened.
+  /// Visits the values that predate the history, then all events in order.
   void for_each(const std::function<void(const change&)>& visit) const;
 
   revision current() const noexcept {
@@ -39,9 +41,9 @@ public:
   revision readable_from() const noexcept {
     return readable_from_;
   }
-  /// None: there is no change at all.
+  /// Returns zero if there are no changes.
   revision newest_change() const noexcept;
-  /// Their times, in milliseconds.
+  /// Returns each lease's TTL in milliseconds.
   const std::map<lease_id, std::uint64_t>& leases() const noexcept {
     return leases_;
   }
@@ -57,14 +59,14 @@ private:
   bool load_value(base::decoder& in, std::string_view key);
   bool load_keys(base::decoder& in);
   bool load_events(base::decoder& in);
-  /// Null: there is none.
+  /// Returns the value that `put` wrote, or null if it is missing.
   const change* value_of(const event& put) const;
 
   revision current_{};
   revision readable_from_{};
   revision events_from_{};
   std::map<lease_id, std::uint64_t> leases_;
-  std::deque<change> values_; ///< Present and earlier ones, by revision and key.
+  std::deque<change> values_; ///< Current and past values, sorted by revision and key.
   std::deque<event> events_;
 };
 

@@ -1,4 +1,4 @@
-// Ranges of a map that has an index.
+// Range lookup in a map that has a hash index.
 //
 // Thread safety: a function without shared state.
 #pragma once
@@ -12,8 +12,8 @@
 
 namespace quorate::kv {
 
-/// As `part_of(map, keys)`, but O(1) for one key: that is how transactions erase, and how clients
-/// of etcd read. An empty part may lie anywhere.
+/// Like `find_range(map, keys)`, but O(1) for a single key, the common case in transactional
+/// deletes and etcd reads. An empty result may point anywhere.
 template <class Map>
 auto find_range(Map& map, const key_index<key_map::iterator>& index, const key_range& keys) {
   if (!is_one_key(keys))

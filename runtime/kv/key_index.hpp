@@ -1,4 +1,4 @@
-// Finds entries of an ordered map by key without walking it.
+// A hash index for point lookups in an ordered map.
 #pragma once
 
 #include "runtime/base/check.hpp"
@@ -14,24 +14,23 @@
 
 namespace quorate::kv {
 
-/// A hash table beside a `std::map` by strings, of the map's iterators: whoever changes the map
-/// tells the table. A walk down a tree of many keys reads a cold line of memory at each level, and
-/// writes are mostly to keys that are there; here it is two or three lines, whatever the size.
+/// A hash table of iterators into a string-keyed `std::map`. The map's owner must report each
+/// insertion and removal. Most writes update existing keys, and a tree lookup misses the cache at
+/// every level; this index reads two or three cache lines at any size.
 ///
-/// The table consists of parts that grow each by itself, so that no single call pays for all.
-/// Whoever makes keys collide on purpose gains nothing: the table doesn't look further than some
-/// steps, says that it doesn't know all keys any more, and the map is asked.
+/// Partitions grow independently, so no call rehashes all keys. Probing is bounded to resist hash
+/// flooding: a key without a slot stays unindexed, and lookups fall back to the map.
 ///
-/// Thread safety: none. Complexity: O(1), an insertion O(1) amortized and O(n / parts) at worst.
-/// Memory: 16 to 32 bytes a key.
+/// Thread safety: not thread-safe. Complexity: O(1); an insertion is O(1) amortized and O(n /
+/// partition_count) at worst. Memory: 16 to 32 bytes per key.
 template <class Iterator>
 class key_index {
 public:
-  static constexpr std::size_t partition_count = 64; ///< With 10 million keys, one grows in a few
-                                                     ///< ms.
+  /// A rehash takes a few ms at 10 million keys.
+  static constexpr std::size_t partition_count = 64;
   static constexpr std::size_t probes_max = 64;
 
-  /// The entry of that key, if the table knows it.
+  /// Returns the key's entry, if it is indexed.
   std::optional<Iterator> find(std::string_view key) const {
     const hashed_key to{key};
     if (partitions_.empty())
@@ -41,8 +40,7 @@ public:
     return at ? std::optional<Iterator>{in.entries[*at]} : std::nullopt;
   }
 
-  /// These keys are looked for next: what that reads is on its way then, for all at once. Calls
-  /// `visit` with the entry of each that is likely there.
+  /// Prefetches the slots of `keys`, then calls `visit` with each entry whose hash matches.
   template <class Visit>
   void prefetch(const std::vector<std::string_view>& keys, Visit visit) const {
     if (partitions_.empty())
@@ -65,7 +63,7 @@ public:
     }
   }
 
-  /// The same of the map, which is asked where the table can't say.
+  /// Finds `key`, and falls back to `map` if the index is incomplete.
   template <class Map>
   auto find_in(Map& map, std::string_view key) const -> decltype(map.begin()) {
     if (const auto known = find(key))
@@ -73,12 +71,12 @@ public:
     return is_complete() ? map.end() : map.find(key);
   }
 
-  /// Every key of the map is known. Else one that isn't found may be in the map all the same.
+  /// Returns true if every key is indexed. Otherwise a miss doesn't prove that a key is absent.
   bool is_complete() const noexcept {
     return unindexed_count_ == 0;
   }
 
-  /// The map has a new entry.
+  /// Call after inserting an entry into the map.
   void insert(Iterator entry) {
     const hashed_key hashed{entry->first};
     partitions_.resize(partition_count);
@@ -86,7 +84,7 @@ public:
     if ((table.used + 1) * 4 > table.hashes.size() * 3)
       grow(table);
     while (!put(table, hashed.hash, entry)) {
-      if (table.used * 4 < table.hashes.size()) { // It isn't full: these keys collide.
+      if (table.used * 4 < table.hashes.size()) { // Mostly empty, so the keys collide.
         ++unindexed_count_;
         return;
       }
@@ -94,7 +92,7 @@ public:
     }
   }
 
-  /// The map is about to lose an entry.
+  /// Call before erasing an entry from the map.
   void erase(Iterator entry) {
     const hashed_key to{entry->first};
     auto& in = partitions_[to.partition_index];
@@ -118,14 +116,14 @@ private:
     std::uint32_t hash; ///< Never 0, which marks a free slot.
   };
 
-  /// Slots by linear probing; a power of two of them, three quarters used at most.
+  /// Uses linear probing. The slot count is a power of two, and the load factor is at most 3/4.
   struct partition {
     std::vector<std::uint32_t> hashes;
     std::vector<Iterator> entries;
     std::size_t used = 0;
   };
 
-  /// The slot with that hash whose place `fits`.
+  /// Returns the slot with `hash` whose entry satisfies `matches`.
   template <class Predicate>
   static std::optional<std::size_t> seek(const partition& table, std::uint32_t hash,
                                          Predicate matches) {
@@ -166,13 +164,13 @@ private:
     table = std::move(next);
   }
 
-  /// Frees a slot; what was moved on because of it moves back, so that no search ends too early.
+  /// Frees a slot, and shifts displaced entries back so that no probe stops early.
   static void free_slot(partition& table, std::size_t hole) {
     const auto mask = table.hashes.size() - 1;
     for (auto slot = (hole + 1) & mask; table.hashes[slot] != 0; slot = (slot + 1) & mask) {
       const auto home = table.hashes[slot] & mask;
       if (((slot - home) & mask) < ((slot - hole) & mask))
-        continue; // It would stand before its own place.
+        continue; // The entry must not move before its home slot.
       table.hashes[hole] = table.hashes[slot];
       table.entries[hole] = table.entries[slot];
       hole = slot;
@@ -182,9 +180,8 @@ private:
     --table.used;
   }
 
-  std::vector<partition> partitions_; ///< None as long as the map is empty: very many nodes have no
-                                      ///< keys.
-  std::size_t unindexed_count_ = 0;   ///< Keys of the map that found no slot near their own.
+  std::vector<partition> partitions_; ///< Allocated lazily: many nodes have no keys.
+  std::size_t unindexed_count_ = 0;   ///< Keys that found no slot within the probe limit.
 };
 
 } // namespace quorate::kv

@@ -1,5 +1,5 @@
-// How names that users choose appear in the cluster's internal keys: `%` and `/` are written as
-// `%25` and `%2F`, so no name is a prefix of another one's folder.
+// Escapes user-chosen names in internal keys: `%` becomes `%25` and `/` becomes `%2F`, so the key
+// prefixes of two names never overlap.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -11,7 +11,7 @@
 namespace quorate::kv {
 
 std::string escaped(std::string_view name);
-/// None: no name is written so.
+/// Returns nullopt if `part` isn't a valid escaped name.
 std::optional<std::string> unescaped(std::string_view part);
 
 } // namespace quorate::kv

@@ -1,4 +1,4 @@
-// Ranges of keys: the usual ones, and what lies in them.
+// Functions to build and query key ranges.
 //
 // Thread safety: functions without shared state. Complexity: O(bytes).
 #pragma once
@@ -12,12 +12,12 @@
 
 namespace quorate::kv {
 
-/// The range of `key` alone.
+/// Returns the range that contains only `key`.
 inline key_range single_key(std::string_view key) {
   return {std::string{key}, std::string{key} + '\0'};
 }
 
-/// Whether the range holds one key at most.
+/// Returns true if the range covers exactly one key.
 inline bool is_one_key(const key_range& x) {
   return x.to.size() == x.from.size() + 1 && x.to.back() == '\0'
          && x.to.compare(0, x.from.size(), x.from) == 0;
@@ -27,19 +27,19 @@ inline bool in_range(const key_range& keys, std::string_view key) {
   return key >= keys.from && (keys.to.empty() || key < keys.to);
 }
 
-/// Nothing can lie in it.
+/// Returns true if the range can contain no key.
 inline bool is_empty(const key_range& x) {
   return !x.to.empty() && x.to <= x.from;
 }
 
-/// The first key of a map that lies in the range, and the first behind it. O(log keys).
+/// Returns the begin and end iterators of the map's keys in the range. O(log keys).
 template <class Map>
 auto find_range(Map& map, const key_range& keys) {
   const auto end = keys.to.empty() ? map.end() : map.lower_bound(keys.to);
   return std::pair{is_empty(keys) ? end : map.lower_bound(keys.from), end};
 }
 
-/// All keys that begin so.
+/// Returns the range of all keys that start with `prefix`.
 inline key_range prefix_range(std::string_view prefix) {
   key_range out{std::string{prefix}, std::string{prefix}};
   while (!out.to.empty() && out.to.back() == '\xFF')
@@ -49,7 +49,7 @@ inline key_range prefix_range(std::string_view prefix) {
   return out;
 }
 
-/// What all its keys begin with, if the range is all that do.
+/// Returns the prefix of a prefix range, or nullopt for any other range.
 inline std::optional<std::string_view> prefix_of(const key_range& x) {
   return x.to == prefix_range(x.from).to ? std::optional<std::string_view>{x.from} : std::nullopt;
 }

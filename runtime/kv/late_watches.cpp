@@ -1,5 +1,5 @@
-// Watches that are behind. They read the history in turns: from memory, and from chunks of the
-// archive what has left it.
+// Lagging watches. They catch up round-robin from the in-memory history, or from archive chunks for
+// older events.
 #include "runtime/kv/key_ranges.hpp"
 #include "runtime/kv/watches.hpp"
 
@@ -10,7 +10,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// As `event_for_watch` makes it of one in memory.
+/// Like `event_for_watch`, for an archived event.
 watch_event archived_event_for_watch(const store& source, const archived_event& event,
                                      bool previous) {
   watch_event out;
@@ -24,7 +24,8 @@ watch_event archived_event_for_watch(const store& source, const archived_event& 
 
 } // namespace
 
-/// A snapshot has replaced the store: what happened in between is only in its history.
+/// Called after a snapshot replaced the store: watches must read the skipped events from its
+/// history.
 void watches::mark_all_lagging(revision unseen) {
   for (auto& [id, holder] : watchers_)
     for (auto& [which, x] : holder.active)
@@ -50,17 +51,17 @@ void watches::catch_up(watch& watched, const store& source, std::size_t& budget)
     read_memory(watched, source, budget);
 }
 
-/// It wants the event at `next`, and has no room for it.
+/// Suspends catch-up because the event at `next` exceeds the batch or watcher limit.
 void watches::suspend_when_full(watch& watched, history_position next) {
   watched.next = next;
   if (watched.batch.empty())
-    watched.owner->throttled.push_back(watched.spec.id); // Its watcher has too much under way.
+    watched.owner->throttled.push_back(watched.spec.id); // Too many bytes in flight.
   else
     send(watched, next.at_revision);
 }
 
-/// Its turn is over. A batch that ends within a revision promises more of it, so it waits until
-/// that is known.
+/// Yields to other lagging watches. A batch that ends within a revision promises more events of
+/// that revision, so it is held until that is certain.
 void watches::yield_catch_up(watch& watched, history_position next) {
   watched.next = next;
   if (watched.batch.empty() || watched.last_revision == next.at_revision)
@@ -71,7 +72,8 @@ void watches::yield_catch_up(watch& watched, history_position next) {
 
 // -- from memory ----------------------------------------------------------------------------------
 
-/// Events from `next` on that it may want. Those of one key are found from the newest backwards.
+/// Returns the events from `watched.next` on that may match. A single-key watch follows its key's
+/// event chain instead of scanning.
 std::vector<event_number> watches::candidates(const watch& watched, const store& source,
                                               std::size_t count_max) {
   const auto& events = source.events();
@@ -144,7 +146,7 @@ std::vector<history_position> watches::take_chunk_requests() {
   return std::exchange(chunk_requests_, {});
 }
 
-/// Those that wait for an event from `from` on, and before `to`.
+/// Removes and returns the watches that wait for an archived event in [from, to).
 std::vector<watches::watch*> watches::take_chunk_waiters(const history_position& from,
                                                          const history_position& to) {
   std::vector<watch*> out;
@@ -165,7 +167,8 @@ void watches::on_chunk_found(const std::shared_ptr<const chunk>& found) {
   }
 }
 
-/// The memory has all that there is for sure.
+/// Fails the waiting watches, and reports the first revision in memory, which is certain to be
+/// available.
 void watches::on_chunk_missing(const history_position& position, const store& at) {
   for (auto* watched : take_chunk_waiters(position, {position.at_revision, position.skip + 1}))
     fail_watch(*watched, make_error(errc::compacted), at.events_from());

@@ -1,4 +1,4 @@
-// Which keys go when a lease ends.
+// Tracks leases and the keys attached to them.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -11,32 +11,32 @@
 
 namespace quorate::kv {
 
-/// Compares what pointers point at.
+/// Orders string pointers by the strings' contents.
 struct string_pointer_less {
   bool operator()(const std::string* a, const std::string* b) const {
     return *a < *b;
   }
 };
 
-/// The leases of a store. How long one has still to live isn't here: that is only known to whoever
-/// leads (runtime/driver/lease_clock.hpp).
+/// The leases of a store. Only the leader tracks their remaining time
+/// (runtime/driver/lease_clock.hpp).
 ///
-/// Thread safety: none. Complexity: O(log leases), and O(log keys) to attach.
+/// Thread safety: not thread-safe. Complexity: O(log leases), and O(log keys) to attach.
 class leases {
 public:
   struct lease {
     std::uint64_t ttl_ms = 0;
-    std::set<const std::string*, string_pointer_less> keys; ///< In the store's maps, where they
-                                                            ///< stay.
+    /// Stable pointers into the store's maps.
+    std::set<const std::string*, string_pointer_less> keys;
   };
   using map = std::map<lease_id, lease>;
 
-  /// False: there is one of that id.
+  /// Returns false if the id is in use.
   bool add(lease_id id, std::uint64_t ttl_ms);
-  /// It has to be there, and have no keys any more.
+  /// The lease must exist and have no keys.
   void remove(lease_id id);
 
-  /// Null: there is none.
+  /// Returns null if the lease doesn't exist.
   const lease* find(lease_id id) const;
 
   void attach(lease_id id, const std::string& key);
@@ -48,7 +48,7 @@ public:
   std::size_t size() const noexcept {
     return by_id_.size();
   }
-  /// Of ids and times: what hangs on them is in the hashes of the keys. O(1).
+  /// Returns the hash of all ids and TTLs. The keys' hashes cover the attachments. O(1).
   std::uint64_t hash() const noexcept {
     return hash_sum_;
   }

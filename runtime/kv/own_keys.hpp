@@ -1,17 +1,17 @@
-// Keys in which the cluster keeps what it needs for its own work.
+// The internal keys, in which the cluster stores its own state.
 #pragma once
 
 #include <string_view>
 
 namespace quorate::kv {
 
-/// All of them begin so, in whatever format.
+/// The prefix of all internal keys, in any format version.
 inline constexpr std::string_view internal_keys_prefix = "_quorate/";
 
-/// Those of the present format, whose number follows the prefix.
+/// The prefix of internal keys in the current format version.
 inline constexpr std::string_view internal_keys_v1_prefix = "_quorate/1/";
 
-/// What users put into queues, which is data like any other.
+/// The prefix of queued jobs, which count as user data.
 inline constexpr std::string_view job_keys = "_quorate/1/jobs/";
 
 /// The claims of running jobs, and the markers of paused queues.
@@ -32,7 +32,7 @@ constexpr bool is_process_key(std::string_view key) noexcept {
   return key.substr(0, process_keys.size()) == process_keys;
 }
 
-/// Whether the key may still be written when the data of clients takes all its memory.
+/// Returns true if the key may still be written after user data has reached the memory limit.
 constexpr bool may_use_memory_reserve(std::string_view key) noexcept {
   return key.substr(0, internal_keys_prefix.size()) == internal_keys_prefix
          && key.substr(0, job_keys.size()) != job_keys;

@@ -1,4 +1,4 @@
-// What is told of a key, and whether and where a range tells it.
+// Builds, filters and orders the records of range replies.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -15,7 +15,7 @@ inline record record_of(const std::string& key, const content& x, bool with_valu
           x.lease};
 }
 
-/// What a record takes in an answer, about.
+/// Estimates a record's size in a reply.
 inline std::size_t record_bytes(std::size_t key, std::size_t value) {
   constexpr std::size_t numbers = 32;
   return key + value + numbers;
@@ -24,7 +24,7 @@ inline std::size_t size_of(const record& x) {
   return record_bytes(x.key.size(), x.value.size());
 }
 
-/// `Content` is whatever has a key's revisions and version.
+/// `Content` is any type with a key's revisions and version.
 template <class Content>
 bool passes_filters(const range_query& query, const Content& item) {
   const auto within = [](revision at, revision min, revision max) {
@@ -34,7 +34,7 @@ bool passes_filters(const range_query& query, const Content& item) {
          && within(item.modified, query.modified_min, query.modified_max);
 }
 
-/// Whether `a` stands before `b`. By anything but the key.
+/// Returns true if `a` sorts before `b`. Doesn't support ordering by key.
 template <class Content>
 bool sorts_before(ordering order, const Content& a, const Content& b) {
   const auto number_of = [order](const Content& x) {

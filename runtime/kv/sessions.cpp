@@ -135,7 +135,8 @@ change_result sessions::execute(session_change session_request, std::uint64_t lo
                         });
 }
 
-/// The true answer is no shorter, so the same ones are forgotten as if it had been known at once.
+/// The final reply is at least as large as the provisional reply, so the same replies are evicted
+/// as in a one-step execution.
 void sessions::complete(session_id id, std::uint64_t sequence, const change_result& final_result) {
   auto& state = open_.at(id);
   hash_sum_ -= hash_of(id, state);
@@ -184,14 +185,14 @@ std::optional<procedure_reply> sessions::execute(session_procedure call, log_ind
   const auto dedup = execute_once(
     {call.session, call.sequence, call.ack_below, authorization.owner, call.replaces_reply},
     log_time_ms, action);
-  // Whoever has seen the writes of an outdated entry is outdated already.
+  // An outdated entry needn't invalidate other runs: any run that read its writes is outdated, too.
   if (has_unapplied_writes && !is_outdated)
     last_refused_procedure_ = index;
   if (dedup.refused != errc::none)
     return procedure_reply{dedup.refused, {}, {}};
   if (dedup.cached == nullptr)
     return out;
-  if (dedup.cached->kind != reply_kind::procedure) // Its client has used one number twice.
+  if (dedup.cached->kind != reply_kind::procedure) // The client reused a sequence number.
     return procedure_reply{errc::outcome_unknown, {}, {}};
   return base::decode<procedure_reply>(dedup.cached->payload.view()).value();
 }
@@ -217,7 +218,8 @@ sessions::cached_reply sessions::to_cached_reply(const write_result& item) {
   return out;
 }
 
-/// What it has read is left out if that is too much: whoever repeats it reads at its revision.
+/// Drops the records of an oversized result. A retrying client can read them at the result's
+/// revision.
 sessions::cached_reply sessions::to_cached_reply(change_result change) {
   cached_reply out;
   out.kind = reply_kind::change_reply;
@@ -254,7 +256,7 @@ write_result sessions::to_write_result(const cached_reply& cached) {
   return result;
 }
 
-// -- the answers of one session -------------------------------------------------------------------
+// -- a session's reply cache ----------------------------------------------------------------------
 
 void sessions::cache_reply(session& state, std::uint64_t sequence, cached_reply cached) {
   cached.hash = hash_of(sequence, cached);
@@ -284,7 +286,7 @@ void sessions::acknowledge(session& state, std::uint64_t ack_below) {
 }
 
 void sessions::enforce_cache_limits(session& state) {
-  // The newest answer always fits: a value is smaller than `answer_bytes_max`.
+  // The newest reply always fits: a value is smaller than `reply_bytes_max`.
   while (state.replies.size() > limits::session_replies_max || state.reply_bytes > reply_bytes_max)
     evict_oldest_reply(state);
   QUORATE_CHECK(!state.replies.empty(), "low_water", state.low_water);
@@ -325,7 +327,7 @@ std::uint64_t sessions::hash_of(std::uint64_t sequence, const cached_reply& cach
   result.add(cached.rev.value);
   result.add(std::uint64_t{cached.has_payload});
   result.add(cached.payload.view());
-  if (cached.kind != reply_kind::write_reply) // Else it is the hash of 0.1.0.
+  if (cached.kind != reply_kind::write_reply) // Keeps the hash compatible with 0.1.0.
     result.add(static_cast<std::uint64_t>(cached.kind));
   return result.value();
 }
@@ -337,7 +339,7 @@ std::uint64_t sessions::hash_of(session_id id, const session& state) {
   result.add(state.low_water);
   result.add(state.replies.size());
   result.add(state.reply_hash_sum);
-  if (!state.owner.empty()) // Else it is the hash of 0.2.0.
+  if (!state.owner.empty()) // Keeps the hash compatible with 0.2.0.
     result.add(state.owner);
   return result.value();
 }
@@ -347,7 +349,7 @@ std::uint64_t sessions::state_hash() const {
   result.add(hash_sum_);
   result.add(open_.size());
   result.add(now_);
-  if (last_refused_procedure_) // Else it is the hash of 0.2.0.
+  if (last_refused_procedure_) // Keeps the hash compatible with 0.2.0.
     result.add(last_refused_procedure_.value);
   return result.value();
 }

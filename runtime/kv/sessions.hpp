@@ -1,5 +1,5 @@
-// Exactly once: a client that repeats a write because it got no answer gets the first answer again.
-// (Ongaro's thesis, section 6.3.)
+// Exactly-once writes: a client that retries a write gets the cached reply of its first execution
+// (Ongaro's thesis, section 6.3).
 #pragma once
 
 #include "quorate/types.hpp"
@@ -20,75 +20,76 @@
 
 namespace quorate::kv {
 
-/// What the rights of whoever asks say of a write.
+/// The result of authorizing a write.
 struct write_authorization {
-  /// The session has to be theirs: else it counts as expired, so nobody gets another one's answers,
-  /// or uses up their numbers. Null: it may be anybody's.
+  /// The required owner of the session; null accepts any owner. On a mismatch the session counts as
+  /// expired, so no client can read another client's replies or use its sequence numbers.
   const std::string* owner = nullptr;
-  errc refusal = errc::none; ///< Then this is the answer of the write, which does nothing.
+  errc refusal = errc::none; ///< If set, the write fails with this error.
 };
 
-/// The clients' sessions with the answers that they may still ask for. Replicated like the store:
-/// part of the log, of snapshots, and of the state hash.
+/// Client sessions and their cached replies. Replicated like the store: part of the log, of
+/// snapshots, and of the state hash.
 ///
-/// Everything here is decided by the content of the log alone. Time is the leader's stamp in the
-/// entries; a stamp that is lower than an earlier one counts as the earlier one.
+/// The state depends only on the log. Time comes from the leader's timestamps in the entries,
+/// clamped so that it never decreases.
 ///
-/// Bounds: `limits::sessions_max` sessions, of which the one that was idle longest makes room;
-/// `limits::session_idle_ms_max` without a write ends a session; each session keeps
-/// `limits::session_answers_max` answers, and `answer_bytes_max` of values in them.
+/// Limits: beyond `limits::sessions_max`, the longest-idle session is evicted. A session expires
+/// after `limits::session_idle_ms_max` without a write. Each session caches up to
+/// `limits::session_replies_max` replies with `reply_bytes_max` bytes of payload.
 ///
-/// Thread safety: none. Complexity, with n sessions: as stated.
+/// Thread safety: not thread-safe. Complexity, with n sessions: as stated.
 class sessions {
 public:
-  /// Answers to failed preconditions carry a value, those of transactions what they have read, up
-  /// to `limits::kept_answer_bytes_max`: a session keeps two of the longest.
+  /// Cache size per session; fits two of the largest replies. A failed precondition's reply carries
+  /// a value, and a transaction's reply carries up to `limits::cached_reply_bytes_max` of records.
   static constexpr std::size_t reply_bytes_max = std::size_t{4} << 20;
 
-  /// Opens a session named by the index of its entry, which no other entry has. O(log n), and the
-  /// same for each session that ends by it.
+  /// Opens a session. `id` is the index of its log entry, and thus unique. O(log n), plus O(log n)
+  /// per session that expires.
   void open(session_id id, std::uint64_t log_time_ms, const std::string& owner = {});
 
-  /// Executes `what.content` on `target`, unless
+  /// Executes `session_request.content` on `target`, unless
   ///
-  /// - the session is unknown or has ended: `session_expired`;
-  /// - it executed this sequence number before: the first answer again;
-  /// - the client has acknowledged this sequence number or a higher one, or has so many answers
-  ///   outstanding that this one was forgotten: `outcome_unknown`. Nobody waits for it any more,
-  ///   unless the client breaks the bounds above.
+  /// - the session is unknown or expired: returns `session_expired`;
+  /// - the sequence number was already executed: returns the cached reply;
+  /// - the reply was acknowledged or evicted: returns `outcome_unknown`. A client that respects the
+  ///   limits no longer waits for such a reply.
   ///
-  /// O(log n + size of the write), and O(log n) for each session that ends by it.
+  /// O(log n + size of the write), plus O(log n) per session that expires.
   write_result execute(session_write session_request, std::uint64_t log_time_ms, store& target,
                        const write_authorization& authorization = {});
-  /// Likewise. A repeated answer that was too long to be kept is `answer_forgotten`.
-  /// `erased_at_once` is that of `store::execute`.
+  /// Executes a change exactly once. A retry gets `answer_forgotten` if the reply was too large to
+  /// cache. See `store::execute` for `erase_batch_size`.
   change_result execute(session_change session_request, std::uint64_t log_time_ms, store& target,
                         const write_authorization& authorization = {},
                         std::size_t erase_batch_size = 0);
-  /// The change that was executed last was only begun, and this is its true answer. O(log n).
+  /// Replaces the provisional reply of an incremental deletion with its final result. O(log n).
   void complete(session_id id, std::uint64_t sequence, const change_result& final_result);
-  /// Likewise, for the entry at `index`. Nothing: its run may have seen writes that were refused,
-  /// so it has done nothing and left no answer, and the call has to run again.
+  /// Applies the procedure entry at `index` exactly once. Returns nullopt if the run may have read
+  /// writes that were later refused; then nothing is written or cached, and the call must run
+  /// again.
   std::optional<procedure_reply> execute(session_procedure call, log_index index,
                                          std::uint64_t log_time_ms, store& target,
                                          const write_authorization& authorization = {});
 
-  /// Likewise, for what `change` does beside the store.
+  /// Runs `change`, which modifies the auth state, exactly once.
   change_result execute(const auth::session_change& session_request, std::uint64_t log_time_ms,
                         const std::function<change_result()>& change,
                         const write_authorization& authorization);
-  /// Runs of procedures that came before that entry was applied don't count.
+  /// Invalidates procedure runs computed before the entry at `index` was applied.
   void invalidate_procedure_runs(log_index index) noexcept {
     newest_kind_ = reply_kind::procedure;
     last_refused_procedure_ = index;
   }
 
-  /// Whether it is open, and was opened by them. O(log n).
+  /// Returns true if the session is open and `owner` opened it. O(log n).
   bool belongs_to(session_id id, const std::string& owner) const;
-  /// Whether a write under that number would be executed now. If not, it never will. O(log n).
+  /// Returns true if a write with this sequence number would execute now. If not, it never will.
+  /// O(log n).
   bool would_execute(session_id id, std::uint64_t sequence) const;
-  /// The last entry of a procedure whose writes were refused, or that changed rights; 0: there was
-  /// none.
+  /// Returns the index of the last entry that invalidated procedure runs (refused procedure writes
+  /// or an auth change), or 0.
   log_index last_refused_procedure() const noexcept {
     return last_refused_procedure_;
   }
@@ -103,19 +104,20 @@ public:
     return open_.size();
   }
 
-  /// What they take in memory, about: an answer may be the only one that still has a value. O(1).
+  /// Estimates the memory use. Counts cached values, since a reply may hold their last reference.
+  /// O(1).
   std::uint64_t memory_bytes() const noexcept {
     return reply_bytes_ + open_.size() * session_bytes;
   }
-  /// Places in two maps, and some answers without a value.
+  /// Overhead per session: two map nodes and a few replies without values.
   static constexpr std::uint64_t session_bytes = 1'000;
 
-  /// The highest stamp seen. O(1).
+  /// Returns the highest log timestamp seen. O(1).
   std::uint64_t log_time_ms() const noexcept {
     return now_;
   }
 
-  /// As that of the store. O(1).
+  /// Returns a hash that is equal for equal session state. O(1).
   std::uint64_t state_hash() const;
 
   // -- snapshots: `base::encode(sessions)` and `base::decode<sessions>(bytes)` --------------------
@@ -123,38 +125,39 @@ public:
   /// O(bytes).
   void save(base::encoder& out) const;
 
-  /// Replaces all sessions. False: `in` says why, and nothing is changed. O(bytes).
+  /// Replaces all sessions. On failure, changes nothing, records the error in `in` and returns
+  /// false. O(bytes).
   bool load(base::decoder& in);
 
-  /// The sessions from all of `in`, or `malformed`.
+  /// Decodes sessions from all of `in`, or returns `malformed`.
   static result<sessions> load(std::string_view in);
 
-  /// Procedures or rights have left something here that release 0.2.0 doesn't read.
+  /// Returns true if procedures or auth have added state that release 0.2.0 can't read.
   bool has_third_format() const noexcept {
     return newest_kind_ == reply_kind::procedure;
   }
 
 private:
-  /// What an answer answers. Snapshots have these numbers.
+  /// The kind of request that a reply belongs to. Snapshots store these numbers.
   enum class reply_kind : std::uint8_t { write_reply = 0, change_reply = 1, procedure = 2 };
 
-  /// `current` of a write shares a long value with the store, and has a copy of a short one.
+  /// For a write, `payload` shares a long value with the store, or copies a short value.
   struct cached_reply {
     errc outcome = errc::none;
     revision rev{};
     bool has_payload = false;
-    shared_bytes payload; ///< Of a change or a procedure: its encoded result.
+    shared_bytes payload; ///< A write's current value, or else the encoded result.
     reply_kind kind = reply_kind::write_reply;
-    std::uint64_t hash = 0; ///< What it adds to `session::answers_sum`.
+    std::uint64_t hash = 0; ///< Contribution to `session::reply_hash_sum`.
   };
 
   struct session {
     std::uint64_t last_active = 0;
-    std::uint64_t low_water = 1;                   ///< Lower sequence numbers are done with.
+    std::uint64_t low_water = 1;                   ///< Lower sequence numbers are never executed.
     std::map<std::uint64_t, cached_reply> replies; ///< By sequence number.
-    std::size_t reply_bytes = 0;                   ///< Of all `answer::current`.
-    std::uint64_t reply_hash_sum = 0;              ///< Of all `answer::hash`, modulo 2^64.
-    std::string owner; ///< The client that has opened it, once there are users; else empty.
+    std::size_t reply_bytes = 0;                   ///< Total payload size.
+    std::uint64_t reply_hash_sum = 0;              ///< Modulo 2^64.
+    std::string owner; ///< The user who opened the session; empty without auth.
   };
   using map = std::map<session_id, session>;
 
@@ -169,15 +172,15 @@ private:
   static void acknowledge(session& state, std::uint64_t ack_below);
   static void enforce_cache_limits(session& state);
 
-  /// What a write of any kind is known by.
+  /// The session fields common to all kinds of writes.
   struct write_header {
     session_id session{};
     std::uint64_t sequence = 0;
     std::uint64_t ack_below = 0;
-    const std::string* owner = nullptr; ///< As in `admission`.
+    const std::string* owner = nullptr; ///< See `write_authorization::owner`.
     bool replaces_answer = false;
   };
-  /// What is answered without doing anything: why, or the first answer. Neither: it was done now.
+  /// Holds an error or the cached reply if the write was skipped, and neither if it was executed.
   struct dedup_result {
     errc refused = errc::none;
     const cached_reply* cached = nullptr;
@@ -198,9 +201,10 @@ private:
   map open_;
   std::set<std::pair<std::uint64_t, session_id>> by_activity_; ///< Longest idle first.
   std::uint64_t now_ = 0;
-  std::uint64_t hash_sum_ = 0;    ///< Of the hashes of all sessions, modulo 2^64.
-  std::uint64_t reply_bytes_ = 0; ///< Of all `session::answer_bytes`.
-  /// The newest kind of write that there ever was: older builds read snapshots until then.
+  std::uint64_t hash_sum_ = 0;    ///< Sum of all session hashes, modulo 2^64.
+  std::uint64_t reply_bytes_ = 0; ///< Total over all sessions.
+  /// Selects the snapshot format, so that older builds can read snapshots until a newer kind of
+  /// write is used.
   reply_kind newest_kind_ = reply_kind::write_reply;
   log_index last_refused_procedure_{};
 };

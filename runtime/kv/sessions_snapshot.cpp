@@ -1,5 +1,5 @@
-// How sessions stand in a snapshot. Nothing is believed: a session that the rules couldn't have
-// made is refused, because it would behave differently from those of other replicas.
+// The snapshot format of sessions. Loading validates all invariants, because an invalid session
+// would make this replica diverge.
 #include "runtime/base/codec.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
@@ -11,8 +11,8 @@ namespace quorate::kv {
 
 namespace {
 
-/// Each kind of answer has brought a format. From the second on, each answer says its kind; the
-/// third has the last entry of a procedure that was refused, and each session's owner.
+/// Each reply kind introduced a format. Format 2 adds each reply's kind. Format 3 adds the last
+/// refused procedure entry and each session's owner.
 constexpr std::uint16_t first_sessions_format = 1;
 constexpr std::uint16_t last_sessions_format = 3;
 

@@ -82,7 +82,7 @@ read_result store::get(std::string_view key) const {
 }
 
 void store::prefetch(const std::vector<std::string_view>& keys, bool with_values) const {
-  constexpr std::size_t value_bytes_max = 256; // The processor fetches the rest itself.
+  constexpr std::size_t value_bytes_max = 256; // The hardware prefetcher loads the rest.
   std::vector<const key_entry*> found;
   found.reserve(keys.size());
   index_.prefetch(keys, [&](const key_entry& key) {
@@ -102,7 +102,7 @@ key_map::iterator store::find(std::string_view key) {
   return index_.find_in(live_, key);
 }
 
-/// `found` is the key's place, or the end if it has no value.
+/// `found` is the key's entry, or `live_.end()` if the key is absent.
 void store::set(std::string&& key, key_map::iterator found, stored_value&& value, lease_id lease) {
   content fresh;
   fresh.value = std::move(value);
@@ -112,7 +112,7 @@ void store::set(std::string&& key, key_map::iterator found, stored_value&& value
   fresh.lease = lease;
   if (found == live_.end()) {
     found = insert_entry(std::move(key));
-  } else if (has_history()) { // Members of 0.1.0 don't count.
+  } else if (has_history()) { // Release 0.1.0 doesn't track versions.
     fresh.created = found->second.current.created;
     fresh.version = found->second.current.version + 1;
     if (!lease && mutated(mutant::lease_takes_what_left_it))
@@ -130,7 +130,7 @@ void store::unset(key_map::iterator found) {
   ++erasures_;
 }
 
-/// A place for a key that has no value.
+/// Creates a live entry for an absent key, reusing its tombstone if there is one.
 key_map::iterator store::insert_entry(std::string&& key) {
   const auto known = tombstone_index_.find_in(tombstones_, key);
   if (known != tombstones_.end())
@@ -146,13 +146,13 @@ void store::remove_entry(key_map::iterator found) {
   change_content(*found, {});
   bytes_ -= found->first.size();
   index_.erase(found);
-  if (is_recording_events()) // A range goes in the order of its keys.
+  if (is_recording_events()) // Ranges are deleted in key order, hence the insertion hint.
     tombstone_index_.insert(tombstones_.insert(tombstones_.end(), live_.extract(found)));
   else
     live_.erase(found);
 }
 
-/// The key leaves its lease for another one, or for none.
+/// Detaches the key from its current lease, and attaches it to `lease` unless that is zero.
 void store::move_to_lease(const key_entry& key, lease_id lease) {
   const auto before = key.second.current.lease;
   if (before == lease)
@@ -167,15 +167,15 @@ void store::change_content(key_entry& key, content&& fresh) {
   auto before = std::exchange(key.second.current, std::move(fresh));
   const auto& now = key.second.current;
   hash_sum_ += now.hash - before.hash;
-  bytes_ += now.value.size() - before.value.size(); // Modulo 2^64, as a whole it's right.
+  bytes_ += now.value.size() - before.value.size(); // Unsigned wraparound is intended.
   if (is_recording_events())
     history_.add(key, std::move(before), next_revision());
 }
 
 // -- observers ------------------------------------------------------------------------------------
 
-/// What 0.1.0 doesn't know is added only where it differs from what a single write gives. So
-/// nothing has to be counted anew when history begins.
+/// Hashes the fields unknown to 0.1.0 only if they differ from those of a newly created key, so
+/// that starting the history needs no rehash.
 std::uint64_t store::hash_of(std::string_view key, const content& item) {
   base::hasher result;
   result.add(key);
@@ -202,7 +202,7 @@ std::uint64_t store::state_hash() const {
   result.add(std::uint64_t{history_limit_bytes_.has_value()});
   result.add(history_limit_bytes_.value_or(0));
   result.add(leases_.hash());
-  if (archive_) { // Else it is the hash of 0.2.0.
+  if (archive_) { // Keeps the hash compatible with 0.2.0.
     result.add(archive_->readable_from.value);
     result.add(archive_->events_from.value);
   }

@@ -24,19 +24,19 @@
 
 namespace quorate::kv {
 
-/// An ordered map from key to value and revision, changed by committed writes only. The same writes
-/// in the same order give the same store, the same answers and the same hash on every replica.
+/// An ordered map from key to value and revision, changed only by committed writes. The same writes
+/// in the same order yield the same state, replies and hash on every replica.
 ///
-/// Revisions are those of etcd: one counter for the whole store, raised by one by each write that
-/// changes something. That is a put, also of the same value, and an erase of a key that has a
-/// value. A failed precondition and an erase of an absent key change nothing and raise nothing; the
-/// latter succeeds `at` the store's revision.
+/// Revisions work as in etcd: each write that changes the store increments one global counter.
+/// Every put counts, even of the same value, as does deleting an existing key. A failed
+/// precondition and deleting an absent key don't count; the latter succeeds at the current
+/// revision.
 ///
-/// From `begin_history` on, the store keeps what was, up to a limit, and does all that
-/// messages/store.hpp has. Before, it is that of 0.1.0, to the last bit of its images and hashes.
+/// After `begin_history`, the store retains a bounded history and supports all requests in
+/// messages/store.hpp. Until then, its snapshots and hashes are bit-identical to those of 0.1.0.
 ///
-/// Thread safety: none. Errors: what doesn't pass validation is a broken invariant here.
-/// Complexity, with n keys: as stated.
+/// Thread safety: not thread-safe. Errors: requests must already be validated; an invalid request
+/// is a bug. Complexity, with n keys: as stated.
 class store {
 public:
   store() = default;
@@ -48,70 +48,71 @@ public:
 
   // -- one key --------------------------------------------------------------------------------------
 
-  /// Executes one write if its precondition holds. `matches` with revision zero holds exactly if
-  /// the key is absent, so that the revision of any read can be expected. O(size of the write), for
-  /// a key that comes or goes O(log n) more.
+  /// Executes one write if its precondition holds. `matches` with revision zero requires an absent
+  /// key, so any read's revision works as a precondition. O(size of the write), plus O(log n) to
+  /// create or delete a key.
   write_result apply(write request);
 
-  /// Shares a long value, and copies a short one. O(size of the key).
+  /// Reads a key. The result shares a long value and copies a short value. O(size of the key).
   read_result get(std::string_view key) const;
 
   // -- with history -----------------------------------------------------------------------------------
 
-  /// The cluster has reached feature level 3: history begins with the present revision. An empty
-  /// store's is 1 then, as etcd's. Idempotent. O(1).
+  /// Starts the history at the current revision, when the cluster reaches feature level 3. An empty
+  /// store moves to revision 1, as in etcd. Idempotent. O(1).
   void begin_history();
   bool has_history() const noexcept {
     return static_cast<bool>(events_from_);
   }
-  /// Goes on that much higher, as if all before had been compacted: others may have seen writes
-  /// that this store lacks. O(1).
+  /// Advances the revision by `count` and compacts all history. Needed when clients may have seen
+  /// writes that this store is missing. O(1).
   void skip_revisions(std::uint64_t count);
 
-  /// Executes it as a whole or not at all. O(size of the change + keys that it touches).
+  /// Executes a change atomically. O(size of the change + keys touched).
   ///
-  /// Unless `erased_at_once` is 0, a transaction whose only step erases a range, and doesn't ask
-  /// what was there, may erase any number of keys. Beyond so many, it is only begun.
+  /// If `erase_batch_size` isn't 0, a transaction whose only step deletes a range without returning
+  /// previous values has no key limit. This call deletes one batch, and `erase_some` continues.
   change_result execute(change op, std::size_t erase_batch_size = 0);
   void execute(const housekeeping& op);
   void execute(const archiving& op);
   void execute(dispatch changes);
 
-  /// An erasure is begun. Until it is done nothing else is executed, and no key is read; events up
-  /// to `current` and an image that is under way are right.
+  /// Returns true during an incremental deletion. Until it completes, no other change may execute
+  /// and no key may be read. Events up to `current()` and a snapshot in progress stay valid.
   bool is_erasing() const noexcept {
     return erasing_.has_value();
   }
-  /// Erases so many more. With the last of them: what the transaction did. O(keys * log n).
+  /// Deletes up to `keys` more keys. Returns the transaction's result once complete. O(keys * log
+  /// n).
   std::optional<change_result> erase_some(std::size_t keys);
 
-  /// One consistent state, now or at an earlier revision; no more of it than about `bytes_max`, but
-  /// one record at least. Errors, with the revision `at`: `compacted`, `future_revision`,
-  /// `too_many_keys` to sort. O(log n + keys that are looked at), and for an earlier revision the
-  /// events of those keys since.
+  /// Reads a range at the current or an earlier revision. Returns up to about `bytes_max` bytes,
+  /// but at least one matching record. Errors: `compacted` and `future_revision`, with a revision
+  /// in `at`; `too_many_keys` to sort. O(log n + keys visited), plus their later events for an
+  /// earlier revision.
   result<range_result> range(const range_query& query,
                              std::size_t bytes_max = limits::range_page_bytes) const;
 
-  /// A transaction that writes nothing. Errors as those of `range`, and `answer_too_long`.
+  /// Executes a read-only transaction. Errors: as for `range`, and `answer_too_long`.
   result<txn_result> read(const txn& transaction) const;
 
-  /// The steps that a transaction would take now, of all its blocks; they are parts of `what`. None
-  /// if one of its puts can't be done: then nothing is. O(steps + keys that are compared), as for
-  /// its execution.
+  /// Returns pointers to the steps that the transaction would execute now, in all blocks. Returns
+  /// no steps if a put would fail. O(steps + keys compared).
   std::vector<const txn_step*> planned_steps(const txn& transaction) const;
 
-  /// The first revision that can be read from memory, and the first whose events are all there.
+  /// Return the oldest revision readable from memory, and the oldest whose events are all in
+  /// memory.
   revision readable_from() const noexcept {
     return compacted_;
   }
   revision events_from() const noexcept {
     return events_from_;
   }
-  /// What leaves the memory goes to the members' disks (archive/archive.hpp).
+  /// Returns true if history evicted from memory moves to the members' disks (archive/archive.hpp).
   bool has_archive() const noexcept {
     return archive_.has_value();
   }
-  /// The same two revisions with what is there.
+  /// Like `readable_from` and `events_from`, but including the archive.
   revision retained_from() const noexcept {
     return archive_ ? archive_->readable_from : compacted_;
   }
@@ -121,45 +122,46 @@ public:
   const history& events() const noexcept {
     return history_;
   }
-  /// Behind the last event of the revision `current`.
+  /// Returns one past the last event of revision `current()`.
   event_number events_end() const {
     return erasing_ ? erasing_->first_event : history_.end();
   }
   const kv::leases& leases() const noexcept {
     return leases_;
   }
-  /// Of the events that can be read, and what may be kept of them before the leader compacts.
+  /// Return the size of the readable history, and the size above which the leader compacts.
   std::uint64_t history_bytes() const;
   std::uint64_t history_limit_bytes() const noexcept {
     return history_limit_bytes_.value_or(limits::history_bytes_default);
   }
-  /// Somebody has said so.
+  /// Returns true if the history limit was set explicitly.
   bool has_history_limit() const noexcept {
     return history_limit_bytes_.has_value();
   }
-  /// The revision up to which history has to go, so that no more than that is left. None: none.
+  /// Returns the revision to compact to so that about `bytes` of history remain, or zero if no
+  /// compaction is needed.
   revision compaction_target(std::uint64_t bytes) const;
 
-  /// Frees some of what nobody can read any more. False: nothing is left. O(steps).
+  /// Frees up to `steps` compacted events. Returns true if more can be freed. O(steps).
   bool free_compacted(std::size_t steps);
-  /// From now on, events stay until they have been looked at, also compacted ones: whoever is up to
-  /// date misses nothing. False: nobody looks.
+  /// If `hold` is true, pins all future events against compaction until the next call, so that
+  /// up-to-date watches miss nothing. Otherwise releases the pin.
   void pin_events(bool hold) noexcept {
     pinned_from_ = hold ? events_end() : no_event;
   }
   bool is_event_pinned(event_number number) const noexcept {
     return pinned_from_ <= number;
   }
-  /// Likewise for those that aren't archived yet. None: all may go.
+  /// Pins the events from `from` on until they are archived; nullopt releases the pin.
   void pin_for_archive(std::optional<event_number> from) noexcept {
     unarchived_from_ = from.value_or(no_event);
   }
-  /// The key, if it has a value or an event tells of it; else null.
+  /// Returns the entry of a key that exists or has a retained event, or null.
   const key_entry* find_entry(const std::string& key) const;
-  /// The first key with a value from there on; null: there is none. O(log n).
+  /// Returns the first existing key at or after `key`, or null. O(log n).
   const key_entry* first_at_or_after(std::string_view key) const;
 
-  /// Calls `visit(keyed)` for the keys from `from` on, in order, until it returns false. O(log n +
+  /// Calls `visit(entry)` for the keys from `from` on, in order, until it returns false. O(log n +
   /// visited keys).
   template <class Visitor>
   void visit_from(std::string_view from, Visitor visit) const {
@@ -167,29 +169,28 @@ public:
       // nop
     }
   }
-  /// The key's present content; null: the key has no value. O(size of the key).
+  /// Returns the key's current content, or null if the key is absent. O(size of the key).
   const content* find_content(std::string_view key) const {
     const auto found = index_.find_in(live_, key);
     return found != live_.end() ? &found->second.current : nullptr;
   }
 
-  /// These keys are read or written next: all are fetched from memory at once, and not one after
-  /// another. Changes nothing. O(keys).
+  /// Prefetches the entries of keys that are about to be accessed. O(keys).
   void prefetch(const std::vector<std::string_view>& keys, bool with_values) const;
 
   // -- from another store's records (store_replay.cpp) ------------------------------------------------
 
-  /// The key has that at that revision, which is the present one or later; `has` may be none.
+  /// Sets the key's content at a revision no older than `current()`. Empty content deletes the key.
   void replay(std::string_view key, content item, revision rev);
-  /// As `begin_history`, at that revision.
+  /// Like `begin_history`, but starts at the given revision.
   void begin_history_at(revision at);
-  /// When all is replayed, and the leases are granted: hangs the keys on them. Returns how many
-  /// name one that isn't there; they have none now. O(n).
+  /// Attaches keys to their leases; call after replaying all keys and granting all leases. Clears
+  /// references to missing leases, and returns their number. O(n).
   std::size_t finish_replay();
 
   // -- observers --------------------------------------------------------------------------------------
 
-  /// Of the last write that changed something. O(1).
+  /// Returns the revision of the last write that changed the store. O(1).
   revision current() const noexcept {
     return current_;
   }
@@ -198,13 +199,12 @@ public:
   std::size_t size() const noexcept {
     return live_.size();
   }
-  /// Of all keys and values. O(1).
+  /// Returns the total size of all keys and values. O(1).
   std::uint64_t bytes() const noexcept {
     return bytes_;
   }
 
-  /// How often a key was given a value, and how often one lost it, since this store was made or
-  /// loaded: not part of its content.
+  /// Count puts and deletions since the store was created or loaded. Not replicated.
   std::uint64_t puts() const noexcept {
     return puts_;
   }
@@ -212,19 +212,19 @@ public:
     return erasures_;
   }
 
-  /// What the content takes in memory, about, with the next snapshot of it: keys and values twice,
-  /// and `key_bytes` for each key. O(1).
+  /// Estimates the memory of the store and its next snapshot: keys and values twice, plus
+  /// `key_overhead_bytes` per key. O(1).
   std::uint64_t memory_bytes() const noexcept {
     return 2 * (std::uint64_t{bytes_} + history_.held_bytes())
            + (live_.size() + tombstones_.size()) * key_overhead_bytes
            + (history_.end() - history_.first()) * history::event_overhead_bytes;
   }
-  /// A place in the map and in the index, and what a long key and a long value take beside their
-  /// bytes. Short ones take half of this.
+  /// Covers the map node, the index slot, and the allocation overhead of a long key and value.
+  /// Short keys and values need half as much.
   static constexpr std::uint64_t key_overhead_bytes = 300;
 
-  /// Equal for equal content, revisions and readable history, however it came about: sums that are
-  /// kept up to date by each write. O(log events).
+  /// Returns a hash that depends only on content, revisions and readable history. Each write
+  /// updates it incrementally. O(log events).
   std::uint64_t state_hash() const;
 
   /// Calls `visit(key, value, revision)` for every key in ascending order of bytes. O(n).
@@ -234,19 +234,19 @@ public:
       visit(key, state.current.value.view(), state.current.modified);
   }
 
-  // -- snapshots in steps ---------------------------------------------------------------------------
+  // -- incremental snapshots ----------------------------------------------------------------------
   //
-  // The content of one moment is written out while writes go on: events since then lead back to
-  // what each key had. The bytes are those of `save` at that moment.
+  // Writes a point-in-time snapshot while writes continue, using later events to recover each key's
+  // old content. The output equals that of `save` at the starting point.
 
-  /// About so many bytes are saved of the present content, but for leases. O(1).
+  /// Estimates the snapshot size, excluding leases. O(1).
   std::size_t estimated_snapshot_bytes() const noexcept;
-  /// At most so many. O(1).
+  /// Returns an upper bound of the snapshot size. O(1).
   std::size_t snapshot_bytes_max() const noexcept;
-  /// The present content is to be saved. O(leases).
+  /// Starts an incremental snapshot of the current state. O(leases).
   void begin_save();
-  /// Appends the next part, of about `bytes_max` bytes. True: that was the last one. O(bytes + log
-  /// n). `begin_save` was called before.
+  /// Appends about `bytes_max` more bytes, and returns true when the snapshot is complete. Requires
+  /// `begin_save`. O(bytes + log n).
   bool save_some(std::string& out, std::size_t bytes_max);
 
   // -- snapshots: `base::encode(store)` and `base::decode<store>(bytes)` ---------------------------
@@ -254,33 +254,34 @@ public:
   /// O(bytes).
   void save(base::encoder& out) const;
 
-  /// Replaces the content. False: `in` says why, and the store is unchanged. O(bytes).
+  /// Replaces the content. On failure, changes nothing, records the error in `in` and returns
+  /// false. O(bytes).
   bool load(base::decoder& in);
 
-  /// A store from all of `in`, or `malformed`.
+  /// Decodes a store from all of `in`, or returns `malformed`.
   static result<store> load(std::string_view in);
 
 private:
   friend class txn_executor;
 
-  /// Where the writing of a snapshot stands (store_image.cpp).
+  /// The progress of an incremental snapshot (store_image.cpp).
   struct snapshot_cursor {
     bool with_history = false;
-    std::string header; ///< What stands in front, as of the moment.
+    std::string header; ///< Encoded when the snapshot starts.
     event_number next_event = 0;
-    event_number end_event = 0; ///< Neither this event nor a later one belongs to it.
-    std::string next_key;       ///< Lower keys are written.
+    event_number end_event = 0; ///< The first event excluded from the snapshot.
+    std::string next_key;       ///< All lower keys are already written.
     bool keys_done = false;
   };
 
-  /// A range that is being erased (store_txn.cpp).
+  /// An incremental range deletion in progress (store_txn.cpp).
   struct pending_erase {
     key_range keys;
     event_number first_event = 0;
-    change_result result; ///< Right but for the count.
+    change_result result; ///< Final except for the number of deleted keys.
   };
 
-  /// Where the history on disks begins.
+  /// The oldest revisions of the on-disk history.
   struct archive_bounds {
     revision readable_from{};
     revision events_from{};
@@ -291,9 +292,9 @@ private:
   static std::uint64_t hash_of(std::string_view key, const content& item);
   write_result precondition_failure(key_map::const_iterator found) const;
   revision next_revision() const noexcept {
-    return revision{current_.value + 1}; // What is being written gets it.
+    return revision{current_.value + 1}; // The revision of the write in progress.
   }
-  /// As long as an event is left: it points to its key.
+  /// Stays true while any event remains, because events point to their keys' entries.
   bool is_recording_events() const noexcept {
     return has_history() || saving_ || history_.first() != history_.end();
   }
@@ -322,7 +323,7 @@ private:
   void visit_range(const key_range& keys, revision at, bool descending, Visit visit) const;
   result<range_result> sorted_range(const range_query& query, std::size_t bytes_max) const;
 
-  // -- images (store_image.cpp)
+  // -- snapshots (store_image.cpp)
   snapshot_cursor make_snapshot_cursor() const;
   bool write_some(snapshot_cursor& state, std::string& out, std::size_t until) const;
   bool write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const;
@@ -337,23 +338,23 @@ private:
   static constexpr auto no_event = std::numeric_limits<event_number>::max();
 
   key_map live_;
-  key_map tombstones_;                 ///< Keys without a value, as long as an event tells of them.
-  key_index<key_map::iterator> index_; ///< Of `live_`.
+  key_map tombstones_;                 ///< Deleted keys that events still refer to.
+  key_index<key_map::iterator> index_; ///< Indexes `live_`.
   key_index<key_map::iterator> tombstone_index_;
   revision current_{};
-  std::size_t bytes_ = 0;      ///< Of all keys and values.
-  std::uint64_t hash_sum_ = 0; ///< Of all `content::hash`, modulo 2^64.
+  std::size_t bytes_ = 0;      ///< Total size of keys and values.
+  std::uint64_t hash_sum_ = 0; ///< Sum of all `content::hash`, modulo 2^64.
   std::uint64_t puts_ = 0;
   std::uint64_t erasures_ = 0;
 
   history history_;
   revision compacted_{};
-  revision events_from_{};       ///< None: there is no history.
-  event_number first_event_ = 1; ///< The first that can be read.
+  revision events_from_{};       ///< Zero until the history starts.
+  event_number first_event_ = 1; ///< The oldest readable event.
   event_number pinned_from_ = no_event;
   event_number unarchived_from_ = no_event;
   std::optional<archive_bounds> archive_;
-  std::optional<std::uint64_t> history_limit_bytes_; ///< Of history, if somebody has set it.
+  std::optional<std::uint64_t> history_limit_bytes_; ///< Empty unless set explicitly.
   kv::leases leases_;
   std::optional<snapshot_cursor> saving_;
   std::optional<pending_erase> erasing_;

@@ -1,4 +1,4 @@
-// How history begins and ends, and what hangs on leases.
+// History compaction, and the store's lease operations.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/store.hpp"
@@ -11,7 +11,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// Events are far from the caches by then: so many are fetched from memory together.
+/// Old events are rarely in the CPU cache, so they are prefetched and freed in batches.
 constexpr std::size_t free_batch_size = 32;
 
 change_result make_change_result(errc code, revision at) {
@@ -55,7 +55,7 @@ revision store::compaction_target(std::uint64_t bytes) const {
     return {};
   const auto total_bytes = history_.byte_sum_before(history_.end());
   auto low = first_event_;
-  auto high = history_.end() - 1; // The newest always stays.
+  auto high = history_.end() - 1; // Always retain the newest event.
   while (low < high) {
     const auto middle = low + (high - low) / 2;
     if (total_bytes - history_.byte_sum_before(middle) > bytes)
@@ -67,7 +67,7 @@ revision store::compaction_target(std::uint64_t bytes) const {
   return to > compacted_ ? to : revision{};
 }
 
-/// What was before isn't read any more. It is freed piece by piece.
+/// Makes revisions before `to` unreadable. `free_compacted` frees their events incrementally.
 void store::compact(revision to) {
   compacted_ = to;
   events_from_ = std::max(events_from_, to);
@@ -76,7 +76,7 @@ void store::compact(revision to) {
     ++first_event_;
 }
 
-/// No further than the history in memory.
+/// Never compacts the archive beyond the start of the in-memory history.
 void store::compact_archive(revision to) {
   to = std::min(to, compacted_);
   if (archive_ && to > archive_->readable_from)
@@ -112,12 +112,11 @@ bool store::free_compacted(std::size_t steps) {
   const auto until = std::min(
     {readable, pinned_from_, unarchived_from_, saving_ ? saving_->next_event : no_event});
   for (std::size_t i = 0; i < steps && history_.first() < until; ++i) {
-    if (i % free_batch_size == 0) // To free a value, and to use its place again, writes to it.
+    if (i % free_batch_size == 0) // Freeing and reusing a value writes to its memory.
       history_.prefetch(history_.first(), std::min(steps - i, free_batch_size), 1);
     const auto number = history_.first();
     const auto& oldest = history_.event_at(number);
-    if (oldest.erased && oldest.key->second.newest_event == number) { // Nothing else tells of the
-                                                                      // key.
+    if (oldest.erased && oldest.key->second.newest_event == number) { // The tombstone's last event.
       const auto forgotten = tombstone_index_.find_in(tombstones_, oldest.key->first);
       tombstone_index_.erase(forgotten);
       tombstones_.erase(forgotten);
@@ -127,12 +126,11 @@ bool store::free_compacted(std::size_t steps) {
   return history_.first() < until;
 }
 
-/// As much as was made since, so that memory goes from what is freed to what is made next: freed in
-/// larger pieces, it costs half a put more. What a compaction left goes sooner.
+/// Frees as many events as were added since `newest`, so that the next writes reuse their memory;
+/// larger batches make a put 50 % slower. Frees faster after a large compaction.
 void store::free_compacted_after_write(event_number newest) {
-  constexpr std::size_t typical_backlog = 10'000; ///< Compacted at once by busy writers.
-  constexpr std::size_t drain_batch_size = 4; ///< Without history, writes cost less once nothing is
-                                              ///< left.
+  constexpr std::size_t typical_backlog = 10'000; ///< Events per compaction under load.
+  constexpr std::size_t drain_batch_size = 4;     ///< Writes are cheaper once no event is left.
   if (!has_history()) {
     free_compacted(drain_batch_size);
     return;
@@ -164,7 +162,7 @@ change_result store::run(lease_revocation& op) {
   return make_change_result(errc::none, current_);
 }
 
-/// With all that hangs on it at this moment, and nothing else: one revision, in the order of keys.
+/// Deletes the lease and its currently attached keys, in key order and in one revision.
 void store::revoke_lease(lease_id id) {
   if (mutated(mutant::lease_never_ends))
     return;

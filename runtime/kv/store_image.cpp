@@ -1,7 +1,6 @@
-// How the store stands in a snapshot. Format 1 is that of 0.1.0: the keys. Format 2 has the events
-// that can be read, too, as they stand in memory: each with what its key had before. So whoever
-// writes it goes through the events in their order, and never from one to the next of a key. Format
-// 3 also says where the history on disks begins.
+// The store's snapshot formats. Format 1 (release 0.1.0) holds the keys. Format 2 adds the readable
+// events, each with its key's previous content as in memory, so the writer scans them sequentially
+// and never follows per-key links. Format 3 adds the start of the on-disk history.
 #include "runtime/base/check.hpp"
 #include "runtime/base/codec.hpp"
 #include "runtime/base/mutants.hpp"
@@ -41,13 +40,11 @@ bool read_content(base::decoder& in, content& x) {
 
 constexpr std::size_t header_bytes_max = 96;
 constexpr std::size_t lease_bytes_max = 20;
-constexpr std::size_t record_overhead_max = 1 + 3 + 4 + 5 * 10; // Lengths of key and value, and
-                                                                // numbers.
-constexpr std::size_t skipped_keys_max = 1'000; ///< Keys that came since: looked at in one step.
-constexpr std::size_t visited_events_max = 500; ///< Events on the way back, likewise: each is far
-                                                ///< away.
+constexpr std::size_t record_overhead_max = 1 + 3 + 4 + 5 * 10; // Tag, lengths and numbers.
+constexpr std::size_t skipped_keys_max = 1'000; ///< Keys newer than the snapshot, per step.
+constexpr std::size_t visited_events_max = 500; ///< Per step; each event is a cache miss.
 constexpr event_number prefetch_batch_size = 16;
-constexpr std::size_t prefetch_bytes_max = 256; ///< The processor sees by then where this goes.
+constexpr std::size_t prefetch_bytes_max = 256; ///< The hardware prefetcher loads the rest.
 constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 
 } // namespace
@@ -55,7 +52,7 @@ constexpr auto no_byte_limit = std::numeric_limits<std::size_t>::max();
 // -- writing --------------------------------------------------------------------------------------
 
 std::size_t store::estimated_snapshot_bytes() const noexcept {
-  constexpr std::size_t typical_record_overhead = 16; // As `each_max`.
+  constexpr std::size_t typical_record_overhead = 16; // Cf. `record_overhead_max`.
   const auto events = history_.end() - history_.first();
   return bytes_ + history_.held_bytes() + (live_.size() + events) * typical_record_overhead;
 }
@@ -66,7 +63,7 @@ std::size_t store::snapshot_bytes_max() const noexcept {
          + (live_.size() + tombstones_.size() + events) * record_overhead_max;
 }
 
-/// Begins the image of this moment.
+/// Starts a snapshot of the current state.
 store::snapshot_cursor store::make_snapshot_cursor() const {
   snapshot_cursor out;
   out.with_history = has_history();
@@ -76,7 +73,7 @@ store::snapshot_cursor store::make_snapshot_cursor() const {
   if (!out.with_history) {
     head.value(image_format::plain);
     head.value(current_);
-    // Not as one list or string: their bounds are meant for messages, and a store may be larger.
+    // The keys aren't encoded as a list, because a store may exceed the limits meant for messages.
     head.value(static_cast<std::uint64_t>(live_.size()));
     return out;
   }
@@ -101,7 +98,7 @@ store::snapshot_cursor store::make_snapshot_cursor() const {
   return out;
 }
 
-/// Keys as they were at the moment of the image. True: those were all.
+/// Writes keys as of the snapshot's start. Returns true when all keys are written.
 bool store::write_keys(snapshot_cursor& state, std::string& out, std::size_t until) const {
   base::encoder f{out};
   auto live = live_.lower_bound(state.next_key);
@@ -168,7 +165,7 @@ void store::save(base::encoder& out) const {
   auto state = make_snapshot_cursor();
   std::string bytes;
   while (!write_some(state, bytes, no_byte_limit)) {
-    // Only what is left out ends a step.
+    // Even without a byte limit, a step ends after skipping many keys.
   }
   out.append_encoded(bytes);
 }
@@ -223,7 +220,7 @@ bool store::load_plain(base::decoder& in) {
   return true;
 }
 
-/// Keys come in order, so each is the last one.
+/// Keys must arrive in ascending order.
 bool store::append_loaded_key(base::decoder& in, std::string&& key, content&& fresh) {
   if (key.empty())
     return in.fail("a key is empty");
@@ -306,7 +303,8 @@ bool store::load_keys(base::decoder& in) {
   return !in.failed() && (next == 0 || in.fail("there is no such part of a store"));
 }
 
-/// An event points to its key, and says what that had before: so it has to fit the one before it.
+/// Loads the events, and checks that each event's previous content matches its key's preceding
+/// event.
 bool store::load_events(base::decoder& in) {
   auto newest = events_from_;
   std::uint8_t next = 0;

@@ -1,4 +1,4 @@
-// Many keys at once, now or as they were.
+// Range reads at the current or an earlier revision.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/base/prefetch.hpp"
@@ -20,10 +20,10 @@ namespace quorate::kv {
 
 namespace {
 
-/// The part of a map that lies in a range.
+/// A begin and end iterator into a key map.
 using iterator_range = std::pair<key_map::const_iterator, key_map::const_iterator>;
 
-/// The keys of two maps that have none in common, in one order.
+/// Iterates over two disjoint maps in merged key order.
 class merged_keys {
 public:
   merged_keys(iterator_range a, iterator_range b, bool descending)
@@ -33,7 +33,7 @@ public:
     // nop
   }
 
-  /// Null: that was the last one.
+  /// Returns the next entry, or null at the end.
   const key_entry* next() {
     const auto* a = front(a_);
     const auto* b = front(b_);
@@ -65,8 +65,8 @@ struct found_key {
   const content* item;
 };
 
-/// The records of an answer. Short values are copied some keys at a time, and into one place: so
-/// they come in from memory together, and the walk over the keys doesn't wait for each.
+/// Collects the records of a reply. Short values are prefetched and copied in batches into one
+/// buffer, so the scan doesn't stall on a cache miss per value.
 class record_list {
 public:
   explicit record_list(bool with_values) : with_values_(with_values) {
@@ -76,12 +76,12 @@ public:
   std::size_t size() const noexcept {
     return records_.size() + pending_count_;
   }
-  /// What they take in an answer, about.
+  /// Returns the records' estimated size in a reply.
   std::size_t bytes() const noexcept {
     return bytes_;
   }
 
-  /// Both stay where they are until `take`.
+  /// Both arguments must stay valid until `take`.
   void add(const std::string& key, const content& item) {
     bytes_ += record_bytes(key.size(), with_values_ ? item.value.size() : 0);
     base::prefetch(key.data(), key.size());
@@ -129,7 +129,7 @@ private:
   }
 
   bool with_values_;
-  std::array<found_key, 32> pending_{}; ///< The first ones are waiting.
+  std::array<found_key, 32> pending_{}; ///< The first `pending_count_` are valid.
   std::size_t pending_count_ = 0;
   std::size_t bytes_ = 0;
   std::vector<record> records_;
@@ -165,7 +165,7 @@ const key_entry* store::first_at_or_after(std::string_view key) const {
   return found != live_.end() ? &*found : nullptr;
 }
 
-/// Calls `visit(key, content)` for each key that has a value then, until it returns false.
+/// Calls `visit(key, content)` for each key that existed at the revision, until it returns false.
 template <class Visit>
 void store::visit_range(const key_range& keys, revision at, bool descending, Visit visit) const {
   auto [low, high] = find_range(live_, index_, keys);
@@ -211,7 +211,7 @@ result<range_result> store::range(const range_query& query, std::size_t bytes_ma
   return out;
 }
 
-/// All that pass are gathered first, then put in order. Equal ones stay in the order of keys.
+/// Collects all matching keys, then sorts them. Ties stay in key order.
 result<range_result> store::sorted_range(const range_query& query, std::size_t bytes_max) const {
   range_result out;
   std::vector<found_key> matches;

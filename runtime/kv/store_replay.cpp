@@ -1,4 +1,4 @@
-// A store that is built from the changes that another one has recorded, with their revisions.
+// Builds a store by replaying another store's changes with their original revisions.
 #include "runtime/base/check.hpp"
 #include "runtime/kv/store.hpp"
 
@@ -6,7 +6,7 @@
 
 namespace quorate::kv {
 
-/// An event of the past may name a lease that has ended, so keys hang on none yet.
+/// Doesn't attach keys to leases yet, because an old event may refer to an expired lease.
 void store::replay(std::string_view key, content item, revision rev) {
   QUORATE_CHECK(rev && rev >= current_ && leases_.size() == 0, "at", rev.value);
   current_ = revision{rev.value - 1};

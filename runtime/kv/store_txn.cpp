@@ -1,4 +1,4 @@
-// Transactions: all is checked before the first step, so an error leaves nothing behind.
+// Transactions. All checks precede the first step, so a failed transaction has no effect.
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
 #include "runtime/kv/comparisons.hpp"
@@ -15,7 +15,7 @@
 
 namespace quorate::kv {
 
-/// One transaction on one store, which it changes only in `run`.
+/// Executes one transaction. Only `run` modifies the store.
 class txn_executor {
 public:
   txn_executor(const store& on, const txn& what)
@@ -25,25 +25,25 @@ public:
     select_branches();
   }
 
-  /// If all that it does is to erase a range: that may have any size, and `run` erases so many of
-  /// its keys.
+  /// If the transaction only deletes one range, lifts the key limit, and makes `run` stop after
+  /// `erase_batch_size` keys.
   void allow_incremental_erase(std::size_t erase_batch_size);
-  /// After `run`: the range, if some of it is left.
+  /// After `run`, returns the range if it is only partly deleted, or null.
   const key_range* unfinished_range() const noexcept {
     return unfinished_range_;
   }
 
-  /// Whether all steps that it will take can be taken.
+  /// Checks that all selected steps can be executed.
   result<void> check();
 
-  /// Those steps; none if a put among them can't be done.
+  /// Returns the selected steps, or no steps if a put would fail.
   std::vector<const txn_step*> steps();
 
-  /// `to` is the store to write to; null: no step writes.
+  /// Executes the selected steps. `target` may be null if no step writes.
   txn_result run(store* target);
 
 private:
-  /// Which steps are taken of a block; none: it isn't entered.
+  /// The selected branch of a block. `steps` is null if the block isn't entered.
   struct branch {
     const std::vector<txn_step>* steps = nullptr;
     bool succeeded = false;
@@ -68,14 +68,15 @@ private:
   const store& store_;
   const txn& transaction_;
   std::vector<branch> branches_;
-  std::uint64_t erased_keys_ = 0; ///< Keys, at most.
-  std::uint64_t reply_bytes_ = 0; ///< Likewise.
+  std::uint64_t erased_keys_ = 0; ///< Upper bound.
+  std::uint64_t reply_bytes_ = 0; ///< Upper bound.
   std::map<lease_id, std::size_t> attached_;
-  std::size_t erase_batch_size_ = 0; ///< 0: all, within the limit.
+  std::size_t erase_batch_size_ = 0; ///< 0: delete all keys at once, up to the limit.
   const key_range* unfinished_range_ = nullptr;
 };
 
-/// Before any step, also those of inner blocks: a block names only later ones.
+/// Evaluates the comparisons of all entered blocks before any step runs. One pass suffices, because
+/// a block refers only to later blocks.
 void txn_executor::select_branches() {
   const auto enter = [this](std::size_t number) {
     const auto& block = transaction_.blocks[number];
@@ -113,7 +114,7 @@ bool txn_executor::holds(const comparison& condition) const {
   });
 }
 
-// -- what it will do ------------------------------------------------------------------------------
+// -- checks ---------------------------------------------------------------------------------------
 
 void txn_executor::allow_incremental_erase(std::size_t erase_batch_size) {
   std::size_t erasures = 0;
@@ -168,7 +169,7 @@ result<void> txn_executor::check(const put_step& step) {
   return {};
 }
 
-/// Keys that are on it already count twice: a lease is hardly ever so full.
+/// Counts keys that are already attached twice, which matters only for a nearly full lease.
 result<void> txn_executor::check_leases() const {
   for (const auto& [id, count] : attached_)
     if (store_.leases_.find(id)->keys.size() + count > limits::keys_per_change_max)
@@ -179,7 +180,7 @@ result<void> txn_executor::check_leases() const {
 result<void> txn_executor::check(const erase_step& step) {
   if (erase_batch_size_ != 0)
     return {};
-  if (is_one_key(step.keys) && !step.previous) { // The key's neighbour is rarely in the cache.
+  if (is_one_key(step.keys) && !step.previous) { // Avoids a cache miss on the next key.
     erased_keys_ += find(step.keys.from) != nullptr ? 1 : 0;
     return {};
   }
@@ -192,7 +193,7 @@ result<void> txn_executor::check(const erase_step& step) {
   return {};
 }
 
-/// Steps before it may have put more into its range.
+/// Returns the bytes that the transaction puts into the range, which a later range step may return.
 std::uint64_t txn_executor::put_bytes_in(const key_range& keys) const {
   std::uint64_t out = 0;
   for (const auto& each : branches_)
@@ -214,13 +215,13 @@ result<void> txn_executor::check(const range_query& query) {
   return {};
 }
 
-// -- doing it -------------------------------------------------------------------------------------
+// -- execution ------------------------------------------------------------------------------------
 
 txn_result txn_executor::run(store* target) {
   txn_result out;
   struct block_frame {
-    std::size_t block;  ///< Of the transaction.
-    std::size_t result; ///< Of what it answers.
+    std::size_t block;  ///< Index in the transaction.
+    std::size_t result; ///< Index in the result.
     std::size_t next = 0;
   };
   std::vector<block_frame> entered;
@@ -297,7 +298,7 @@ txn_step_result txn_executor::execute_step(const range_query& x, store*) const {
   return std::move(found).value();
 }
 
-// -- the store's part -----------------------------------------------------------------------------
+// -- store methods --------------------------------------------------------------------------------
 
 change_result store::run(txn& transaction, std::size_t erase_batch_size) {
   change_result out;

@@ -1,4 +1,4 @@
-// A value as the store keeps it, maybe for years and millions of times.
+// A memory-efficient representation of the store's values, which are numerous and long-lived.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -11,18 +11,18 @@
 
 namespace quorate::kv {
 
-/// A short value is a copy in memory of just its size. To share it with the command that it came in
-/// would keep that command, a count of owners, and a wider handle: some 100 bytes more for each
-/// key. A long value is shared, because there the copy costs more than that.
+/// Copies a short value into an exact-size allocation. Sharing its command's buffer would cost
+/// about 100 more bytes per key for the command, a reference count and a wider handle. A long value
+/// is shared, because copying it costs more.
 ///
-/// Thread safety: none. Complexity: O(size) up to `copied_max`, and O(1) beyond.
+/// Thread safety: not thread-safe. Complexity: O(size) up to `copied_max`, and O(1) beyond.
 class stored_value {
 public:
   static constexpr std::size_t copied_max = 1'024;
 
   stored_value() = default;
 
-  // Not explicit: a value is stored wherever it is given to a key.
+  // Implicit, so that bytes can be passed wherever a stored value is expected.
   stored_value(const shared_bytes& bytes) : size_(bytes.size()) {
     if (is_shared())
       data_.shared = new shared_bytes{bytes};
@@ -67,17 +67,17 @@ public:
   std::size_t size() const noexcept {
     return size_;
   }
-  /// Whether `bytes` copies nothing.
+  /// Returns true if `bytes()` shares the buffer instead of copying it.
   bool is_shared() const noexcept {
     return size_ > copied_max;
   }
-  /// For an answer, which may outlive this.
+  /// Returns bytes that may outlive this object, for use in replies.
   shared_bytes bytes() const {
     return is_shared() ? *data_.shared : shared_bytes::copy_of(view());
   }
 
 private:
-  /// The size says which one it is.
+  /// `size_` determines the active member.
   union representation {
     char inline_bytes[sizeof(char*)];
     char* owned;
@@ -88,7 +88,7 @@ private:
     return size_ <= sizeof(representation::inline_bytes);
   }
 
-  /// This holds nothing yet.
+  /// Requires that this object is empty.
   void copy(std::string_view bytes) {
     const bool fits = bytes.size() <= sizeof(representation::inline_bytes);
     if (!fits)

@@ -1,6 +1,6 @@
 // Builds the transactions that quorate itself writes, so that no caller numbers blocks by hand.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -50,7 +50,7 @@ public:
   /// Adds `outer`, and `inner` as the last step of its first branch.
   void add(kv::txn_block outer, kv::txn_block inner);
 
-  /// Whether this many more steps, and as many conditions, are within the store's limit.
+  /// Returns true if `steps` more steps and conditions fit within the store's limit.
   bool has_room_for(std::size_t steps) const noexcept;
   bool empty() const noexcept {
     return transaction_.blocks.front().then.empty();

@@ -15,17 +15,18 @@ namespace quorate::kv {
 
 namespace {
 
-/// In all blocks: a request of etcd's size holds more, but each replica looks at each of them.
+/// Limit over all blocks. More steps would fit into an etcd request, but every replica must process
+/// them.
 constexpr std::size_t total_steps_max = 8 * limits::txn_steps_max;
 
-/// What the steps of a branch may change. The blocks that they name count with both branches.
+/// The keys that a branch may change, including both branches of its nested blocks.
 struct write_set {
-  std::vector<std::string_view> puts;    ///< In order, each once.
+  std::vector<std::string_view> puts;    ///< Sorted and unique.
   std::vector<std::string_view> updates; ///< The puts that need the key to exist.
   std::vector<const key_range*> erasures;
 };
 
-/// Gathers what the steps of one branch change, and finds keys that two of them do.
+/// Collects a branch's write set, and detects keys that two steps change.
 class duplicate_key_checker {
 public:
   void add(const put_step& x) {
@@ -81,7 +82,7 @@ private:
   }
 
   std::size_t step_ = 0;
-  std::vector<std::pair<std::string_view, std::size_t>> puts_; ///< With the step that does it.
+  std::vector<std::pair<std::string_view, std::size_t>> puts_; ///< Key and step index.
   std::vector<std::pair<std::string_view, std::size_t>> updates_;
   std::vector<std::pair<const key_range*, std::size_t>> erasures_;
 };
@@ -120,7 +121,8 @@ std::size_t longest_list(const txn_block& x) {
   return std::max({x.conditions.size(), x.then.size(), x.otherwise.size()});
 }
 
-/// The usual one: a block whose branches have a step at most. Nothing in it happens twice.
+/// Detects the common case, which can't have duplicate keys: one block with at most one step per
+/// branch.
 bool is_simple(const txn& transaction) {
   const auto has_one = [](const std::vector<txn_step>& branch) {
     return branch.empty()
@@ -132,13 +134,14 @@ bool is_simple(const txn& transaction) {
          && has_one(transaction.blocks.front().otherwise);
 }
 
-/// Whether the blocks form a tree, each named by one step of an earlier block, within bounds.
+/// Checks the step limits, and that exactly one step of an earlier block refers to each nested
+/// block.
 result<void> check_shape(const txn& transaction) {
   const auto count = transaction.blocks.size();
   if (count == 0)
     return make_error(errc::invalid_argument, "A transaction needs at least one block.");
   std::vector<bool> named(count, false);
-  std::vector<std::size_t> used(count, 0); ///< Steps of the blocks around, and of this one.
+  std::vector<std::size_t> used(count, 0); ///< Steps including enclosing blocks.
   named[0] = true;
   std::size_t steps = 0;
   for (std::size_t i = 0; i < count; ++i) {
@@ -237,7 +240,7 @@ result<void> check_txn(const txn& transaction) {
     if (!then || !otherwise)
       return then ? otherwise.error() : then.error();
     if (i == 0)
-      break; // Nobody asks what it touches.
+      break; // The root block's write set isn't needed.
     auto& merged = inner[i];
     std::set_union(then->puts.begin(), then->puts.end(), otherwise->puts.begin(),
                    otherwise->puts.end(), std::back_inserter(merged.puts));

@@ -1,4 +1,4 @@
-// What a transaction may be, before anybody looks at the store.
+// Validates transactions independently of the store's state.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -8,7 +8,7 @@
 
 namespace quorate::kv {
 
-/// Whether `is(step)` holds for some step, whichever branch it is in.
+/// Returns true if any step in any branch satisfies `predicate`.
 template <class Predicate>
 bool has_step(const txn& transaction, Predicate predicate) {
   return std::any_of(transaction.blocks.begin(), transaction.blocks.end(), [&](const txn_block& x) {
@@ -17,16 +17,16 @@ bool has_step(const txn& transaction, Predicate predicate) {
   });
 }
 
-/// Whether some step may change something.
+/// Returns true if any step is a put or a deletion.
 bool has_writes(const txn& transaction);
 
-/// By etcd's rule, a transaction changes a key once at most: no two puts of a key, and no erasure
-/// that covers one, in steps that may both be taken. As in etcd, an erasure without an upper bound
+/// Enforces etcd's rule that a transaction changes a key at most once: steps that can both execute
+/// must not put the same key, or put and delete it. As in etcd, a deletion without an upper bound
 /// may cover a put, unless the put keeps the key's value or lease.
 ///
-/// Errors: `duplicate_key`; `invalid_argument` for too many steps or comparisons, those of the
-/// blocks around counted, and for blocks that aren't named by one earlier step each; those of keys
-/// and values; `value_too_large` beyond `limits::request_bytes_max`. O(steps²), and steps are few.
+/// Errors: `duplicate_key`; `invalid_argument` for too many steps or comparisons (counting
+/// enclosing blocks), or if the blocks don't form a tree; key and value errors; `value_too_large`
+/// beyond `limits::request_bytes_max`. O(steps^2), and steps are few.
 result<void> check_txn(const txn& transaction);
 
 } // namespace quorate::kv

@@ -14,7 +14,7 @@ namespace quorate::kv {
 
 namespace {
 
-// -- their parts ----------------------------------------------------------------------------------
+// -- common checks --------------------------------------------------------------------------------
 
 result<void> too_large(errc code, std::string_view subject, std::size_t size, std::size_t max) {
   std::string message = "The ";
@@ -115,7 +115,7 @@ result<void> check(const lease_revocation&) {
   return {};
 }
 
-/// As a transaction that only reads it.
+/// Validates the query by wrapping it in a read-only transaction.
 result<void> check_query(const range_query& query) {
   txn all;
   all.blocks.push_back({{}, {query}, {}});

@@ -1,4 +1,4 @@
-// Finds those who watch a key.
+// Finds the watches whose range contains a key.
 #pragma once
 
 #include "messages/txn.hpp"
@@ -15,14 +15,13 @@
 
 namespace quorate::kv {
 
-/// Watches by their ranges. Nearly all are of one key or of a prefix: those are found by hash, with
-/// one look for each length of prefix that is watched. Any other range is compared with each event,
-/// once for all of its watches.
+/// Indexes watches by range. Nearly all watch a single key or a prefix, and are found by hash, with
+/// one lookup per watched prefix length. Every other distinct range is compared with each event.
 ///
-/// A `Watch` has a member `place`, which belongs to the index.
+/// `Watch` must have a member `index_slot`, which the index maintains.
 ///
-/// Thread safety: none. Complexity: O(1) to add and remove; to find, O(lengths of prefixes + other
-/// ranges + watches found).
+/// Thread safety: not thread-safe. Complexity: O(1) to add and remove; to find, O(lengths of
+/// prefixes + other ranges + watches found).
 template <class Watch>
 class watch_index {
 public:
@@ -41,7 +40,7 @@ public:
       remove_group(keys);
   }
 
-  /// Calls `visit(watch)` for each whose range has that key.
+  /// Calls `visit(watch)` for each watch whose range contains `key`.
   template <class Visit>
   void find(const std::string& key, Visit visit) const {
     const auto visit_all = [&](const group& all) {
@@ -70,16 +69,15 @@ private:
     }
   };
 
-  /// Groups by a text. A write looks for its key here, which hardly ever is there: one line of
-  /// memory says so.
+  /// Maps a key or prefix to its watches. Most written keys aren't watched, and such a miss reads
+  /// only one cache line.
   class group_map {
   public:
-    /// Null: there is none.
+    /// Returns null if there is no such group.
     const group* find(std::string_view text) const {
       const auto found = index_.find_in(groups_, text);
       return found != groups_.end() ? &found->second : nullptr;
     }
-    /// Made if it isn't there.
     group& find_or_create(std::string_view text) {
       if (const auto found = index_.find_in(groups_, text); found != groups_.end())
         return found->second;
@@ -111,7 +109,7 @@ private:
     return out;
   }
 
-  /// Nobody is left in that group.
+  /// Removes the group for `keys`, which must be empty.
   void remove_group(const key_range& keys) {
     if (is_one_key(keys)) {
       keys_.erase(keys.from);
@@ -129,7 +127,7 @@ private:
 
   group_map keys_;
   group_map prefixes_;
-  std::map<std::size_t, std::size_t> prefix_lengths_; ///< Of prefixes, with how many have it.
+  std::map<std::size_t, std::size_t> prefix_lengths_; ///< Prefix length to number of prefixes.
   std::map<key_range, group, by_bounds> other_ranges_;
 };
 

@@ -13,8 +13,8 @@ namespace quorate::kv {
 
 namespace {
 
-/// An event as its watch gets it. A previous value is left out if it is older than the oldest
-/// readable revision.
+/// Converts a history event into a watch event. Omits a previous value that is older than the
+/// oldest readable revision.
 watch_event event_for_watch(const store& source, event_number number, bool previous) {
   const auto& event = source.events().event_at(number);
   const auto& has = source.events().content_after(number);
@@ -37,7 +37,7 @@ std::size_t size_of(const watch_event& x) {
 
 } // namespace
 
-// -- who watches ----------------------------------------------------------------------------------
+// -- watch lifecycle ------------------------------------------------------------------------------
 
 void watches::start(watcher_id watcher, watch_begin request, const store& source) {
   QUORATE_CHECK(request.from, "watch", request.id.value);
@@ -69,7 +69,7 @@ watches::watcher& watches::find_or_add_watcher(watcher_id watcher) {
   return out;
 }
 
-/// False: the watcher was sent an error.
+/// If the id is in use, sends the watcher an error and returns false.
 bool watches::check_id_unused(watcher& owner, watch_id id) {
   if (owner.active.count(id) == 0 && owner.pending.count(id) == 0)
     return true;
@@ -125,8 +125,8 @@ void watches::request_progress(watcher_id watcher, watch_id id, revision reached
     progress_waiters_.emplace_back(watcher, id);
 }
 
-/// Sends a batch if progress was requested and reached. False: not reached yet. It is called again
-/// when the last batch is acknowledged, when the watch has caught up, and with new events.
+/// Sends a batch if the requested progress is reached. Returns false if the request stays pending;
+/// it is retried after an acknowledgement, after catch-up, and on new events.
 bool watches::report_progress(watch& watched) {
   if (!watched.requested_progress)
     return true;
@@ -143,7 +143,7 @@ void watches::remove(watch& watched) {
   auto& owner = *watched.owner;
   owner.bytes_in_flight -= watched.batch_bytes;
   owner.lagging_count -= watched.is_lagging ? 1 : 0;
-  if (watched.batch_bytes != 0) // No acknowledgement will make that room.
+  if (watched.batch_bytes != 0) // This batch will never be acknowledged.
     release_throttled(owner);
   --count_;
   const auto id = watched.spec.id;
@@ -166,7 +166,7 @@ void watches::cancel_all(const error& reason) {
     for (const auto& [which, waiting] : std::exchange(owner.pending, {}))
       refuse(id, which, reason);
   }
-  catch_up_queue_.clear(); // Without a log, nobody scans any more, and this would be work for ever.
+  catch_up_queue_.clear(); // A node without a log never scans, so `has_work` would stay true.
   scan_cursor_ = 0;
   chunk_waiters_.clear();
   chunk_requests_.clear();
@@ -195,11 +195,11 @@ std::vector<watcher_update> watches::take_updates() {
   return std::exchange(updates_, {});
 }
 
-// -- what is new ----------------------------------------------------------------------------------
+// -- new events -----------------------------------------------------------------------------------
 
-/// False: some are left.
+/// Returns false if unread events remain.
 bool watches::scan_new(const store& source) {
-  // After a node has dropped its log, its store begins anew.
+  // The store's revision restarts when a node drops its log.
   scanned_revision_ = std::min(scanned_revision_, source.current());
   if (source.current() == scanned_revision_)
     return true;
@@ -253,7 +253,7 @@ bool watches::matches_filter(const watch& watched, revision at, bool erased) {
 
 void watches::dispatch(const store& source, event_number number) {
   const auto& event = source.events().event_at(number);
-  // Without and with the previous value: the first watch's, whose values all others share.
+  // Caches the event without and with the previous value, so that all watches share its bytes.
   std::array<const watch_event*, 2> made{};
   index_.find(event.key->first, [&](watch& watched) {
     if (watched.is_lagging || !matches_filter(watched, event.rev, event.erased))
@@ -288,7 +288,7 @@ void watches::add(watch& watched, watch_event next) {
   watched.batch.push_back(std::move(next));
 }
 
-/// Also counts what all watches of its watcher have under way.
+/// Returns true if the batch, or the watcher's total in flight, has reached its size limit.
 bool watches::is_full(const watch& watched) {
   return watched.batch_bytes >= limits::range_page_bytes
          || watched.owner->bytes_in_flight >= limits::watcher_bytes_max;
@@ -325,7 +325,7 @@ void watches::notify_progress() {
       continue;
     owner.notified_revision = next;
     watch_mark out{next, {}};
-    if (owner.lagging_count > 0) // Otherwise watches without events cost nothing.
+    if (owner.lagging_count > 0) // Skipping the loop keeps idle watches free of cost.
       for (const auto& [own_id, watched] : owner.active)
         if (watched.is_lagging && !mutated(mutant::watch_mark_runs_ahead))
           out.lagging.push_back(own_id);

@@ -19,7 +19,7 @@
 
 namespace quorate::kv {
 
-/// A connection, or the clients of this process: they have watches and get their events.
+/// Identifies an owner of watches: a connection, or the clients of this process.
 using watcher_id = strong<struct watcher_id_tag, std::uint64_t>;
 
 struct watcher_update {
@@ -27,77 +27,75 @@ struct watcher_update {
   watch_notification update;
 };
 
-/// A watch that was requested and hasn't begun: its node has to ask the leader first.
+/// A requested watch that can't start until its node has queried the leader.
 struct pending_watch {
   watcher_id owner{};
   watch_id id{};
-  std::uint64_t number = 0; ///< Unique: the watch may end meanwhile, and its id be used again.
+  std::uint64_t number = 0; ///< Unique, whereas `id` may be reused after a cancellation.
 };
 
-/// All watches that are up to date share one position, the replica's own, and cost nothing until
-/// their keys change. One whose last batch isn't acknowledged by then falls behind: it remembers
-/// the position to go on with, and reads the history from there later: from memory, or from chunks
-/// of the archive.
+/// Up-to-date watches share the replica's position, and cost nothing until their keys change. A
+/// watch that gets an event before its last batch is acknowledged becomes lagging: it records its
+/// position, and later catches up from the in-memory history or from archive chunks.
 ///
-/// Bounds: `limits::watches_max`; one batch of about `limits::range_page_bytes` under way to each,
-/// and `limits::watcher_bytes_max` to each watcher; one `scan` reads `events_per_scan` old events,
-/// and as many new ones.
+/// Limits: `limits::watches_max` watches; one batch of about `limits::range_page_bytes` in flight
+/// per watch, and `limits::watcher_bytes_max` per watcher. One `scan` reads up to `events_per_scan`
+/// old events and as many new events.
 ///
-/// Thread safety: none. Complexity: an event costs what it takes to find its watches
-/// (watch_index.hpp).
+/// Thread safety: not thread-safe. Complexity: one index lookup per event (watch_index.hpp).
 class watches {
 public:
   explicit watches(std::size_t events_per_scan = 10'000) : events_per_scan_(events_per_scan) {
     // nop
   }
 
-  /// `what.from` is set. `at` is the store that all calls get; it may be another one after a
-  /// snapshot. Answered by `watch_begun`, or `watch_ended`: `compacted`, `overloaded` beyond the
-  /// bounds, `invalid_argument` for an id that is taken.
+  /// Starts a watch; `request.from` must be set. All calls must pass the same store, unless a
+  /// snapshot replaced it. Replies with `watch_begun`, or with `watch_ended`: `compacted`,
+  /// `overloaded` beyond the limits, or `invalid_argument` for a duplicate id.
   void start(watcher_id watcher, watch_begin request, const store& source);
 
-  /// To be followed by `begin` or `refuse`, which do nothing if the watch has ended by then.
-  /// Without `what.from`, it begins at the store's next revision then. None: the id is in use, and
-  /// the watcher was sent an error.
+  /// Registers a pending watch. Follow with `start` or `refuse`, which do nothing if it was
+  /// cancelled meanwhile. Without `spec.from`, the watch starts at the store's next revision at
+  /// that time. If the id is in use, sends an error and returns nullopt.
   std::optional<pending_watch> add_pending(watcher_id owner_id, watch_begin spec);
   void start(const pending_watch& pending, const store& source);
   void refuse(const pending_watch& pending, const error& reason);
-  /// Null: it has ended.
+  /// Returns null if the watch is no longer pending.
   const watch_begin* find_pending(const pending_watch& pending) const;
-  /// Refuses a watch that was never awaited.
+  /// Refuses a watch that isn't registered as pending.
   void refuse(watcher_id owner_id, watch_id id, const error& reason, revision at = {});
 
   void acknowledge(watcher_id watcher, watch_id id);
-  /// Ends a watch, also one that is awaited.
+  /// Cancels an active or pending watch.
   void cancel(watcher_id watcher, watch_id id);
-  /// Answered by a batch, which may be empty, as soon as all events up to `reached` were sent.
+  /// Sends a batch, possibly empty, as soon as all events up to `reached` have been sent.
   void request_progress(watcher_id watcher, watch_id id, revision reached);
-  /// The watcher is gone, with all its watches.
+  /// Removes a disconnected watcher and all its watches.
   void remove_watcher(watcher_id watcher);
-  /// Ends all watches, and sends the reason.
+  /// Cancels all watches, and sends the reason.
   void cancel_all(const error& reason);
-  /// Likewise, those that have begun and that `judge` refuses. O(watches).
+  /// Cancels the active watches for which `authorize` fails, and sends the error. O(watches).
   void cancel_unauthorized(const std::function<result<void>(const watch_begin&)>& authorize);
 
-  /// Reads the store's new events, and fills the batches of the watches that they concern. To be
-  /// called before any client is answered.
+  /// Adds the store's new events to the batches of matching watches. Call before replying to any
+  /// client.
   void scan(const store& source);
-  /// There were more new events than one `scan` reads. Until the last one has, the store keeps
-  /// them, and isn't replaced.
+  /// Returns true if the last `scan` left new events unread. Until they are read, the store must
+  /// retain them and must not be replaced.
   bool is_scanning() const noexcept {
     return scan_cursor_ != 0;
   }
-  /// Sends each watcher how far its watches have come, if that has changed.
+  /// Sends a progress notification to each watcher whose position has changed.
   void notify_progress();
 
-  /// The events of the archive that watches have begun to wait for. Each is answered by `offer` or
-  /// `lack`.
+  /// Returns the archive positions that watches newly wait for. The caller must resolve each with
+  /// `on_chunk_found` or `on_chunk_missing`.
   std::vector<history_position> take_chunk_requests();
   void on_chunk_found(const std::shared_ptr<const chunk>& found);
   void on_chunk_missing(const history_position& position, const store& at);
 
   std::vector<watcher_update> take_updates();
-  /// Whether `scan` has more to do without anything new.
+  /// Returns true if work is pending even without new events.
   bool has_work() const noexcept {
     return !catch_up_queue_.empty() || !updates_.empty() || is_scanning();
   }
@@ -111,29 +109,29 @@ private:
   struct watch {
     watch_begin spec;
     watcher* owner = nullptr;
-    std::size_t index_slot = 0; ///< In the index.
-    bool awaits_ack = false;    ///< A batch is under way.
-    bool is_lagging = false;    ///< Behind: it goes on at `next`.
+    std::size_t index_slot = 0; ///< Maintained by `watch_index`.
+    bool awaits_ack = false;    ///< A batch is in flight.
+    bool is_lagging = false;    ///< Must catch up from `next`.
     bool awaits_chunk = false;
     history_position next;
-    std::shared_ptr<const chunk> loaded_chunk; ///< For its next turn.
-    std::vector<watch_event> batch;            ///< Being filled.
-    std::size_t batch_bytes = 0;               ///< Of the batch that is being filled or under way.
-    revision last_revision{};                  ///< Of the last event that is in a batch.
-    revision requested_progress{};             ///< Zero: none was requested.
+    std::shared_ptr<const chunk> loaded_chunk; ///< Read in the next catch-up round.
+    std::vector<watch_event> batch;            ///< The batch being filled.
+    std::size_t batch_bytes = 0;               ///< Size of the batch being filled or in flight.
+    revision last_revision{};                  ///< Revision of the last batched event.
+    revision requested_progress{};             ///< Zero if no progress was requested.
   };
   struct pending_request {
     watch_begin spec;
     std::uint64_t number = 0;
-    revision requested_progress{}; ///< As in `watch`.
+    revision requested_progress{}; ///< Zero if no progress was requested.
   };
   struct watcher {
     watcher_id id{};
     std::map<watch_id, watch> active;
     std::map<watch_id, pending_request> pending;
     std::size_t bytes_in_flight = 0;
-    std::size_t lagging_count = 0;   ///< How many of them are.
-    std::vector<watch_id> throttled; ///< Late ones, while too much is under way.
+    std::size_t lagging_count = 0;
+    std::vector<watch_id> throttled; ///< Lagging watches blocked by the in-flight limit.
     revision notified_revision{};
   };
 
@@ -158,7 +156,7 @@ private:
   void send(watch& watched, revision next);
   bool report_progress(watch& watched);
 
-  // -- those that are behind (late_watches.cpp)
+  // -- lagging watches (lagging_watches.cpp)
   void mark_all_lagging(revision unseen);
   void schedule_catch_up(watch& watched);
   void catch_up(watch& watched, const store& source, std::size_t& budget);
@@ -175,13 +173,12 @@ private:
   watch_index<watch> index_;
   std::size_t count_ = 0;
   std::uint64_t last_pending_number_ = 0;
-  revision scanned_revision_{};  ///< Watches that aren't late have had all up to this one.
-  event_number scan_cursor_ = 0; ///< Or all before this one, which is further.
-  std::vector<watch*> unsent_;   ///< With a batch that isn't sent yet.
-  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_; ///< Ready for their next batch, in
-                                                              ///< order.
-  std::vector<std::pair<watcher_id, watch_id>> progress_waiters_; ///< Up to revisions to come.
-  std::multimap<history_position, std::pair<watcher_id, watch_id>> chunk_waiters_; ///< For chunks.
+  revision scanned_revision_{};  ///< Up-to-date watches have all events through this revision.
+  event_number scan_cursor_ = 0; ///< The next event of an unfinished scan, or 0.
+  std::vector<watch*> unsent_;   ///< Watches with an unsent batch.
+  std::list<std::pair<watcher_id, watch_id>> catch_up_queue_;     ///< Ready for their next batch.
+  std::vector<std::pair<watcher_id, watch_id>> progress_waiters_; ///< Await future revisions.
+  std::multimap<history_position, std::pair<watcher_id, watch_id>> chunk_waiters_;
   std::vector<history_position> chunk_requests_;
   std::vector<watcher_update> updates_;
 };

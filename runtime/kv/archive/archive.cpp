@@ -11,10 +11,10 @@ namespace quorate::kv {
 
 namespace {
 
-/// A leader compacts when only this part of the disk's share is left, so that members with the same
-/// disks need drop nothing by themselves.
+/// The leader compacts when less than 1/8 of its disk quota is free, so that members with equal
+/// disks never have to drop uncompacted chunks.
 constexpr std::uint64_t headroom_divisor = 8;
-/// Events are far from the caches: so many are fetched from memory together.
+/// Events are rarely in the CPU cache, so they are prefetched in batches.
 constexpr std::size_t prefetch_event_count = 16;
 constexpr std::size_t prefetch_value_bytes = 256;
 
@@ -45,7 +45,8 @@ void archive::start(const store& source, const fingerprint& cluster) {
                    {source.events_from(), 0}};
 }
 
-/// Chunks of several lives may overlap, and those of another cluster say nothing of this one.
+/// Indexes a chunk. Drops chunks of other clusters, and redundant chunks: chunks from different
+/// incarnations may overlap.
 void archive::add(const stored_chunk& next) {
   const auto& name = next.name;
   const auto around = chunks_.lower_bound(name.to);
@@ -87,7 +88,7 @@ void archive::advance_cursor(const store& source) {
 void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space) {
   QUORATE_CHECK(is_chunk_due(source), "log_time_ms", log_time_ms);
   const auto from = next_->position;
-  if (const auto* known = find(from)) { // The log is applied again after a start.
+  if (const auto* known = find(from)) { // Already archived before a restart replayed the log.
     while (next_->number != source.events_end() && next_->position < known->to)
       advance_cursor(source);
     return;
@@ -110,7 +111,7 @@ void archive::write_chunk(const store& source, std::uint64_t log_time_ms, bool h
   disk_requests_.push_back({archive_io_request::operation::write, name, std::move(content)});
 }
 
-// -- what goes ------------------------------------------------------------------------------------
+// -- retention ------------------------------------------------------------------------------------
 
 revision archive::compaction_target(std::uint64_t log_time_ms) const {
   revision out;

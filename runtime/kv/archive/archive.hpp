@@ -1,8 +1,9 @@
-// The history on one node's disk: which chunks are there, which are cut next, and which go.
+// Manages the history on one node's disk: indexes the chunks, writes new chunks and deletes old
+// chunks.
 //
-// The cluster agrees only on where history begins (`store::kept_from`). No node promises to have
-// all of it: what one lacks, it gets from another (chunk_search.hpp). So nothing here is synced,
-// and no failure of it stops a node (docs/adr/0032).
+// The cluster agrees only on where history starts (`store::retained_from`). A node may miss chunks,
+// and fetches them from other members (chunk_search.hpp). The archive is therefore never synced,
+// and its failures never stop a node (docs/adr/0032).
 #pragma once
 
 #include "messages/archive.hpp"
@@ -17,57 +18,63 @@
 namespace quorate::kv {
 
 struct archive_settings {
-  /// For how long events are kept. Zero: this node writes none, and ends the archive if it leads.
+  /// How long events are retained. If zero, this node writes no chunks, and disables the archive
+  /// when it leads.
   std::uint64_t retention_ms = 0;
-  /// Of events, at which a chunk is complete: a millisecond to cut or to read.
+  /// Target size of a chunk, which takes about a millisecond to encode or decode.
   std::size_t chunk_bytes = std::size_t{1} << 20;
 };
 
-/// Thread safety: none. Memory: 120 bytes for each chunk. Complexity: O(log chunks), unless stated.
+/// Thread safety: not thread-safe. Memory: 120 bytes for each chunk. Complexity: O(log chunks),
+/// unless stated.
 class archive {
 public:
   explicit archive(archive_settings settings) : settings_(settings) {
     // nop
   }
 
-  /// What the disk has. Before anything else; without it, nothing is written. O(chunks).
+  /// Registers the chunks found on disk. Must be called first, or nothing is written. O(chunks).
   void open(archive_contents found);
-  /// Whether this node would write.
+  /// Returns true if this node has both disk space and a retention time for the archive.
   bool is_usable() const noexcept {
     return bytes_max_ != 0 && settings_.retention_ms != 0;
   }
 
   // -- writing ------------------------------------------------------------------------------------
 
-  /// The store is another one, or its archive has begun or ended.
+  /// Resets the write position. Call when the store is replaced, or its archive is enabled or
+  /// disabled.
   void start(const store& source, const fingerprint& cluster);
-  /// The first event that the store has to keep for it. None: it isn't writing.
+  /// Returns the first event that the store must retain for archiving, or nullopt if not archiving.
   std::optional<event_number> first_unarchived() const noexcept {
     return next_ ? std::optional{next_->number} : std::nullopt;
   }
-  /// Whether enough has happened for a chunk, or events have left the memory that are in none.
+  /// Returns true if enough events for a chunk have accumulated, or unarchived events were
+  /// compacted.
   bool is_chunk_due(const store& source) const;
-  /// Cuts the next chunk, which is due. Without `has_room`, its events are lost. O(bytes).
+  /// Writes the next chunk, which must be due. Without `has_disk_space`, discards its events.
+  /// O(bytes).
   void write_chunk(const store& source, std::uint64_t log_time_ms, bool has_disk_space);
 
-  // -- what goes ----------------------------------------------------------------------------------
+  // -- retention ----------------------------------------------------------------------------------
 
-  /// For the leader: the revision before which all is too old, or too much. O(such chunks).
+  /// Returns the revision to which the leader should compact to meet the age and size limits.
+  /// O(chunks beyond the limits).
   revision compaction_target(std::uint64_t log_time_ms) const;
-  /// Drops what nobody can read any more. What a leader hasn't compacted goes as well, if it is
-  /// twice too old or beyond the disk's share.
+  /// Deletes compacted chunks. Also deletes uncompacted chunks that exceed the disk quota or twice
+  /// the retention time.
   void trim(const store& source, std::uint64_t log_time_ms);
-  /// Drops all, and writes no more until `begin`.
+  /// Deletes all chunks, and writes no more until `start`.
   void stop();
   void drop_all();
-  /// That chunk is damaged, or isn't there.
+  /// Drops a chunk that is corrupt or missing.
   void drop(const chunk_name& name);
 
   // -- reading ------------------------------------------------------------------------------------
 
-  /// The chunk with the event at that position; null: this disk has none.
+  /// Returns the local chunk that contains `position`, or null.
   const chunk_name* find(const history_position& position) const;
-  /// Whether that event is yet to be cut.
+  /// Returns true if the event will be in a future chunk of this node.
   bool will_archive(const history_position& position) const {
     return next_ && !(position < next_->position);
   }
@@ -84,7 +91,7 @@ public:
   std::vector<archive_io_request> take_disk_requests();
 
 private:
-  /// One event, as the store numbers it and as all replicas do.
+  /// Identifies an event by its local number and by its cluster-wide position.
   struct cursor {
     event_number number = 0;
     history_position position;
@@ -99,8 +106,8 @@ private:
   fingerprint cluster_;
   std::uint64_t bytes_max_ = 0;
   std::uint64_t bytes_ = 0;
-  chunks chunks_;                           ///< By their ends. None lies within another.
-  std::vector<stored_chunk> found_on_disk_; ///< Until the cluster is known.
+  chunks chunks_;                           ///< Keyed by end position. No chunk contains another.
+  std::vector<stored_chunk> found_on_disk_; ///< Not indexed until the cluster is known.
   std::optional<cursor> next_;
   std::vector<archive_io_request> disk_requests_;
 };

@@ -29,7 +29,8 @@ bool read_archived_content(base::decoder& in, archived_content& x) {
   return in.view(x.value) && in.value(x.created) && in.value(x.version) && in.value(x.lease);
 }
 
-/// Gives each event its place in its revision. False: they aren't those that the name says.
+/// Numbers the events within each revision. Returns false if they are inconsistent or outside the
+/// range in `name`.
 bool assign_positions(const chunk_name& name, std::vector<archived_event>& events) {
   auto next = name.from;
   for (auto& archived : events) {
@@ -94,7 +95,7 @@ void chunk_writer::add(const event& next, const content& after) {
 
 shared_bytes chunk_writer::finish(const chunk_name& name) {
   base::encoder out{bytes_};
-  out.value(std::string{}); // No key is empty.
+  out.value(std::string{}); // An empty key terminates the events.
   out.value(name);
   bytes_ += checksum_of(bytes_);
   return std::move(bytes_);

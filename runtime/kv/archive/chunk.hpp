@@ -1,4 +1,4 @@
-// A piece of the history as it stands on a disk, or goes to another member
+// A chunk: a run of history events, as stored on disk and sent between members
 // (docs/storage_format.md).
 //
 // Thread safety: none; a chunk that was read is immutable. Complexity: O(bytes).
@@ -17,10 +17,10 @@
 
 namespace quorate::kv {
 
-/// What a key had or got, within the bytes of a chunk.
+/// One version of a key. `value` points into the chunk's bytes.
 struct archived_content {
   std::string_view value;
-  revision modified{}; ///< None: no value.
+  revision modified{}; ///< Zero if the key is absent.
   revision created{};
   std::uint64_t version = 0;
   lease_id lease{};
@@ -30,20 +30,20 @@ struct archived_content {
   }
 };
 
-/// It has both sides, so that no reader needs another chunk.
+/// Holds both the old and the new content, so that each chunk is self-contained.
 struct archived_event {
-  history_position position; ///< In front of it.
+  history_position position;
   std::string_view key;
   archived_content before;
   archived_content after;
 };
 
-/// With a copy of the value, which doesn't keep the chunk in memory.
+/// Copies the value, so that the record doesn't pin the chunk in memory.
 record record_of(std::string_view key, const archived_content& x, bool with_value = true);
 
 class chunk {
 public:
-  /// Takes any input: `malformed`.
+  /// Parses untrusted input. Errors: `malformed`.
   static result<chunk> read(shared_bytes content);
 
   const chunk_name& name() const noexcept {
@@ -52,7 +52,7 @@ public:
   const std::vector<archived_event>& events() const noexcept {
     return events_;
   }
-  /// The first event at that position or behind it. O(log events).
+  /// Returns the first event at or after `position`. O(log events).
   std::vector<archived_event>::const_iterator first_at_or_after(
     const history_position& position) const;
 
@@ -70,7 +70,7 @@ public:
   std::size_t size() const noexcept {
     return bytes_.size();
   }
-  /// The last call.
+  /// Returns the encoded chunk. The writer must not be used afterwards.
   shared_bytes finish(const chunk_name& name);
 
 private:

@@ -52,7 +52,7 @@ void chunk_search::complete_searches(chunk found) {
   results_.found.push_back(std::make_shared<const chunk>(std::move(found)));
 }
 
-/// Whether this node's own disk has it, and is asked, or will have it.
+/// Returns true if the local archive has or will have the event. Starts the disk read if possible.
 bool chunk_search::try_local_archive(const history_position& position) {
   const auto* name = local_archive_.find(position);
   if (name != nullptr && reading_.size() < searches_max && reading_.insert(name->to).second)
@@ -60,7 +60,7 @@ bool chunk_search::try_local_archive(const history_position& position) {
   return name != nullptr || local_archive_.will_archive(position);
 }
 
-/// False: all were asked.
+/// Returns false if all peers have been tried.
 bool chunk_search::try_next_peer(const history_position& position, search& state,
                                  const std::vector<node_id>& peers, std::uint64_t now_ms) {
   node_id next{};

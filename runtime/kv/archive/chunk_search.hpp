@@ -1,5 +1,5 @@
-// Gets the chunks that readers wait for: from this node's disk, else from one member after the
-// other. It also answers those members' own requests.
+// Fetches chunks for readers from the local disk, or else from the other members one at a time.
+// Also serves the chunk requests of other members.
 #pragma once
 
 #include "messages/archive.hpp"
@@ -17,14 +17,14 @@
 
 namespace quorate::kv {
 
-/// Bounds: `searches_max` chunks are looked for at a time, in the order in which they were wanted.
+/// Runs at most `searches_max` searches concurrently, in request order.
 ///
-/// Thread safety: none. Complexity: O(log positions that are wanted), and O(bytes) for a chunk.
+/// Thread safety: not thread-safe. Complexity: O(log requested positions), and O(bytes) per chunk.
 class chunk_search {
 public:
-  /// So that the log's syncs wait for few reads.
+  /// Kept low so that chunk reads barely delay log syncs.
   static constexpr std::size_t searches_max = 2;
-  /// Of other members: all of them may search at once.
+  /// Queued requests from other members: enough for all members to search at once.
   static constexpr std::size_t requests_max = 32;
 
   struct outgoing_message {
@@ -33,11 +33,11 @@ public:
   };
   struct results {
     std::vector<std::shared_ptr<const chunk>> found;
-    std::vector<history_position> missing; ///< No member that has answered has them.
+    std::vector<history_position> missing; ///< No responding member has these events.
     std::vector<outgoing_message> to_members;
   };
 
-  /// A member has `patience_ms` to answer.
+  /// `timeout_ms` limits the wait for each member's reply.
   chunk_search(archive& local_archive, const fingerprint& cluster, std::uint64_t timeout_ms)
     : local_archive_(local_archive),
       cluster_(cluster),
@@ -45,7 +45,7 @@ public:
     // nop
   }
 
-  /// Ends in `found` or `lacking`.
+  /// Starts a search. Its outcome appears in `results::found` or `results::missing`.
   void fetch(const history_position& position);
   void on(chunk_read from_disk);
   void on(node_id from, const chunk_request& message, std::uint64_t now_ms);
@@ -57,7 +57,7 @@ public:
   bool has_results() const noexcept {
     return !results_.found.empty() || !results_.missing.empty() || !results_.to_members.empty();
   }
-  /// Asks the disk or one of the `others`, where nobody owes an answer.
+  /// Sends the next request, to the disk or to a peer, for each search that isn't awaiting a reply.
   void advance(const std::vector<node_id>& peers, std::uint64_t now_ms);
   results take_results();
 
@@ -82,11 +82,11 @@ private:
   fingerprint cluster_;
   std::uint64_t timeout_ms_;
   std::set<history_position> requested_;
-  std::deque<history_position> queue_; ///< Those, and some that aren't wanted any more.
+  std::deque<history_position> queue_; ///< In request order; may contain resolved positions.
   std::map<history_position, search> searches_;
-  std::set<history_position> reading_; ///< The ends of chunks that the disk owes.
+  std::set<history_position> reading_; ///< End positions of the chunks being read from disk.
   std::vector<request> requests_;
-  node_id preferred_peer_{}; ///< Has had the last chunk, and so is asked first.
+  node_id preferred_peer_{}; ///< Supplied the last chunk, so it is tried first.
   results results_;
 };
 

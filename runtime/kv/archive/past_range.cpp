@@ -14,7 +14,7 @@ namespace quorate::kv {
 
 namespace {
 
-/// Equal ones stay in the order of their keys, also where the others descend.
+/// Ties stay in ascending key order, even in a descending sort.
 bool precedes_in_reply(const range_query& query, const record& a, const record& b) {
   const auto& [low, high] = query.descending ? std::tie(b, a) : std::tie(a, b);
   if (query.sort_by == ordering::key)
@@ -57,7 +57,7 @@ void past_range::add_chunk(const chunk& from, const store& source) {
   has_more_ = truncate_to_page() || has_more_;
 }
 
-/// Leaves what one answer has. False: that was all.
+/// Sorts the records and truncates them to one reply. Returns true if any were dropped.
 bool past_range::truncate_to_page() {
   std::sort(found_.begin(), found_.end(),
             [this](const record& a, const record& b) { return precedes_in_reply(query_, a, b); });
@@ -70,8 +70,7 @@ bool past_range::truncate_to_page() {
   return had_more;
 }
 
-/// Each of the two lists has a whole answer, or all that there is: so the merged one ends before
-/// anything that either has left out.
+/// Each input list is either complete or fills a page, so the merged page has no gaps.
 result<range_result> past_range::finish(const store& source) {
   QUORATE_CHECK(is_complete(source), "at", next_.at_revision.value);
   auto unchanged = query_;

@@ -1,8 +1,8 @@
-// A range at a revision that has left the memory.
+// Reads a range at a revision that is no longer in memory.
 //
-// A key that was there then either has the same content still at the first revision in memory, or
-// one event in between has replaced it. So the answer is the store's for the first kind, merged
-// with what the chunks have of the second.
+// A key that existed at that revision is either unchanged at the oldest in-memory revision, or was
+// replaced by an archived event. The result merges the unchanged keys from the store with the
+// replaced contents from the chunks.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -16,10 +16,11 @@
 
 namespace quorate::kv {
 
-/// Thread safety: none. Memory: one answer and one chunk. Complexity: O(events since its revision).
+/// Thread safety: not thread-safe. Memory: one reply and one chunk. Complexity: O(events since the
+/// queried revision).
 class past_range {
 public:
-  /// Whether the store's own `range` lacks what this takes, and the archive hasn't lost it.
+  /// Returns true if the queried revision is in the archive but no longer in memory.
   static bool is_needed(const range_query& spec, const store& source) noexcept {
     return spec.at_revision && spec.at_revision < source.readable_from()
            && spec.at_revision >= source.retained_from();
@@ -30,17 +31,17 @@ public:
   const range_query& query() const noexcept {
     return query_;
   }
-  /// The event that it needs next.
+  /// Returns the position of the next event needed.
   const history_position& next_position() const noexcept {
     return next_;
   }
-  /// `from` has that event.
+  /// Processes a chunk, which must contain `next_position()`.
   void add_chunk(const chunk& from, const store& source);
-  /// Whether it has come to what the store has now.
+  /// Returns true once the scan has reached the in-memory history.
   bool is_complete(const store& source) const noexcept {
     return next_.at_revision > source.readable_from();
   }
-  /// As `store::range` would have answered. The last call, when it is complete.
+  /// Returns the result that `store::range` would have returned. Call once, after `is_complete`.
   result<range_result> finish(const store& source);
 
 private:
@@ -50,8 +51,8 @@ private:
   std::size_t bytes_max_;
   history_position next_;
   std::vector<record> found_;
-  bool has_more_ = false;            ///< Than is in `found_`.
-  std::int64_t key_count_delta_ = 0; ///< How many more the range had than it has at `next_`.
+  bool has_more_ = false;            ///< `found_` was truncated.
+  std::int64_t key_count_delta_ = 0; ///< Keys at the queried revision minus keys at `next_`.
 };
 
 } // namespace quorate::kv
