@@ -17,14 +17,14 @@ namespace quorate::machine {
 
 namespace {
 
-/// The image's format. Behind it follow log time, store, sessions and nodes table.
+/// The base snapshot format: log time, store, sessions and nodes table.
 constexpr std::uint16_t image_format = 1;
-/// From the first change of rights on, which stand behind all that.
+/// Appends the auth state. Used after the first auth change.
 constexpr std::uint16_t format_with_auth = 2;
-/// While presence entries have owners, which follow the rights.
+/// Appends the owners of presence entries after the auth state. Used while any entry has an owner.
 constexpr std::uint16_t format_with_owners = 3;
 
-/// The parts of an image that only some formats contain.
+/// The snapshot sections that only some formats contain.
 struct auth_parts {
   auth::registry& users;
   auth::process_owners& owners;
@@ -101,7 +101,7 @@ void machine::begin_snapshot() {
   snapshot_->index = applied_.index;
   base::encoder tail{snapshot_->tail};
   write_tail(tail);
-  // Reserved at once, because to copy a hundred megabytes takes as long as a thousand writes.
+  // Reserve up front: reallocating 100 MB takes as long as a thousand writes.
   base::reserve_in_large_pages(snapshot_->bytes,
                                head_max + store_.snapshot_bytes_max() + snapshot_->tail.size());
   base::encoder head{snapshot_->bytes};
@@ -271,7 +271,8 @@ outcome machine::resume(std::size_t erase_batch_size) {
   return std::move(*done);
 }
 
-/// What a procedure has read was judged when it ran, so runs that are under way don't count.
+/// Also invalidates procedure runs in flight, whose reads were authorized under the old
+/// permissions.
 kv::change_result machine::apply_auth_change(const auth::change& change, log_index index) {
   const auto before = auth_registry_.revision();
   kv::change_result out;
@@ -321,7 +322,7 @@ void machine::begin_cluster(membership::nodes_config nodes, raft::log_position p
   nodes_ = std::move(nodes);
   sessions_ = {};
   auth_registry_.revoke_all_tokens();
-  store_.execute(kv::archiving{false, {}}); // That was on other disks.
+  store_.execute(kv::archiving{false, {}}); // The archive stayed on the old cluster's disks.
   applied_ = position;
   if (revision_jump != 0 && store_.has_history())
     store_.skip_revisions(revision_jump);
@@ -357,9 +358,9 @@ std::uint64_t machine::state_hash_at(std::uint64_t log_time_ms) const {
   sum.add(store_.state_hash());
   sum.add(sessions_.state_hash());
   sum.add(nodes_.current_digest().value);
-  if (auth_registry_.revision() != 0) // Else it is the hash of 0.2.0.
+  if (auth_registry_.revision() != 0) // Keeps the hash compatible with 0.2.0.
     sum.add(auth_registry_.state_hash());
-  if (!process_owners_.empty()) // Else it is the hash of 0.3.0.
+  if (!process_owners_.empty()) // Keeps the hash compatible with 0.3.0.
     sum.add(process_owners_.state_hash());
   return sum.value();
 }

@@ -1,8 +1,8 @@
-// The replicated machine: what committed entries do. Store, sessions, rights and nodes config,
-// changed by the log and by nothing else, so that every replica that has applied the same entries
-// has the same state and the same hash.
+// The replicated state machine: store, sessions, auth state and nodes config. Only committed
+// entries change it, so replicas that applied the same entries have the same state and hash.
 //
-// Thread safety: none. Complexity: `apply` is that of the command; `image` and `load` are O(state).
+// Thread safety: not thread-safe. Complexity: `apply` depends on the command; `image` and `load`
+// are O(state).
 #pragma once
 
 #include "quorate/result.hpp"
@@ -41,25 +41,25 @@ struct config_changed {
 /// The entry of a procedure did nothing, and its call has to run again.
 struct procedure_outdated {};
 
-/// The entry erases more keys than one step takes: `machine::resume` goes on with it.
+/// The entry deletes more keys than fit into one step; `machine::resume` continues it.
 struct apply_in_progress {};
 
-/// What one entry did. A leader's first entry does nothing.
+/// The result of applying one entry. A leader's initial no-op yields `std::monostate`.
 using outcome = std::variant<std::monostate, kv::session_opened, kv::write_result,
                              kv::change_result, kv::procedure_reply, procedure_outdated,
                              config_changed, apply_in_progress>;
 
-/// The feature level from which on the store has history, and does what messages/store.hpp has.
+/// The feature level that enables history and the requests in messages/store.hpp.
 inline constexpr std::uint16_t store_feature_level = 3;
 
-/// From which on history may be kept on disks, and one erasure take any number of keys.
+/// The feature level that enables on-disk history and deletions of unlimited size.
 inline constexpr std::uint16_t archive_feature_level = 4;
 
-/// By how much revisions are raised where writes may be missing that somebody has seen: more than
-/// could have been written since.
+/// The revision jump when writes that clients have seen may be lost. Exceeds the number of such
+/// writes.
 inline constexpr std::uint64_t revisions_skipped = 1'000'000'000;
 
-/// What users have put into an image, which outlives it.
+/// A view of the user data in a snapshot image, which must outlive the view.
 struct snapshot_view {
   kv::image_index store;
   auth::registry auth_registry;
@@ -71,22 +71,21 @@ class machine {
 public:
   /// The state before the first entry.
   machine() = default;
-  /// The same with what comes from elsewhere. `begin_cluster` follows.
+  /// Creates a machine from imported data. Call `begin_cluster` next.
   machine(kv::store keys, auth::registry users)
     : store_(std::move(keys)),
       auth_registry_(std::move(users)) {
     // nop
   }
 
-  /// Returns the state that an image describes, as of `at`.
+  /// Loads the state from a snapshot image taken at `position`.
   static result<machine> load(std::string_view image, raft::log_position position);
 
-  /// Returns the whole image of the state at `applied`. O(state): for tests; `begin_image` makes
-  /// the same bytes in steps.
+  /// Returns a complete snapshot image of the applied state. O(state). `begin_snapshot` produces
+  /// the same bytes incrementally.
   std::string image() const;
 
-  /// Frees some memory of history that nobody can read any more. Returns false if nothing is left
-  /// to free.
+  /// Frees up to `steps` compacted events. Returns true if more can be freed.
   bool free_compacted(std::size_t steps) {
     return store_.free_compacted(steps);
   }
@@ -99,53 +98,52 @@ public:
     store_.pin_for_archive(from);
   }
 
-  /// About how large an image of the present state would be. O(1).
+  /// Estimates the size of a snapshot of the current state. O(1).
   std::size_t estimated_snapshot_bytes() const noexcept {
     return store_.estimated_snapshot_bytes();
   }
-  /// Begins an image of the present state. O(sessions + rows).
+  /// Starts an incremental snapshot of the current state. O(sessions + rows).
   void begin_snapshot();
   bool is_snapshotting() const noexcept {
     return snapshot_.has_value();
   }
-  /// How many bytes of the image are made, and how many it can have.
+  /// The bytes of a snapshot written so far, and an upper bound of its size.
   struct snapshot_progress {
     std::size_t bytes = 0;
     std::size_t bytes_max = 0;
   };
   std::optional<snapshot_progress> current_snapshot_progress() const noexcept;
-  /// Writes about `bytes_max` more of it; entries may have been applied since. All of it: the image
-  /// and where it was taken. O(bytes).
+  /// Writes about `bytes_max` more bytes; entries may be applied between calls. Returns the
+  /// snapshot's index and image once complete. O(bytes).
   std::optional<std::pair<log_index, std::string>> continue_snapshot(std::size_t bytes_max);
 
-  /// Puts another nodes config in place, as the entry at `at` would that nobody has agreed to: for
-  /// what is made of a lost majority (runtime/recover), and for nothing else. Store, sessions and
-  /// log time go on; history begins anew, `revisions_skipped` higher. `at` is the next index.
+  /// Replaces the nodes config without consensus, as if by an entry at `position`, which must be
+  /// the next index. Only for recovery from quorum loss (runtime/recover). Keeps store, sessions
+  /// and log time; history restarts `revisions_skipped` revisions higher.
   void replace_nodes(membership::nodes_config nodes, raft::log_position position);
 
-  /// Makes this the state with which another cluster begins, at an index that this one hasn't
-  /// reached: for what is restored from a backup (runtime/backup), and for nothing else. Store and
-  /// log time go on; sessions end, as their clients may have gone on elsewhere. Unless `skips` is
-  /// 0, revisions go on so much higher, and history begins anew.
+  /// Turns this state into the initial state of a new cluster, at an index above `applied()`. Only
+  /// for restoring backups (runtime/backup). Keeps store and log time, but drops the sessions,
+  /// whose clients may have continued elsewhere. A nonzero `revision_jump` advances the revision
+  /// and restarts the history.
   void begin_cluster(membership::nodes_config nodes, raft::log_position position,
                      std::uint64_t revision_jump);
 
-  /// How many entries are prefetched at once: what they touch fits into the nearest caches.
+  /// Entries per prefetch: few enough for their data to fit into the fastest CPU caches.
   static constexpr std::size_t prefetch_entries_max = 16;
-  /// Prefetches the memory that the next `expected_max` entries from `first` on will touch. Changes
-  /// nothing but the time that they take: a node spends a good part of a write on waiting for
-  /// memory.
+  /// Prefetches the keys of up to `prefetch_entries_max` entries, starting at `first`. Cache misses
+  /// are a large part of a write's cost.
   void prefetch(const std::vector<raft::entry>& entries, std::size_t first) const;
 
-  /// Applies the next entry. It is committed, so one that can't be applied is a broken invariant.
-  /// `erased_at_once` changes nothing in the end.
+  /// Applies the next committed entry, and aborts if that is impossible. `erase_batch_size` doesn't
+  /// affect the final state.
   outcome apply(const raft::entry& next, std::size_t erase_batch_size = SIZE_MAX);
-  /// An entry is `under_way`. Until it is done, `applied` and `state_hash` are those before it; no
-  /// other one is applied, no image begun, and no key read.
+  /// Returns true while an entry is partly applied. Meanwhile `applied` and `state_hash` report the
+  /// previous state, and the caller must not apply entries, start a snapshot or read keys.
   bool is_applying() const noexcept {
     return applying_.has_value();
   }
-  /// Its next step.
+  /// Continues the partly applied entry.
   outcome resume(std::size_t erase_batch_size);
 
   raft::log_position applied() const noexcept {
@@ -160,17 +158,17 @@ public:
   const auth::registry& auth_registry() const noexcept {
     return auth_registry_;
   }
-  /// By the present state. `who` outlives it.
+  /// Returns an authorizer based on the current state. `caller` must outlive it.
   auth::authorizer authorizer_for(const principal& caller) const;
   const membership::nodes_config& nodes() const noexcept {
     return nodes_;
   }
-  /// The newest stamp of any entry.
+  /// Returns the highest timestamp of any applied entry.
   std::uint64_t log_time_ms() const noexcept {
     return log_time_ms_;
   }
 
-  /// What an image of this moment has in it. O(members + log events).
+  /// Returns the metadata for a snapshot of the current state. O(members + log events).
   kv::image_metadata snapshot_metadata() const;
 
   /// Equal on all replicas that have applied the same entries. O(1).
@@ -180,7 +178,7 @@ private:
   struct partial_snapshot {
     log_index index;
     std::string bytes;
-    std::string tail; ///< What stands behind the store. Small, so it is written at once.
+    std::string tail; ///< The sections after the store; small enough to encode up front.
   };
 
   struct partial_entry {

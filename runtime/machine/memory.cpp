@@ -16,7 +16,7 @@ namespace quorate::machine {
 
 namespace {
 
-/// A single put as the transaction that does the same.
+/// Converts a put into an equivalent transaction.
 kv::txn as_transaction(kv::put request) {
   kv::txn_block block;
   if (request.pre.kind != kv::condition::none) {
@@ -35,7 +35,7 @@ kv::txn as_transaction(kv::put request) {
   return {{std::move(block)}};
 }
 
-/// What the command does to keys, if it may put some.
+/// Returns the command's writes as a transaction, or nullopt if its kind can't put keys.
 std::optional<kv::txn> writes_of(kv::command&& command) {
   if (auto* write = std::get_if<kv::session_write>(&command.content)) {
     auto* put = std::get_if<kv::put>(&write->content);
@@ -48,14 +48,14 @@ std::optional<kv::txn> writes_of(kv::command&& command) {
   return txn != nullptr ? std::optional{std::move(*txn)} : std::nullopt;
 }
 
-/// What so many keys take, with so many bytes of keys and values: those are there twice at times.
+/// Estimates the memory of `keys` keys with `content` bytes in total, which a snapshot duplicates.
 constexpr std::uint64_t estimate_memory(std::uint64_t keys, std::uint64_t content) noexcept {
   return 2 * content + keys * kv::store::key_overhead_bytes;
 }
 
-/// What a put adds to what its key has; negative: it frees that much.
+/// Returns the change in memory use that a put causes; negative if it frees memory.
 std::int64_t bytes_added_by(const kv::store& store, const kv::put_step& step) {
-  if (step.keep_value) // So the key is there, or nothing is done.
+  if (step.keep_value) // The key exists with the same size, or the put fails.
     return 0;
   const auto found = store.get(step.key);
   const auto before = found.value ? estimate_memory(1, step.key.size() + found.value->size()) : 0;
@@ -63,20 +63,20 @@ std::int64_t bytes_added_by(const kv::store& store, const kv::put_step& step) {
   return static_cast<std::int64_t>(after) - static_cast<std::int64_t>(before);
 }
 
-/// Whether erasing all that lies in the ranges frees so much. Each key counts once, though ranges
-/// may overlap. O(ranges * log keys + enough).
+/// Returns true if deleting the ranges frees at least `enough` bytes. Counts each key once, even if
+/// ranges overlap. O(ranges * log keys + enough).
 bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_range*> ranges,
                            std::uint64_t enough) {
   std::sort(ranges.begin(), ranges.end(),
             [](const auto* a, const auto* b) { return a->from < b->from; });
   std::uint64_t freed = 0;
-  std::string next; // Lower keys are counted.
+  std::string next; // Lower keys are already counted.
   for (const auto* range : ranges) {
     kv::range_query rest;
     rest.keys = {std::max(range->from, next), range->to};
     if (kv::is_empty(rest.keys))
       continue;
-    // A key frees more than its record counts there, so what is left out isn't needed.
+    // A key frees more than its record's size, so a page of this size is sufficient.
     const auto found = store.range(rest, enough - freed);
     if (!found)
       return false;
@@ -85,13 +85,13 @@ bool deletions_free_enough(const kv::store& store, std::vector<const kv::key_ran
     if (freed >= enough)
       return true;
     if (range->to.empty())
-      return false; // There is no key behind it.
+      return false; // An unbounded range covers all remaining ranges.
     next = range->to;
   }
   return false;
 }
 
-/// Whether the data would be larger after the transaction than it is now.
+/// Returns true if the transaction would increase the memory use.
 bool increases_memory(const kv::store& store, const kv::txn& transaction) {
   std::int64_t added = 0;
   std::vector<const kv::key_range*> erased;
@@ -112,7 +112,7 @@ bool has_put(const kv::txn& transaction, Predicate is) {
   });
 }
 
-/// Whether the transaction may be proposed where the data is `excess` bytes above its limit.
+/// Returns true if the transaction may be proposed while the data is `excess` bytes above `limit`.
 bool is_allowed_over_limit(std::uint64_t limit, std::uint64_t excess, const kv::store& store,
                            const kv::txn& transaction) {
   if (!has_put(transaction, [&](const kv::put_step& x) { return bytes_added_by(store, x) > 0; }))
@@ -124,10 +124,10 @@ bool is_allowed_over_limit(std::uint64_t limit, std::uint64_t excess, const kv::
   return excess < limits::memory_excess_bytes_max && !increases_memory(store, transaction);
 }
 
-/// A node without data takes a third of it, and keeps 32 MiB of log and more for late followers.
+/// An empty node needs a third of this, and retains 32 MiB or more of log for lagging followers.
 constexpr std::uint64_t program_bytes = std::uint64_t{96} << 20;
 
-/// What a limit gives to history, at most: a quarter, with the snapshot that has it, too.
+/// History gets at most 1/8 of the memory limit, or 1/4 including its copy in a snapshot.
 constexpr std::uint64_t history_divisor = 8;
 
 } // namespace
