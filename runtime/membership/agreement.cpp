@@ -38,8 +38,8 @@ raft::entry bootstrap_entry::entry() const {
   return out;
 }
 
-/// The entry must equal, byte for byte, what this build would have made for the same nodes: then it
-/// can be applied.
+/// To be safe to apply, the entry must be byte-identical to the entry that this build would create
+/// for the same nodes.
 result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_bytes change) {
   auto content = base::decode<delta>(change.view());
   if (!content)

@@ -1,4 +1,4 @@
-// The first entry of a cluster that several nodes found together, before it counts and afterwards.
+// The first log entry of a cluster that several nodes bootstrap together.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -10,13 +10,13 @@
 
 namespace quorate::membership {
 
-/// One that has been read, and can begin a log.
+/// A decoded and validated first entry.
 ///
 /// Thread safety: plain values.
 struct bootstrap_entry {
-  quorate::term attempt{}; ///< The number of the attempt to found: of two entries, the later one
-                           ///< counts.
-  shared_bytes change;     ///< `content`, as it stands in the log.
+  /// The number of the bootstrap attempt; a later attempt supersedes an earlier one.
+  quorate::term attempt{};
+  shared_bytes change; ///< The encoding of `content`, as stored in the log.
   delta content;
 
   const fingerprint& cluster() const noexcept {
@@ -33,14 +33,14 @@ struct bootstrap_entry {
     return content.op.forced;
   }
 
-  /// Null: no member has that disk, or that name.
+  /// Finds a member by storage id or by name. Returns null if there is none.
   const node_record* find(const storage_id& storage) const noexcept;
   const node_record* find_name(const std::string& name) const noexcept;
 
   raft::entry entry() const;
 };
 
-/// Takes any bytes. Errors: `malformed`.
+/// Decodes and validates untrusted bytes. Errors: `malformed`.
 result<bootstrap_entry> decode_bootstrap_entry(quorate::term attempt, shared_bytes change);
 
 } // namespace quorate::membership

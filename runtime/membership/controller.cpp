@@ -13,11 +13,11 @@ namespace quorate::membership {
 
 namespace {
 
-/// Looking for a node to admit reads all rows, with every tick as long as there is none. So where
-/// there are thousands, the policy looks more seldom: every 100 ms with 10,000 nodes.
+/// Searching for a node to admit scans all rows, and repeats every tick until one is found. Large
+/// clusters therefore evaluate the policy less often: every 100 ms with 10,000 nodes.
 constexpr std::uint64_t policy_rows_per_ms_max = 100;
 
-/// Whether the same change may be taken a little later. Any other refusal is an answer.
+/// Returns whether the same change may succeed on a later retry. Other refusals are final.
 bool is_transient_refusal(errc refusal) {
   return refusal == errc::transition_in_flight || refusal == errc::transfer_in_progress
          || refusal == errc::not_leader || refusal == errc::base_differs
@@ -59,8 +59,8 @@ void controller::on(const leadership_lost& event, outputs& out) {
   not_leader.leader = event.leader;
   not_leader.leader_address = event.leader_address;
   if (in_flight_) {
-    // It was proposed and may still be committed by the next leader, so this is no failure: a retry
-    // with the same op id finds out.
+    // The next leader may still commit the proposed change, so its outcome is unknown. A retry with
+    // the same op id learns the outcome.
     if (in_flight_->intent) {
       auto unknown = not_leader;
       if (!mutated(mutant::lost_intent_called_refused))
@@ -82,7 +82,7 @@ void controller::on(const leadership_lost& event, outputs& out) {
   hand_over_failed_ = false;
 }
 
-// -- what happens ---------------------------------------------------------------------------------
+// -- events ---------------------------------------------------------------------------------------
 
 void controller::on(const delta_applied& event, outputs& out) {
   if (!active_)
@@ -102,7 +102,7 @@ void controller::on(const delta_applied& event, outputs& out) {
       observed_.reset_progress(m.id);
   }
   has_new_updates_ = !node_updates_.empty();
-  // Enter and leave are one transition: it is in flight until it is left.
+  // Entering and leaving a joint configuration are one transition, so reply only after leaving.
   if (!config_.joint())
     reply_to_pending(out);
   advance(out);
@@ -116,18 +116,18 @@ void controller::on(const change_proposed& event, outputs& out) {
   const auto& op = returned.change.op;
   const auto node = op.named.empty() ? node_id{} : op.named.front();
   refuse({op.event, event.refusal, op.by, op.op, node, {}, 0}, out);
-  has_new_updates_ = !node_updates_.empty(); // It was part of what was refused, or has waited for
-                                             // that.
+  // The updates were part of the refused change, or were queued after it.
+  has_new_updates_ = !node_updates_.empty();
   if (!is_transient_refusal(event.refusal.code)) {
     if (op.event == lifecycle_event::update)
-      node_updates_.clear(); // Whoever still has something to say repeats it.
+      node_updates_.clear(); // Nodes whose rows are still outdated report again.
     if (returned.intent)
       reply_to_intent(*returned.intent, {event.refusal, false, config_.version()}, out);
     for (const auto& waiting : returned.registrations)
       refuse_registration(waiting.reply_to, event.refusal, out);
     return;
   }
-  // It was refused before it was in the log, so it waits in front of all others for the next tick.
+  // The change never reached the log, so requeue its requests at the front for the next tick.
   if (returned.intent)
     intents_.push_front({*returned.intent, std::move(returned.request)});
   for (auto it = returned.registrations.rbegin(); it != returned.registrations.rend(); ++it)
@@ -168,8 +168,8 @@ void controller::on(const controller_tick& event, outputs& out) {
 // -- one transition at a time ---------------------------------------------------------------------
 
 void controller::advance(outputs& out) {
-  // A joint change left behind by another leader is left by the driver; until then nothing else
-  // changes.
+  // The driver completes a joint change inherited from another leader; no other change starts until
+  // then.
   while (active_ && !in_flight_ && !hand_over_until_ms_ && !config_.joint())
     if (!try_intent(out) && !try_registrations(out) && !try_node_updates(out) && !try_policy(out))
       return;
@@ -182,7 +182,7 @@ bool controller::try_intent(outputs& out) {
   if (decision.deferred)
     return false;
   if (!decision.reply && !hand_over_failed_ && hand_over_first(decision.change, out))
-    return true; // It goes on when leadership is lost, or when nobody took it.
+    return true; // Resumes when leadership is lost or the transfer times out.
   auto waiting = std::move(intents_.front());
   intents_.pop_front();
   hand_over_failed_ = false;
@@ -226,8 +226,9 @@ bool controller::try_policy(outputs& out) {
 bool controller::hand_over_first(const delta& change, outputs& out) {
   const auto next_leader = successor(config_, observed_, change);
   if (!next_leader)
-    return false; // It stays; or nobody who votes now does, and it takes itself out
-                  // (thesis, 4.2.2).
+    // The leader stays, or no current voter can take over and the leader removes itself (Raft
+    // thesis, 4.2.2).
+    return false;
   hand_over_until_ms_ = observed_.now_ms() + options_.hand_over_ms;
   out.push_back(hand_over{next_leader, term_});
   return true;
@@ -244,7 +245,8 @@ void controller::reply_to_pending(outputs& out) {
     return;
   const auto done = std::move(*in_flight_);
   in_flight_.reset();
-  // In one leadership, only its controller's change and the leave behind it are applied.
+  // During one leadership, only this controller's changes and their leave-joint entries are
+  // applied.
   const auto expected = done.change.version().value + (done.change.outgoing.empty() ? 0 : 1);
   QUORATE_CHECK(config_.version().value == expected, "version", config_.version().value, "expected",
                 expected);

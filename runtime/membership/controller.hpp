@@ -1,18 +1,18 @@
 // The controller's logic: a queue of intents and registrations, a policy, and one transition at a
 // time.
 //
-// Every learner and voter has one; the leader's is active, from the moment it has applied an entry
-// of its own term until it steps down. It proposes a change, waits until that is applied, answers,
-// and goes on with the next. It keeps no state that a new leader would need: what was committed
-// stands in the config, what wasn't is asked again.
+// Every learner and voter has a controller, but only the leader's is active: from when the leader
+// applies an entry of its own term until it steps down. The controller proposes a change, waits
+// until it is applied, replies, and continues with the next. A new leader needs none of this state:
+// committed changes are in the config, and requesters retry the rest.
 //
-// Intents come before registrations, these before news of nodes, and the policy's own transitions
-// come last. Registrations that wait together share one entry, each row checked alone. An intent
-// that a new leader could only refuse because it hasn't heard of the others yet is held in front of
-// the queue for a live window at most; the rest of the controller's work goes on meanwhile.
+// The order of priority is intents, registrations, node updates, and the policy's transitions.
+// Queued registrations share one entry, but each row is checked separately. If a new leader would
+// refuse an intent only because it has had no contact with some nodes yet, the intent stays at the
+// front of the queue for at most one liveness window while other work continues.
 //
-// Thread safety: none. Complexity: O(1) an input, O(members + learners) a tick, O(rows) where there
-// is room to admit.
+// Thread safety: not thread-safe. Complexity: O(1) per input, O(members + learners) per tick,
+// O(rows) if a node can be admitted.
 #pragma once
 
 #include "messages/controller.hpp"
@@ -32,9 +32,10 @@
 namespace quorate::membership {
 
 struct controller_settings {
-  /// A node that was heard of within it is live. It is a few heartbeats long.
+  /// A node is live if its last contact is within this window, which spans a few heartbeats.
   std::uint64_t live_window_ms = 3'000;
-  /// A leader waits so long for its successor before it goes on without: an election timeout.
+  /// How long a leader waits for a leadership transfer before it proceeds anyway: one election
+  /// timeout.
   std::uint64_t hand_over_ms = 2'000;
 };
 
@@ -65,12 +66,12 @@ private:
     request_token token{};
     reconfigure_request request;
   };
-  /// Who gets an answer when the change in flight is applied.
+  /// The change in flight, and the requesters to reply to once it is applied.
   struct pending_change {
     delta change;
     std::optional<request_token> intent;
-    reconfigure_request request; ///< What `intent` asked for: it is judged again if the change
-                                 ///< isn't taken.
+    /// The request of `intent`, which is evaluated again if the proposal is refused.
+    reconfigure_request request;
     std::vector<waiting_registration> registrations;
   };
 
@@ -112,20 +113,19 @@ private:
 
   controller_settings options_;
   bool active_ = false;
-  quorate::term term_{}; ///< The present leadership's.
+  quorate::term term_{}; ///< The term of the current leadership.
   nodes_config config_;
   observations observed_;
   std::deque<waiting_intent> intents_;
   registration_queue registrations_;
-  std::map<node_id, node_news> node_updates_; ///< What nodes say of themselves, where their rows
-                                              ///< say something else.
-  bool has_new_updates_ = false; ///< News has come that no plan has considered yet.
+  std::map<node_id, node_news> node_updates_; ///< Nodes' self-reports that differ from their rows.
+  bool has_new_updates_ = false; ///< Some updates haven't been considered by a plan yet.
   std::optional<pending_change> in_flight_;
   std::optional<std::uint64_t> hand_over_until_ms_; ///< Set while a successor is awaited.
-  std::uint64_t policy_due_ms_ = 0;                 ///< When the policy looks again.
-  refusal_ring refusals_;                           ///< The present leadership's.
-  bool hand_over_failed_ = false; ///< No voter took leadership over: the first intent goes on
-                                  ///< without a handover.
+  std::uint64_t policy_due_ms_ = 0;                 ///< When the policy is next evaluated.
+  refusal_ring refusals_;                           ///< Refusals during the current leadership.
+  /// The leadership transfer timed out, so the first intent proceeds without it.
+  bool hand_over_failed_ = false;
 };
 
 } // namespace quorate::membership

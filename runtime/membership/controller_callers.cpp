@@ -1,5 +1,5 @@
-// What the controller does for those who come to it: nodes that register, lost their disk or have
-// news, and whoever has a question.
+// The controller's handling of registrations, re-registrations after a disk loss, node updates and
+// operator queries.
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/mutants.hpp"
@@ -24,12 +24,12 @@ void controller::on(const registration_received& event, outputs& out) {
     return refuse_registration(event.reply_to, make_error(errc::overloaded), out);
   if (registrations_.push_back({event.reply_to, event.request}))
     advance(out);
-  // A node that has to wait is told so, or thousands would ask again and again.
+  // Tell a queued node to wait; otherwise thousands of nodes would keep retrying.
   if (!registrations_.empty())
     refuse_registration(event.reply_to, make_error(errc::transition_in_flight), out);
 }
 
-/// A node repeats it as long as its row says something else, so nothing is lost with a leader.
+/// A node repeats its update until its row matches, so a leader change loses no update.
 void controller::on(const node_news& update, outputs& out) {
   if (!active_ || !updated_row(config_, update))
     return;
@@ -37,7 +37,7 @@ void controller::on(const node_news& update, outputs& out) {
   if (known != node_updates_.end() && known->second.boot == update.boot
       && known->second.address == update.address && known->second.versions == update.versions
       && known->second.zone == update.zone && known->second.client_url == update.client_url)
-    return; // It waits for others.
+    return; // The same update is already queued.
   node_updates_[update.id] = update;
   has_new_updates_ = true;
   advance(out);
@@ -56,7 +56,7 @@ bool controller::try_registrations(outputs& out) {
          && proposed.registrations.size() < limits::registrations_per_entry_max) {
     if (is_reregistration(config_, registrations_.front().request)) {
       if (!proposed.registrations.empty())
-        break; // It has an entry of its own, the next one.
+        break; // A re-registration needs a separate entry, which comes next.
       if (try_reregistration(out))
         return true;
       continue;
@@ -70,10 +70,11 @@ bool controller::try_registrations(outputs& out) {
     }
     const auto same = rows.storages.find(waiting.request.storage);
     if (same != rows.storages.end() && same->second == waiting.request.name) {
-      batch.registrations.push_back(std::move(waiting)); // A retry gets the answer of the first.
+      // A retry gets the same reply as the original.
+      batch.registrations.push_back(std::move(waiting));
       continue;
     }
-    // Each is checked alone first: one that is refused must not take the others with it.
+    // Check each registration separately, so that one refusal doesn't fail the whole batch.
     if (auto added = add_registration(config_, waiting.request, rows); !added) {
       refuse({lifecycle_event::register_node,
               added.error(),
@@ -98,7 +99,8 @@ bool controller::try_registrations(outputs& out) {
   return true;
 }
 
-/// The node in front has lost its disk: it comes back under a new id, or is refused.
+/// Handles the first queued registration, whose node has lost its disk: assigns a new id, or
+/// refuses the node.
 bool controller::try_reregistration(outputs& out) {
   auto waiting = registrations_.take();
   proposal proposed;
@@ -121,8 +123,8 @@ bool controller::try_reregistration(outputs& out) {
   return true;
 }
 
-/// All that is known goes into one entry, of members and learners first: `update` is open as soon
-/// as each of those has told of a build that knows it.
+/// Batches the pending node updates into one entry. Members and learners come first, because the
+/// `update` transition is enabled once all of them report a build that supports it.
 bool controller::try_node_updates(outputs& out) {
   if (!has_new_updates_)
     return false;
@@ -151,7 +153,7 @@ bool controller::try_node_updates(outputs& out) {
       proposed.updates.push_back(std::move(update));
   auto planned = make_plan(config_, proposed, observed_);
   if (!planned || planned->is_noop)
-    return false; // `update` is closed yet: the news waits for the others.
+    return false; // `update` isn't enabled yet; wait for the other nodes' reports.
   has_new_updates_ = proposed.updates.size() < node_updates_.size();
   propose({std::move(planned->change), {}, {}, {}}, out);
   return true;
@@ -167,7 +169,7 @@ void controller::refuse_registration(const std::string& reply_to, error reason, 
   out.push_back(registration_answered{reply_to, {std::move(reason), {}, {}, {}, {}}});
 }
 
-// -- questions ------------------------------------------------------------------------------------
+// -- queries --------------------------------------------------------------------------------------
 
 void controller::on(const question_received& x, outputs& out) {
   out.push_back(question_answered{
@@ -185,7 +187,7 @@ ops::question_reply controller::reply_to_query(const question_received& event) c
     event.what);
 }
 
-/// What has to end before anything new begins; empty if nothing has.
+/// Describes the operation that blocks new changes; empty if there is none.
 std::string controller::describe_in_flight() const {
   if (in_flight_)
     return std::string{to_string(in_flight_->change.op.event)} + " is in flight, to version "
@@ -202,7 +204,7 @@ ops::question_reply controller::reply_to_query(const ops::explain_request& query
   return ops::explain_reply{{}, std::move(outcome).value()};
 }
 
-/// Why the intent at this place of the queue isn't proposed.
+/// Returns why the intent at `index` in the queue hasn't been proposed.
 std::string controller::wait_reason(std::size_t index) const {
   if (index != 0)
     return "earlier requests";
@@ -236,7 +238,7 @@ ops::question_reply controller::reply_to_query(const ops::dry_run_request& query
   auto first = describe_in_flight();
   if (first.empty() && !intents_.empty())
     first = "earlier requests";
-  // It is judged by the config as it is, which may be another one when its turn comes.
+  // The preview uses the current config, which may change before the intent is processed.
   if (!first.empty())
     preview.waits_for = preview.waits_for.empty()
                           ? std::move(first)
@@ -244,7 +246,8 @@ ops::question_reply controller::reply_to_query(const ops::dry_run_request& query
   return ops::dry_run_reply{{}, std::move(preview)};
 }
 
-/// What is under way comes first: a joint change is in the history before it is left.
+/// Checks the change in flight first, because a joint change appears in the history before it is
+/// complete.
 ops::question_reply controller::reply_to_query(const ops::op_request& query) const {
   op_report out;
   out.op = query.op;

@@ -6,7 +6,8 @@ namespace quorate::membership {
 
 namespace {
 
-/// The level of release 0.1.0. Up to it, each row says by itself what its node knows.
+/// The level of release 0.1.0. Up to this level, a row records its node's level regardless of the
+/// cluster's.
 constexpr std::uint16_t first_released_level = 2;
 
 const node_record* row_in(const std::vector<node_record>& rows, node_id id) {
@@ -59,7 +60,8 @@ void align_levels(const nodes_config& config, std::vector<node_record>& changed)
     row.versions = recorded_versions(row.versions, level);
 }
 
-/// There are two reasons, and each has its own way out.
+/// The cause is either the --feature-level option or an old build; the message gives the matching
+/// fix.
 error level_too_low_error(std::uint16_t cluster, std::uint16_t local_level) {
   const auto first = "the cluster is at feature level " + std::to_string(cluster) + ", and this ";
   const auto last = std::to_string(local_level);

@@ -15,16 +15,15 @@ namespace quorate::membership {
 
 namespace {
 
-/// The pauses between two questions to the others: short at first, about a second while one is
-/// missing.
+/// Backoff between status queries: short at first, growing to a second while a node is missing.
 constexpr std::uint64_t query_backoff_ms_min = 50;
 constexpr std::uint64_t query_backoff_ms_max = 1'000;
-/// A node that was silent for so long counts as not there.
+/// A node that hasn't responded for this long counts as missing.
 constexpr std::uint64_t contact_timeout_ms = 3 * query_backoff_ms_max;
-/// Members that answer, and haven't accepted an entry after so long, never will: they are bound to
-/// another one.
+/// Responsive members that haven't accepted an entry after this long never will, because they are
+/// bound to another entry.
 constexpr std::uint64_t accept_timeout_ms = 5 * query_backoff_ms_max;
-/// Those that are heard: the nodes of two lists.
+/// Maximum number of tracked nodes: enough for two different lists.
 constexpr std::size_t contacts_max = std::size_t{2} * limits::members_max;
 
 } // namespace
@@ -81,8 +80,8 @@ void bootstrapper::on(const std::string& from, first_entry& m) {
   const bool is_new = !accepted_ || (next && accepted_->cluster() != next->cluster());
   const bool is_named = local_row != nullptr && local_row->name == self_.name;
   if (is_named && m.decided) {
-    // An entry that was accepted since then can't come to count: one of its members has another
-    // log.
+    // A different accepted entry that includes the sender can never be decided, because the sender
+    // already has another log.
     if (!accepted_ || !is_new || accepted_->find(m.sender.self.storage) != nullptr)
       write(bootstrap_write::kind::decide, std::move(*next));
   } else if (is_named && is_new && is_valid_proposal(*next, m.sender) && may_supersede(*next)) {
@@ -106,7 +105,7 @@ void bootstrapper::written() {
     accepted_ms_ = now_ms_;
     attempt_ = std::max(attempt_, accepted_->attempt);
     highest_attempt_ = std::max(highest_attempt_, attempt_);
-    // The proposer waits until all of them have reported that.
+    // The proposer waits until all members have reported their acceptance.
     for (const auto& member : accepted_->members())
       if (member.storage != self_.storage)
         is_proposer() ? send_first_entry(address_of(member), false)
@@ -115,7 +114,8 @@ void bootstrapper::written() {
   }
   cluster_ = accepted_->cluster();
   if (!is_proposer())
-    return send(address_of(accepted_->proposer()), local_status(false)); // It waits for a majority.
+    // The proposer waits for a majority to start.
+    return send(address_of(accepted_->proposer()), local_status(false));
   for (const auto& member : accepted_->members())
     if (member.storage != self_.storage)
       send_first_entry(address_of(member), true);
@@ -163,7 +163,7 @@ bool bootstrapper::may_lead() const {
   return 2 * static_cast<std::size_t>(begun) > members.size();
 }
 
-// -- what comes of them ---------------------------------------------------------------------------
+// -- outputs --------------------------------------------------------------------------------------
 
 std::vector<bootstrapper::outgoing_message> bootstrapper::take_messages() {
   return std::exchange(outgoing_, {});
@@ -178,9 +178,9 @@ std::uint64_t bootstrapper::due_ms() const noexcept {
                                                  : next_query_ms_;
 }
 
-// -- what is said and heard -----------------------------------------------------------------------
+// -- messages -------------------------------------------------------------------------------------
 
-/// False: it is from an earlier time than what is known of that node.
+/// Records a node's status. Returns false if the message is stale or too many nodes are tracked.
 bool bootstrapper::record_status(const std::string& from, const founder_word& m) {
   highest_attempt_ = std::max(highest_attempt_, m.attempt);
   const auto known = contacts_.find(m.self.name);
@@ -212,8 +212,8 @@ founder_word bootstrapper::local_status(bool wants_reply) const {
   return out;
 }
 
-/// With more than a word, if the other one lacks the entry that this node has begun with, or
-/// proposes.
+/// Replies with the first entry if the sender is a member that still needs it, and otherwise with
+/// this node's status.
 void bootstrapper::send_reply(const std::string& from, const founder_word& m) {
   const bool is_member = !m.cluster && accepted_ && accepted_->find(m.self.storage) != nullptr;
   if (is_member && (cluster_ || (is_proposer() && !has_accepted(m.self.name))))
@@ -256,7 +256,7 @@ void bootstrapper::query_all() {
   }
 }
 
-// -- what follows from it -------------------------------------------------------------------------
+// -- decisions ------------------------------------------------------------------------------------
 
 void bootstrapper::proceed() {
   if (cluster_ || write_ || adopt_peer_outcome() || decide())
@@ -268,7 +268,8 @@ void bootstrapper::proceed() {
                                                        // then accept another one.
 }
 
-/// Whether somebody's log says what becomes of the entry that this node has accepted.
+/// Decides or abandons the accepted entry if another node's cluster shows its outcome. Returns
+/// whether a write was started.
 bool bootstrapper::adopt_peer_outcome() {
   if (!accepted_)
     return false;
@@ -283,8 +284,8 @@ bool bootstrapper::adopt_peer_outcome() {
       return true;
     }
   }
-  // There is a cluster without this node. The entry's proposer has given it up; or the disk is lost
-  // that could have made it count, and nobody else has begun with it.
+  // Abandon the entry if another cluster exists and either the proposer has abandoned the entry, or
+  // the proposer's disk is lost and no other member has started a log with the entry.
   const auto& members = accepted_->members();
   const auto is_lost = [this](const node_record& member) {
     const auto known = contacts_.find(member.name);
@@ -303,7 +304,8 @@ bool bootstrapper::adopt_peer_outcome() {
   return left_behind;
 }
 
-/// Once all have it on their disks, its proposer begins a log with it, and nobody before that.
+/// On the proposer, decides the entry once all members have stored it. No node starts its log
+/// earlier.
 bool bootstrapper::decide() {
   if (!is_proposer())
     return false;
@@ -319,7 +321,8 @@ bool bootstrapper::decide() {
   return true;
 }
 
-/// Whether it is for this node to make the entry count that it has accepted.
+/// Returns whether this node proposed the accepted entry, and is therefore responsible for deciding
+/// it.
 bool bootstrapper::is_proposer() const noexcept {
   return accepted_ && accepted_->proposer().storage == self_.storage;
 }
@@ -331,8 +334,8 @@ bool bootstrapper::has_accepted(const std::string& name) const {
          && known->second.status.accepted == accepted_->cluster();
 }
 
-/// Whether the entry that this node has accepted can't come to count, or an operator doesn't want
-/// to wait for it.
+/// Returns whether the accepted entry can no longer be decided, or an operator has chosen not to
+/// wait for it.
 bool bootstrapper::should_abandon() const {
   const auto& last = *accepted_;
   const bool waited = is_proposer() && now_ms_ - accepted_ms_ > accept_timeout_ms

@@ -1,20 +1,17 @@
-// How nodes that name each other become one cluster, whenever they start, crash or are cut off:
-// what one of them says, believes and writes (docs/founding.md).
+// One node's side of the bootstrap protocol, which turns the initial nodes into one cluster despite
+// any start order, crashes and partitions (docs/founding.md).
 //
-// - The first of the list proposes the whole first entry, once it has heard all of them. Each
-// writes
-//   it to its disk, and only then says so. There it is the beginning of a log that doesn't count
-//   yet, because the node has no id.
-// - When all have accepted it, the proposer takes its id, and with that the log. It tells the
-// others,
-//   and each that hears of it does the same. From then on it is a log like any other, and serves
-//   clients as soon as a majority of the members has elected a leader.
-// - An entry that was accepted gives way to a later one only if it can't come to count any more
-//   (`may_leave`). One that is founded by force has fewer members than are named, so a majority of
-//   the named may know nothing of it: its members stay with it for as long as its proposer could
-//   make it count.
+// - The first node of the list proposes the first log entry once all nodes have responded. Each
+//   node stores the entry durably before it acknowledges. The entry is not yet in effect, because
+//   the node has no id.
+// - When all have accepted the entry, the proposer decides it by storing its node id, and notifies
+//   the other nodes, which do the same. The log is then an ordinary Raft log, and serves clients
+//   once a majority has elected a leader.
+// - An accepted entry is replaced only if it can no longer be decided (`may_supersede`). A forced
+//   entry has fewer members than the list, so a majority of the list may not know about it; its
+//   members keep it as long as its proposer could decide it.
 //
-// Thread safety: none. Complexity: O(initial nodes) for each event.
+// Thread safety: not thread-safe. Complexity: O(initial nodes) for each event.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -33,17 +30,17 @@
 
 namespace quorate::membership {
 
-/// What the node has to write before it says anything that rests on it.
+/// State that the node must persist before it sends any message that depends on the state.
 struct bootstrap_write {
   enum class kind : std::uint8_t {
-    accept,  ///< Accept the entry, in place of an earlier one.
-    abandon, ///< Forget the accepted entry.
-    decide,  ///< The entry counts: the node has `id`, and the entry begins its log.
+    accept,  ///< Accept the entry, replacing any earlier entry.
+    abandon, ///< Discard the accepted entry.
+    decide,  ///< The entry is decided: the node takes `id`, and the entry starts its log.
   };
 
   kind action = kind::accept;
   bootstrap_entry entry;
-  node_id id{}; ///< This node's, in that cluster.
+  node_id id{}; ///< This node's id in the new cluster.
 };
 
 class bootstrapper {
@@ -53,7 +50,7 @@ public:
     node_message message;
   };
 
-  /// Begins with the node's list, which may be empty, and with what is on its disk.
+  /// Starts from the configured node list, which may be empty, and the state recovered from disk.
   bootstrapper(bootstrap_config config, initial_member self, const storage::recovered& disk,
                base::random rng, std::uint64_t now_ms);
 
@@ -62,22 +59,23 @@ public:
   void tick(std::uint64_t now_ms);
   void on(const std::string& from, const founder_word& m);
   void on(const std::string& from, first_entry& m);
-  /// What `take_write` has returned is durable.
+  /// Reports that the write returned by `take_write` is durable.
   void written();
   /// The node has got an id from an existing cluster.
   void joined(const fingerprint& cluster);
-  /// An operator says that whoever doesn't answer holds no data. Errors: `initial_nodes_missing` if
-  /// no majority answers, `initial_nodes_differ`, `peer_has_cluster`.
+  /// Bootstraps without the unresponsive nodes, which an operator has declared to hold no data.
+  /// Errors: `initial_nodes_missing` if no majority responds, `initial_nodes_differ`,
+  /// `peer_has_cluster`.
   result<void> force();
 
-  /// Whether this node has founded the cluster, and a majority of the members has begun with it:
-  /// they wait for a leader.
+  /// Returns whether this node proposed the cluster and a majority of the members has started its
+  /// log, so that an election can succeed.
   bool may_lead() const;
 
-  // -- what comes of them -------------------------------------------------------------------------
+  // -- outputs ------------------------------------------------------------------------------------
 
   std::vector<outgoing_message> take_messages();
-  /// Returns what is to be written next; null: nothing. The next write comes after `written`.
+  /// Returns the next write, or null. Returns no further write until `written` is called.
   const bootstrap_write* take_write();
 
   // -- observers ----------------------------------------------------------------------------------
@@ -85,7 +83,8 @@ public:
   bool has_list() const noexcept {
     return !config_.nodes.empty();
   }
-  /// It has accepted a first entry, or is about to, and registers nowhere.
+  /// Returns whether the node has accepted, or is writing, an undecided entry. Such a node must not
+  /// register with a cluster.
   bool has_undecided_entry() const noexcept {
     return !cluster_ && (accepted_ || write_);
   }
@@ -93,21 +92,21 @@ public:
   const std::optional<bootstrap_entry>& accepted() const noexcept {
     return accepted_;
   }
-  /// When `tick` next has something to do; the maximum: never.
+  /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t due_ms() const noexcept;
-  /// Why there is no cluster yet; `none` if there is, or the node has no list.
+  /// Returns why the cluster doesn't exist yet; `errc::none` if it exists or the node has no list.
   error wait_reason() const;
-  /// The other initial nodes that don't answer.
+  /// Returns the other initial nodes that don't respond.
   std::vector<initial_node> missing() const;
 
 private:
   struct contact {
     founder_word status;
-    std::string address; ///< The address of its last message.
+    std::string address; ///< The source address of the node's last message.
     std::uint64_t last_contact_ms = 0;
   };
 
-  // -- what is said and heard
+  // -- messages
   bool record_status(const std::string& from, const founder_word& m);
   bool is_responsive(const contact& peer) const noexcept;
   founder_word local_status(bool wants_reply) const;
@@ -117,7 +116,7 @@ private:
   void send_first_entry(std::string to, bool decided);
   void query_all();
 
-  // -- what follows from it
+  // -- decisions
   void proceed();
   bool adopt_peer_outcome();
   bool decide();
@@ -134,7 +133,7 @@ private:
   bool may_supersede(const bootstrap_entry& next) const;
   void write(bootstrap_write::kind action, bootstrap_entry entry);
 
-  // -- for people
+  // -- diagnostics
   error config_mismatch(const contact& other) const;
   std::string describe_missing() const;
 
@@ -144,15 +143,15 @@ private:
   fingerprint cluster_; ///< The cluster that this node belongs to; none: there is none yet.
   std::optional<bootstrap_entry> accepted_; ///< The entry that is on this node's disk.
   quorate::term attempt_{}; ///< The number of the latest entry that was ever accepted on this disk.
-  quorate::term highest_attempt_{}; ///< The highest number that any node has reported.
+  quorate::term highest_attempt_{}; ///< The highest attempt number that any node has reported.
   std::optional<bootstrap_write> write_;
-  bool write_in_flight_ = false; ///< `write_` is on its way to the disk.
-  bool forced_ = false; ///< An operator has forced the founding since this node was started.
+  bool write_in_flight_ = false; ///< `write_` is being written to disk.
+  bool forced_ = false;          ///< An operator has forced the bootstrap since this node started.
   std::map<std::string, contact> contacts_; ///< The other nodes, by name.
   std::vector<outgoing_message> outgoing_;
   std::uint64_t now_ms_;
-  std::uint64_t accepted_ms_; ///< When it was accepted, or when this node was started, if that was
-                              ///< later.
+  /// When the entry was accepted or this node started, whichever is later.
+  std::uint64_t accepted_ms_;
   std::uint64_t next_query_ms_ = 0;
   std::uint64_t backoff_ms_ = 0;
 };

@@ -1,4 +1,4 @@
-// What founders agree to, and what they say of it to people.
+// The rules for accepting a bootstrap entry, and diagnostics for operators.
 #include "runtime/base/mutants.hpp"
 #include "runtime/membership/founders.hpp"
 
@@ -6,7 +6,7 @@
 
 namespace quorate::membership {
 
-/// The nodes with which this one can found a cluster now, itself first; empty: they are too few.
+/// Returns the nodes that can bootstrap a cluster now, this node first; empty if there are too few.
 std::vector<initial_member> bootstrapper::participants() const {
   std::vector<initial_member> out{self_};
   for (const auto& node : config_.nodes) {
@@ -34,7 +34,7 @@ bool bootstrapper::is_listed(const std::string& name) const noexcept {
                      [&](const initial_node& node) { return node.name == name; });
 }
 
-/// Whether that is what this node's list wants.
+/// Returns whether the entry matches this node's list, cluster name and policy.
 bool bootstrapper::entry_matches_config(const bootstrap_entry& next) const {
   const auto& members = next.members();
   const bool all_named = std::all_of(members.begin(), members.end(),
@@ -47,15 +47,15 @@ bool bootstrapper::entry_matches_config(const bootstrap_entry& next) const {
          && *next.content.policy == config_.policy;
 }
 
-/// Whether the other node may propose that, and this one agrees.
+/// Returns whether `sender` may propose the entry, and the entry matches this node's configuration.
 bool bootstrapper::is_valid_proposal(const bootstrap_entry& next,
                                      const founder_word& sender) const {
   return next.attempt > attempt_ && next.proposer().storage == sender.self.storage
          && matches_config(sender.config) && entry_matches_config(next);
 }
 
-/// Whether the proposer of the entry that this node has accepted said that it has another in mind,
-/// or none.
+/// Returns whether the proposer of the accepted entry has since reported a different entry, or
+/// none.
 bool bootstrapper::proposer_has_abandoned() const {
   const auto& proposer = accepted_->proposer();
   const auto known = contacts_.find(proposer.name);
@@ -66,17 +66,18 @@ bool bootstrapper::proposer_has_abandoned() const {
          && !status.cluster;
 }
 
-/// Whether the entry that this node has accepted may give way to that one: it doesn't count
-/// anywhere, and won't.
+/// Returns whether `next` may replace the accepted entry, which requires that the accepted entry is
+/// not and never will be decided.
 bool bootstrapper::may_supersede(const bootstrap_entry& next) const {
   if (!accepted_)
     return true;
-  // Only its proposer makes it count, and that one has something else in mind by now.
+  // Only its proposer can decide an entry, so the entry is obsolete once the proposer has moved on.
   const auto& last = accepted_->proposer();
   if (last.storage == self_.storage || last.storage == next.proposer().storage
       || proposer_has_abandoned())
     return true;
-  // Or its proposer's disk is lost. Whoever is a member of the new one has no log.
+  // The entry is also obsolete if its proposer's disk is lost. No member of the new entry has a
+  // log.
   std::size_t same_name = 0;
   std::size_t same_disk = 0;
   for (const auto& member : accepted_->members()) {
@@ -88,11 +89,11 @@ bool bootstrapper::may_supersede(const bootstrap_entry& next) const {
     return true;
   if (accepted_->forced())
     return mutated(mutant::forced_founding_given_up);
-  // Too few are left that could have made it count; or an operator says so of them.
+  // Too few members remain to have decided the entry, or an operator has declared them lost.
   return 2 * (next.forced() ? same_name : same_disk) > member_count;
 }
 
-// -- for people -----------------------------------------------------------------------------------
+// -- diagnostics ----------------------------------------------------------------------------------
 
 namespace {
 
@@ -112,7 +113,7 @@ std::string text_of(const std::vector<initial_node>& nodes) {
 
 } // namespace
 
-/// Says in which option the other node differs from this one; `none`: in none.
+/// Returns an error that names the option in which `other` differs from this node, or `errc::none`.
 error bootstrapper::config_mismatch(const contact& other) const {
   const auto& peer_config = other.status.config;
   const auto differs = [&](const std::string& text) {

@@ -63,13 +63,14 @@ bool live_majority(const std::set<node_id>& voters, const guard_context& context
   return count_live(voters, *context.config, *context.observed) > voters.size() / 2;
 }
 
-/// Finds the row as the change writes it, or else as it stands.
+/// Returns the row as the change writes it, or else the current row.
 const node_record* row_after(const guard_context& context, node_id id) {
   const auto* row = new_row(context, id);
   return row != nullptr ? row : context.config->find(id);
 }
 
-/// A node must understand each of those who are fed the log; what is lost says nothing any more.
+/// Returns whether the node shares a protocol version with every member and learner, ignoring nodes
+/// whose disk is lost.
 bool is_protocol_compatible(const guard_context& context, const node_record& row) {
   const auto understands = [&](node_id id) {
     const auto* other = row_after(context, id);
@@ -83,7 +84,7 @@ bool is_protocol_compatible(const guard_context& context, const node_record& row
          && std::all_of(learners.begin(), learners.end(), understands);
 }
 
-/// Whether this change takes the name away from whoever has it.
+/// Returns whether this change takes the name away from `holder`.
 bool hands_over_name(const guard_context& context, node_id holder) {
   const auto& moves = *context.moves;
   const auto* row = new_row(context, holder);
@@ -261,7 +262,7 @@ std::string name_of(const guard_context& context, node_id id) {
   return row != nullptr ? to_string(id) + " (" + row->name + ')' : to_string(id);
 }
 
-/// Lists what would be legal, for an error message: `park, remove`.
+/// Lists the legal events for an error message: `park, remove`.
 std::string legal_events(position from, initiator source, table_view table) {
   std::string text;
   lifecycle_event last{};
@@ -326,7 +327,8 @@ rule_match match_rule(const move& subject, const guard_context& context) {
   }
   if (rule == nullptr)
     return {nullptr, other_initiator_allowed ? errc::not_named : errc::illegal_transition};
-  // A change may use what it opens itself: when the last one tells of its new build, `update` does.
+  // A change may use the feature level that it enables, as `update` does when the last node reports
+  // its new build.
   if (rule->feature_level > context.config->feature_level()
       && rule->feature_level > feature_level_after(context))
     return {rule, errc::feature_level_too_low};
@@ -338,7 +340,8 @@ bool holds(guard g, const move& subject, const guard_context& context) {
     return structural_guard(g, subject, context);
   if (g == guard::cluster_name_same || g == guard::fingerprint_same)
     return register_guard(g, subject, context);
-  // Nobody observes where a change is applied: the leader did when it proposed it.
+  // There are no observations at apply time; the leader checked these guards when it proposed the
+  // change.
   return context.observed == nullptr || observed_guard(g, subject, context);
 }
 

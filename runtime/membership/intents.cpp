@@ -13,7 +13,7 @@ namespace quorate::membership {
 
 namespace {
 
-/// The learner that can take a member's place at once: the policy's first candidate.
+/// Returns the policy's first candidate, if that learner can replace the member immediately.
 std::vector<node_id> pick_replacement(const nodes_config& config, const observations& seen,
                                       node_id for_member) {
   if (config.position_of(for_member) != position::member_voter)
@@ -21,7 +21,7 @@ std::vector<node_id> pick_replacement(const nodes_config& config, const observat
   const auto ready = promotion_order(config, candidates(config, seen), for_member);
   const auto best = !ready.empty() && may_replace(config, for_member, ready.front()) ? ready.front()
                                                                                      : node_id{};
-  // Where there are more members than wanted, nobody needs to take the place.
+  // No replacement is needed if there are more members than the target.
   if (!best || config.members().size() > config.policy().target_members)
     return {};
   return {best};
@@ -92,7 +92,7 @@ struct to_proposal_visitor {
   }
 };
 
-/// Whether one event undoes what the other did, without naming a node.
+/// Returns whether two events change the same setting, so that one can undo the other.
 bool change_same_setting(lifecycle_event a, lifecycle_event b) {
   const auto policy = [](lifecycle_event x) {
     return x == lifecycle_event::set_target || x == lifecycle_event::set_policy;
@@ -103,8 +103,8 @@ bool change_same_setting(lifecycle_event a, lifecycle_event b) {
   return a == b || (policy(a) && policy(b)) || (pause(a) && pause(b));
 }
 
-/// A retry of what was done gets its first answer, unless an operator has moved one of its nodes
-/// since: then it is told, as it would undo that.
+/// Returns the original reply for a retried operation, or `op_superseded` if an operator has since
+/// changed the same nodes or setting.
 reconfigure_reply reply_to_retry(const nodes_config& config, const transition& before) {
   for (const auto& later : config.history()) {
     if (later.version <= before.version || later.by != initiator::operator_)
@@ -153,10 +153,11 @@ struct event_visitor {
   }
 };
 
-/// Whether a new leader may refuse for that reason only because it hasn't heard of a node yet.
+/// Returns whether a new leader might give this refusal only because it has had no contact with
+/// some node yet.
 bool may_lack_observations(errc refusal) {
   return refusal == errc::no_live_quorum || refusal == errc::not_caught_up
-         || refusal == errc::below_min_members; // There may be a learner that takes the place.
+         || refusal == errc::below_min_members; // An unseen learner might be a replacement.
 }
 
 } // namespace
@@ -192,7 +193,7 @@ intent_decision evaluate_intent(const nodes_config& config, const observations& 
   if (planned)
     return {false, std::nullopt, std::move(planned->change)};
   if (may_lack_observations(planned.error().code) && !uncontacted_replicas(config, seen).empty())
-    return {true, std::nullopt, {}}; // It is judged when the others were heard of, or had the time.
+    return {true, std::nullopt, {}}; // Evaluate again once the nodes have responded or timed out.
   return {false, reconfigure_reply{planned.error(), false, config.version()}, {}};
 }
 

@@ -1,4 +1,4 @@
-// What an operator's intent means as a proposal, and what becomes of it.
+// Converts operators' intents to proposals and evaluates them.
 #pragma once
 
 #include "messages/membership.hpp"
@@ -8,22 +8,22 @@
 
 namespace quorate::membership {
 
-/// Says what an operator's intent means as a proposal, and picks the learner that takes the place
-/// of a member that is parked or removed.
+/// Converts an intent to a proposal, and picks a learner to replace a member that is parked or
+/// removed.
 proposal to_proposal(const reconfigure_request& request, const nodes_config& config,
                      const observations& seen);
 
-/// What becomes of an intent now, by all of the controller's rules.
+/// The controller's decision on an intent.
 struct intent_decision {
-  bool deferred = false;                  ///< A new leader can't judge it yet; see `unheard`.
-  std::optional<reconfigure_reply> reply; ///< It is answered, and nothing is proposed.
-  delta change; ///< The proposal, if the intent is neither held nor answered.
+  bool deferred = false; ///< A new leader can't evaluate the intent yet; see `unheard`.
+  std::optional<reconfigure_reply> reply; ///< If set, the reply to send; nothing is proposed.
+  delta change; ///< The change to propose, unless `deferred` or `reply` is set.
 };
 intent_decision evaluate_intent(const nodes_config& config, const observations& seen,
                                 const reconfigure_request& request);
 
-/// A leader that the change takes out hands over to this voter before it proposes it: the best of
-/// those that stay. There is none if the leader stays, or nobody can take over. O(voters).
+/// Returns the most up-to-date remaining voter, to which a leader transfers leadership before a
+/// change that removes it. Returns zero if the leader stays or no voter can take over. O(voters).
 node_id successor(const nodes_config& config, const observations& seen, const delta& change);
 
 lifecycle_event event_of(const intent& want) noexcept;

@@ -1,4 +1,4 @@
-// Whether a policy can be in force.
+// Validates a membership policy.
 #pragma once
 
 #include "quorate/membership.hpp"
@@ -6,9 +6,10 @@
 
 namespace quorate::membership {
 
-/// Each knob is in its range. Errors: `target_out_of_range`, `target_even`, `policy_out_of_range`.
+/// Checks that every setting is in range. Errors: `target_out_of_range`, `target_even`,
+/// `policy_out_of_range`.
 result<void> validate(const membership_policy& policy);
-/// The same for all knobs but the target.
+/// Like `validate`, but skips the target number of members.
 result<void> validate_settings(const membership_policy& policy);
 
 } // namespace quorate::membership

@@ -1,4 +1,4 @@
-// Which votes automation gives to nodes without a disk.
+// Rules for when automation may promote an in-memory node to voter.
 //
 // An in-memory voter loses its log and its identity with each restart. If such nodes collect the
 // votes of durable ones, a routine deployment loses the quorum for good. An operator may still name
@@ -22,8 +22,8 @@ bool is_durable(const nodes_config& config, node_id node);
 /// Whether `learner` may take the place of `member`.
 bool may_replace(const nodes_config& config, node_id member, node_id learner);
 
-/// Whether `learner` may take a free place. Once durable voters are a majority of the target, the
-/// remaining places are reserved for durable nodes. O(members).
+/// Returns whether `learner` may fill a voter vacancy. Once durable voters are a majority of the
+/// target, the remaining vacancies are reserved for durable nodes. O(members).
 bool may_fill_vacancy(const nodes_config& config, node_id learner);
 
 /// O(members).

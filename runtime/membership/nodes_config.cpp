@@ -14,7 +14,7 @@ namespace quorate::membership {
 
 namespace {
 
-/// The digest covers this beside the rows. It is small.
+/// The fields other than rows that the digest covers.
 struct extras {
   config_version version{};
   node_id next_id{};
@@ -45,7 +45,7 @@ void push_bounded(std::deque<T>& ring, T value, std::size_t size_max) {
     ring.pop_front();
 }
 
-/// Whether the policy has removed nodes that were gone for long: many, by and by.
+/// Returns whether the event is the policy's removal of long-absent nodes, which can be numerous.
 bool is_outsider_expiry(lifecycle_event event, initiator source) {
   return event == lifecycle_event::remove && source == initiator::policy;
 }
@@ -55,8 +55,8 @@ bool is_leaving(const std::vector<raft::replica>& outgoing, node_id id) {
                      [id](const raft::replica& x) { return x.id == id; });
 }
 
-/// Makes the configuration of the given sets, without a lease. Storage ids come from the rows, as
-/// the change writes them.
+/// Builds the Raft configuration for the given sets, without a lease. Storage ids come from
+/// `changed`, or else from `rows`.
 raft::configuration derive_configuration(config_version version, const std::set<node_id>& members,
                                          const std::set<node_id>& learners,
                                          const std::vector<raft::replica>& outgoing,
@@ -346,13 +346,14 @@ void nodes_config::put_labels(const node_labels& labels) {
     labels_[labels.node] = labels;
 }
 
-/// The name is forgotten unless another row has taken it over.
+/// Removes the name from the index, unless another row has taken it over.
 void nodes_config::unindex_name(const node_record& row) {
   if (auto held = names_.find(row.name); held != names_.end() && held->second == row.id)
     names_.erase(held);
 }
 
-/// A disk is lost by proof of a new one alone, and for good.
+/// Checks that only a member's re-registration marks a row as lost, and that the mark is never
+/// cleared.
 result<void> nodes_config::check_losses(const delta& change) const {
   for (const auto& row : change.changed) {
     const auto* before = find(row.id);
@@ -366,7 +367,7 @@ result<void> nodes_config::check_losses(const delta& change) const {
   return {};
 }
 
-/// Whoever was forgotten may come back, so nothing is left by which it would be refused.
+/// An expired outsider may rejoin, so it gets no tombstone.
 void nodes_config::drop_row(node_id id, const operation& op) {
   auto found = rows_.find(id);
   QUORATE_CHECK(found != rows_.end(), "node", id.value);

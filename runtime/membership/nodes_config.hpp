@@ -1,6 +1,5 @@
-// The nodes config: the replicated, versioned list of nodes with their states. Everything else
-// about membership follows from it: who votes, who learns, and which configuration consensus runs
-// on.
+// The nodes config: the replicated, versioned list of nodes and their states. The voters, the
+// learners and the Raft configuration are derived from it.
 //
 // Invariants (checked after every change in O(rows changed); in full by `check_all`):
 // - a node is an incoming voter exactly if its row says `member`, and a learner exactly if its row
@@ -28,7 +27,7 @@
 
 namespace quorate::membership {
 
-/// One node's change of place within a transition.
+/// One node's change of position within a transition.
 struct move {
   node_id id{};
   position from = position::unknown;
@@ -87,8 +86,8 @@ public:
   digest current_digest() const noexcept {
     return digest{rows_digest_ + extras_digest()};
   }
-  /// The newest version that changed who is a member, or a member's row: since then views differ in
-  /// nothing but the node's own row. Not replicated: whoever loads a table begins anew.
+  /// Returns the last version that changed the member set or a member's row. Later views differ
+  /// only in the receiving node's row. Not replicated: loading a table resets it.
   config_version members_since() const noexcept {
     return members_since_;
   }
@@ -106,7 +105,8 @@ public:
     return evictions_;
   }
 
-  /// The newest pause of automation, also if its time is over. `paused_ms` tells.
+  /// Returns the latest automation pause, even if it has expired; `paused_ms` gives the remaining
+  /// time.
   const automation_pause& pause() const noexcept {
     return pause_;
   }
@@ -118,46 +118,47 @@ public:
   /// Returns empty labels for a node that has none.
   const node_labels& labels_of(node_id id) const;
 
-  /// Null: no row.
+  /// Returns null if the node has no row.
   const node_record* find(node_id id) const;
-  /// A lost row has no name any more: whoever came back has it.
+  /// Ignores rows whose disk is lost, because their name belongs to the re-registered node.
   const node_record* find_name(std::string_view name) const;
   const node_record* find_storage(const storage_id& storage) const;
   const transition* find_op(const op_id& op) const;
-  /// Null: it has a row, was never registered, was forgotten, or was removed long ago. O(removed).
+  /// Returns null if the node has a row, never registered, was expired by the policy, or was
+  /// removed long ago. O(removed).
   const tombstone* find_removed(node_id id) const;
 
   position position_of(node_id id) const;
   node_role role_of(node_id id) const;
-  /// The lowest `feature_level` of the members and learners, at least 1. Never falls, because
-  /// nobody with a lower one becomes either. O(members + learners).
+  /// Returns the lowest `feature_level` of the members and learners, at least 1. Never decreases,
+  /// because nodes with a lower level aren't admitted. O(members + learners).
   std::uint16_t feature_level() const;
-  /// With these members and learners, by their rows as they are or as they are changed to.
+  /// Returns the feature level for the given members and learners, with `changed` overriding their
+  /// rows.
   std::uint16_t feature_level_with(const std::set<node_id>& members,
                                    const std::set<node_id>& learners,
                                    const std::vector<node_record>& changed) const;
-  /// What consensus runs on: derived from the rows by this one function. O(members + learners).
+  /// Derives the Raft configuration from the rows. O(members + learners).
   raft::configuration configuration() const;
 
-  /// The outgoing half with which these members are entered: empty if the change is simple.
-  /// O(members).
+  /// Returns the outgoing voters of the joint configuration that leads to `members_after`; empty if
+  /// the change is not joint. O(members).
   std::vector<raft::replica> outgoing_after(const std::set<node_id>& members_after) const;
 
   // -- change -------------------------------------------------------------------------------------
 
-  /// Fills in what follows from the rest of a draft: base, digests, configuration. O(rows changed +
-  /// members).
+  /// Fills in a draft's derived fields: base, digests and configuration. O(rows changed + members).
   delta complete(delta draft) const;
 
   /// The moves that a delta stands for. O(rows changed).
   std::vector<move> moves_of(const delta& change) const;
 
-  /// Applies a delta whole, or refuses it whole: `base_differs`, or the refusal of a structural
-  /// guard. What is committed was checked before it was proposed, so a refusal here is a broken
-  /// invariant of the caller.
+  /// Applies a delta atomically. Errors: `base_differs`, or the refusal of a structural guard.
+  /// Deltas are checked before they are proposed, so refusing a committed delta means that the
+  /// caller broke an invariant.
   result<transition> apply(const delta& change);
 
-  /// Every invariant over every row. O(rows).
+  /// Checks every invariant on every row. O(rows).
   void check_all() const;
 
 private:
@@ -185,8 +186,8 @@ private:
   std::size_t parked_ = 0;
   config_version members_since_{};
   std::vector<raft::replica> outgoing_;
-  std::uint64_t rows_digest_ = 0; // Sum over the rows: order doesn't matter, a change costs its
-                                  // rows only.
+  // The sum of the rows' digests, so it is order-independent and can be updated incrementally.
+  std::uint64_t rows_digest_ = 0;
   std::deque<transition> history_;
   std::deque<transition> registrations_;
   std::deque<tombstone> tombstones_;
@@ -194,7 +195,7 @@ private:
   automation_pause pause_;
 };
 
-/// Where a row stands, if no joint change concerns it.
+/// Returns the row's position, ignoring any joint change.
 position position_of(const node_record& row) noexcept;
 
 } // namespace quorate::membership

@@ -1,5 +1,4 @@
-// A nodes config as a whole: written down, loaded again, and checked row by row; and what is told
-// of a change.
+// Saves, loads and fully checks a nodes config, and builds the history record of a change.
 #include "runtime/base/check.hpp"
 #include "runtime/base/hash.hpp"
 #include "runtime/membership/labels.hpp"
@@ -61,8 +60,8 @@ transition nodes_config::describe(const delta& change, const std::vector<move>& 
   for (const auto& m : moves)
     if (m.id)
       done.nodes.push_back(m.id);
-  // A change that moves nobody (a target, the end of a joint change that only took nodes in) names
-  // none.
+  // Some changes move no node, such as setting the target or leaving a joint change that only added
+  // nodes.
   const bool moves_a_node = !moves.empty() && moves.front().id;
   done.node = moves_a_node ? moves.front().id : node_id{};
   done.from = moves_a_node ? to_string(moves.front().from) : "-";

@@ -9,7 +9,7 @@ namespace quorate::membership {
 
 namespace {
 
-/// One may be lost, and each is jittered by a quarter.
+/// Allows for one lost heartbeat and 25 % jitter on each.
 constexpr std::uint64_t heartbeats_missed_max = 3;
 
 } // namespace
@@ -41,7 +41,7 @@ void observations::advance_log_time(std::uint64_t log_time_ms) {
 observation& observations::touch(node_id id, std::uint64_t contact_ms, std::uint64_t window_ms) {
   registered_ms_.erase(id);
   auto& node = nodes_[id];
-  // A leader may have heard of it before it could control, and nothing since.
+  // The last contact may predate the controller's activation.
   const auto observed_ms = std::max(contact_ms, began_ms_);
   if (!node.contacted || node.has_shut_down || contact_ms > node.last_contact_ms + node.window_ms)
     node.healthy_since_ms = observed_ms;
@@ -61,8 +61,8 @@ void observations::add(const nodes_seen& report) {
   for (const auto& replica : report.replicas) {
     if (replica.id == leader_)
       continue;
-    if (!replica.contacted) { // Its record has begun anew, because it restarted: so has its
-                              // catching up.
+    // The replica restarted and its progress was reset, so it must catch up again.
+    if (!replica.contacted) {
       if (auto found = nodes_.find(replica.id); found != nodes_.end())
         found->second.caught_up = false;
       continue;
@@ -71,7 +71,7 @@ void observations::add(const nodes_seen& report) {
     auto& node = touch(replica.id, contact_ms, live_window_ms_);
     if (replica.match > node.match)
       node.snapshot_bytes = 0;
-    // An image takes its time; but one that begins again and again is no progress.
+    // Receiving a snapshot counts as progress, but restarting the transfer doesn't.
     if (replica.match > node.match || replica.snapshot_bytes > node.snapshot_bytes
         || replica.caught_up)
       node.progressed_ms = now_ms_;
@@ -197,7 +197,7 @@ std::uint64_t observations::stuck_ms(node_id id) const {
   return now_ms_ - (node != nullptr && node->contacted ? node->progressed_ms : began_ms_);
 }
 
-// -- what config and observations say together ----------------------------------------------------
+// -- queries that combine config and observations -------------------------------------------------
 
 std::size_t count_live(const std::set<node_id>& voters, const nodes_config& config,
                        const observations& seen) {

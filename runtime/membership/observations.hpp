@@ -1,5 +1,4 @@
-// What a leader knows of the nodes, with ages. It belongs to one leadership: a new leader starts
-// from ignorance.
+// The leader's observations of node liveness and progress. A new leader starts with none.
 #pragma once
 
 #include "messages/controller.hpp"
@@ -14,38 +13,40 @@
 namespace quorate::membership {
 
 struct observation {
-  bool contacted = false;     ///< It has sent something since this leadership began.
-  bool has_shut_down = false; ///< It said goodbye and isn't back: not live, however recent that is.
+  bool contacted = false; ///< The node has sent a message during this leadership.
+  /// The node sent a shutdown notice and hasn't returned, so it is not live.
+  bool has_shut_down = false;
   std::uint64_t last_contact_ms = 0;
-  std::uint64_t window_ms = 0; ///< Silence until which it counts as live, by what it was told.
-  std::uint64_t healthy_since_ms = 0; ///< The begin of contact without a gap longer than the
-                                      ///< window.
+  std::uint64_t window_ms = 0; ///< The node counts as live for this long after its last contact.
+  /// Start of the current period without a contact gap longer than the window.
+  std::uint64_t healthy_since_ms = 0;
   bool caught_up = false;
   std::uint64_t caught_up_since_ms = 0;
   log_index match{};
-  std::uint64_t snapshot_bytes = 0; ///< The most that it had of an image since `match` rose.
-  std::uint64_t progressed_ms = 0;  ///< When either last rose, or it was first heard of.
-  config_version known_version{};   ///< The version of an outsider's view.
-  bool wants_join = true; ///< Whether the node wants to join, by its own view. Nothing is decided
-                          ///< by it.
+  /// The most snapshot bytes that the node has acknowledged since `match` rose.
+  std::uint64_t snapshot_bytes = 0;
+  /// When `match` or `snapshot_bytes` last rose, or the time of first contact.
+  std::uint64_t progressed_ms = 0;
+  config_version known_version{}; ///< The version of an outsider's view.
+  /// Whether the node wants to join, according to its own view. Informational only.
+  bool wants_join = true;
   bool awaits_promotion = false;
 };
 
-/// Thread safety: none. Complexity: O(log nodes) each, memory O(nodes heard of).
+/// Thread safety: not thread-safe. Complexity: O(log nodes) per call; memory O(observed nodes).
 class observations {
 public:
-  /// Forgets everything: leadership begins.
+  /// Clears all observations at the start of a leadership.
   void reset(node_id leader, std::uint64_t now_ms, std::uint64_t live_window_ms,
              std::uint64_t log_time_ms = 0);
   void advance(std::uint64_t now_ms);
-  /// Log time is `log_time_ms` now, at least.
+  /// Advances the log time to at least `log_time_ms`.
   void advance_log_time(std::uint64_t log_time_ms);
   void add(const nodes_seen& report);
   void remove(node_id id);
-  /// Notes that the node has registered just now: it can't have sent a heartbeat yet, so that is no
-  /// silence.
+  /// Records that the node has just registered, so that its absence is measured from now.
   void record_registration(node_id id);
-  /// Notes that its role has changed: progress and catching up are counted from now.
+  /// Restarts the measurement of a node's progress after its role has changed.
   void reset_progress(node_id id);
 
   std::uint64_t now_ms() const noexcept {
@@ -58,42 +59,43 @@ public:
   std::uint64_t log_time_ms() const noexcept {
     return log_time_began_ms_ + leadership_age_ms() + log_time_ahead_ms_;
   }
-  /// For how long this leadership has lasted.
+  /// Returns how long this leadership has lasted.
   std::uint64_t leadership_age_ms() const noexcept {
     return now_ms_ - began_ms_;
   }
-  /// Silence after which a node no longer counts as live.
+  /// Returns how long a node counts as live after its last contact.
   std::uint64_t live_window_ms() const noexcept {
     return live_window_ms_;
   }
   const observation* find(node_id id) const;
-  /// Heard of within its window; the leader itself always is. The window is the controller's own,
-  /// and for outsiders that were told to send their heartbeats more seldom, three of those.
-  /// Whoever said goodbye isn't, until it is back.
+  /// Returns whether the node's last contact is within its window: the controller's liveness
+  /// window, or three heartbeat intervals for an outsider if that is longer. The leader is always
+  /// live; a node that has shut down is not.
   bool live(node_id id) const;
-  /// Not heard of within its window. A goodbye is a word like any other: whoever restarts is given
-  /// as much time as whoever fell silent.
+  /// Returns whether the node has had no contact within its window. A shutdown notice counts as
+  /// contact, so a restarting node gets the same grace period as a crashed node.
   bool is_unresponsive(node_id id) const;
-  /// Heard of within the controller's own window, however seldom it sends heartbeats.
+  /// Returns whether the last contact is within the controller's window, regardless of the node's
+  /// heartbeat interval.
   bool has_recent_contact(node_id id) const;
-  /// Nobody has spoken under the id for as long as any live node would have: three heartbeats of
-  /// those that send them most seldom, in this leadership.
+  /// Returns whether the node has been absent during this leadership for longer than any live node
+  /// could be: three of the longest heartbeat intervals.
   bool is_presumed_dead(node_id id) const;
-  /// How long nobody has spoken under the id since it was registered, as far as this leadership
-  /// knows; 0 if it is live.
+  /// Returns the time since the node's last contact or registration, as seen by this leadership; 0
+  /// if the node is live.
   std::uint64_t absent_ms(node_id id) const;
-  /// How long it has been silent, as far as this leadership knows.
+  /// Returns the time since the node's last contact, or else since this leadership began.
   std::uint64_t since_contact_ms(node_id id) const;
-  /// How long it has been healthy without a gap; 0 if it isn't live.
+  /// Returns how long the node has been continuously live; 0 if it isn't live.
   std::uint64_t healthy_ms(node_id id) const;
-  /// A live learner or voter whose log is as good as the leader's.
+  /// Returns whether the node is live and its log has caught up with the leader's.
   bool caught_up(node_id id) const;
   std::uint64_t caught_up_ms(node_id id) const;
   /// Whether the node was added as a learner, so that only an operator may promote it.
   bool awaits_promotion(node_id id) const;
-  /// How many entries it lacks, as far as was heard: of all, if nothing was.
+  /// Returns how many entries the node is missing; all of them if it hasn't reported.
   std::uint64_t entries_behind(node_id id) const;
-  /// Since when a learner hasn't made progress although it isn't caught up.
+  /// Returns how long a lagging learner has made no progress; 0 if it is caught up.
   std::uint64_t stuck_ms(node_id id) const;
 
 private:
@@ -102,40 +104,41 @@ private:
   node_id leader_{};
   std::uint64_t began_ms_ = 0;
   std::uint64_t log_time_began_ms_ = 0;
-  std::uint64_t log_time_ahead_ms_ = 0; ///< How much further log time has come since then than this
-                                        ///< process's own time, because it stood still.
+  /// How far log time has run ahead of the local clock because the process was paused.
+  std::uint64_t log_time_ahead_ms_ = 0;
   std::uint64_t now_ms_ = 0;
   std::uint64_t live_window_ms_ = 0;
-  std::uint64_t heartbeat_ms_ = 0; ///< The heartbeat interval that this leader wants of outsiders.
-  log_index last_index_{};         ///< The last index of the leader's own log.
+  /// The heartbeat interval that this leader assigns to outsiders.
+  std::uint64_t heartbeat_ms_ = 0;
+  log_index last_index_{}; ///< The last index of the leader's own log.
   std::map<node_id, observation> nodes_;
-  std::map<node_id, std::uint64_t> registered_ms_; ///< When those nodes appeared that have sent
-                                                   ///< nothing since then.
+  /// Registration times of the nodes that have sent nothing since.
+  std::map<node_id, std::uint64_t> registered_ms_;
 };
 
-// -- what config and observations say together ----------------------------------------------------
+// -- queries that combine config and observations -------------------------------------------------
 
-/// How many of these voters are live; whoever has lost its disk isn't. O(voters).
+/// Counts the live voters, excluding any whose disk is lost. O(voters).
 std::size_t count_live(const std::set<node_id>& voters, const nodes_config& config,
                        const observations& seen);
 
-/// How many more members the policy may replace at the moment. The window moves on also while
-/// nothing is logged.
+/// Returns how many more members the policy may replace now. The eviction window advances even
+/// while the log is idle.
 std::uint32_t budget_left(const nodes_config& config, const observations& seen);
 
-/// How long an outsider has to be silent until the policy removes it: twelve times the silence
-/// after which a member is replaced, which is an hour by default, or an hour where none is
-/// replaced. What is merely cut off is back by then, as a rule; else it joins again by itself.
+/// Returns how long an outsider may be absent before the policy removes it: twelve times
+/// `replace_after_ms` (an hour by default), or an hour if replacement is off. A partitioned node is
+/// usually back by then, and otherwise rejoins automatically.
 std::uint64_t outsider_expiry_ms(const membership_policy& policy);
 
-/// Log time, as far as config and leader know it.
+/// Returns the later of the config's and the leader's log time.
 std::uint64_t log_time_ms(const nodes_config& config, const observations& seen);
 
-/// For how long of log time automation is paused yet; 0: it isn't.
+/// Returns the remaining automation pause in log time; 0 if automation isn't paused.
 std::uint64_t paused_ms(const nodes_config& config, const observations& seen);
 
-/// Those who vote or learn and haven't been heard of in this leadership, as long as they may be
-/// live all the same: none once a live window has passed since it began. O(members + learners).
+/// Returns the members and learners that this leader has had no contact with yet, but that may
+/// still be live. Empty after the leadership's first liveness window. O(members + learners).
 std::vector<node_id> uncontacted_replicas(const nodes_config& config, const observations& seen);
 
 } // namespace quorate::membership

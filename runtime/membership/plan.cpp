@@ -26,7 +26,7 @@ position fate_position(replaced_fate fate) {
   return position::standby_outsider;
 }
 
-/// Where the event takes its subject, whether or not that is legal.
+/// Returns the position that the event moves its subject to, whether or not that is legal.
 position destination(const proposal& proposed) {
   switch (proposed.event) {
   case lifecycle_event::admit:
@@ -45,14 +45,14 @@ position destination(const proposal& proposed) {
   }
 }
 
-/// A member whose disk is lost doesn't become anything else: it goes.
+/// A member whose disk is lost is removed instead of becoming an outsider.
 position destination_of(const nodes_config& config, node_id id, position to) {
   const auto* row = config.find(id);
   const bool waits = to == position::auto_join_outsider || to == position::standby_outsider;
   return waits && row != nullptr && row->lost ? position::removed : to;
 }
 
-/// Returns why the table can't judge this subject at all.
+/// Fails if the node is unknown, or is leaving in a joint change.
 result<void> check_known(const nodes_config& config, node_id id) {
   switch (config.position_of(id)) {
   case position::unknown:
@@ -110,7 +110,7 @@ result<plan> plan_policy(const nodes_config& config, const proposal& proposed) {
   QUORATE_CHECK(proposed.policy.has_value());
   if (config.policy() == *proposed.policy)
     return plan{true, {}};
-  // This comes before the guards, whose sentences don't know which knob it is.
+  // Validate before the guards run, because their messages don't name the invalid setting.
   if (auto valid = validate(*proposed.policy);
       !valid && !mutated(mutant::policy_applied_unvalidated))
     return valid.error();
@@ -142,8 +142,8 @@ result<plan> plan_pause(const nodes_config& config, const proposal& proposed,
   return plan{false, config.complete(std::move(draft))};
 }
 
-/// Makes the sentence about the founding that everybody finds in the log. A volume that isn't
-/// mounted looks like an empty disk.
+/// Returns the reason that the first log entry records. The text warns operators, because an
+/// unmounted volume looks like an empty disk.
 std::string bootstrap_reason(const std::vector<initial_member>& all, bool forced) {
   if (all.size() == 1 && !forced)
     return "founds the cluster";
@@ -168,13 +168,14 @@ result<std::vector<move>> moves_of(const nodes_config& config, const proposal& p
     if (from == position::removed && target != position::removed)
       return make_error(errc::node_removed,
                         to_string(id) + " was removed; an id is never used again.");
-    // Whoever isn't parked is activated already, however far it came since: a retry must not fail.
+    // A node that isn't parked counts as activated, whatever its position, so that a retry
+    // succeeds.
     const bool already_active = proposed.event == lifecycle_event::activate
                                 && from != position::standby_outsider;
     if (from != target && !already_active)
       moves.push_back({id, from, target});
   }
-  // A learner takes a member's place; where no member goes, it stays what it is.
+  // An incoming learner is promoted only if it replaces a member.
   const bool member_leaves = std::any_of(
     moves.begin(), moves.end(), [](const move& m) { return m.from == position::member_voter; });
   for (auto id : proposed.incoming) {
@@ -234,7 +235,8 @@ result<plan> make_plan(const nodes_config& config, const proposal& proposed,
   case lifecycle_event::remove:
   case lifecycle_event::reconfigure:
     return plan_moves(config, proposed, seen);
-  default: // These events have functions of their own, so nobody asks a running cluster for them.
+  // The remaining events have dedicated functions, and can't be requested of a running cluster.
+  default:
     return make_error(errc::illegal_transition,
                       std::string{to_string(proposed.event)} + " can't be requested of a cluster.");
   }

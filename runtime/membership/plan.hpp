@@ -1,5 +1,5 @@
-// From what somebody wants to the delta that would do it: checked against the table, computed from
-// named nodes only.
+// Turns a proposal into a delta. The delta is checked against the transition table, and computed
+// only from the nodes that the proposal names.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -15,36 +15,36 @@
 
 namespace quorate::membership {
 
-/// A wanted change, whether an operator, a node or the policy wants it.
+/// A change requested by an operator, a node or the policy.
 struct proposal {
   lifecycle_event event = lifecycle_event::admit;
   initiator initiated_by = initiator::policy;
   op_id op;
   std::string reason;
   bool force = false;
-  /// The nodes that the event is about. With `reconfigure`: all members to be.
+  /// The nodes that the event applies to. For `reconfigure`: the complete new member set.
   std::vector<node_id> subjects;
   /// Learners that become members in the same change, in place of the subjects.
   std::vector<node_id> incoming;
-  replaced_fate fate = replaced_fate::standby; ///< What becomes of a replaced member.
+  replaced_fate fate = replaced_fate::standby; ///< The state that a replaced member moves to.
   std::vector<register_request> registrations; ///< The nodes that register; with `re_register`,
                                                ///< exactly one.
-  std::vector<node_news> updates;          ///< What nodes say of themselves, for the new rows of an
-                                           ///< `update`.
+  /// The nodes' self-reports, from which an `update` builds its rows.
+  std::vector<node_news> updates;
   std::optional<membership_policy> policy; ///< The new policy of `set_target` and `set_policy`.
   std::optional<automation_pause> pause;   ///< The new pause of `pause` and `resume`.
 };
 
 struct plan {
-  bool is_noop = false; ///< The cluster is already as wanted, so there is nothing to be done.
+  bool is_noop = false; ///< The cluster is already in the requested state.
   delta change;
 };
 
-/// The moves that a proposal about known nodes stands for, or why the table can't judge it at all.
-/// O(moved + members).
+/// Returns the moves for a proposal about registered nodes, or an error if a node is unknown,
+/// removed or leaving. O(moved + members).
 result<std::vector<move>> moves_of(const nodes_config& config, const proposal& proposed);
 
-/// The proposal as the log would remember it.
+/// Returns the operation that the log records for the proposal.
 operation operation_of(const proposal& proposed);
 
 /// The delta for a proposal, or the refusal of the first guard that fails. O(moved + members).
@@ -54,8 +54,8 @@ result<plan> make_plan(const nodes_config& config, const proposal& proposed,
 /// The delta that leaves a joint change.
 delta make_leave(const nodes_config& config);
 
-/// The delta that founds a cluster: on one node, or on several that are all members from the
-/// beginning. `forced`: an operator has said that others, which were to found it, too, are gone.
+/// Returns the delta that bootstraps a cluster with one or several initial members. `forced` means
+/// that an operator has declared the other initial nodes lost.
 result<delta> make_provision(const cluster_identity& identity, const initial_member& self,
                              const membership_policy& policy);
 result<delta> make_provision(const cluster_identity& identity,

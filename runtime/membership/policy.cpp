@@ -37,11 +37,11 @@ std::optional<proposal> release(const nodes_config& config, const observations& 
   if (!mutated(mutant::leader_released))
     order.erase(std::remove(order.begin(), order.end(), seen.leader()), order.end());
   order = release_order(config, seen, std::move(order));
-  // If there are two too many, both go at once: that skips the even count between.
+  // Release two surplus members together, to skip the even count in between.
   const auto count = std::min<std::size_t>({members - target, 2, order.size()});
   if (count == 0)
     return std::nullopt;
-  // In-memory voters go before durable ones that may return, if a live quorum remains.
+  // Release in-memory voters before durable voters that may return, if a live quorum remains.
   auto keeping_disks = order;
   std::stable_partition(keeping_disks.begin(), keeping_disks.end(), [&](node_id id) {
     return config.find(id)->lost || !is_durable(config, id);
@@ -92,14 +92,14 @@ std::optional<proposal> replace(const nodes_config& config, const observations& 
   return std::nullopt;
 }
 
-/// One more member would make an odd count, or reach the target.
+/// Returns whether one more member would make the count odd or reach the target.
 bool may_promote_single(const nodes_config& config) {
   const auto members = config.members().size() + 1;
   return members % 2 == 1 || members == config.policy().target_members;
 }
 
-/// Promotes one learner if that makes an odd count; else a pair, for which a lone one waits a
-/// while.
+/// Promotes one learner if that makes the count odd, and otherwise a pair. A single learner waits
+/// up to `pairing_wait_ms` for a second.
 std::optional<proposal> promote(const nodes_config& config, const observations& seen,
                                 std::vector<node_id> ready) {
   ready.erase(std::remove_if(ready.begin(), ready.end(),
@@ -134,8 +134,8 @@ std::optional<proposal> give_up(const nodes_config& config, const observations& 
   return std::nullopt;
 }
 
-/// Judges by the node's own record, never by what it says of itself: a parked node with an old view
-/// would come back.
+/// Decides by the node's row, never by its self-report; otherwise a parked node with a stale view
+/// would rejoin.
 bool awaits_admission(const node_record& row, const observation& node) {
   if (row.state == node_state::standby)
     return node.wants_join && mutated(mutant::trust_the_joiner);
@@ -222,8 +222,8 @@ std::optional<proposal> admit(const nodes_config& config, const observations& se
   return make_policy_proposal(lifecycle_event::admit, {next->id}, "there is room");
 }
 
-/// Removes the outsiders that are gone for good, all together. They have no data, and one that
-/// comes back joins again by itself; whoever is parked stays, because an operator has said so.
+/// Removes long-absent outsiders in one batch. They hold no data, and rejoin automatically if they
+/// return. Parked nodes stay, because an operator parked them.
 std::optional<proposal> expire_outsiders(const nodes_config& config, const observations& seen) {
   const auto after_ms = worker_expiry_ms(config.policy()); // The earliest for any node.
   const auto level = config.feature_level();

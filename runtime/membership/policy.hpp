@@ -1,4 +1,4 @@
-// What the controller does by itself: compares what is with what is wanted, and names the next
+// The automation policy: compares the actual membership with the target, and chooses the next
 // transition.
 #pragma once
 
@@ -12,27 +12,28 @@
 
 namespace quorate::membership {
 
-/// The next transition toward the target, or none. Release comes before replace, promote, give up
-/// and admit; last, the outsiders go that have been silent for `forget_after_ms`. It takes
-/// O(members + learners), and O(rows) if there is room to admit or the leader has led for so long.
+/// Returns the next transition toward the target, if any. The order of priority is release,
+/// replace, promote, give up, admit, and removal of outsiders absent for `outsider_expiry_ms`.
+/// O(members + learners); O(rows) if a node can be admitted or outsiders may have expired.
 std::optional<proposal> next_transition(const nodes_config& config, const observations& seen);
 
 /// Returns the caught-up learners that automation may promote, in `promotion_order`. Among equals,
 /// the one that has waited longest is first.
 std::vector<node_id> candidates(const nodes_config& config, const observations& seen);
 
-/// Whether a lone candidate waits for a second one, because alone it would make the members even.
+/// Returns whether a single candidate should wait for a second, because promoting it alone would
+/// make the member count even.
 bool waits_for_pair(const nodes_config& config, const observations& seen,
                     const std::vector<node_id>& ready);
 
-/// Returns the learner whose place a waiting node needs, because only that node can replace a
-/// durable voter or improve the spread over zones. None if there is no such pair.
+/// Returns the learner that should yield its slot to a waiting node, because only that node can
+/// replace a durable voter or improve the spread over zones. Returns zero if there is none.
 node_id displaced_learner(const nodes_config& config, const observations& seen);
 std::string displacement_reason(const nodes_config& config, const observations& seen);
 
 /// How long a worker is unresponsive before its row is removed.
 std::uint64_t worker_expiry_ms(const membership_policy& policy);
-/// Likewise for any outsider, by its kind. `row` may be null.
+/// Returns the expiry timeout for the outsider's node kind. `row` may be null.
 std::uint64_t outsider_expiry_ms(const membership_policy& policy, const node_record* row);
 
 } // namespace quorate::membership

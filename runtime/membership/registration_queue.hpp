@@ -1,4 +1,4 @@
-// Nodes that want to be registered, in the order in which they asked.
+// A FIFO queue of pending node registrations.
 #pragma once
 
 #include "messages/membership.hpp"
@@ -16,13 +16,13 @@ struct waiting_registration {
   register_request request;
 };
 
-/// A node that asks for the same again, because it heard nothing yet, keeps its place: very many
-/// that wait together would double the queue again and again.
+/// Deduplicates retries: a node that repeats its request keeps its position. Otherwise the retries
+/// of many waiting nodes would multiply the queue.
 ///
-/// Thread safety: none. Complexity: O(log nodes).
+/// Thread safety: not thread-safe. Complexity: O(log nodes).
 class registration_queue {
 public:
-  /// Returns false if the node waits already.
+  /// Returns false if the same registration is already queued.
   bool push_back(waiting_registration registration) {
     if (const auto known = requesters_.find(registration.request.storage);
         known != requesters_.end() && known->second == requester_of(registration))
@@ -31,7 +31,7 @@ public:
     queue_.push_back(std::move(registration));
     return true;
   }
-  /// Puts a node that was taken back in front of all others.
+  /// Returns a previously taken registration to the front of the queue.
   void push_front(waiting_registration x) {
     requesters_[x.request.storage] = requester_of(x);
     queue_.push_front(std::move(x));
@@ -61,7 +61,7 @@ public:
   }
 
 private:
-  /// The node's name, and where its answer goes.
+  /// The node's name and reply address.
   using requester = std::pair<std::string, std::string>;
   static requester requester_of(const waiting_registration& x) {
     return {x.request.name, x.reply_to};

@@ -41,8 +41,8 @@ result<void> check_request(const register_request& request) {
   return {};
 }
 
-/// Asks the guards about the last of the new rows; those before it have passed. They are told of
-/// these only if one of them is in its way: each would look at all.
+/// Checks the guards for the last new row; the earlier rows have passed. The guards see the earlier
+/// rows only if there is a conflict, which avoids quadratic cost.
 result<void> check_last_row(const nodes_config& config, const operation& op,
                             const register_request& request, const std::vector<node_record>& rows,
                             bool is_free) {
@@ -59,7 +59,8 @@ result<void> check_last_row(const nodes_config& config, const operation& op,
   context.request = &request;
   if (auto legal = check_moves(context); !legal)
     return legal;
-  // Storage that isn't fresh and has no row is a removed node's: it never votes again, under no id.
+  // Non-empty storage without a row belongs to a removed node, and must never vote again under any
+  // id.
   if (request.cluster)
     return make_error(errc::node_removed,
                       "the storage of " + request.name
@@ -81,8 +82,8 @@ result<void> add(const nodes_config& config, const operation& op, const register
   return {};
 }
 
-/// The row under which a name comes back. Whether it is parked isn't asked of the node: an operator
-/// has said so of the old one.
+/// Returns the row for a re-registered name. The parked state comes from the old row, not from the
+/// request, because an operator set it.
 node_record returning_row(const nodes_config& config, const register_request& request,
                           const node_record& old) {
   auto row = registered_row(config, request, config.next_id());
@@ -127,7 +128,7 @@ result<void> add_registration(const nodes_config& config, const register_request
   return add(config, op, request, node_id{config.next_id().value + taken}, batch);
 }
 
-// -- coming back ----------------------------------------------------------------------------------
+// -- re-registration ------------------------------------------------------------------------------
 
 bool is_reregistration(const nodes_config& config, const register_request& request) {
   const auto* holder = config.find_name(request.name);
@@ -166,7 +167,7 @@ result<plan> plan_re_registration(const nodes_config& config, const proposal& pr
   return plan{false, config.complete(std::move(draft))};
 }
 
-// -- news -----------------------------------------------------------------------------------------
+// -- updates --------------------------------------------------------------------------------------
 
 bool is_row_outdated(const nodes_config& config, const node_record& row, const node_news& report) {
   return row.address != report.address
@@ -176,7 +177,7 @@ bool is_row_outdated(const nodes_config& config, const node_record& row, const n
 
 std::optional<node_record> updated_row(const nodes_config& config, const node_news& report) {
   const auto* row = config.find(report.id);
-  // Mail of an earlier life comes late, and would turn the row back.
+  // A delayed report from an earlier incarnation would revert the row.
   const bool is_stale = row != nullptr && report.boot.counter < row->boot.counter
                         && !mutated(mutant::old_life_moves_row);
   if (row == nullptr || row->lost || is_stale || !is_row_outdated(config, *row, report))

@@ -104,7 +104,7 @@ std::string_view to_string(guard g) noexcept {
   return entry_of(g).name;
 }
 
-// -- the table in force ---------------------------------------------------------------------------
+// -- the active table -----------------------------------------------------------------------------
 
 #ifndef QUORATE_CHECKED
 
@@ -123,7 +123,7 @@ void drop(rules& from, guard g) {
     std::replace(row.guards.begin(), row.guards.end(), g, guard::none);
 }
 
-/// A planted bug that is a wrong table, and what is wrong with it.
+/// A mutant that corrupts the table, and the function that applies it.
 struct table_mutant {
   mutant bug = mutant::none;
   void (*mutate)(rules&) = nullptr;

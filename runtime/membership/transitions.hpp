@@ -1,11 +1,11 @@
-// THE table: every legal change of a node's place in the lifecycle, one row a line, and nothing
-// else is legal.
+// The transition table: one row for each legal change of a node's lifecycle position. No other
+// change is legal.
 //
-// It is data, so that the controller asks it, the tests go through every cell of it, the model is
-// checked against it, and the documentation is generated from it. A row says who may ask, where the
-// node stands before and after, and which guards must hold. *Structural* guards depend on the
-// config and the change alone: they are checked when a change is proposed and again when it is
-// applied. *Observed* ones are the leader's, checked when it proposes.
+// The table is data, so that the controller, the exhaustive tests, the model checks and the
+// generated documentation all share it. A row gives the allowed initiators, the node's position
+// before and after, and the guards that must hold. *Structural* guards depend only on the config
+// and the change, and are checked both on proposal and on apply. *Observed* guards depend on the
+// leader's observations, and are checked only on proposal.
 #pragma once
 
 #include "quorate/errc.hpp"
@@ -17,17 +17,18 @@
 
 namespace quorate::membership {
 
-/// A node's place in the lifecycle, as the transition table sees it.
+/// A node's lifecycle position in the transition table.
 enum class position : std::uint8_t {
   no_cluster = 0, ///< The node itself is unprovisioned.
   unknown = 1,    ///< Not in the nodes config, and never was.
-  removed = 2,    ///< Was, and is gone for good.
+  removed = 2,    ///< Permanently removed from the nodes config.
   auto_join_outsider = 3,
   auto_join_learner = 4,
   member_voter = 5,
   standby_outsider = 6,
-  auto_join_leaving = 7, ///< Its row says `auto_join`; it votes in the outgoing half until that is
-                         ///< left.
+  /// The row's state is `auto_join`, but the node is an outgoing voter until the joint change
+  /// completes.
+  auto_join_leaving = 7,
   standby_leaving = 8,
   removed_leaving = 9,
   whole_cluster = 10, ///< The event isn't about a node.
@@ -39,7 +40,7 @@ inline constexpr std::array<position, 11> all_positions{
   position::standby_outsider,   position::auto_join_leaving, position::standby_leaving,
   position::removed_leaving,    position::whole_cluster};
 
-/// `auto_join/learner`, `removed`, …
+/// Returns a name such as `auto_join/learner` or `removed`.
 std::string_view to_string(position x) noexcept;
 
 /// Whether the node takes part in the outgoing half of a joint change only.
@@ -48,62 +49,64 @@ constexpr bool leaving(position x) noexcept {
          || x == position::removed_leaving;
 }
 
-/// A named predicate with a refusal of its own.
+/// A named precondition of a transition, with its own refusal code.
 enum class guard : std::uint8_t {
   none = 0,
   // -- structural ---------------------------------------------------------------------------------
-  protocol_overlaps, ///< The node's range of protocol versions and the cluster's.
+  protocol_overlaps, ///< The node shares a protocol version with the cluster.
   name_free,
   storage_id_free,
-  named_by_operator, ///< An operator asked, and named this node.
-  one_for_one,       ///< As many members as before.
+  named_by_operator, ///< An operator requested the change and named this node.
+  one_for_one,       ///< The number of members is unchanged.
   room,              ///< members + learners <= target + warm spares
   feature_level,     ///< The node understands the cluster's feature level.
   within_target,     ///< members <= target
-  beyond_target,     ///< members >= target, also without those that are released
-  member_remains,    ///< At least one.
-  min_members,       ///< Members don't fall, or not below `min_members`, unless forced.
-  target_in_range,   ///< 1 to 9
-  target_odd,        ///< Or even is allowed.
-  disk_lost,         ///< The row says so, or says so with this change.
-  policy_in_range,   ///< Every knob is in its range.
-  lease_same,        ///< `lease_ms` stays what it is.
-  pause_in_range,    ///< It lasts 1 ms to 24 h.
+  beyond_target,     ///< members >= target after the release
+  member_remains,    ///< At least one member remains.
+  min_members,       ///< The member count doesn't drop below `min_members`, unless forced.
+  target_in_range,   ///< The target is 1 to 9.
+  target_odd,        ///< The target is odd, or even targets are allowed.
+  disk_lost,         ///< The row is marked lost, or this change marks it.
+  policy_in_range,   ///< Every setting is in range.
+  lease_same,        ///< `lease_ms` is unchanged.
+  pause_in_range,    ///< The pause lasts 1 ms to 24 h.
   // -- observed -----------------------------------------------------------------------------------
   storage_empty,    ///< The node that is provisioned has nothing on its disk.
   no_cluster_known, ///< No reachable seed has a cluster.
   cluster_name_same,
-  fingerprint_same,   ///< Or the storage is fresh.
+  fingerprint_same,   ///< The fingerprints match, or the storage is empty.
   stable,             ///< Healthy for `stabilization`.
   record_current,     ///< The node's view of its own record isn't older than the record.
-  caught_up,          ///< A live learner whose log is as good as the leader's.
+  caught_up,          ///< The learner is live and has caught up with the leader's log.
   live_quorum,        ///< A majority of the resulting voters is live.
-  live_quorum_before, ///< And of the present ones.
-  stuck, ///< A learner unreachable, or behind without progress, for `transition_timeout`;
+  live_quorum_before, ///< A majority of the current voters is live.
+  /// The learner is unreachable or lags without progress for `transition_timeout`, or a better
+  /// candidate needs its slot (`displaced_learner`).
+  stuck,
   ///< or a learner whose place a better candidate needs (`displaced_learner`).
-  dead,           ///< A member silent for `replace_after`, lost, or in a crowded zone (zones.hpp).
+  dead, ///< The member is unresponsive for `replace_after`, lost, or in a crowded zone (zones.hpp).
   replacement_on, ///< `replace_after` isn't off.
   leader_settled, ///< The leader has observed for `leader_settle`.
   budget_left,    ///< Fewer than `eviction_budget` replacements by the policy within the window.
   not_the_leader,
-  identity_silent, ///< Nobody has spoken under the id for as long as any live node would have.
+  identity_silent, ///< The old id has been unresponsive for longer than any live node could be.
   not_paused,      ///< Automation isn't paused.
-  long_gone,       ///< An outsider silent for `forget_after_ms`.
+  long_gone,       ///< The outsider has been absent for `outsider_expiry_ms`.
   not_a_worker,    ///< The node doesn't have the role `worker`.
   durability_kept, ///< No in-memory node gets a vote that belongs to a durable one
                    ///< (node_kinds.hpp).
 };
 
-/// The code with which a failing guard refuses.
+/// Returns the error code for a failure of the guard.
 errc refusal_of(guard g) noexcept;
 std::string_view to_string(guard g) noexcept;
 
-/// Whether it can be judged from config and change alone.
+/// Returns whether the guard depends only on the config and the change.
 constexpr bool structural(guard g) noexcept {
   return g < guard::storage_empty;
 }
 
-/// Who may cause an event: a set of initiators.
+/// The set of initiators that may cause an event.
 struct initiators {
   std::uint8_t bits = 0;
 
@@ -112,19 +115,18 @@ struct initiators {
   }
 };
 
-/// A row: an event moves a node from one place to another if one of those asks and all guards hold.
-/// A member whose disk is lost goes with its membership: it has rows to `removed` where others have
-/// one to `auto_join` or `standby`.
-/// The nodes that a change moves beside its subject (the learner that takes a member's place) have
-/// rows of their own.
+/// A table row: `event` moves a node between two positions if an allowed initiator requests it and
+/// all guards hold. A member whose disk is lost moves to `removed` where other members move to
+/// `auto_join` or `standby`. Nodes that move along with the subject, such as a replacing learner,
+/// have separate rows.
 struct transition_rule {
   lifecycle_event event = lifecycle_event::provision;
   position from = position::unknown;
   position to = position::unknown;
   initiators allowed_initiators;
-  std::uint16_t feature_level = 1; ///< Rows above the cluster's level, before and after the change,
-                                   ///< don't exist yet.
-  std::array<guard, 8> guards{};   ///< In the order of checking; filled up with `none`.
+  /// The rule applies only if the cluster has this level before or after the change.
+  std::uint16_t feature_level = 1;
+  std::array<guard, 8> guards{}; ///< In evaluation order, padded with `none`.
 };
 
 namespace table_words {
@@ -206,7 +208,8 @@ inline constexpr auto lifecycle_table = [] {
 }();
 // clang-format on
 
-/// A view of the table, or of another one: the tests show that each row and guard is needed.
+/// A view of a transition table. Tests use modified tables to show that each row and guard is
+/// needed.
 struct table_view {
   const transition_rule* rows = lifecycle_table.data();
   std::size_t size = lifecycle_table.size();
@@ -219,8 +222,7 @@ struct table_view {
   }
 };
 
-/// The table by which changes are judged: `lifecycle_table`, unless a planted bug of the checked
-/// build is a wrong one.
+/// Returns `lifecycle_table`, or a faulty variant if a table mutant is active in a checked build.
 table_view active_table();
 
 } // namespace quorate::membership

@@ -13,7 +13,7 @@
 
 namespace quorate::membership {
 
-/// Counts the nodes of `others` that are in the zone of `node`.
+/// Counts the `nodes` that are in the same zone as `node`.
 std::size_t count_in_zone_of(const nodes_config& config, const std::set<node_id>& nodes,
                              node_id node);
 

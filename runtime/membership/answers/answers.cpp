@@ -32,12 +32,12 @@ namespace membership {
 
 namespace {
 
-/// Whether a row that takes no part in consensus is wanted for its state.
+/// Returns whether the filter selects an outsider's row by its state.
 bool matches_state(const node_record& row, const nodes_filter& filter) {
   return row.state == node_state::standby ? filter.parked : filter.waiting;
 }
 
-/// Members, learners and whoever is leaving.
+/// Returns the members, learners and outgoing voters.
 std::set<node_id> replica_ids(const nodes_config& config) {
   auto found = config.members();
   found.insert(config.learners().begin(), config.learners().end());
@@ -46,8 +46,7 @@ std::set<node_id> replica_ids(const nodes_config& config) {
   return found;
 }
 
-/// If neither parked nor waiting nodes are wanted, the others are few, and are found without a look
-/// at all rows.
+/// Returns the replicas and the nodes that the filter names, without scanning all rows.
 std::set<node_id> replicas_and_named(const nodes_config& config, const nodes_filter& filter) {
   auto found = replica_ids(config);
   found.insert(filter.ids.begin(), filter.ids.end());
@@ -57,7 +56,7 @@ std::set<node_id> replicas_and_named(const nodes_config& config, const nodes_fil
   return found;
 }
 
-/// Nodes that could take a free place. O(rows).
+/// Counts the outsiders that could fill a vacancy. O(rows).
 std::uint64_t count_waiting(const nodes_config& config, const observations& seen) {
   const auto& rows = config.rows();
   return static_cast<std::uint64_t>(std::count_if(rows.begin(), rows.end(), [&](const auto& x) {
@@ -143,7 +142,7 @@ struct refusal_visitor {
   }
 };
 
-/// Returns why a node with an id gets no view of the cluster.
+/// Returns the refusal for a node that has an id but no row.
 error missing_row_error(const nodes_config& config, const join_request& request) {
   const auto id = request.from.id;
   if (!id || id >= config.next_id())
@@ -189,7 +188,7 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
     return reply;
   }
   const auto* row = config.find(request.from.id);
-  // What it knows already isn't sent again; who asks for a confirmed answer gets it whole.
+  // Omit a view that the node already has, unless the node needs a confirmed reply.
   const bool same = row != nullptr && !request.has_log && request.known <= config.version()
                     && request.known >= std::max(row->since, config.members_since());
   if (same) {
@@ -229,7 +228,7 @@ join_reply make_join_reply(const nodes_config& config, const join_request& reque
   return reply;
 }
 
-// -- questions about nodes ------------------------------------------------------------------------
+// -- node queries ---------------------------------------------------------------------------------
 
 result<nodes_page> page_of(const nodes_config& config, const observations& seen,
                            const nodes_filter& filter) {
@@ -278,7 +277,7 @@ health_report health_of(const nodes_config& config, node_id leader, const log_se
   for (const auto id : replica_ids(config)) {
     const auto* row = config.find(id);
     if (row == nullptr)
-      continue; // It was removed, and votes until the joint change is left.
+      continue; // A removed node that still votes until the joint change completes.
     member_health health;
     health.node = id;
     health.voter = row->state == node_state::member;
@@ -296,7 +295,7 @@ health_report health_of(const nodes_config& config, node_id leader, const log_se
   return out;
 }
 
-// -- the past -------------------------------------------------------------------------------------
+// -- history --------------------------------------------------------------------------------------
 
 void refusal_ring::add(refusal_record record) {
   ++log_.total;
@@ -351,7 +350,7 @@ std::vector<transition> select_history(const nodes_config& config, const history
   return out;
 }
 
-// -- refusals of questions ------------------------------------------------------------------------
+// -- query refusals -------------------------------------------------------------------------------
 
 ops::question_reply reject_query(const ops::question& query, error reason) {
   return std::visit(refusal_visitor{std::move(reason)}, query);

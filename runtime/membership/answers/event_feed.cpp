@@ -55,7 +55,7 @@ void event_feed::add(transition change) {
 
 void event_feed::add(nodes_view table) {
   const auto version = table.version;
-  // A table is of use only if the transitions after it are kept, or still to come.
+  // A table is useful only if the transitions after it are buffered or still to come.
   if (!version || version.value + 1 < oldest().value)
     return;
   const auto event = std::make_shared<const membership_event>(std::move(table));
@@ -77,7 +77,7 @@ std::vector<event_feed::delivery> event_feed::take() {
   return std::exchange(ready_, {});
 }
 
-/// The version after the newest, if nothing is kept.
+/// Returns the oldest buffered version, or the next version if the buffer is empty.
 config_version event_feed::oldest() const noexcept {
   return config_version{newest_.value + 1 - buffered_.size()};
 }
@@ -95,7 +95,7 @@ void event_feed::deliver_buffered(subscriber_id id, subscriber& state) {
   }
 }
 
-/// Has to be called after each change of a subscriber's `behind` or `in_flight`.
+/// Must be called whenever a subscriber's `needs_table` or `in_flight` changes.
 void event_feed::update_waiting(subscriber_id id, const subscriber& x) {
   if (x.needs_table && x.has_capacity())
     waiting_.insert(id);

@@ -1,11 +1,10 @@
-// Who hears which change of the membership next: in order, once, and bounded however slow somebody
-// is.
+// Delivers membership changes to subscribers in order, without duplicates, and with bounded memory
+// however slow a subscriber is.
 //
-// In go the transitions, once each and ascending, and now and then a table that somebody asked for;
-// out come events for subscribers, who say when they have taken them. A subscriber hears versions
-// that rise by one, or a table and then those behind it. Nothing is kept for one subscriber alone:
-// the newest transitions wait for all of them, and whoever has fallen behind them begins again with
-// a table.
+// The inputs are transitions, each once and in ascending order, and nodes tables on request. The
+// outputs are events, which subscribers acknowledge. A subscriber receives consecutive versions, or
+// a table followed by the versions after it. All subscribers share one buffer of recent
+// transitions; a subscriber that lags beyond the buffer restarts from a table.
 #pragma once
 
 #include "quorate/events.hpp"
@@ -23,16 +22,16 @@ namespace quorate::membership {
 
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
-/// Thread safety: none. Complexity, with n subscribers: O(n) for what is new to all of them, a
-/// transition or a table; O(log n) for what concerns one, and for each event that is handed over.
+/// Thread safety: not thread-safe. Complexity, with n subscribers: O(n) per transition or table;
+/// O(log n) per operation on one subscriber and per delivered event.
 class event_feed {
 public:
-  /// How many transitions are kept for subscribers: as many as the history remembers, and more than
-  /// a cluster of the largest target makes when all of its members are replaced; a reader of more
-  /// is quicker with the table.
+  /// Number of buffered transitions: as many as the history retains, and more than it takes to
+  /// replace all members of the largest cluster. A subscriber that lags further catches up faster
+  /// from a table.
   static constexpr std::size_t buffered_max = 256;
-  static constexpr std::size_t in_flight_limit = 1'024; ///< How many events one subscriber may have
-                                                        ///< untaken, whatever it asks for.
+  /// Upper bound on a subscriber's unacknowledged events, regardless of its options.
+  static constexpr std::size_t in_flight_limit = 1'024;
 
   using event = std::shared_ptr<const membership_event>;
 
@@ -43,17 +42,17 @@ public:
 
   void subscribe(subscriber_id id, const subscription_options& options);
   void unsubscribe(subscriber_id id);
-  /// The subscriber has taken `count` events.
+  /// Records that the subscriber has processed `count` events.
   void acknowledge(subscriber_id id, std::size_t count);
 
-  /// Adds the next transition. If versions are missing before it, they never come: everybody needs
-  /// a table.
+  /// Adds the next transition. Skipped versions never arrive, so after a gap all subscribers need a
+  /// table.
   void add(transition change);
-  /// Adds the table of some node. It helps those who wait for one, unless it's older than what they
-  /// have got, or than what is kept.
+  /// Delivers a nodes table to the subscribers that wait for one, unless it is older than their
+  /// last event or than the buffer.
   void add(nodes_view table);
 
-  /// True if a subscriber has room for events, and needs a table first.
+  /// Returns whether some subscriber can accept events but needs a table first.
   bool wants_table() const noexcept {
     return !waiting_.empty();
   }
@@ -65,9 +64,9 @@ private:
   struct subscriber {
     std::size_t in_flight_max = 1;
     std::size_t in_flight = 0;
-    bool needs_table = false;           ///< The subscriber needs a table before it can go on.
-    std::optional<config_version> next; ///< The version of its next event; none: whatever comes
-                                        ///< next.
+    bool needs_table = false;
+    /// The version of the next event to deliver; unset: the next transition that arrives.
+    std::optional<config_version> next;
     config_version last_delivered{};
 
     bool has_capacity() const noexcept {
@@ -81,7 +80,7 @@ private:
   void update_waiting(subscriber_id id, const subscriber& x);
 
   std::map<subscriber_id, subscriber> subscribers_;
-  std::set<subscriber_id> waiting_;          ///< Subscribers that have room, and need a table.
+  std::set<subscriber_id> waiting_; ///< Subscribers that can accept events and need a table.
   std::set<subscriber_id> ready_to_deliver_; ///< Subscribers that may have events which `take`
                                              ///< hasn't returned yet.
   std::deque<event> buffered_;               ///< The newest transitions, without gaps.

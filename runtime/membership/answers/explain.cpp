@@ -29,7 +29,7 @@ bool is_unhealthy(const nodes_config& config, const observations& seen, node_id 
   return config.find(member)->lost || seen.is_unresponsive(member);
 }
 
-/// The learner that would take a member's place, caught up or not.
+/// Returns the learner that would replace a member, whether or not it has caught up.
 std::vector<node_id> likely_replacement(const nodes_config& config, const observations& seen) {
   const auto ready = candidates(config, seen);
   if (!ready.empty())
@@ -38,7 +38,7 @@ std::vector<node_id> likely_replacement(const nodes_config& config, const observ
                                    : std::vector<node_id>{*config.learners().begin()};
 }
 
-/// The member whose place a learner could take: the one that the policy would take first.
+/// Returns the unhealthy member that the policy would replace first, if any.
 std::vector<node_id> replaceable_member(const nodes_config& config, const observations& seen) {
   std::vector<node_id> out;
   for (auto id : config.members())
@@ -62,7 +62,7 @@ std::vector<proposal> proposals_for_learner(const nodes_config& config, const ob
     options.push_back(policy_proposal(lifecycle_event::replace, std::move(member), {id}));
   else if (const auto voter = crowded_voter(config, seen, id))
     options.push_back(policy_proposal(lifecycle_event::replace, {voter}, {id}));
-  // If no place is free, what matters is whether one becomes free.
+  // Without a vacancy, a replacement is more relevant than a promotion.
   const bool grows = config.members().size() < config.policy().target_members;
   options.insert(grows ? options.begin() : options.end(),
                  policy_proposal(lifecycle_event::promote, {id}));
@@ -90,12 +90,12 @@ bool involves(const proposal& x, node_id id) {
          || std::count(x.incoming.begin(), x.incoming.end(), id) != 0;
 }
 
-/// Returns the policy's next proposal; none in a joint change, which is left first.
+/// Returns the policy's next proposal, or none while a joint change is in progress.
 std::optional<proposal> first_choice(const nodes_config& config, const observations& seen) {
   return config.joint() ? std::nullopt : next_transition(config, seen);
 }
 
-/// Returns the events that might come next for a node where it stands, the most wanted first.
+/// Returns the proposals that could apply next to a node in its position, most relevant first.
 std::vector<proposal> possible_proposals(const nodes_config& config, const observations& seen,
                                          node_id node) {
   std::vector<proposal> options;
@@ -118,7 +118,7 @@ std::vector<proposal> possible_proposals(const nodes_config& config, const obser
   default:
     break;
   }
-  // What the policy has chosen may move more than this node: that is what will be judged.
+  // Report the policy's actual proposal, which may move other nodes too.
   if (const auto first = first_choice(config, seen); first && involves(*first, node))
     for (auto& proposed : options)
       if (proposed.event == first->event)
@@ -168,8 +168,8 @@ std::vector<node_id> ids_of(const std::vector<raft::replica>& replicas) {
   return out;
 }
 
-/// Finds the one that lacks least of those that wait to be admitted. Only numbers are compared,
-/// because there may be thousands.
+/// Returns the outsider that is closest to admission. Compares only numbers, because there may be
+/// thousands of outsiders.
 node_id best_outsider(const nodes_config& config, const observations& seen) {
   using key = std::tuple<bool, bool, std::uint64_t, std::uint32_t>;
   node_id best{};
@@ -196,7 +196,7 @@ std::size_t failing_count(const transition_report& x) {
                                                 [](const guard_report& g) { return !g.holds; }));
 }
 
-/// Returns everything that the policy could do to mend what isn't as it should be.
+/// Returns reports of all transitions by which the policy could approach its target.
 std::vector<transition_report> pending_transitions(const nodes_config& config,
                                                    const observations& seen) {
   const auto& policy = config.policy();
@@ -298,8 +298,8 @@ std::vector<node_move> with_node_names(const std::vector<move>& moves, const nod
   const auto is_before = [](const node_move& a, node_id b) { return a.node < b; };
   std::sort(out.begin(), out.end(),
             [](const node_move& a, const node_move& b) { return a.node < b.node; });
-  for (const auto& row : change.changed) // A binary search for each, because there may be
-                                         // thousands.
+  // Use binary search, because a change may have thousands of rows.
+  for (const auto& row : change.changed)
     if (const auto at = std::lower_bound(out.begin(), out.end(), row.id, is_before);
         at != out.end() && at->node == row.id)
       at->name = row.name;

@@ -1,8 +1,8 @@
-// The lifecycle made visible: pure functions of config and observations, over the guards by which
-// the controller decides. So an explanation can't disagree with the decision.
+// Explains membership decisions to operators. These pure functions evaluate the controller's own
+// guards, so an explanation can't disagree with the decision.
 //
-// All may run in any thread, as they keep nothing. Each takes O(members + learners), `next_steps`
-// O(rows) where there is room to admit.
+// The functions are stateless and may run on any thread. Each takes O(members + learners);
+// `next_steps` takes O(rows) if a node can be admitted.
 #pragma once
 
 #include "quorate/explain.hpp"
@@ -14,26 +14,27 @@
 
 namespace quorate::membership {
 
-/// Says why the node is where it is; refuses an `unknown_node`. `busy` says what is in flight, if
-/// anything is: nothing else is possible meanwhile.
+/// Explains a node's current position. `busy` describes the change in flight, if any, which blocks
+/// all other changes. Errors: `unknown_node`.
 result<explanation> explain(const nodes_config& config, const observations& seen, node_id node,
                             const std::string& busy = {});
 
-/// What the policy does now, or what it waits for. The controller adds what is under way.
+/// Returns the policy's next transition, or the condition it waits for. The controller adds the
+/// change in flight.
 membership_plan next_steps(const nodes_config& config, const observations& seen);
 
-/// What an intent would do now, or the refusal that it would get.
+/// Returns the change that an intent would make now, or its refusal.
 result<intent_preview> dry_run(const nodes_config& config, const observations& seen,
                                const reconfigure_request& request);
 
-/// The moves of nodes, with their names, ascending by id. O(moves * log moves).
+/// Returns the moves with node names added, sorted by id. O(moves * log moves).
 std::vector<node_move> with_node_names(const std::vector<move>& moves, const nodes_config& before,
                                        const delta& change);
 
-/// Shows a change; its moves are left out if it is applied already.
+/// Describes a change. Omits its moves if it is already applied.
 change_preview preview(const nodes_config& config, const delta& change, node_id hands_over_to);
 
-/// `this leader hasn't heard of n2 and n3 yet; …`: why an intent is held.
+/// Explains why an intent is deferred: `this leader hasn't heard from n2 and n3 yet; ...`.
 std::string deferral_text(const nodes_config& config, const observations& seen);
 
 } // namespace quorate::membership

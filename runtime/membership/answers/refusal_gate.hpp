@@ -1,4 +1,4 @@
-// Limits how many refusals are reported in a second, and counts the others.
+// Rate-limits the reporting of refusals, and counts the suppressed refusals.
 #pragma once
 
 #include "quorate/history.hpp"
@@ -10,16 +10,16 @@
 
 namespace quorate::membership {
 
-/// A refusal on its way to the service.
+/// A refusal that is reported to the service.
 struct reported_refusal {
   refusal_record record;
-  std::uint64_t suppressed = 0; ///< How many refusals were left out since the last reported one.
+  std::uint64_t suppressed = 0; ///< Number of refusals suppressed since the previous report.
 };
 
 /// Lets `limits::refusals_reported_per_second_max` refusals through in each second; a second begins
 /// with its first refusal.
 ///
-/// Thread safety: none. Complexity: O(1) a refusal.
+/// Thread safety: not thread-safe. Complexity: O(1) per refusal.
 class refusal_gate {
 public:
   /// Returns the refusals that are to be reported.

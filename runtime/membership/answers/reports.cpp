@@ -9,7 +9,7 @@ namespace quorate::membership {
 
 namespace {
 
-/// Why it can't be live, or when it was last heard of.
+/// Describes the leader's last contact with the node.
 std::string contact_text(const observations& seen, node_id id) {
   const auto* node = seen.find(id);
   if (id == seen.leader())
@@ -204,7 +204,8 @@ std::string observed_text(guard g, const move& subject, const guard_context& con
   }
 }
 
-/// Whether the guard is about the whole change, so that it is told once, however many nodes move.
+/// Returns whether the guard applies to the whole change, and is therefore reported once instead of
+/// per node.
 bool applies_to_whole_change(guard g) {
   switch (g) {
   case guard::one_for_one:
@@ -242,7 +243,7 @@ void add(transition_report& report, guard_report entry) {
   report.guards.push_back(std::move(entry));
 }
 
-/// The table has no row for it, or none that is open: no guard is asked.
+/// Reports that the table has no enabled rule for the move, so no guards are evaluated.
 void add_missing_rule(transition_report& to, const move& subject, errc refusal) {
   add(to, {"row", false, refusal, subject.id, std::string{sentence(refusal)}});
 }
@@ -260,7 +261,7 @@ void add_guards(transition_report& report, const move& subject, const guard_cont
   }
 }
 
-/// What the policy asks of a node before it admits it, beside the table.
+/// Reports the policy's conditions for admission that are not guards in the table.
 void add_admission_conditions(transition_report& report, const nodes_config& config,
                               const observations& seen, node_id id) {
   const auto* row = config.find(id);
@@ -326,7 +327,7 @@ transition_report report_proposal(const nodes_config& config, const observations
                                   const proposal& proposed, const std::optional<proposal>& first) {
   auto op = operation_of(proposed);
   if (proposed.initiated_by == initiator::operator_)
-    op.named.clear(); // It would be possible if one asked; nobody has.
+    op.named.clear(); // The proposal is hypothetical: no operator has named the node.
   const auto moves = moves_of(config, proposed);
   if (!moves) {
     transition_report out;

@@ -11,25 +11,24 @@
 
 namespace quorate::membership {
 
-/// Every replica reports what it applies, so a version usually comes several times, and a later one
-/// may come first. One that is missing is waited for: until `gap_ms_max` have passed since the gap
-/// was seen, or `held_max` later ones are held. Then it is skipped, and never delivered. A gap
-/// stays open only if every node that applied the version died before it could say so, or learnt it
-/// from a snapshot.
+/// Every replica reports the transitions it applies, so versions arrive duplicated and out of
+/// order. A missing version is awaited until `gap_ms_max` has passed or `held_max` later versions
+/// are buffered; then it is skipped permanently. A gap persists only if every node that has the
+/// version died before reporting it, or got it from a snapshot.
 ///
-/// Thread safety: none. Complexity: O(log held) a transition.
+/// Thread safety: not thread-safe. Complexity: O(log held) per transition.
 class transition_order {
 public:
   static constexpr std::uint64_t gap_ms_max = 1'000;
   static constexpr std::size_t held_max = 256;
 
-  /// Appends to `out` what can be delivered now.
+  /// Adds a transition, and appends all deliverable transitions to `out`.
   void add(transition x, std::uint64_t now_ms, std::vector<transition>& out);
 
-  /// Time passes: appends what was held back by a gap for too long.
+  /// Skips a gap that has timed out, and appends the transitions after it to `out`.
   void tick(std::uint64_t now_ms, std::vector<transition>& out);
 
-  /// When `tick` has something to do; none: no gap.
+  /// Returns when `tick` is next needed, or `nullopt` if there is no gap.
   std::optional<std::uint64_t> next_due_ms() const noexcept {
     return due_ms_;
   }
