@@ -13,7 +13,8 @@ error file_error(std::string why) {
   return make_error(errc::invalid_argument, std::move(why));
 }
 
-/// A `#` within a value belongs to it, because a path or a name may have one.
+/// A `#` starts a comment only at the line's start or after whitespace, because paths and names may
+/// contain it.
 std::string_view without_comment(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i)
     if (line[i] == '#' && (i == 0 || ends_with_blank(line.substr(0, i))))

@@ -1,6 +1,6 @@
-// Files of options, split into lines of `name = value`. What the names mean is known elsewhere.
+// Splits an options file into `name = value` lines, without interpreting the names.
 //
-// Thread safety: pure functions, but for reading the file.
+// Thread safety: pure functions, except for reading the file.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -18,14 +18,15 @@ struct file_line {
   std::size_t number = 0; ///< Counted from 1.
 };
 
-/// Walks over the lines of a text that say something. The text has to outlive it.
+/// Iterates over a text's lines, skipping blank lines and comments. The text must outlive this
+/// object.
 class file_lines {
 public:
   /// Lines end with a line feed, a carriage return, or both.
   explicit file_lines(std::string_view text);
 
-  /// Returns the next line; none at the end. Errors: `invalid_argument`, with what is wrong with
-  /// line `number()`.
+  /// Returns the next line, or nullopt at the end. Errors: `invalid_argument` if line `number()` is
+  /// malformed.
   result<std::optional<file_line>> next();
 
   /// The number of the line that was read last.
@@ -38,8 +39,8 @@ private:
   std::size_t number_ = 0;
 };
 
-/// Reads a file of options. Errors: `invalid_argument` if it can't be read, or is longer than 1
-/// MiB; no more than that is read of it.
+/// Reads an options file. Errors: `invalid_argument` if it is unreadable or exceeds 1 MiB, where
+/// reading stops.
 result<std::string> read_options_file(const std::string& path);
 
 } // namespace quorate::options

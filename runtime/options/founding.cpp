@@ -1,4 +1,4 @@
-// What the options of a node say of a cluster that several nodes found together.
+// Parses and validates the options with which several nodes bootstrap a cluster together.
 #include "quorate/endpoint.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/utf8.hpp"
@@ -17,7 +17,7 @@ result<membership::initial_node> parse_initial_node(std::string_view text) {
   const auto wrong = [text](const std::string& why) {
     return make_error(errc::invalid_argument, in_quotes(text) + ' ' + why);
   };
-  const auto sign = text.rfind('='); // The last one, because an address has no '='.
+  const auto sign = text.rfind('='); // A name may contain '=', but an address can't.
   if (sign == std::string_view::npos)
     return wrong("has no '='; an initial node is written name=host:port.");
   const auto name = trimmed(text.substr(0, sign));
@@ -45,8 +45,8 @@ std::vector<membership::initial_node> initial_nodes_of(const node_options& x) {
   return out;
 }
 
-/// All initial nodes become members, so as many are wanted, and an odd number unless somebody says
-/// otherwise.
+/// All initial nodes become members, so the target is raised to their count, and rounded up to an
+/// odd number unless `allow_even` is set.
 membership_policy initial_policy_of(const node_options& config) {
   policy_change change;
   for (const auto& text : config.initial_policy)
@@ -121,7 +121,7 @@ process_options presets_beside(const node_options& node) {
   if (!local)
     return out;
   std::set<std::uint16_t> node_ports;
-  std::size_t before = 0; // Counts the nodes on the same host that stand before it in the list.
+  std::size_t before = 0; // Earlier nodes in the list that share this host.
   bool passed = false;
   for (const auto& initial : options::initial_nodes_of(node)) {
     const auto other = parse_endpoint(initial.address);

@@ -1,4 +1,4 @@
-// The options of a cluster in one process, one a row. Programs only: no command has them.
+// The option table of an in-process cluster. These options have no command-line form.
 #include "runtime/base/limits.hpp"
 #include "runtime/options/shared_rows.hpp"
 

@@ -1,4 +1,4 @@
-// The options of a node, one a row, and what they have to do with each other.
+// The option table of a node, and the checks across its options.
 #include "quorate/endpoint.hpp"
 #include "messages/membership.hpp"
 #include "runtime/base/limits.hpp"
@@ -16,7 +16,7 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 using node_rows = std::vector<row<node_options>>;
 
-// Help texts: the header explains an option in one line, and these say what people need to choose a
+// The public header describes each option in one line; these help texts explain how to choose a
 // value.
 
 node_rows identity_rows() {

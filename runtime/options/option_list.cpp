@@ -1,4 +1,4 @@
-// Options from text: whatever the source, a value goes through its row of the table.
+// Parses options from text. Values from every source are validated by the same table row.
 #include "quorate/option_list.hpp"
 
 #include "runtime/options/file_lines.hpp"
@@ -19,7 +19,7 @@ using options::option_value;
 using options::row;
 using options::table;
 
-/// One value as somebody wrote it.
+/// An unparsed option value and its origin.
 struct raw_value {
   std::string text;
   std::string origin; ///< `QUORATE_TICK`, `--tick` or `quorate.conf:3: tick`.
@@ -66,7 +66,7 @@ std::size_t position_of(std::string_view name) {
   return not_found;
 }
 
-/// The other struct whose options may stand in the same file.
+/// Names the other options struct that may share a configuration file with `Options`.
 template <class Options>
 struct shares_file_with {
   using type = Options;
@@ -90,7 +90,7 @@ void add_names(std::vector<std::string>& to) {
         to.emplace_back(known);
 }
 
-/// The sentence begins with `where`, which is empty or ends with a colon.
+/// Prefixes the message with `location`, which is empty or ends with a colon.
 template <class Options>
 error unknown_option_error(std::string_view name, const std::string& location) {
   std::vector<std::string> names;
@@ -107,7 +107,7 @@ error value_error(const raw_value& from, const std::string& why) {
   return make_error(errc::invalid_argument, from.origin + ": " + why);
 }
 
-/// Reads all values that one source gives to one option.
+/// Parses and validates all values that one source gives for one option.
 template <class Options>
 result<option_value> parse_values(const row<Options>& r, const std::vector<raw_value>& from) {
   const auto is_list = r.allowed.kind == option_kind::list;
@@ -134,12 +134,11 @@ result<option_value> parse_values(const row<Options>& r, const std::vector<raw_v
   return value;
 }
 
-/// Longer texts aren't compared: they are longer than any name, and the work is the product of both
-/// lengths.
+/// Limits the quadratic cost of `edit_distance`. No option name is this long.
 constexpr std::size_t compared_bytes_max = 64;
 
-/// Counts the letters to insert, drop, replace or swap with the next one, to make one text of the
-/// other.
+/// Returns the number of insertions, deletions, substitutions and adjacent swaps that turn `a` into
+/// `b`.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   const auto width = b.size() + 1;
   std::vector<std::size_t> cells((a.size() + 1) * width);
@@ -172,12 +171,12 @@ std::string nearest_option(std::string_view name, const std::vector<std::string>
   if (name.empty() || name.size() > compared_bytes_max)
     return {};
   std::string best;
-  // A third of the letters: beyond that, anything resembles everything.
+  // Allow edits to a third of the letters; more would yield unrelated suggestions.
   auto least = std::max<std::size_t>(1, name.size() / 3) + 1;
   for (const auto& candidate : names) {
     const auto [less, more] = std::minmax({name.size(), candidate.size()});
     if (candidate.empty() || candidate.size() > compared_bytes_max || more - less >= least)
-      continue; // The texts differ by that many letters at least.
+      continue; // The length difference is a lower bound of the distance.
     const auto d = edit_distance(name, candidate);
     if (d < least) {
       least = d;
@@ -316,7 +315,7 @@ result<void> option_list<Options>::read_text(std::string_view content, const std
       return unknown_option_error<Options>((*line)->name, location);
     auto& texts = found[position];
     texts.push_back({std::string{(*line)->value}, location + std::string{(*line)->name}});
-    // Stops at once, so that a file of a million seeds isn't kept in memory.
+    // Fail early, so that a file with a million seeds isn't collected in memory.
     const auto& allowed = table<Options>()[position].allowed;
     const auto most = allowed.kind == option_kind::list ? allowed.max : 1;
     if (texts.size() > most)

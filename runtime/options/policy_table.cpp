@@ -21,7 +21,7 @@ constexpr bool is_duration(std::string_view member) {
          && member.substr(member.size() - ms_suffix.size()) == ms_suffix;
 }
 
-/// `replace_after` of `replace_after_ms`.
+/// Strips the `_ms` suffix: `replace_after_ms` becomes `replace_after`.
 constexpr std::string_view setting_name(std::string_view member) {
   return is_duration(member) ? member.substr(0, member.size() - ms_suffix.size()) : member;
 }

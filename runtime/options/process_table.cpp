@@ -1,4 +1,4 @@
-// The options of a node's process, one a row.
+// The option table of a node's process.
 #include "quorate/endpoint.hpp"
 #include "runtime/options/table.hpp"
 

@@ -1,4 +1,4 @@
-// The options of somebody outside of the cluster, one a row.
+// The option table of a remote client.
 #include "runtime/base/limits.hpp"
 #include "runtime/options/shared_rows.hpp"
 

@@ -13,7 +13,7 @@ namespace quorate::options {
 
 namespace {
 
-/// How a number of the rule's unit is spelled.
+/// Formats `number` in the rule's unit.
 std::string format_bound(const rule& x, std::uint64_t number) {
   if (x.kind == option_kind::duration)
     return format_for_message(x.kind, std::chrono::milliseconds{static_cast<std::int64_t>(number)});
@@ -41,7 +41,7 @@ std::string error_message(const rule& x, const std::string& what, const std::str
   return what + ' ' + why + "; allowed is " + range_of(x) + '.';
 }
 
-/// The few words that are of that form; none for other forms.
+/// Returns the fixed choices of `form`, or an empty list if it has none.
 std::vector<std::string> choices_of(text_form form) {
   if (form == text_form::log_format)
     return {"text", "json"};
@@ -63,7 +63,7 @@ std::string join_choices(const std::vector<std::string>& choices) {
   return out;
 }
 
-/// Returns why the text isn't of that form; none if it is.
+/// Returns an error message if `text` doesn't have the syntax of `form`.
 std::optional<std::string> syntax_error(text_form form, const std::string& text) {
   if (form == text_form::listen_or_off && (text.empty() || text == "off"))
     return std::nullopt;
@@ -100,7 +100,7 @@ void strip_url_scheme(text_form form, std::string& text) {
   }
 }
 
-/// The value as it stands in a sentence about its range.
+/// Formats a value for an out-of-range message.
 std::string describe_value(const rule& allowed, const option_value& value,
                            std::optional<std::string_view> as_written) {
   if (const auto* list = std::get_if<std::vector<std::string>>(&value))

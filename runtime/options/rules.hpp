@@ -1,4 +1,4 @@
-// What is allowed as the value of one option, without knowing the others.
+// Validation rules for individual option values.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -15,17 +15,17 @@
 
 namespace quorate::options {
 
-/// The form of a text, or of each text in a list.
+/// The required syntax of a string, or of each string in a list.
 enum class text_form : std::uint8_t {
   any,
-  path,           ///< The path of a file or directory, or nothing.
-  listen,         ///< An address to listen on: host and port may be left to the system.
-  reachable,      ///< An address that others connect to, or nothing: it names a host.
-  seed,           ///< As `reachable`, and it has a port.
+  path,           ///< A file or directory path, or empty.
+  listen,         ///< A listen address; may use a wildcard host or port.
+  reachable,      ///< An address with a specific host, or empty.
+  seed,           ///< An address with a specific host and port.
   listen_or_off,  ///< As `listen`, or `off`.
   log_format,     ///< `text` or `json`.
   initial_node,   ///< `name=host:port`.
-  policy_setting, ///< A knob of the policy with its value: `target_members=5`.
+  policy_setting, ///< A policy setting, such as `target_members=5`.
   tls_mode,       ///< `mutual`, `server` or `off`.
   jwt_method,     ///< `RS256` and the like.
   node_role,      ///< `server` or `worker`.
@@ -34,18 +34,16 @@ enum class text_form : std::uint8_t {
 
 struct rule {
   option_kind kind = option_kind::text;
-  std::uint64_t min = 0; ///< The smallest and the largest value, in ms, bytes, elements of a list,
-                         ///< or as it is counted.
+  std::uint64_t min = 0; ///< Bounds in ms, bytes, list elements or a plain count.
   std::uint64_t max = 0;
   text_form form = text_form::any;
-  std::string_view note = {}; ///< What people are told in place of `min` and `max`, where these
-                              ///< don't say everything.
+  std::string_view note = {}; ///< If set, replaces the range in help texts and errors.
 };
 
 rule text_between(std::uint64_t bytes_min, std::uint64_t bytes_max);
 rule path();
 rule address(text_form form);
-/// One of the few words that `form` allows.
+/// Returns a rule that accepts the fixed choices of `form`.
 rule choice(text_form form);
 rule addresses(std::uint64_t min, std::uint64_t max);
 rule text_list(std::uint64_t min, std::uint64_t max, text_form form);
@@ -55,28 +53,27 @@ rule duration_between(std::chrono::milliseconds min, std::chrono::milliseconds m
 rule size_up_to(std::uint64_t bytes_max);
 rule flag();
 
-/// The word for a value in a help text: `TIME`.
+/// Returns the value's placeholder in help texts, such as `TIME`.
 std::string placeholder_of(const rule& allowed);
 
-/// Describes the allowed values to people: `1 ms to 1 s`.
+/// Describes the allowed values, such as `1 ms to 1 s`.
 std::string range_of(const rule& allowed);
 
-/// Returns why a text, or one in a list, isn't of the rule's form; none if it is.
+/// Returns an error message if a string or list element doesn't have the rule's syntax.
 std::optional<std::string> syntax_error(const rule& allowed, const option_value& value);
-/// Returns why the text is no address of that form; none if it is one.
+/// Returns an error message if `text` isn't an address of the given form.
 std::optional<std::string> address_syntax_error(text_form form, const std::string& text);
-/// Makes the sentence about a value that isn't in the rule's range.
+/// Returns the error message for a value outside the rule's range.
 std::string out_of_range_message(const rule& x, const option_value& value,
                                  std::optional<std::string_view> as_written);
 
-/// Returns why `value` isn't allowed, as a sentence with the value and the range; none if it is.
-/// `as_written` is the text that stood for it, if that is known: people look for what they have
-/// typed.
+/// Returns an error message with the value and the allowed range if `value` violates the rule.
+/// Quotes `as_written`, if given, so that users recognize their input.
 std::optional<std::string> validation_error(
   const rule& allowed, const option_value& value,
   std::optional<std::string_view> as_written = std::nullopt);
 
-/// Reads what somebody wrote. Errors: `invalid_argument`, a sentence with the value and the range.
+/// Parses user input. Errors: `invalid_argument`, quoting the value and the allowed range.
 result<option_value> read_value(const rule& allowed, std::string_view text);
 
 } // namespace quorate::options

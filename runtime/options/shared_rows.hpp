@@ -1,4 +1,4 @@
-// Rows of options that several structs have, with the same name, rule and words in each.
+// Table rows for options that appear in several structs with the same name, rule and help text.
 //
 // Thread safety: pure functions.
 #pragma once
@@ -14,9 +14,9 @@
 
 namespace quorate::options {
 
-// -- consensus and data of one node: `node_options`, and `local_cluster_options` for each of its nodes ----
+// -- consensus and data: `node_options` and `local_cluster_options` -------------------------------
 
-/// They have no row, because no text can name one.
+/// Validates procedures, which have no table row because they can't be given as text.
 inline result<void> check_procedures(const procedure_table& all) {
   if (all.size() > limits::procedures_max)
     return conflict_error("procedures: " + std::to_string(limits::procedures_max) + " at most.");
@@ -84,7 +84,7 @@ row<Options> memory_limit_row() {
     size_up_to(limits::memory_limit_bytes_max));
 }
 
-// -- calls and connections: also `remote_options` --------------------------------------------------
+// -- requests and connections: also `remote_options` ----------------------------------------------
 
 template <class Options>
 row<Options> deadline_row(std::string_view help) {
@@ -127,7 +127,7 @@ row<Options> work_lease_row() {
     duration_between(std::chrono::seconds{1}, std::chrono::hours{1}));
 }
 
-/// `certificate_help`: whose certificate it is.
+/// `certificate_help` is the help text of `tls-cert`.
 template <class Options>
 std::vector<row<Options>> tls_rows(std::string_view certificate_help) {
   return {

@@ -1,5 +1,5 @@
-// The tables: every option of a struct in one row, with its names, its rule, and how its member is
-// read and written. Whatever lists, reads, checks or documents options goes through these rows.
+// Option tables. Each option of a struct has one row with its names, its rule, and accessors for
+// its member. All listing, parsing, validation and documentation of options uses these rows.
 //
 // Thread safety: the tables are constants; pure functions.
 #pragma once
@@ -21,8 +21,8 @@
 namespace quorate::options {
 
 struct row_labels {
-  std::string_view name;   ///< As in `option_info`.
-  std::string_view member; ///< With its path: `tls.ca_file`.
+  std::string_view name;   ///< Same as `option_info::name`.
+  std::string_view member; ///< The C++ member path, such as `tls.ca_file`.
   std::string_view help;
   std::string_view alias = {};
 };
@@ -32,7 +32,7 @@ struct row {
   row_labels labels;
   rule allowed;
   option_value (*read)(const Options& from);
-  void (*write)(Options& to, option_value value); ///< `value` has to be one that `allowed` allows.
+  void (*write)(Options& to, option_value value); ///< `value` must satisfy `allowed`.
   std::string_view group = {};
 };
 
@@ -50,7 +50,7 @@ const std::vector<row<membership_policy>>& table();
 template <>
 const std::vector<row<local_cluster_options>>& table();
 
-/// The beginning of its environment variables.
+/// The prefix of the environment variables for `Options`.
 template <class Options>
 inline constexpr std::string_view environment_prefix = "QUORATE_";
 template <>
@@ -58,7 +58,7 @@ inline constexpr std::string_view environment_prefix<remote_options> = "QUORATE_
 template <>
 inline constexpr std::string_view environment_prefix<membership_policy> = "QUORATE_POLICY_";
 
-/// Makes of an option's name what a sentence calls it: `--tls-ca`, or `tls.ca_file`.
+/// Formats an option's name for error messages, such as `--tls-ca` or `tls.ca_file`.
 using option_namer = std::function<std::string(std::string_view name)>;
 
 /// Checks options against each other, once each is in its range.
@@ -68,28 +68,28 @@ result<void> check_consistency(const remote_options& x, const option_namer& name
 result<void> check_consistency(const membership_policy& policy, const option_namer& name_of);
 result<void> check_consistency(const local_cluster_options& x, const option_namer& name_of);
 
-/// A node as `--initial-nodes` names it: `n1=host:port`. Errors: `invalid_argument`.
+/// Parses one element of `--initial-nodes`: `n1=host:port`. Errors: `invalid_argument`.
 result<membership::initial_node> parse_initial_node(std::string_view text);
-/// Sets one knob: `target_members=5`. Errors: `invalid_argument`.
+/// Parses a setting such as `target_members=5` into `change`. Errors: `invalid_argument`.
 result<void> parse_policy_setting(policy_change& change, std::string_view text);
 
-/// Checks whether the options can found a cluster together with other nodes, if they ask for that.
+/// Validates the initial nodes and the initial policy, if given.
 result<void> check_bootstrap(const node_options& options, const option_namer& name_of);
 
-/// The initial nodes and the initial policy of these options, unchecked.
+/// Return the initial nodes and the initial policy, skipping invalid elements.
 std::vector<membership::initial_node> initial_nodes_of(const node_options& x);
 membership_policy initial_policy_of(const node_options& config);
 /// Returns whether the node is listed in its initial nodes. Other nodes use the list as seeds.
 bool is_initial_node(const node_options& options);
 
-/// The rules that nodes and clients have in common.
+/// Checks shared by node and client options.
 result<void> check_tls(const tls_options& tls, const std::string& secret_file,
                        const option_namer& name_of);
 result<void> check_link_timeout(std::chrono::milliseconds link_heartbeat,
                                 std::chrono::milliseconds link_timeout,
                                 const option_namer& name_of);
 
-/// Makes the error about options that contradict each other.
+/// Returns the error for options that contradict each other.
 error conflict_error(const std::string& message);
 
 /// Returns the first error of the options, in the table's order.
@@ -101,7 +101,7 @@ result<void> check_all(const Options& x, const option_namer& name_of) {
   return check_consistency(x, name_of);
 }
 
-/// Names options as the members of their struct.
+/// Returns the name of the struct member that holds the option.
 template <class Options>
 std::string member_name_of(std::string_view name) {
   for (const auto& r : table<Options>())
@@ -110,7 +110,7 @@ std::string member_name_of(std::string_view name) {
   return std::string{name};
 }
 
-// -- making rows ----------------------------------------------------------------------------------
+// -- row factories --------------------------------------------------------------------------------
 
 namespace detail {
 
@@ -123,7 +123,7 @@ struct owner<Member Class::*> {
 template <auto Member>
 using owner_of = typename owner<decltype(Member)>::type;
 
-/// The member of a member, if there is a second.
+/// Returns the member `First` of `object`, or its nested member `Second` if given.
 template <auto First, auto... Second, class Object>
 auto& member(Object& object) {
   static_assert(sizeof...(Second) <= 1, "no option lies deeper");
@@ -138,7 +138,7 @@ inline constexpr bool is_number = std::is_integral_v<Member> && !std::is_same_v<
 
 } // namespace detail
 
-/// A row about a member, or about one of a member.
+/// Creates the row for a member or a nested member.
 template <auto First, auto... Second>
 row<detail::owner_of<First>> option(const row_labels& labels, const rule& allowed) {
   using owner = detail::owner_of<First>;
@@ -153,7 +153,7 @@ row<detail::owner_of<First>> option(const row_labels& labels, const rule& allowe
     }};
 }
 
-/// A row about a duration that is kept as a number of milliseconds.
+/// Creates the row for a duration that is stored as an integer in milliseconds.
 template <auto Member>
 row<detail::owner_of<Member>> option_in_ms(const row_labels& labels, const rule& allowed) {
   using owner = detail::owner_of<Member>;
@@ -169,7 +169,7 @@ row<detail::owner_of<Member>> option_in_ms(const row_labels& labels, const rule&
           }};
 }
 
-/// Rows under one heading.
+/// Appends `rows` under the heading `group`.
 template <class Options>
 void add_group(std::vector<row<Options>>& to, std::string_view group,
                std::vector<row<Options>> rows) {
