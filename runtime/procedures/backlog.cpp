@@ -39,7 +39,7 @@ std::vector<waiting_call> backlog::take_calls() {
   return std::exchange(calls_, {});
 }
 
-/// Goes through all that wait as they came, so that each write meets only what was before it.
+/// Replays the backlog in arrival order, so that only earlier requests can block a write.
 std::vector<held_write> backlog::take_unblocked_writes() {
   std::vector<held_write> out;
   if (writes_.empty())

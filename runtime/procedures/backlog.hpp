@@ -1,12 +1,12 @@
-// Calls of procedures that wait at the leader until an entry is applied, and the writes that wait
+// The procedure calls that wait at the leader for an entry to be applied, and the writes queued
 // behind them.
 //
-// Whatever would write a key that a waiting call has read stands back until that call has run: else
-// a key that is written all the time would never be certain, and the call would starve. Nothing
-// stands back for what came after it, so writes don't starve either.
+// A write to a key that a waiting call has read is held back until the call has run. Otherwise a
+// frequently written key would always have an unapplied write, and the call would starve. A write
+// never waits for a later call, so writes don't starve either.
 //
-// Thread safety: none; one owner. Complexity: O(log keys) for each key, and O(all that wait) to
-// take some.
+// Thread safety: not thread-safe. Complexity: O(log keys) per key, and O(backlog) to take calls or
+// writes.
 #pragma once
 
 #include "quorate/bytes.hpp"
@@ -22,16 +22,16 @@
 
 namespace quorate::procedures {
 
-/// For a procedure that is not retried after a failover. Before such a procedure runs, its session
-/// gets a provisional failure, which is the reply that a later leader finds.
+/// The progress of the start record of a procedure that is not retried after a failover. The record
+/// stores a provisional failure in the session, which a later leader returns.
 enum class start_record : std::uint8_t { none, proposed, committed };
 
 struct waiting_call {
   membership::request_token token{};
   kv::procedure_request request;
-  key_set reads;             ///< Of its last run.
-  log_index awaited_index{}; ///< It runs when that is applied.
-  std::uint64_t arrival = 0; ///< Its place in the backlog; 0: it hasn't had one.
+  key_set reads;             ///< The keys that the call's last run read.
+  log_index awaited_index{}; ///< The call runs once this index is applied.
+  std::uint64_t arrival = 0; ///< Arrival order in the backlog; 0 if not yet queued.
   principal caller{};
   start_record start = start_record::none;
 };
@@ -47,39 +47,38 @@ struct held_write {
 
 class backlog {
 public:
-  /// Writes wait only while a call does.
+  /// Writes are queued only while a call is, so checking the calls is enough.
   bool empty() const noexcept {
     return calls_.empty();
   }
-  /// Nothing more is to be added.
   bool is_full() const noexcept;
-  /// Whether some call may run.
+  /// Returns whether at least one call is ready to run.
   bool is_due(log_index applied) const noexcept {
     return !calls_.empty() && due_at_ <= applied;
   }
 
-  /// Until when calls wait that have read some of these keys; 0: none has.
+  /// Returns the highest index awaited by a call that has read any of the keys, or 0.
   log_index blocked_until(const key_set& keys) const {
     return read_keys_.marked_until(keys);
   }
-  /// Whether it has to wait: for a call, or because an earlier write of its session does.
+  /// Returns whether the write must wait, for a call or for an earlier write of its session.
   bool blocks(const held_write& write) const;
 
   void add(waiting_call call);
   void add(held_write write);
 
-  /// All calls, in order. Those that still have to wait are added again in this order, and then
-  /// `take_free_writes` is due.
+  /// Removes and returns all calls in order. The caller re-adds those that must still wait, in the
+  /// same order, and then calls `take_unblocked_writes`.
   std::vector<waiting_call> take_calls();
-  /// The writes that nothing holds back any more, in order.
+  /// Removes and returns the writes that are no longer blocked, in order.
   std::vector<held_write> take_unblocked_writes();
 
 private:
   std::vector<waiting_call> calls_;
   std::vector<held_write> writes_;
-  marked_keys read_keys_;             ///< What the calls have read.
-  std::set<kv::session_id> sessions_; ///< Of the writes.
-  log_index due_at_{};                ///< The first `until` of the calls.
+  marked_keys read_keys_;             ///< The keys that the waiting calls have read.
+  std::set<kv::session_id> sessions_; ///< Sessions that have a queued write.
+  log_index due_at_{};                ///< The lowest index that a call waits for.
   std::size_t call_bytes_ = 0;
   std::size_t write_bytes_ = 0;
   std::uint64_t arrivals_ = 0;

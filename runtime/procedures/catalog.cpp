@@ -11,11 +11,13 @@ namespace quorate::procedures {
 
 namespace {
 
-/// For each procedure in a turn of the node: hundreds of usual runs, and about a write's own time.
+/// Time budget per procedure and event-loop iteration: hundreds of typical runs, and about the
+/// latency of a write.
 constexpr std::uint64_t iteration_budget_us = 2'000;
-/// A busy machine takes the processor away for less.
+/// Runs above this duration count as slow. Scheduling delays on a busy machine are shorter.
 constexpr std::uint64_t slow_us = 50'000;
-/// Each takes an election timeout, and clients repeat them for some seconds.
+/// A small limit suffices: each fatal call takes an election timeout, and clients retry only for
+/// seconds.
 constexpr std::size_t fatal_calls_max = 64;
 
 kv::procedure_output to_procedure_reply(result<std::string> returned,
@@ -35,7 +37,7 @@ kv::procedure_output to_procedure_reply(result<std::string> returned,
 } // namespace
 
 kv::procedure_output failure_of(const error& reason) {
-  // These would tell the caller that it has succeeded, or may have.
+  // These codes would suggest to the caller that the call succeeded, or may have.
   const bool misleads = reason.code == errc::none || reason.code == errc::outcome_unknown
                         || reason.code == errc::answer_forgotten;
   return {misleads ? errc::procedure_failed : reason.code,

@@ -1,9 +1,9 @@
-// The procedures of a node: runs them, and knows how long each of them takes.
+// A node's registered procedures. The catalog runs them and tracks their run times.
 //
-// Nothing can stop one that runs, and all else waits for it. So each gets a short time in each turn
-// of its node, and more of its calls wait for the next one, behind heartbeats and other writes.
+// A running procedure can't be interrupted and blocks the node. So each procedure gets a small time
+// budget per event-loop iteration, and further calls wait behind heartbeats and other writes.
 //
-// Thread safety: none; one owner. Complexity: O(log procedures), beside the run.
+// Thread safety: not thread-safe. Complexity: O(log procedures), plus the procedure's own run time.
 #pragma once
 
 #include "quorate/node_troubles.hpp"
@@ -24,7 +24,8 @@ namespace quorate::procedures {
 
 class execution_context;
 
-/// Whoever calls the user's function has the clock.
+/// A procedure's result and duration. The wrapper of the user's function measures it, because the
+/// runtime has no clock.
 struct timed_result {
   result<std::string> output;
   std::uint64_t took_us = 0;
@@ -35,7 +36,7 @@ using table = std::map<std::string, function>;
 
 class catalog {
 public:
-  /// `all` may be null. A run of `fatal_us` costs its node the leadership.
+  /// `functions` may be null. `fatal_us` is the run time after which the node loses its leadership.
   catalog(std::shared_ptr<const table> functions, std::uint64_t fatal_us);
 
   bool empty() const noexcept {
@@ -49,15 +50,15 @@ public:
   void begin_iteration() noexcept {
     ++iteration_;
   }
-  /// Whether it may run again in this turn of the node.
+  /// Returns whether the procedure has time budget left in this event-loop iteration.
   bool has_time_budget(const std::string& name) const;
 
-  /// Runs one that it has. A call that has cost the leadership once fails without a run: its client
-  /// repeats it, and it would do so again.
+  /// Runs a registered procedure. A call that has already cost a node its leadership fails without
+  /// running, because the client's retry would do so again.
   kv::procedure_output run(const kv::procedure_request& call, execution_context& context);
   /// Another node has reported that this call crashed or blocked it: `run` fails the call.
   void quarantine(const faulty_call& report, const std::string& node);
-  /// Its last run didn't count.
+  /// Counts a run that was discarded because it read keys with unapplied writes.
   void count_wait(const std::string& name);
 
   void add_counters(std::vector<counter>& counters) const;
@@ -72,8 +73,8 @@ private:
     std::uint64_t slow_runs = 0;
     std::uint64_t total_us = 0;
     std::uint64_t longest_us = 0;
-    std::uint64_t iteration = 0;    ///< The last in which it ran,
-    std::uint64_t iteration_us = 0; ///< and for how long.
+    std::uint64_t iteration = 0;    ///< The last iteration in which the procedure ran.
+    std::uint64_t iteration_us = 0; ///< Its total run time in that iteration.
   };
 
   struct fatal_call {
@@ -87,9 +88,9 @@ private:
 
   std::shared_ptr<const table> functions_;
   std::uint64_t fatal_us_;
-  std::map<std::string, run_stats> stats_;         ///< Of those that have run.
-  std::vector<fatal_call> fatal_calls_;            ///< The latest ones.
-  std::map<std::string, faulty_procedure> faults_; ///< As reported by other nodes.
+  std::map<std::string, run_stats> stats_; ///< Statistics by procedure name.
+  std::vector<fatal_call> fatal_calls_;    ///< The most recent calls that must not run again.
+  std::map<std::string, faulty_procedure> faults_; ///< Faults reported by other nodes.
   std::uint64_t iteration_ = 0;
 };
 

@@ -1,5 +1,4 @@
-// The keys that something reads, or may write, and a set of those that are marked with an entry of
-// the log.
+// Read sets and write sets, and a map from keys to the log index until which they are in use.
 //
 // Thread safety: none; values.
 #pragma once
@@ -22,26 +21,26 @@ namespace quorate::procedures {
 struct key_set {
   std::vector<std::string> keys;
   std::vector<kv::key_range> ranges;
-  std::vector<lease_id> leases; ///< Of a write: those that begin or end by it.
+  std::vector<lease_id> leases; ///< In a write set: the leases that are granted or removed.
 
   void add(const kv::key_range& more);
-  /// What it takes in memory, about.
+  /// Returns the approximate memory use.
   std::size_t bytes() const noexcept;
 };
 
-/// All that it may write, in whichever branch. O(size).
+/// Returns all keys that the transaction may write in any branch. O(size).
 key_set writes_of(const kv::txn& transaction);
-/// Likewise, of the payload of an entry.
+/// Returns all keys and leases that the command of a log entry may write.
 key_set writes_of(const shared_bytes& command);
 
-/// Footprints, each until an entry is applied. What is asked for gets the latest of those entries
-/// that touch it; 0: none does.
+/// Marks keys, ranges and leases until a log index is applied. A lookup returns the highest index
+/// among the overlapping marks, or 0 if there is none.
 ///
-/// Complexity: O(log keys + ranges), and for a range the keys in it. Few writes are of ranges.
+/// Complexity: O(log keys + ranges), plus the keys within a queried range. Range writes are rare.
 class marked_keys {
 public:
   void mark(const key_set& accessed, log_index until);
-  /// Forgets the marks up to there, if they were made in ascending order.
+  /// Removes the marks up to `applied`. Requires that marks were added in ascending index order.
   void remove_up_to(log_index applied);
 
   log_index marked_until(std::string_view key) const;

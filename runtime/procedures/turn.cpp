@@ -12,7 +12,7 @@ namespace quorate::procedures {
 
 namespace {
 
-/// "A procedure reads 10 keys at most."
+/// Builds an error such as "A procedure reads 10 keys at most."
 error limit_error(errc code, const char* action, std::size_t limit, const char* unit) {
   return make_error(code, std::string{"A procedure "} + action + ' ' + std::to_string(limit) + ' '
                             + unit + " at most.");
@@ -79,7 +79,8 @@ bool execution_context::holds(const kv::comparison& condition) {
       || !count_operation(condition.keys.from.size() + condition.keys.to.size()))
     return false;
   depend_on(condition.keys);
-  // Revisions and versions of what isn't applied depend on the entries between.
+  // The revisions and versions of unapplied writes depend on the entries before them, so wait until
+  // they are applied.
   if (condition.target != kv::compare_target::value && condition.target != kv::compare_target::lease
       && !mutated(mutant::procedure_guesses_revisions))
     for (auto [next, end] = kv::find_range(unapplied_.known(), condition.keys); next != end; ++next)
@@ -95,7 +96,8 @@ bool execution_context::holds(const kv::comparison& condition) {
   return !is_empty || kv::comparison_holds(condition, {});
 }
 
-/// What the key has without this run's writes, unless its lease ends first.
+/// Returns the key's content without this run's writes. The run must wait if an unapplied entry may
+/// remove the key's lease.
 const kv::content* execution_context::find_content(const std::string& key) {
   const auto* content = unapplied_.find(key, applied_);
   if (content != nullptr && content->lease && !mutated(mutant::procedure_overlooks_lease_end))
@@ -103,7 +105,7 @@ const kv::content* execution_context::find_content(const std::string& key) {
   return content;
 }
 
-/// The first key of the range from there on that has a value or is written; null: there is none.
+/// Returns the first stored or written key of the range at or after `from`, or null.
 const std::string* execution_context::first_key_from(const std::string& from,
                                                      const kv::key_range& keys) const {
   const auto* stored = applied_.first_at_or_after(from);
@@ -142,7 +144,8 @@ void execution_context::erase(std::string key) {
   write(std::move(key), {});
 }
 
-/// The store would say so, too, but then all procedures behind this one would have to run again.
+/// Checks the lease early. The store would reject the write too, but then all later calls would
+/// have to run again.
 bool execution_context::can_attach_to(lease_id lease) {
   wait_for(unapplied_.uncertain().marked_until(lease));
   const auto* found = applied_.leases().find(lease);
@@ -168,7 +171,7 @@ void execution_context::write(std::string key, buffered_write update) {
     fail(limit_error(errc::value_too_large, "writes", limits::procedure_write_bytes_max, "bytes"));
 }
 
-/// An erasure names its key twice, as both ends of a range.
+/// A deletion encodes its key twice, as both ends of a range.
 std::size_t execution_context::bytes_of(const std::string& key, const buffered_write& update) {
   return key.size() + (update.value ? update.value->size() : key.size());
 }
@@ -195,7 +198,7 @@ bool execution_context::require(const result<void>& allowed) {
   return static_cast<bool>(allowed);
 }
 
-/// False: the run has failed, now or before.
+/// Counts one operation against the limits. Returns false if the run has failed, now or earlier.
 bool execution_context::count_operation(std::size_t read_bytes) {
   read_bytes_ += read_bytes;
   if (++steps_ > limits::procedure_steps_max)

@@ -1,13 +1,13 @@
-// One run of a procedure: what it sees of the store, and what it writes.
+// The context of one procedure run: its view of the store, and its buffered writes.
 //
-// It sees what is applied, over that what other procedures have written since, and over that its
-// own writes. If it reads what another kind of entry may change, it runs on as if that entry
-// weren't there, so it never sees a state that couldn't be. But the run doesn't count then
-// (`waits_for`).
+// The view has three layers: the applied store, the unapplied writes of other procedures, and the
+// run's own writes. If the run reads a key that another kind of unapplied entry may change, it
+// continues without that entry, so it always sees a consistent state, but the run is then discarded
+// (`awaited_index`).
 //
-// Errors: a step beyond a limit or the caller's rights makes the run a `failure`, and from then on
-// nothing is found or written. Thread safety: none. Complexity: O(log keys) for each key that is
-// looked at.
+// Errors: an operation that exceeds a limit or the caller's permissions fails the run, and later
+// operations read and write nothing. Thread safety: not thread-safe. Complexity: O(log keys) per
+// accessed key.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -30,11 +30,11 @@ namespace quorate::procedures {
 
 class execution_context {
 public:
-  /// All four outlive it, and don't change meanwhile.
+  /// All arguments must outlive the context and stay unchanged.
   execution_context(const kv::store& applied, const unapplied_writes& unapplied,
                     const auth::authorizer& authorizer, const std::string& input);
 
-  // -- for the procedure --------------------------------------------------------------------------
+  // -- operations for the procedure ---------------------------------------------------------------
 
   const std::string& input() const noexcept {
     return input_;
@@ -43,27 +43,27 @@ public:
   /// The first `limit` keys of the range, with their values.
   std::vector<std::pair<std::string, shared_bytes>> range(const kv::key_range& keys,
                                                           std::size_t limit);
-  /// As in a transaction: before any write of its own.
+  /// Evaluates a comparison. As in a transaction, it ignores the run's own writes.
   bool holds(const kv::comparison& condition);
   void put(std::string key, shared_bytes value, lease_id lease);
   void erase(std::string key);
-  /// The first reason counts.
+  /// Fails the run. Only the first error is kept.
   void fail(error reason);
 
-  // -- what came of it ----------------------------------------------------------------------------
+  // -- results of the run -------------------------------------------------------------------------
 
-  /// `none`: no step has failed.
+  /// Returns the first error, or `none`.
   const error& failure() const noexcept {
     return failure_;
   }
-  /// The entry that has to be applied before it runs again; 0: this run counts.
+  /// Returns the index that must be applied before the call runs again, or 0 if this run is valid.
   log_index awaited_index() const noexcept {
     return awaited_index_;
   }
   key_set take_reads() {
     return std::move(reads_);
   }
-  /// As `kv::session_procedure` has them.
+  /// Returns the buffered writes as the transaction for a `kv::session_procedure`.
   kv::txn writes() const;
 
   /// Returns the messages that tell the other replicas not to run this call again. It only reads

@@ -14,8 +14,8 @@ void unapplied_writes::on_applied(log_index up_to, log_index last_refused_proced
   }
   for (; !known_by_index_.empty() && known_by_index_.front().first <= up_to;
        known_by_index_.pop_front())
-    if (const auto [at, key] = known_by_index_.front(); key->second.index == at) // Else a later one
-                                                                                 // has it.
+    // Unless overwritten later.
+    if (const auto [at, key] = known_by_index_.front(); key->second.index == at)
       known_.erase(key);
   uncertain_.remove_up_to(up_to);
   last_ = std::max(last_, up_to);

@@ -1,11 +1,11 @@
-// What a leader's log has beyond what is applied, as far as procedures need it.
+// Tracks the writes in the leader's log that are not applied yet, for procedures to read.
 //
-// What other procedures write there is known, and the next one builds on it: so one key is raised
-// thousands of times within one round of consensus. What any other entry writes isn't known before
-// it is applied, because its condition may fail, and because it may be a repetition that does
-// nothing. Of those, only the keys are noted that they may change.
+// The writes of other procedures are known, and the next call builds on them, so one key can be
+// incremented thousands of times in one consensus round. The effect of any other entry is unknown
+// until it is applied, because its condition may fail or it may be a duplicate. For those entries,
+// only the keys that they may change are recorded.
 //
-// Thread safety: none; one owner. Complexity: O(log keys) for each key.
+// Thread safety: not thread-safe. Complexity: O(log keys) for each key.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -23,17 +23,18 @@ namespace quorate::procedures {
 
 class unapplied_writes {
 public:
-  /// What a key will have. Revisions and version are as if the log had procedures only.
+  /// A key's future content. Its revisions and version assume that the log has only procedure
+  /// entries.
   struct write {
     kv::content content;
     log_index index{};
   };
   using write_map = std::map<std::string, write, std::less<>>;
 
-  /// Forgets what is applied. If a procedure's entry was refused meanwhile, all that are behind it
-  /// will be, too.
+  /// Discards the applied writes. If a procedure's entry was refused, discards all known writes,
+  /// because the later entries will be refused too.
   void on_applied(log_index up_to, log_index last_refused_procedure);
-  /// The next entry, which is one of a procedure, and the next that isn't.
+  /// Add the next log entry: `add_known` for a procedure's entry, `add_uncertain` for any other.
   void add_known(log_index index, const kv::txn& writes, const kv::store& applied);
   void add_uncertain(log_index index, const key_set& writes);
 
@@ -47,7 +48,7 @@ public:
   const marked_keys& uncertain() const noexcept {
     return uncertain_;
   }
-  /// What the key has in the store, or will have by a procedure; null: nothing.
+  /// Returns the key's content after all unapplied procedure entries, or null if the key is absent.
   const kv::content* find(const std::string& key, const kv::store& applied) const;
 
 private:
@@ -57,7 +58,7 @@ private:
   log_index applied_{};
   log_index last_{};
   log_index last_refused_{};
-  revision newest_revision_{}; ///< Of `known_`.
+  revision newest_revision_{}; ///< The highest revision in `known_`.
 };
 
 } // namespace quorate::procedures
