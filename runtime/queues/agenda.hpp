@@ -1,6 +1,6 @@
-// Names, each with the time at which it needs attention.
+// A set of names ordered by due time.
 //
-// Thread safety: none. Complexity: O(log names), except `make_all_due`.
+// Thread safety: not thread-safe. Complexity: O(log names), except `make_all_due`.
 #pragma once
 
 #include <cstddef>

@@ -81,7 +81,7 @@ std::optional<int> parse_cron_number(std::string_view text) {
                                                                          : std::nullopt;
 }
 
-/// `text` is in lower case.
+/// Parses a number or a three-letter name. `text` must be lower case.
 std::optional<int> parse_cron_value(const cron_field& field, std::string_view text) {
   for (std::size_t i = 0; i < field.names.size(); i += 3)
     if (field.names.substr(i, 3) == text)
@@ -95,7 +95,7 @@ struct value_range {
   bool wraps = false; ///< Like `22-2` or `sat-sun`.
 };
 
-/// `5`, `1-5` or `*`, each with an optional step. Among days, a range may end with `l`.
+/// Parses `5`, `1-5` or `*`, each with an optional step. A range of days may end with `l`.
 std::optional<value_range> parse_cron_range(const cron_field& field, std::string_view part) {
   const auto slash = part.find('/');
   const bool has_step = slash != std::string_view::npos;
@@ -118,7 +118,7 @@ std::optional<value_range> parse_cron_range(const cron_field& field, std::string
   return out;
 }
 
-/// `5#2`, `mon-fri#1`, and `5l` or `l5` for the month's last Friday.
+/// Parses `5#2` (second Friday), `mon-fri#1`, and `5l` or `l5` (last Friday of the month).
 bool add_special_weekdays(cron_fields& fields, std::string_view part) {
   constexpr int weeks_max = 5;
   const auto hash = part.find('#');

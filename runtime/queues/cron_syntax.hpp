@@ -19,16 +19,16 @@ struct cron_fields {
   std::bitset<64> weekdays;      ///< 0 is Sunday.
   std::bitset<64> nth_weekdays;  ///< `D#N` sets bit 7 * (N - 1) + D.
   std::bitset<64> last_weekdays; ///< `DL`: the month's last such weekday.
-  bool has_last_day = false;     ///< `L`
-  /// The field starts with `*`.
+  bool has_last_day = false;     ///< The day field contains `L`, the month's last day.
+  /// Whether the respective field starts with `*`.
   bool any_hour = false;
   bool any_day = false;
   bool any_weekday = false;
   std::string zone;
 };
 
-/// Rewrites a rule as people type it to `every DURATION` or `cron FIELDS [ZONE]`. Unless the rule
-/// needs `L` or `#`, workers of 0.3.0 can parse the result. Errors: `invalid_argument`.
+/// Normalizes a user's rule to `every DURATION` or `cron FIELDS [ZONE]`. Unless the rule needs `L`
+/// or `#`, workers of release 0.3.0 can parse the result. Errors: `invalid_argument`.
 result<std::string> canonical_rule(std::string_view text);
 
 /// Parses the part of a canonical rule after `cron`. Errors: `invalid_argument`.

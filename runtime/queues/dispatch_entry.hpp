@@ -1,7 +1,6 @@
-// One log entry of the dispatcher while it is being assembled, and what the dispatcher knows of its
-// node meanwhile.
+// The log entry that the dispatcher is assembling, and the leader state that it is based on.
 //
-// Thread safety: none.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/store.hpp"
@@ -40,7 +39,7 @@ public:
     bytes_ += batch.bytes();
     transactions_.push_back(std::move(batch).take());
   }
-  /// Whether another block may be added, beside `pending_bytes` in unfinished batches.
+  /// Returns whether another block fits, given `pending_bytes` in unfinished batches.
   bool has_capacity(std::size_t pending_bytes = 0) const noexcept {
     return bytes_ + pending_bytes < limits::job_batch_bytes;
   }
@@ -49,7 +48,7 @@ public:
     ++completed_;
     return done_lease_;
   }
-  /// Returns false if the store has no room for that many more bytes of results.
+  /// Reserves memory for `bytes` of job results. Returns false if the budget is exhausted.
   bool reserve_output_bytes(std::uint64_t bytes) noexcept {
     const auto memory_bytes = 2 * bytes; // A value is in the store and in its snapshot.
     if (memory_bytes > output_budget_bytes_)

@@ -11,7 +11,8 @@ namespace {
 
 /// The expiry of a lease erases all its keys in one entry.
 constexpr std::size_t keys_per_done_lease_max = 10'000;
-/// A lease accepts keys for this fraction of the retention, and lives that much longer.
+/// A lease accepts keys for the retention divided by this number, and its TTL is extended by the
+/// same time.
 constexpr std::uint64_t done_lease_window_divisor = 10;
 constexpr std::uint64_t sweep_interval_ms = 1'000;
 /// A larger step of the wall clock into the past is a correction, not jitter.

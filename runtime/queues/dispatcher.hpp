@@ -1,8 +1,8 @@
 // The leader's job dispatcher for all queues (docs/adr/0035). It exists only while its node leads,
 // and derives all its knowledge of jobs from the store.
 //
-// Thread safety: none. Complexity: O(changed keys) per applied entry, and O(queues + open polls)
-// per tick.
+// Thread safety: not thread-safe. Complexity: O(changed keys) per applied entry, and O(queues +
+// open polls) per tick.
 #pragma once
 
 #include "runtime/queues/key_feed.hpp"
@@ -21,7 +21,7 @@ struct dispatcher_options {
   zone_source zones;
   /// How long the names and results of completed jobs are kept, at least.
   std::uint64_t done_retention_ms = 600'000;
-  /// Keys that are indexed per step: a few milliseconds.
+  /// Keys indexed per step, chosen so that a step takes a few milliseconds.
   std::size_t keys_per_step = 2'500;
 };
 
@@ -31,20 +31,20 @@ public:
   using proposer = std::function<result<log_index>(kv::dispatch)>;
 
   dispatcher(dispatcher_options options, base::random rng, const leader_state& leader);
-  // The queues refer to `answers_`.
+  // Not copyable: the queues refer to `replies_`.
   dispatcher(const dispatcher&) = delete;
   dispatcher& operator=(const dispatcher&) = delete;
 
-  /// The request is valid and authorized. `take_answers` returns its answer exactly once.
+  /// Accepts a validated and authorized poll. `take_replies` yields its reply exactly once.
   void poll(membership::request_token token, kv::poll_request request, const leader_state& leader);
-  /// Answers all open polls with the error.
+  /// Fails all open polls with `reason`.
   void refuse_polls(const error& reason);
 
-  /// Indexes what was applied. Called after each entry, before the store can drop its events.
+  /// Indexes newly applied changes. Called after each entry, before the store can drop its events.
   void index_changes(const leader_state& leader);
   /// Proposes entries and answers polls. Called once per event-loop iteration.
   void step(const leader_state& leader, const proposer& propose);
-  /// Whether `step` has work that waits for no event.
+  /// Returns whether `step` can make progress without a further event.
   bool has_work(const kv::store& store) const;
   std::vector<completed_poll> take_replies() noexcept {
     return std::exchange(replies_, {});
@@ -60,7 +60,7 @@ public:
   }
 
 private:
-  /// Nobody renews this lease, so the names of completed jobs expire with it.
+  /// A lease that is never renewed; the records of completed jobs expire with it.
   struct done_lease {
     lease_id id{};
     log_index granted_at{}; ///< Zero: the grant hasn't been proposed yet.

@@ -4,7 +4,7 @@
 // The receiver always gets a key's present content. So a key that is fed twice, by the scan and by
 // an event, does no harm.
 //
-// Thread safety: none. Complexity: O(keys) per step.
+// Thread safety: not thread-safe. Complexity: O(keys) per step.
 #pragma once
 
 #include "runtime/kv/store.hpp"

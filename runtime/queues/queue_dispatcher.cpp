@@ -262,7 +262,7 @@ void queue_dispatcher::release_reservation(const reservation& ended, std::uint64
     workers_.at(lease).unapplied_claims -= count;
 }
 
-// -- answers --------------------------------------------------------------------------------------
+// -- replies --------------------------------------------------------------------------------------
 
 void queue_dispatcher::send_replies(const leader_state& leader) {
   for (auto next = polls_.begin(); next != polls_.end();) {
@@ -278,7 +278,7 @@ void queue_dispatcher::send_replies(const leader_state& leader) {
   }
 }
 
-/// Returns nothing if the poll waits for news.
+/// Returns `nullopt` if there is nothing to report and the poll should stay open.
 std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
                                                          const leader_state& leader) const {
   const auto& request = poll.request;
@@ -293,7 +293,8 @@ std::optional<kv::poll_reply> queue_dispatcher::reply_to(const open_poll& poll,
       ++held;
     }
   reply.lists_claims = claims.size() - unacknowledged != held;
-  // A poll whose wait is over still waits for its claims: an HTTP worker doesn't poll again.
+  // A timed-out poll still waits for its unapplied claims, because an HTTP worker doesn't poll
+  // again.
   const bool has_waited = leader.now_ms >= poll.deadline_ms
                           && workers_.at(request.lease).unapplied_claims == 0;
   if (unacknowledged == 0 && reply.results.empty() && !reply.lists_claims && !has_waited)

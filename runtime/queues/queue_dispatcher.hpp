@@ -1,10 +1,10 @@
 // The leader's side of one queue: records the workers' results, assigns ready jobs to their free
 // slots, and answers their polls.
 //
-// An answer is computed from the applied store, never from what was proposed. So a poll that is
-// repeated at the next leader gets the claims that the previous leader has committed.
+// A reply is computed from the applied store, never from proposals. A poll that is retried at the
+// next leader therefore gets the claims that the previous leader committed.
 //
-// Thread safety: none. Complexity: O(open polls) per step, and O(log jobs) per job.
+// Thread safety: not thread-safe. Complexity: O(open polls) per step, and O(log jobs) per job.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -26,7 +26,7 @@ struct completed_poll {
 
 class queue_dispatcher {
 public:
-  /// Answers are appended to `answers`, which must outlive the dispatcher.
+  /// Replies are appended to `replies`, which must outlive the dispatcher.
   queue_dispatcher(const std::string& name, zone_source zones,
                    std::vector<completed_poll>& replies);
 
@@ -38,24 +38,24 @@ public:
   }
 
   void add_poll(membership::request_token token, kv::poll_request request, std::uint64_t now_ms);
-  /// Answers all open polls with the error.
+  /// Fails all open polls with `reason`.
   void refuse_polls(const error& reason);
-  /// Answers the polls whose wait is over, without news. For the time of the index's rebuild.
+  /// Fails overdue polls with `no_leader`. Used while the index is being rebuilt.
   void expire_polls(std::uint64_t now_ms);
 
-  // -- one step: `plan`, then `proposed`, then `answer`. The index must be current. ---------------
+  // -- one step, on a current index: `plan`, `on_proposed`, `send_replies` ------------------------
 
   void plan(const leader_state& leader, base::random& rng, dispatch_entry& entry);
-  /// The index of the planned entry; zero if the entry was empty; or why it was refused.
+  /// Reports the planned entry's log index (zero if it was empty), or the proposal's error.
   void on_proposed(const result<log_index>& index, std::uint64_t wall_ms);
   void send_replies(const leader_state& leader);
 
   /// Whether the last step has left work that needs no further event.
   bool has_backlog(const leader_state& leader) const;
-  /// Whether a poll's wait is over, or maintenance is due.
+  /// Returns whether a poll has timed out or other work is pending.
   bool is_due(const leader_state& leader) const;
 
-  /// Forgets the workers whose lease has ended.
+  /// Removes the workers whose lease has expired or been revoked.
   void remove_dead_workers(const kv::store& store);
   std::size_t known_workers() const noexcept {
     return workers_.size();
@@ -77,7 +77,7 @@ private:
     membership::request_token token{};
     kv::poll_request request;
     std::uint64_t deadline_ms = 0;
-    bool is_planned = false; ///< Its results have been handled.
+    bool is_planned = false; ///< The poll's results have been processed.
     bool is_in_plan = false; ///< The entry that is being planned contains its results.
     /// The poll isn't answered before this entry is applied. Empty until the first step.
     std::optional<log_index> barrier;
@@ -109,7 +109,7 @@ private:
   std::vector<completed_poll>& replies_;
   std::map<lease_id, worker> workers_;
   std::map<lease_id, open_poll> polls_;
-  std::uint64_t active_until_ms_ = 0; ///< The latest of the workers' times.
+  std::uint64_t active_until_ms_ = 0; ///< The maximum `active_until_ms` of all workers.
   lease_id last_assigned_{};          ///< Workers get jobs in round-robin order.
   reservation planned_;
   std::deque<reservation> in_flight_;

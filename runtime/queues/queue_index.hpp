@@ -1,7 +1,7 @@
 // The leader's index of one queue: which jobs are ready, delayed or claimed. It is derived from the
 // store alone, and holds names but no values.
 //
-// Thread safety: none. Complexity: O(log jobs) per changed key.
+// Thread safety: not thread-safe. Complexity: O(log jobs) per changed key.
 #pragma once
 
 #include "messages/queue.hpp"
@@ -93,7 +93,8 @@ private:
   job_map jobs_;
   std::set<entry*, by_priority> ready_;
   std::set<entry*, by_due_time> delayed_;
-  std::map<std::uint64_t, std::size_t> ready_count_by_second_; ///< By `due_ms`, for the oldest age.
+  /// Ready jobs per second of due time; yields the oldest age.
+  std::map<std::uint64_t, std::size_t> ready_count_by_second_;
   std::map<std::string, claim, std::less<>> claims_;
   std::map<lease_id, claim_set> claims_by_lease_;
   std::set<std::string> failed_;

@@ -7,7 +7,7 @@ namespace quorate::queues {
 
 namespace {
 
-/// The work of one call of `maintain`, each a few milliseconds at most.
+/// Limits per call of `maintain`; each amounts to a few milliseconds at most.
 constexpr std::size_t woken_jobs_max = 2'000;
 constexpr std::size_t checked_schedules_max = 50;
 constexpr std::size_t checked_details_max = 1'000;
@@ -36,7 +36,8 @@ void queue_state::update(const parsed_key& key, const kv::content& now, const kv
     index_.set_failed(name, now);
     break;
   case key_kind::claim:
-    // A result, a release and a cancellation remove the claim while the lease lives on.
+    // A claim that disappears with its lease means a crash. Results, releases and cancellations
+    // leave the lease alive.
     if (!now && before != nullptr && before->lease
         && leader.store.leases().find(before->lease) == nullptr) {
       crashed_[name] = before->value.view();

@@ -1,7 +1,7 @@
-// All that the leader derives from the keys of one queue, and the writes that follow from those
-// keys alone: occurrences of schedules, crash counts, and the retention of failed jobs.
+// The state that the leader derives from one queue's keys, and the resulting maintenance writes:
+// schedule occurrences, crash counts, and the expiry of failed jobs.
 //
-// Thread safety: none. Complexity: O(log jobs) per changed key or written block.
+// Thread safety: not thread-safe. Complexity: O(log jobs) per changed key or written block.
 #pragma once
 
 #include "runtime/queues/agenda.hpp"

@@ -34,8 +34,8 @@ failed_record read_failed(std::string_view text);
 
 /// `TIMEOUT CRASHES FAILED EXPIRES WORKER_BYTES WORKER CAUSE`, without a space after WORKER.
 ///
-/// Clients of 0.3.0 don't erase the details with their job. So details count only if they are no
-/// older than the job's key, and the leader erases the others.
+/// Clients of release 0.3.0 leave the details behind when they delete a job. Details older than the
+/// job's key are therefore ignored, and the leader deletes them.
 struct job_details {
   std::uint64_t timeout_ms = 0;
   std::uint32_t crashes = 0;

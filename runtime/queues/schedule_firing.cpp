@@ -11,7 +11,7 @@ namespace {
 
 /// After this time, an occurrence whose write was lost or refused is proposed again.
 constexpr std::uint64_t occurrence_retry_ms = 1'000;
-/// An operator may install the missing time zone meanwhile.
+/// Unparsable rules are retried, because an operator may install a missing time zone.
 constexpr std::uint64_t unreadable_retry_ms = 10'000;
 /// Clock skew up to these bounds only delays a schedule. Beyond them, an occurrence of a cron rule
 /// may run a second time, so its bound exceeds the error of a clock that is set to local time.

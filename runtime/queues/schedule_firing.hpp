@@ -3,11 +3,11 @@
 // An occurrence adds its job and advances the stored due time in one conditional block, so the
 // occurrence happens once, whichever leader or worker proposes the block.
 //
-// A due time that lies further ahead than the rule allows was written by a wrong clock, or is read
-// by one. Nobody can tell which clock is wrong. So the stored time stays, and the schedule fires by
-// a substitute time in memory until the stored time is plausible again.
+// A due time further ahead than the rule allows means that the writer's or the reader's clock is
+// wrong, and there is no way to tell which. The stored time is kept, and the schedule uses an
+// in-memory substitute until the stored time is plausible again.
 //
-// Thread safety: none. Complexity: that of `schedule_rule`.
+// Thread safety: not thread-safe. Complexity: that of `schedule_rule`.
 #pragma once
 
 #include "runtime/queues/schedule_rule.hpp"
@@ -39,10 +39,10 @@ public:
   /// schedule's key changes before.
   std::uint64_t check(const queue_keys& keys, const schedule_state& schedule, std::uint64_t wall_ms,
                       txn_builder& batch);
-  /// The schedule was removed.
+  /// Discards the state of a removed schedule.
   void remove(const std::string& name);
 
-  /// Why a schedule doesn't fire as declared, for operators. Empty: all schedules do.
+  /// Describes why a schedule doesn't fire as declared. Empty if there is no problem.
   std::string problem() const;
 
 private:

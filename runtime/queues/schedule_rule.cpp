@@ -9,9 +9,9 @@ namespace quorate::queues {
 
 namespace {
 
-/// A leap day that is a given day of the week comes within 40 years.
+/// February 29 falls on any given weekday within 40 years.
 constexpr int search_days_max = 366 * 41;
-/// An interval below that is a loop, and no schedule.
+/// A shorter interval would amount to a busy loop.
 constexpr std::chrono::milliseconds interval_min{1'000};
 
 } // namespace
@@ -60,11 +60,11 @@ bool schedule_rule::matches_day(const cctz::civil_second& date) const {
   return cron_.any_day || cron_.any_weekday ? is_day && is_weekday : is_day || is_weekday;
 }
 
-/// Looks at each day by its clocks.
+/// Finds the next occurrence of a fixed-hour rule by scanning days in local time.
 std::optional<std::int64_t> schedule_rule::next_at_fixed_hour(std::int64_t after_s) const {
   const auto local = after_s + zone_->offset_at(after_s);
   const cctz::civil_day day{civil_of(local)};
-  auto start = seconds_of(day) - day_s; // The clocks may have been set back since.
+  auto start = seconds_of(day) - day_s; // Start a day early, in case the clocks were set back.
   for (int i = 0; i < search_days_max; ++i, start += day_s) {
     if (!matches_day(civil_of(start)))
       continue;
@@ -84,7 +84,7 @@ std::optional<std::int64_t> schedule_rule::next_at_fixed_hour(std::int64_t after
   return std::nullopt;
 }
 
-/// Looks at each minute as it passes, on days that may have one.
+/// Finds the next occurrence by stepping through UTC minutes, skipping days that don't match.
 std::optional<std::int64_t> schedule_rule::next_in_any_hour(std::int64_t after_s) const {
   const auto until = after_s + std::int64_t{search_days_max} * day_s;
   for (auto candidate_s = after_s / 60 * 60 + 60; candidate_s < until;) {

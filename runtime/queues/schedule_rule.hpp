@@ -1,8 +1,8 @@
 // Computes the occurrences of a schedule: at an interval, or by cron fields in a time zone.
 //
-// When the clocks change, an occurrence at a fixed hour happens once a day: when the hour comes for
-// the first time, or at the moment that skips the hour. With `*` as the hour, occurrences follow
-// real time.
+// At a daylight saving transition, a rule with a fixed hour fires once: at the first of two
+// repeated hours, or at the transition if the hour is skipped. With `*` as the hour, occurrences
+// follow elapsed time.
 //
 // Thread safety: immutable. Complexity: O(days until the next occurrence).
 #pragma once

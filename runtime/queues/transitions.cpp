@@ -121,7 +121,7 @@ kv::txn_block count_crash(const write_context& context, const stored_job& job,
   details.worker = truncated(worker, limits::name_bytes_max);
   details.cause = "The worker's lease ended while the job was running.";
   details.failed_ms = context.wall_ms;
-  // Also in a full store, which a poison job would otherwise keep from draining.
+  // Written even if the store is full; a poison job could otherwise keep the queue from draining.
   out.then.push_back(put(context.keys.details(job.name), to_text(details)));
   if (details.crashes > 1) {
     auto record = job.record;

@@ -67,8 +67,8 @@ kv::txn_block fail_job(const write_context& context, const stored_job& job,
                        const kv::attempt_result& result, const std::string& worker,
                        const kv::retry_policy& policy);
 
-/// Counts that the lease of the job's worker has ended. From the second crash on, the job gets a
-/// random backoff, which separates a poison job from the jobs that crashed beside it.
+/// Records a crash: the lease of the job's worker has ended. From the second crash on, a random
+/// backoff separates a poison job from the jobs that ran with it.
 kv::txn_block count_crash(const write_context& context, const stored_job& job,
                           const std::string& worker);
 
