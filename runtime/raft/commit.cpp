@@ -1,4 +1,4 @@
-// What is committed (thesis, 3.6.2) and what may be applied.
+// Advances the commit index (thesis, 3.6.2) and hands out entries to apply.
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
@@ -8,7 +8,7 @@
 
 namespace quorate::raft {
 
-/// The leader's own share in a quorum: what its disk has, not what its memory has.
+/// Returns the leader's match index for quorums, which counts only durable entries.
 log_index core::local_match() const {
   return mutated(mutant::self_match_before_durable) ? log_.last().index : persistence_.durable();
 }
@@ -22,8 +22,9 @@ void core::maybe_commit(leader& self) {
   })};
   if (reached <= commit_)
     return;
-  // An entry of an earlier term is never committed by counting: another leader could still
-  // overwrite it (thesis, figure 3.7). It is committed by the first own one behind it.
+  // An entry of an earlier term is never committed by counting replicas, because another leader
+  // could still overwrite it (thesis, figure 3.7). It commits with the first entry of the current
+  // term.
   if (*log_.term_at(reached) != hard_state_.current_term
       && !mutated(mutant::commit_without_own_term))
     return;
@@ -35,25 +36,24 @@ void core::advance_commit(log_index index) {
   if (auto* self = std::get_if<leader>(&role_)) {
     for (auto i = commit_.value + 1; i <= index.value; ++i)
       self->uncommitted_bytes -= cost_of(log_.at(log_index{i}));
-    replication_due_ = true; // Followers want to know.
+    replication_due_ = true; // Send the new commit index to the followers.
   }
   commit_ = index;
   hard_state_.commit = index;
   if (receiving_ && receiving_->last().index <= index)
-    receiving_.reset(); // The log got there by itself.
+    receiving_.reset(); // The log has caught up, so the partial snapshot is obsolete.
 }
 
-/// The machine never runs ahead of the own disk: after a crash it would be ahead of the own log
-/// (etcd #10508). A commit that was learned before its entries are durable is kept, and applied
-/// when they are.
+/// Returns the last index that may be applied. Only locally durable entries qualify; otherwise the
+/// state machine could be ahead of the log after a crash (etcd #10508).
 log_index core::applicable_index() const noexcept {
   return mutated(mutant::apply_before_durable) ? commit_
                                                : std::min(commit_, persistence_.durable());
 }
 
 std::vector<entry> core::take_committed() {
-  constexpr std::uint64_t batch_entries_max = 4'096; // After a restart there may be a hundred times
-                                                     // as many.
+  // A restart can leave a hundred times this many entries to apply.
+  constexpr std::uint64_t batch_entries_max = 4'096;
   const auto to = std::min(applicable_index(), log_index{applied_.value + batch_entries_max});
   if (to <= applied_)
     return {};

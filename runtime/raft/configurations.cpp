@@ -77,7 +77,7 @@ bool may_follow(const configuration& active, const configuration& next) {
     return false;
   if (active.joint()) // Leaving: exactly the incoming half remains.
     return !next.joint() && next.voters == active.voters;
-  if (next.joint()) // Entering: all of the old voters keep their say.
+  if (next.joint()) // Entering: all old voters must be outgoing voters.
     return next.outgoing == active.voters;
   return count_differences(active.voters, next.voters) <= 1;
 }

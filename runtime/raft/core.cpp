@@ -10,8 +10,8 @@ namespace quorate::raft {
 
 namespace {
 
-/// The log as it was on disk. Entries before the image are kept for late followers.
-/// Takes the entries out of it.
+/// Moves the recovered entries out of `from` into a log. Entries before the snapshot are retained
+/// for lagging followers.
 log recover_log(boot_state& from) {
   auto image_end = from.image ? from.image->last : log_position{};
   if (from.entries.empty() || from.entries.back().index < image_end.index)
@@ -35,8 +35,8 @@ log recover_log(boot_state& from) {
   return recovered;
 }
 
-/// All configurations since the image, committed or not: a membership entry counts from its append
-/// on.
+/// Recovers all configurations since the snapshot, committed or not, because a membership entry
+/// takes effect when appended.
 configurations recover_configurations(const boot_state& from, const log& entries) {
   configurations configs;
   log_index after{};
@@ -53,7 +53,7 @@ configurations recover_configurations(const boot_state& from, const log& entries
   return configs;
 }
 
-/// Only a leader says these.
+/// Returns whether only a leader sends this type of message.
 bool is_leader_message(const body& content) {
   return std::holds_alternative<append>(content) || std::holds_alternative<heartbeat>(content)
          || std::holds_alternative<install_snapshot>(content)
@@ -88,7 +88,8 @@ core::core(settings options, boot_state from, base::random rng)
     applied_ = snapshot_->last.index;
   compacted_ = log_.before().index;
   promise_at_boot();
-  // A hint only: it may be ahead of a log that was dropped, and behind what was committed.
+  // The stored commit index is only a hint: it may exceed a dropped log, or lag the real commit
+  // index.
   commit_ = std::max(applied_, std::min(hard_state_.commit, log_.last().index));
   hard_state_.commit = commit_;
   restart_timer();
@@ -104,13 +105,13 @@ void core::step(envelope message) {
   if (!accepts(message))
     return count_dropped();
   if (std::holds_alternative<not_member>(message.content))
-    return on(message, std::get<not_member>(message.content)); // Carries no term that counts.
+    return on(message, std::get<not_member>(message.content)); // This message's term is ignored.
   if (reject_non_member(message) || refuses_leader(message) || !handle_term(message))
     return;
   std::visit([&](auto& x) { on(message, x); }, message.content);
 }
 
-/// The term rule (thesis, 3.3). Returns false if it has dealt with the message.
+/// Applies the term rule (thesis, 3.3). Returns false if the message needs no further handling.
 bool core::handle_term(const envelope& m) {
   if (m.sender_term > hard_state_.current_term)
     return handle_newer_term(m);
@@ -121,27 +122,27 @@ bool core::handle_term(const envelope& m) {
 
 bool core::handle_newer_term(const envelope& m) {
   if (std::holds_alternative<pre_vote>(m.content))
-    return true; // A question about a term isn't the term.
+    return true; // A pre-vote doesn't advance the term.
   if (const auto* response = std::get_if<pre_vote_reply>(&m.content); response && response->granted)
     return true;
   if (const auto* vote_request = std::get_if<vote>(&m.content);
       vote_request && !vote_request->transfer && (has_live_leader() || is_bound_by_lease())
       && !mutated(mutant::vote_disturbs_followers))
-    return false; // Not even the term: whoever hears a leader isn't disturbed (thesis, 4.2.3).
+    return false; // A node with a live leader ignores the request and its term (thesis, 4.2.3).
   become_follower(m.sender_term, is_leader_message(m.content) ? m.from : replica{});
   return true;
 }
 
 bool core::handle_older_term(const envelope& m) {
   if (std::holds_alternative<pre_vote>(m.content))
-    return true; // Is refused with our term, or its sender would never learn it (canonical/raft
-                 // #279).
+    // Reject it with our term, which the sender wouldn't otherwise learn (canonical/raft #279).
+    return true;
   if (std::holds_alternative<pre_vote_reply>(m.content))
-    return true; // A grant for our next term, by one that hasn't reached the present one.
+    return true; // A voter in an older term may still grant a pre-vote for our next term.
   if (std::holds_alternative<vote>(m.content)) {
     reply(m, vote_reply{false});
   } else if (is_leader_message(m.content)) {
-    // Tells a leader of the past that it is one.
+    // The rejection tells a stale leader about the newer term.
     reply(m, append_rejected{log_index{}, log_.last(), 0});
   }
   return mutated(mutant::old_vote_counts) && std::holds_alternative<vote_reply>(m.content);
@@ -158,7 +159,7 @@ void core::tick() {
 }
 
 void core::tick_leader(leader& self) {
-  // Check-quorum (thesis, 6.2): others may have a leader already.
+  // Check-quorum (thesis, 6.2): the other voters may already have a new leader.
   if (!has_quorum_contact(self) && !mutated(mutant::quorum_contact_unchecked))
     return become_follower(hard_state_.current_term, replica{});
   for (auto& [id, peer] : self.peers)
@@ -174,19 +175,20 @@ void core::tick_non_leader() {
   ++election_elapsed_;
   if (auto* self = std::get_if<follower>(&role_))
     expire_forwarded_reads(*self);
-  // A sole voter waits for nobody, unless it follows a leader that is being dismissed: that one may
-  // lead until it knows, and hold a lease.
+  // A sole voter campaigns immediately, unless it follows a leader that is being removed, which may
+  // still lead and hold a read lease.
   bool alone = std::holds_alternative<follower>(role_) && sole_voter() && !leader_.id;
   if (is_bound_by_lease() || (election_elapsed_ < election_timeout_ && !alone))
     return;
-  // Its request hasn't left: on a slow disk, a new term each time would never be waited for.
+  // The vote requests still wait for the disk. Starting another term now would keep a node with a
+  // slow disk from ever finishing an election.
   if (const auto* self = std::get_if<candidate>(&role_);
       self && !persistence_.is_durable(self->own_vote_after))
     return;
   if (may_campaign() && !is_disk_stuck()) {
     campaign();
   } else if (leader_.id || !std::holds_alternative<follower>(role_)) {
-    set_role(follower{}, replica{}); // A learner's way to notice.
+    set_role(follower{}, replica{}); // A node that can't campaign only clears its leader.
   }
 }
 
@@ -205,8 +207,8 @@ void core::peer_down(node_id peer) {
       replication_due_ = true;
     }
   } else if (leader_.id && leader_.id == peer) {
-    // A closed connection is evidence of a death, not of a slow network. The others' own evidence
-    // and their pre-votes keep it harmless if it is wrong.
+    // A closed connection suggests a dead leader rather than a slow network. If that is wrong, the
+    // other voters reject the pre-vote.
     set_role(follower{}, replica{});
     campaign_soon(2);
   }

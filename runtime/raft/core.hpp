@@ -1,29 +1,25 @@
-// The consensus core: Raft (Ongaro's thesis) as a deterministic machine without I/O, clocks,
-// threads or randomness of its own. What it hears goes in by `step`, `tick`, `propose` and
-// `persisted`; what it wants done comes out by `take_ready`. The same object runs in production and
-// in the simulator.
+// The consensus core: Raft (Ongaro's thesis) as a deterministic state machine without I/O, clocks,
+// threads or its own randomness. Inputs arrive through `step`, `tick`, `propose` and `persisted`;
+// outputs leave through `take_ready`. The same object runs in production and in the simulator.
 //
-// Why no callbacks and no storage interface: with values in and values out, a test can hold any
-// message back, lose it, or crash between any two effects, and one seed replays a whole cluster.
-// The price is that the driver has to do what `ready` says, in its order.
+// There are no callbacks and no storage interface, so a test can delay or drop any message or crash
+// between any two effects, and one seed replays a whole cluster. In return, the driver must carry
+// out each `ready` in order.
 //
-// What is particular to this core:
-// - A membership entry takes effect in consensus when it is *appended* (thesis, 4.1) and for the
+// Design choices:
+// - A membership entry takes effect in consensus when it is *appended* (thesis, 4.1), and in the
 //   lifecycle when it is applied. At most one is uncommitted, and none is proposed before an entry
-//   of the leader's own term is committed (the single-server bug of 2015).
-// - A change of at most one voter may be simple; every other enters a joint configuration (4.3) and
-//   is left by a second entry. The core decides by comparing the sets, whatever the caller
-//   believes.
-// - Writes are asynchronous. Each has a sequence number; a message that promises something waits
-//   inside the core until the write behind the promise is durable. A vote request waits too: for
-//   term, vote *and* the log tail that it boasts of.
+//   of the leader's term is committed (the single-server bug of 2015).
+// - A change of at most one voter may be simple; any other enters a joint configuration (4.3),
+//   which a second entry leaves. The core compares the voter sets instead of trusting the caller.
+// - Writes are asynchronous and numbered. A message waits in the core until the write it depends on
+//   is durable. A vote request waits for the term, the vote *and* the log tail it advertises.
 // - Pre-vote, check-quorum and leader stickiness are always on (9.6, 6.2).
-// - A node below its floor (it learned for sure that it is out, and dropped its log) grants no
-//   votes, acknowledges nothing and doesn't campaign, except under a configuration of a later
-//   version (`storage::floor`).
-// - A peer is a (node, storage) pair, and messages of an earlier boot of either side are dropped.
+// - A node that dropped its log after a confirmed removal doesn't vote, acknowledge or campaign,
+//   except under a configuration newer than that removal (`storage::floor`).
+// - A peer is a (node, storage) pair. Messages from an earlier boot of either side are dropped.
 //
-// Thread safety: none; one owner. Complexity: `step` is O(peers + entries in the message).
+// Thread safety: not thread-safe. Complexity: `step` is O(peers + entries in the message).
 #pragma once
 
 #include "quorate/result.hpp"
@@ -58,22 +54,23 @@ public:
 
   // -- events -------------------------------------------------------------------------------------
 
-  /// A message from a peer, in any order, any number of times.
+  /// Handles a message from a peer. Messages may be reordered or duplicated.
   void step(envelope message);
 
-  /// Time passes: the only clock.
+  /// Advances the core's logical clock by one tick.
   void tick();
 
-  /// The other voters are there and wait for a leader, as after a founding: this one doesn't wait
-  /// for its timeout.
+  /// Campaigns without waiting for the election timeout, for example right after bootstrap, when
+  /// the other voters are known to be waiting.
   void campaign_now();
 
-  /// Appends commands with one stamp, all or none, and says where the first one stands. Refused:
-  /// `not_leader`, `transfer_in_progress`, `overloaded` (uncommitted bytes).
+  /// Appends all commands or none, with one log time, and returns the position of the first.
+  /// Errors: `not_leader`, `transfer_in_progress`, `value_too_large`, `overloaded` (too many
+  /// uncommitted bytes).
   result<log_position> propose(std::vector<shared_bytes> commands, std::uint64_t log_time_ms = 0);
 
-  /// Appends an entry that does nothing: whoever acknowledges it has been there since, and has
-  /// everything before it on its disk. Refused like a command.
+  /// Appends a no-op entry. A peer's acknowledgement proves that the peer is alive and has stored
+  /// all earlier entries. Errors: as for `propose`.
   result<log_position> propose_noop();
 
   /// Appends one membership entry. `next.version` must be the active version plus one. If `next`
@@ -83,9 +80,9 @@ public:
   /// `illegal_transition` (the sets), `version_differs`.
   result<log_position> propose_membership(configuration next, shared_bytes payload);
 
-  /// Asks for a linearizable read; answered by `ready::reads` or `ready::failed_reads`. A follower
-  /// asks its leader, and gives up after an election timeout. Refused: `not_leader` if none is
-  /// known, `overloaded`.
+  /// Requests a linearizable read; the result appears in `ready::reads` or `ready::failed_reads`. A
+  /// follower forwards the request to its leader, and fails it after an election timeout. Errors:
+  /// `not_leader` if no leader is known, `overloaded`.
   result<void> read_index(read_token token);
 
   /// Hands leadership to a voter: brings it up to date, tells it to campaign, gives up after an
@@ -102,44 +99,45 @@ public:
     persistence_.commit_changed();
   }
 
-  /// The connection to this peer closed: its process died, as opposed to falling silent. Ends a
-  /// follower's stickiness to that leader, which then pre-votes after a short random delay.
+  /// Reports that the connection to `peer` closed, which indicates that its process died. If `peer`
+  /// was the leader, the follower drops its stickiness and starts a pre-vote after a short random
+  /// delay.
   void peer_down(node_id peer);
 
-  /// The machine's state at `at` (applied, and not older than the last snapshot) is `image`.
-  /// Becomes the snapshot that late followers get; the log before it is dropped, but for
-  /// `retained_entries`, once the snapshot is durable.
+  /// Records `image` as the snapshot at `index`, which must be applied and not older than the last
+  /// snapshot. Lagging followers receive this snapshot. Once it is durable, the log before it is
+  /// dropped, except for `retained_entries`.
   void compact(log_index index, shared_bytes image);
 
-  /// Lets go of what only a late follower would need: the last snapshot's bytes, which are as many
-  /// as the machine's own, and the entries up to `to`, which is applied; on disk both stay. If a
-  /// follower needs them later, `ready::image_wanted` asks for `compact`, also at the same index.
-  /// Nothing happens for `image_kept_ticks` after a snapshot was taken for a peer or sent. To be
-  /// called now and then, and not between the moment that a snapshot is of and its `compact`.
+  /// Frees memory that only a lagging follower would need: the last snapshot's data, which is as
+  /// large as the state machine, and the applied entries through `up_to`. Both stay on disk. If a
+  /// follower needs them later, `ready::snapshot_needed` requests a `compact`, possibly at the same
+  /// index. Does nothing for `snapshot_retention_ticks` after a snapshot was taken for a peer or
+  /// sent. Call periodically, but not between capturing a snapshot's state and its `compact`.
   void free_memory(log_index up_to);
 
-  /// Whether this node's disk has room for what a leader sends. Without, its appends and snapshots
-  /// are words of a leader as before, but what they carry is as good as lost. At first it has.
+  /// Sets whether the local disk has space for new entries and snapshots; initially true. If not,
+  /// their payload is dropped, but the messages still count as leader contact.
   void set_accepts_entries(bool enabled) noexcept {
     accepts_entries_ = enabled;
   }
 
   // -- effects ------------------------------------------------------------------------------------
 
-  /// Whether this leader may answer reads at `current().commit` from its own state, and since when:
-  /// no other leader is elected before `lease_ms` have passed since that tick, by the clocks of the
-  /// voters. None: ask for a round.
+  /// Returns the tick at which the leader's read lease started: by the voters' clocks, no other
+  /// leader can be elected within `lease_ms` of it, so reads at `current().commit` may be served
+  /// locally. Returns `nullopt` if a ReadIndex round is needed.
   std::optional<std::uint64_t> lease_start_tick() const;
 
   bool has_ready() const noexcept;
 
-  /// What is to be done now. What is in `committed` counts as applied.
+  /// Returns the pending effects. The entries in `committed` count as applied from now on.
   ready take_ready();
 
   // -- observers ----------------------------------------------------------------------------------
 
   status current() const;
-  /// Leader only, else empty. Sorted by id.
+  /// Returns the peers' status, sorted by id; empty unless this node leads.
   std::vector<peer_status> peers() const;
   const configuration& active_config() const noexcept;
   /// The newest configuration known to be committed.
@@ -150,11 +148,11 @@ public:
   const counters& counts() const noexcept;
   const storage::hard_state& hard_state() const noexcept;
   const replica& self() const noexcept;
-  /// How often leaders were asked for reads in this boot.
+  /// Returns the number of read requests sent to leaders since boot.
   std::uint64_t read_requests() const noexcept {
     return read_requests_;
   }
-  /// Everything on a few lines, for traces and crash reports.
+  /// Summarizes the core's state for traces and crash reports.
   std::string describe() const;
 
 private:
@@ -168,7 +166,7 @@ private:
     }
   };
 
-  // -- envelopes.cpp: who may be heard, and what is put around a message --------------------------
+  // -- envelopes.cpp: filtering and addressing of messages ----------------------------------------
 
   bool accepts(const envelope& m);
   bool boot_is_current(const envelope& m);
@@ -315,7 +313,7 @@ private:
   bool stalls_commits() const noexcept;
   bool step_down_if_disk_stalls(leader& self);
 
-  // -- what it is ---------------------------------------------------------------------------------
+  // -- state --------------------------------------------------------------------------------------
 
   settings options_;
   fingerprint cluster_;
@@ -328,36 +326,40 @@ private:
   raft::log log_;
   configurations configs_;
   persistence persistence_;
-  std::shared_ptr<const snapshot> snapshot_; ///< The newest one; null: none.
-  bool snapshot_released_ = false;           ///< It has no bytes any more.
-  bool snapshot_needed_ = false;             ///< A peer needs one that the log continues.
-  std::uint64_t snapshot_used_tick_ = 0; ///< In ticks: when one was last taken for a peer, or on
-                                         ///< its way to it; 0: never.
-  std::unique_ptr<snapshot_receiver> receiving_; ///< A part of one; null: none.
+  std::shared_ptr<const snapshot> snapshot_; ///< The newest snapshot, or null.
+  bool snapshot_released_ = false;           ///< `free_memory` has dropped the snapshot's data.
+  bool snapshot_needed_ = false; ///< A peer needs a snapshot that connects to the in-memory log.
+  /// The tick at which a snapshot was last taken for or sent to a peer; 0: never.
+  std::uint64_t snapshot_used_tick_ = 0;
+  std::unique_ptr<snapshot_receiver> receiving_; ///< A partially received snapshot, or null.
   std::shared_ptr<const snapshot> installing_;   ///< Received, not durable yet.
   std::shared_ptr<const snapshot> to_install_;   ///< Received and durable, for the next ready.
-  log_index compacted_{};                        ///< On disk, the log begins after it.
+  log_index compacted_{};                        ///< The log on disk starts after this index.
   log_index commit_{};
   log_index applied_{};
 
   role role_;
-  replica leader_; ///< None: unknown.
+  replica leader_; ///< Empty if the leader is unknown.
   bool campaign_suppressed_ = false;
   bool accepts_entries_ = true;
-  std::uint64_t now_ = 0;            ///< In ticks since boot.
-  base::stall_timer disk_stall_;     ///< In ticks: with the writes that it was given.
-  std::uint64_t promised_until_ = 0; ///< In ticks: nobody else is elected before, with this vote.
-  std::uint64_t read_requests_ = 0;  ///< To leaders, in this boot; each has its number as its id.
+  std::uint64_t now_ = 0; ///< In ticks since boot.
+  /// Measures the ticks for which pending writes have made no progress.
+  base::stall_timer disk_stall_;
+  /// Read lease promise: this node helps elect no other leader before this tick.
+  std::uint64_t promised_until_ = 0;
+  /// Read requests sent to leaders since boot; also the source of their ids.
+  std::uint64_t read_requests_ = 0;
   std::uint64_t election_elapsed_ = 0;
-  std::uint64_t election_timeout_ = 0; ///< E to 2E-1, drawn anew at every change of role or term.
+  /// Randomized on every change of role or term; see `settings::election_ticks`.
+  std::uint64_t election_timeout_ = 0;
 
   bool replication_due_ = false;
   bool leadership_changed_ = false;
   std::vector<read_state> confirmed_reads_;
   std::vector<read_token> failed_reads_;
 
-  std::map<std::pair<node_id, storage_id>, boot_number> boots_; ///< The newest that was heard of
-                                                                ///< each.
+  /// The newest boot number seen from each peer.
+  std::map<std::pair<node_id, storage_id>, boot_number> boots_;
   counters counts_;
   invariants checks_;
 };

@@ -1,4 +1,5 @@
-// Messages, configurations and cores in a few words: for traces, golden files and crash reports.
+// Short descriptions of messages, configurations and cores, for traces, golden files and crash
+// reports.
 
 #include "runtime/raft/core.hpp"
 

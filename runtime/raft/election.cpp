@@ -1,8 +1,8 @@
 // Elections (thesis, 3.4), pre-votes (9.6), check-quorum and stickiness (6.2, 4.2.3).
 //
-// The election timer is restarted only by a word of the current leader, by granting a real vote, by
-// an own campaign and by a change of role or term: never by pre-votes or refusals, or a hopeless
-// candidate could starve everybody else (hashicorp/raft #609).
+// The election timer restarts only on a message from the current leader, a granted vote, a
+// campaign, or a change of role or term. Pre-votes and rejections never restart it; otherwise a
+// candidate that can't win could starve all others (hashicorp/raft #609).
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
@@ -15,7 +15,7 @@ namespace quorate::raft {
 
 namespace {
 
-/// A grant is a fact: a refusal of a repeated request doesn't take it back.
+/// Records a vote. A grant is final: the rejection of a repeated request doesn't revoke it.
 void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted) {
   auto& ballot = ballots[from];
   ballot = ballot || granted;
@@ -23,15 +23,15 @@ void record_ballot(std::map<node_id, bool>& ballots, node_id from, bool granted)
 
 } // namespace
 
-// -- may it? --------------------------------------------------------------------------------------
+// -- eligibility ----------------------------------------------------------------------------------
 
-/// A voter, of the active configuration or of one that isn't known to be superseded: a leader that
-/// removed itself and crashed may be the only one with the newest log (thesis, 4.2.2).
+/// Returns whether this node is a voter in any configuration that isn't known to be superseded. A
+/// leader that removed itself and crashed may be the only node with the newest log (thesis, 4.2.2).
 bool core::may_campaign() const {
   if (installing_ || campaign_suppressed_)
     return false;
-  // A node that was dismissed and taken in again first holds an old prefix of the log in which it
-  // was a voter.
+  // A node that was removed and readmitted first receives an old log prefix in which it was still a
+  // voter.
   bool by_floor = floor_ && !mutated(mutant::floor_campaigns);
   auto lowest = by_floor ? floor_.version : config_version{};
   if (by_floor && configs_.active().version <= lowest)
@@ -46,8 +46,8 @@ bool core::sole_voter() const {
   return active.voters.size() == 1 && active.voters.front() == self_ && !active.joint();
 }
 
-/// Whether this node has reason to believe in a leader. The leader itself has to be sticky too, or
-/// a rejoined follower could depose it (braft #154, jraft #15).
+/// Returns whether this node believes that a leader is alive (leader stickiness). This applies to
+/// the leader too; otherwise a rejoining follower could depose it (braft #154, jraft #15).
 bool core::has_live_leader() const {
   if (const auto* self = std::get_if<leader>(&role_))
     return has_quorum_contact(*self) && !mutated(mutant::leader_grants_pre_votes);
@@ -78,7 +78,7 @@ ballot_result core::outcome_of(const std::map<node_id, bool>& ballots) const {
 void core::campaign() {
   QUORATE_CHECK(may_campaign(), describe());
   pre_candidate next;
-  // Who isn't a voter of the active configuration may win, but never counts itself.
+  // A node outside the active configuration may win, but doesn't count its own vote.
   if (has_voter(configs_.active(), self_))
     next.ballots[self_.id] = true;
   if (outcome_of(next.ballots) == ballot_result::won)
@@ -94,8 +94,9 @@ pre_vote core::make_pre_vote() const {
   return {term{hard_state_.current_term.value + 1}, log_.last()};
 }
 
-/// A voter that refused this node and now campaigns itself has lost the leader meanwhile. Only for
-/// one that has to let this node go first, or two would ask each other without end.
+/// Repeats the pre-vote to a voter that rejected it but is now campaigning, and so has since lost
+/// its leader. Call only if this node has priority over `voter`, or the two would retry each other
+/// forever.
 void core::retry_refused_pre_vote(const replica& voter) {
   const auto* self = std::get_if<pre_candidate>(&role_);
   if (self == nullptr)
@@ -111,8 +112,8 @@ void core::start_election(bool transfer) {
   set_term(term{hard_state_.current_term.value + 1});
   set_vote(self_);
   candidate next;
-  // Waits for term and vote, and for the log that the request boasts of: else a candidate that
-  // loses both in a crash could win the same term a second time with a shorter log, by a delayed
+  // Wait until the term, the vote and the advertised log are durable. Otherwise a candidate that
+  // loses them in a crash could win the same term again with a shorter log, through a delayed
   // grant.
   next.own_vote_after = persistence_.write_covering_all();
   auto after = next.own_vote_after;
@@ -126,7 +127,8 @@ void core::start_election(bool transfer) {
       send_after(after, voter, request);
 }
 
-/// Within so many ticks, instead of after a whole timeout. At random, or two would meet again.
+/// Shortens the election timeout to at most `ticks_max` from now, randomized to avoid another split
+/// vote.
 void core::campaign_soon(std::uint64_t ticks_max) {
   election_timeout_ = std::min(election_timeout_, election_elapsed_ + rng_.between(1, ticks_max));
 }
@@ -139,9 +141,10 @@ void core::count_own_vote(candidate& self) {
     become_leader();
 }
 
-// -- answering ------------------------------------------------------------------------------------
+// -- voting ---------------------------------------------------------------------------------------
 
-/// Whether a candidate whose log ends there has all that is committed (thesis, 3.6.1).
+/// Returns whether a candidate's log that ends at `last` is at least as up-to-date as the local log
+/// (thesis, 3.6.1).
 bool core::is_log_up_to_date(log_position last) const noexcept {
   return log_.is_covered_by(last) || mutated(mutant::vote_without_log_check);
 }
@@ -150,9 +153,9 @@ void core::on(const envelope& m, const pre_vote& request) {
   bool can_vote = request.next_term > hard_state_.current_term
                   || (request.next_term == hard_state_.current_term
                       && (!hard_state_.voted_for.id || hard_state_.voted_for == m.from));
-  // Of two that began in the same tick with equal logs, as survivors of a closed connection do, the
-  // lower id goes first; else each would vote for itself. Only for that tick, so it delays nobody
-  // for ever.
+  // Tie-break: if two nodes with equal logs start in the same tick, as after a leader's connection
+  // closes, the lower id wins; otherwise the vote would split. The rule lasts for one tick only, so
+  // it can't block an election.
   bool wins_tie = std::holds_alternative<pre_candidate>(role_) && election_elapsed_ == 0
                   && request.last == log_.last() && self_ < m.from;
   bool granted = can_vote && is_log_up_to_date(request.last) && !wins_tie && !has_live_leader()
@@ -165,11 +168,11 @@ void core::on(const envelope& m, const pre_vote& request) {
 }
 
 void core::on(const envelope& m, const vote& request) {
-  bool repeated = hard_state_.voted_for == m.from; // The first answer may have been lost (nebula
-                                                   // #2419).
+  // The first reply may have been lost (nebula #2419).
+  bool repeated = hard_state_.voted_for == m.from;
   bool can_vote = repeated || (!hard_state_.voted_for.id && !leader_.id);
-  bool bound = is_bound_by_lease() && !request.transfer && !repeated; // By a lease, whatever the
-                                                                      // term.
+  // A read lease promise applies in any term.
+  bool bound = is_bound_by_lease() && !request.transfer && !repeated;
   if (!can_vote || !is_log_up_to_date(request.last) || bound || below_floor(m))
     return reply(m, vote_reply{false});
   QUORATE_CHECK(!is_leader() && !std::holds_alternative<candidate>(role_), describe());
@@ -206,8 +209,8 @@ void core::on(const envelope& m, const vote_reply& response) {
   else if (result == ballot_result::lost)
     become_follower(hard_state_.current_term, replica{});
   else if (!response.granted)
-    // It voted for itself, most probably: both won their pre-votes, as survivors may whose
-    // connections to each other took longer than a tick. Nobody needs a whole timeout to see that.
+    // The voter has probably voted for itself: two nodes can both win their pre-votes if connecting
+    // took longer than a tick. Retry the split vote without waiting a full timeout.
     campaign_soon(std::max<std::uint64_t>(2, options_.election_ticks / 2));
 }
 
@@ -230,7 +233,7 @@ void core::become_leader() {
   for (const auto& uncommitted : log_.slice(log_index{commit_.value + 1}, log_.last().index))
     self.uncommitted_bytes += cost_of(uncommitted);
   sync_peers(self);
-  // Before an entry of its own term is committed, a leader can't tell what is (thesis, 3.6.2
+  // A leader doesn't know the commit index until an entry of its own term commits (thesis, 3.6.2
   // and 6.4).
   entry first;
   first.kind = entry_kind::noop;
@@ -263,7 +266,7 @@ void core::set_role(role next, const replica& known_leader) {
   leader_ = known_leader;
 }
 
-/// With a hint to who leads, if that is known.
+/// Returns an error with a leader hint, if the leader is known.
 error core::refusal(errc code) const {
   auto out = make_error(code);
   out.leader = leader_.id;

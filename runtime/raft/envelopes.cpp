@@ -1,4 +1,5 @@
-// Who may be heard (storage, boots, strangers, the floor), and what is put around a message.
+// Filters incoming messages by storage id, boot number, membership and floor, and addresses
+// outgoing messages.
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -10,7 +11,7 @@ namespace quorate::raft {
 
 namespace {
 
-/// Senders that no configuration names and whose boots are remembered nevertheless.
+/// Maximum number of non-members whose boot numbers are tracked.
 constexpr std::size_t non_members_max = 32;
 
 template <class... Bodies>
@@ -38,19 +39,21 @@ bool has_different_storage(const configuration& config, const replica& node) {
 bool core::accepts(const envelope& m) {
   if (m.cluster != cluster_ || m.to != self_ || !m.from.id || m.from == self_)
     return false;
-  // What another disk promised under this id says nothing about this one (etcd #3504, KAFKA-12181).
+  // Votes and acknowledgements from a different disk with the same node id must not count (etcd
+  // #3504, KAFKA-12181).
   if (configs_.any_since(applied_,
                          [&](const configuration& x) { return has_different_storage(x, m.from); }))
     return false;
   if (mutated(mutant::old_boot_accepted))
     return true;
-  // An answer to a previous life of ours may speak of writes that this life never made.
+  // A reply to our previous incarnation may refer to writes that this incarnation never made.
   if (is_reply(m.content) && !(m.request_boot == boot_))
     return false;
   return boot_is_current(m);
 }
 
-/// A sender's previous life may have promised what its present one has lost.
+/// Rejects messages from a sender's earlier incarnation, which may promise state that the sender
+/// has since lost.
 bool core::boot_is_current(const envelope& m) {
   auto [seen, fresh] = boots_.try_emplace({m.from.id, m.from.storage}, m.from_boot);
   auto& newest = seen->second;
@@ -61,14 +64,15 @@ bool core::boot_is_current(const envelope& m) {
   if (m.from_boot.counter < newest.counter)
     return false;
   if (m.from_boot.counter == newest.counter)
-    return m.from_boot.nonce == newest.nonce; // Else two processes run on copies of one disk.
+    // A different nonce means two processes on clones of one disk.
+    return m.from_boot.nonce == newest.nonce;
   newest = m.from_boot;
   if (auto* self = std::get_if<leader>(&role_))
     reset_peer(*self, m.from.id);
   return true;
 }
 
-/// Keeps the memory of boots bounded by the members and a few others.
+/// Bounds `boots_` to the members plus `non_members_max`.
 void core::evict_non_member_boot() {
   auto members = configs_.members_since(applied_);
   if (boots_.size() <= members.size() + non_members_max)
@@ -81,15 +85,15 @@ void core::evict_non_member_boot() {
   }
 }
 
-/// Tells a campaigner that no configuration names any more, and that can't know it yet, to be
-/// quiet. Returns false if the message is to be handled as any other.
+/// Tells a candidate that was removed, and doesn't know it yet, to stop campaigning. Returns false
+/// if the message needs normal handling.
 bool core::reject_non_member(const envelope& m) {
   const auto* vote_request = std::get_if<vote>(&m.content);
   const auto since = mutated(mutant::uncommitted_removal_silences) ? log_.last().index : applied_;
   bool campaigns = std::holds_alternative<pre_vote>(m.content)
                    || (vote_request && !vote_request->transfer);
-  // Only whoever leads or hears a leader may say so, of a config that has been applied: else a lone
-  // survivor with an uncommitted removal could silence the one that is needed.
+  // Only a node with a live leader may send this, and only for an applied removal. Otherwise a lone
+  // survivor with an uncommitted removal could suppress the only viable candidate.
   if (!campaigns || !has_live_leader() || m.config >= configs_.active().version
       || configs_.any_since(since, [&](const configuration& x) { return has_replica(x, m.from); }))
     return false;
@@ -99,7 +103,7 @@ bool core::reject_non_member(const envelope& m) {
 
 void core::on(const envelope&, const not_member& x) {
   if (x.version <= configs_.active().version || is_leader() || campaign_suppressed_)
-    return; // We know better, or a quorum follows us.
+    return; // Ignore the notice if our configuration is as new, or if we lead.
   campaign_suppressed_ = true;
   if (!std::holds_alternative<follower>(role_))
     become_follower(hard_state_.current_term, replica{});
@@ -114,7 +118,7 @@ bool core::below_floor(const envelope& m) {
   return true;
 }
 
-/// Below the floor nothing of a leader counts, not even its term.
+/// Returns whether `m` is a leader's message below the floor, which is ignored along with its term.
 bool core::refuses_leader(const envelope& m) {
   return is_one_of<append, heartbeat, install_snapshot>(m.content) && below_floor(m);
 }

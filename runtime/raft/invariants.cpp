@@ -16,7 +16,8 @@ void invariants::check(const core& self) {
   static_cast<void>(self);
 }
 
-/// Number 7, and the part of 24 that costs nothing: in every build.
+/// Checks the order of the log positions, and that a leader voted for itself (invariants 7 and 24).
+/// Runs in every build.
 void invariants::check_positions(const core& self) const {
   QUORATE_CHECK(self.applied_ <= self.commit_, self.describe());
   QUORATE_CHECK(self.commit_ <= self.log_.last().index, self.describe());
@@ -35,14 +36,14 @@ void invariants::check_deeply(const core& self) {
   if (self.is_leader())
     check_leader(self);
   check_configurations(self);
-  constexpr std::uint64_t calls_between_whole_checks = 64; // A pass over the log is not for every
-                                                           // call.
+  // Scanning the log on every call is too slow.
+  constexpr std::uint64_t calls_between_whole_checks = 64;
   if (++calls_ % calls_between_whole_checks == 0)
     check_whole_log(self);
   save_state(self);
 }
 
-/// What may differ from the call before (numbers 7, 8, 9, 26).
+/// Checks the changes since the previous call (invariants 7, 8, 9 and 26).
 void invariants::check_changes(const core& self) const {
   const auto& now = self.hard_state_;
   QUORATE_CHECK(now.current_term >= state_.current_term, self.describe());
@@ -65,7 +66,7 @@ void invariants::check_changes(const core& self) const {
     QUORATE_CHECK(now.voted_for == state_.voted_for, "a pre-vote changes nothing", self.describe());
 }
 
-/// Number 17: only who may campaign does.
+/// Checks that only an eligible node campaigns (invariant 17).
 void invariants::check_role(const core& self) const {
   bool campaigns = std::holds_alternative<pre_candidate>(self.role_)
                    || std::holds_alternative<candidate>(self.role_);
@@ -78,7 +79,7 @@ void invariants::check_role(const core& self) const {
   QUORATE_CHECK(!self.installing_ || self.installing_->last.index > self.commit_, self.describe());
 }
 
-/// Numbers 13 and 24.
+/// Checks the leader's state and counters (invariants 13 and 24).
 void invariants::check_leader(const core& self) const {
   const auto& leader_state = std::get<leader>(self.role_);
   QUORATE_CHECK(self.leader_ == self.self_, self.describe());
@@ -105,7 +106,8 @@ void invariants::check_leader(const core& self) const {
   check_peers(self);
 }
 
-/// Number 11, and that exactly the targets are fed (correction (g)).
+/// Checks each peer's progress (invariant 11), and that the peers are exactly the replication
+/// targets.
 void invariants::check_peers(const core& self) const {
   const auto& leader_state = std::get<leader>(self.role_);
   auto targets = self.configs_.members_since(self.applied_);
@@ -134,14 +136,14 @@ void invariants::check_peers(const core& self) const {
   }
 }
 
-/// Numbers 13 and 14: sorted, each follows from the one before, and only the leader's rule decides
-/// how.
+/// Checks that the configurations are sorted and that each may follow its predecessor (invariants
+/// 13 and 14).
 void invariants::check_configurations(const core& self) const {
   const auto& list = self.configs_.list_;
   QUORATE_CHECK(!list.empty());
   QUORATE_CHECK(list.front().since <= self.applied_, self.describe());
   QUORATE_CHECK(list.back().since <= self.log_.last().index, self.describe());
-  constexpr std::size_t recent = 8; // Older ones were checked when they were recent.
+  constexpr std::size_t recent = 8; // Earlier calls have checked the older configurations.
   auto i = list.size() > recent ? std::prev(list.end(), recent) : list.begin();
   for (auto next = std::next(i); next != list.end(); ++i, ++next) {
     QUORATE_CHECK(i->since < next->since, self.describe());

@@ -1,8 +1,8 @@
-// What holds between any two calls of a core. The cheap half is checked in every build; the deep
-// half, with what may change from one call to the next, where QUORATE_CHECKED is defined: in all
+// The invariants that hold between calls of a core. Cheap checks run in every build. Expensive
+// checks, including comparisons with the previous call, run if QUORATE_CHECKED is defined: in all
 // tests and the simulator.
 //
-// What only a whole cluster can break is the simulator's to check.
+// The simulator checks the cluster-wide invariants.
 //
 // Thread safety: none; owned by the core.
 #pragma once
@@ -19,7 +19,7 @@ class core;
 
 class invariants {
 public:
-  /// At the end of every public call that changes something.
+  /// Called at the end of every mutating public method.
   void check(const core& self);
 
 private:
@@ -33,8 +33,8 @@ private:
   void check_whole_log(const core& self) const;
   void save_state(const core& self);
 
-  // What the previous call left behind. Always here: layouts don't depend on how a file is
-  // compiled.
+  // The state after the previous call. Present in every build, so that the layout doesn't depend on
+  // compiler flags.
   storage::hard_state state_;
   log_index commit_{};
   log_index applied_{};
@@ -46,7 +46,8 @@ private:
     std::uint64_t first_round = 0;
     log_index match{};
   };
-  std::map<node_id, known_match> matches_; ///< Of the leader of `state_.current_term`.
+  /// The peers' match indexes, if this node led in `state_.current_term`.
+  std::map<node_id, known_match> matches_;
   std::uint64_t calls_ = 0;
 };
 

@@ -21,8 +21,8 @@ std::size_t cost_of(const entry& item) noexcept {
 
 namespace {
 
-/// Compacted entries that are freed for each one that is appended, and for each compaction: they
-/// are gone long before as many again have come.
+/// How many compacted entries are freed per append and per compaction, so that freeing outpaces the
+/// log's growth.
 constexpr std::size_t freed_per_append = 4;
 constexpr std::size_t freed_per_compaction = 1'024;
 
@@ -92,7 +92,7 @@ std::vector<entry> log::slice_bounded(log_index from, std::size_t entries_max,
     return {};
   std::size_t bytes = cost_of(at(from));
   auto last_index = from;
-  // One entry always goes, however large: else it would never be replicated.
+  // Always include one entry, however large; otherwise it could never be replicated.
   while (last_index < end && last_index.value - from.value + 1 < entries_max) {
     bytes += cost_of(at(log_index{last_index.value + 1}));
     if (bytes > bytes_max)

@@ -3,7 +3,7 @@
 //
 // Called by the core only. Invariants: indexes are consecutive, terms never fall.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/raft.hpp"
@@ -15,8 +15,7 @@
 
 namespace quorate::raft {
 
-/// What an entry costs on the wire and in memory, roughly; the constant stands for its fixed
-/// fields.
+/// Returns an entry's approximate size on the wire and in memory, including its fixed fields.
 std::size_t cost_of(const entry& item) noexcept;
 
 class log {
@@ -26,7 +25,7 @@ public:
   /// An empty log that continues after `before`.
   explicit log(log_position before);
 
-  // -- what is there ------------------------------------------------------------------------------
+  // -- accessors ----------------------------------------------------------------------------------
 
   /// The position before the first entry.
   log_position before() const noexcept {
@@ -43,34 +42,34 @@ public:
   std::size_t size() const noexcept {
     return entries_.size() - unfreed_;
   }
-  /// Known from `before().index` to `last().index`.
+  /// Returns the term of an index from `before().index` to `last().index`, and otherwise `nullopt`.
   std::optional<term> term_at(log_index index) const noexcept;
   /// Whether this log has `position` in it (or ends its compacted prefix there).
   bool contains(log_position position) const noexcept;
   const entry& at(log_index index) const;
 
-  // -- questions of the protocol ------------------------------------------------------------------
+  // -- log matching -------------------------------------------------------------------------------
 
   /// Whether a log that ends at `other` is at least as new as this one (thesis, 3.6.1).
   bool is_covered_by(log_position other) const noexcept;
-  /// The largest position up to `limit.index` whose term is at most `limit.entry_term`: two logs
-  /// can't agree beyond it. `limit` itself where this log doesn't reach back so far.
+  /// Returns the last position up to `limit.index` whose term is at most `limit.entry_term`; two
+  /// logs can't match beyond it. Returns `limit` if that index is compacted.
   log_position last_possible_match(log_position limit) const noexcept;
   /// The entries from `from` to `to`, both included.
   std::vector<entry> slice(log_index from, log_index to) const;
-  /// As many entries from `from` on as fit; always one, if there is one.
+  /// Returns the entries starting at `from` that fit the limits, but at least one if any exists.
   std::vector<entry> slice_bounded(log_index from, std::size_t entries_max,
                                    std::size_t bytes_max) const;
 
   // -- changes ------------------------------------------------------------------------------------
 
   void append_entry(entry item);
-  /// Entries from `from` on go.
+  /// Removes the entries at and after `from`.
   void truncate_from(log_index from);
-  /// Entries up to and including `to` go, from memory. O(1) at once: a hundred thousand entries
-  /// take tens of milliseconds to free, so each of the next changes frees some of them.
+  /// Removes the entries through `index` from memory, in O(1). Freeing 100,000 entries takes tens
+  /// of milliseconds, so later changes free them incrementally.
   void compact_to(log_index index);
-  /// Everything goes: the log continues after `before`.
+  /// Removes all entries; the log continues after `before`.
   void reset(log_position before);
 
 private:
@@ -85,8 +84,9 @@ private:
   void free_some(std::size_t count_max);
 
   log_position before_;
-  std::deque<entry> entries_; ///< Those that are gone, then those that are there.
-  std::size_t unfreed_ = 0;   ///< Compacted, and not freed yet.
+  /// Compacted entries that aren't freed yet, followed by the live entries.
+  std::deque<entry> entries_;
+  std::size_t unfreed_ = 0; ///< Number of compacted entries at the front of `entries_`.
 };
 
 } // namespace quorate::raft

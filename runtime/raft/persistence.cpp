@@ -31,7 +31,7 @@ void persistence::state_changed() noexcept {
 void persistence::log_truncated(log_index from) {
   QUORATE_CHECK(!install_end_, "from", from.value, "installing", install_end_.value);
   QUORATE_CHECK(from.value > 0);
-  if (from <= written_to_) { // Else storage hasn't seen what goes.
+  if (from <= written_to_) { // Otherwise the truncated entries never reached storage.
     truncate_from_ = truncate_from_ ? std::min(truncate_from_, from) : from;
     written_to_.value = from.value - 1;
     log_changed_ = true;
@@ -54,8 +54,8 @@ void persistence::snapshot_taken(std::shared_ptr<const snapshot> image) {
 
 void persistence::snapshot_received(std::shared_ptr<const snapshot> image) {
   QUORATE_CHECK(image != nullptr && !install_end_);
-  // What wasn't written yet would be wiped at once. No acknowledgement may speak of it either; the
-  // leader repeats itself.
+  // The snapshot replaces the log, so drop the unwritten entries and held acknowledgements. The
+  // leader retransmits.
   auto accepts = [](const held_message& x) {
     return std::holds_alternative<append_accepted>(x.message.content);
   };
@@ -81,11 +81,11 @@ std::optional<storage::write_batch> persistence::take(const log& entries,
   storage::write_batch batch;
   taken_sequence_ = open_sequence();
   batch.sequence = taken_sequence_;
-  batch.state = state; // A few bytes, and they carry the newest commit hint.
+  batch.state = state; // Always included: it is small, and carries the newest commit index.
   batch.image = snapshot_;
   batch.image_replaces_log = snapshot_received_;
   auto last = entries.last().index;
-  if (install_end_) { // The log in memory is on its way out.
+  if (install_end_) { // A snapshot is about to replace the in-memory log.
     last = install_end_;
   } else {
     batch.truncate_from = truncate_from_;
@@ -109,7 +109,7 @@ persistence::completed persistence::persisted(storage::write_sequence sequence) 
   QUORATE_CHECK(sequence <= taken_sequence_, "sequence", sequence.value, "taken",
                 taken_sequence_.value);
   completed done;
-  if (sequence <= durable_sequence_) // Late news: a higher one was acknowledged already.
+  if (sequence <= durable_sequence_) // A later write was already acknowledged.
     return done;
   log_index last_written{};
   while (!pending_.empty() && pending_.front().sequence <= sequence) {

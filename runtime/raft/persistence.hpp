@@ -1,12 +1,12 @@
-// What has to become durable, what already is, and which messages wait for it.
+// Tracks which state is durable, and holds back messages until the state they depend on is durable.
 //
-// All changes since the last `take` are one *open* write with the next sequence number. A message
-// that promises something waits for the write behind the promise: a vote for {term, vote}, an
-// acknowledgement for its entries, and every message for the term that it carries.
+// All changes since the last `take` form one *open* write with the next sequence number. A vote
+// waits for the write of {term, vote}, an acknowledgement for the write of its entries, and every
+// message for the write of its term.
 //
-// `durable` is about the log as it is now: an entry that was overwritten in memory isn't durable,
-// whatever a late acknowledgement of its write says (etcd #1690, the ABA of entries: sequence
-// numbers decide, not indexes).
+// `durable` refers to the current log: an index that was overwritten in memory isn't durable, even
+// if the old entry's write completes later. Sequence numbers, not indexes, prevent this ABA problem
+// (etcd #1690).
 //
 // Thread safety: none; owned by the core.
 #pragma once
@@ -25,34 +25,35 @@ namespace quorate::raft {
 
 class persistence {
 public:
-  /// Everything up to `durable` is on disk, by writes up to `last`.
+  /// Starts with the log on disk through `durable`; `last` is the last completed write.
   persistence(storage::write_sequence last, log_index durable, std::size_t writes_in_flight_max);
 
   // -- changes ------------------------------------------------------------------------------------
 
   void state_changed() noexcept;
-  /// The commit index is to be written. It promises nothing, so no message waits for that write.
+  /// Schedules a write of the commit index. No message waits for this write.
   void commit_changed() noexcept {
     state_changed_ = true;
   }
   void entries_appended() noexcept {
     log_changed_ = true;
   }
-  /// The log was truncated in memory: what was acknowledged and not yet sent isn't true any more.
+  /// Records a truncation, and drops held acknowledgements of the truncated entries.
   void log_truncated(log_index from);
   void snapshot_taken(std::shared_ptr<const snapshot> image);
-  /// Replaces the log on disk. The log in memory stands still until this is durable.
+  /// Schedules a received snapshot to replace the log on disk. The in-memory log must not change
+  /// until the snapshot is durable.
   void snapshot_received(std::shared_ptr<const snapshot> image);
   void log_compacted(log_index to) noexcept;
 
-  /// What is to be written, if anything is and storage isn't busy with too many.
+  /// Returns the next write, unless nothing has changed or too many writes are in flight.
   std::optional<storage::write_batch> take(const log& entries, const storage::hard_state& state);
 
   // -- progress of the disk -----------------------------------------------------------------------
 
   struct completed {
-    std::shared_ptr<const snapshot> received; ///< A received image is durable.
-    std::shared_ptr<const snapshot> taken;    ///< An own image is durable.
+    std::shared_ptr<const snapshot> received; ///< A received snapshot that became durable.
+    std::shared_ptr<const snapshot> taken;    ///< A locally taken snapshot that became durable.
   };
 
   completed persisted(storage::write_sequence sequence);
@@ -79,8 +80,8 @@ public:
 
   // -- messages -----------------------------------------------------------------------------------
 
-  /// Sends `message` once `after` is durable. Returns false if too many wait; then it counts as
-  /// lost.
+  /// Sends `message` once write `after` is durable. Returns false and drops the message if too many
+  /// are held.
   bool send_after(storage::write_sequence after, envelope message);
   bool has_messages() const noexcept {
     return !outbox_.empty();
@@ -91,7 +92,7 @@ public:
   bool may_write() const noexcept {
     return has_write() && pending_.size() < writes_in_flight_max_;
   }
-  /// Nothing has to be written but new entries.
+  /// Returns whether the open write contains only new entries.
   bool has_entries_only() const noexcept {
     return !state_changed_ && !truncate_from_ && !snapshot_ && !compact_to_;
   }
@@ -110,10 +111,10 @@ public:
   }
 
 private:
-  /// A write that storage has been given.
+  /// A write in flight.
   struct pending_write {
     storage::write_sequence sequence{};
-    log_index last{}; ///< Where the log on disk ends after it.
+    log_index last{}; ///< The last index on disk after this write.
     log_index truncate_from{};
     std::shared_ptr<const snapshot> image;
     bool received = false;
@@ -145,7 +146,8 @@ private:
   storage::write_sequence durable_sequence_{};
   storage::write_sequence state_sequence_{};
   log_index durable_{};
-  log_index install_end_{}; ///< A received image that isn't durable yet ends here. Zero: none.
+  /// The last index of a received snapshot that isn't durable yet, or zero.
+  log_index install_end_{};
   std::deque<pending_write> pending_;
   std::deque<held_message> held_messages_;
   std::vector<envelope> outbox_;

@@ -94,19 +94,18 @@ void progress::accepted(log_index match, log_index first) {
     next_.value = match_.value + 1;
     window_.clear();
   } else if (state_ == progress_state::snapshot && match_.value + 1 >= first.value) {
-    // The log reaches back to where the peer is, by this image or by itself.
+    // The log now covers the peer's position, so the snapshot is no longer needed.
     state_ = progress_state::replicate;
     next_.value = match_.value + 1;
     sending_.reset();
   } else if (state_ == progress_state::snapshot && match_ >= sending_->last().index) {
-    // It has the image, but the log was compacted further in the meantime.
+    // The peer has the snapshot, but the log has been compacted further in the meantime.
     become_probe();
   }
 }
 
 bool progress::rejected(log_index previous, log_index agreement) {
-  // A delayed rejection says nothing any more; acting on it would repeat or skip (CCF #5991,
-  // openraft #1500).
+  // Ignore a stale rejection, which would repeat or skip entries (CCF #5991, openraft #1500).
   bool current = (state_ == progress_state::probe && previous.value + 1 == next_.value)
                  || (state_ == progress_state::replicate && previous > match_);
   if (mutated(mutant::match_moves_down))
@@ -114,8 +113,8 @@ bool progress::rejected(log_index previous, log_index agreement) {
   if (!current)
     return false;
   auto retry_from = std::max(match_.value + 1, std::min(previous.value, agreement.value + 1));
-  // No step back: the peer contradicts what it has said. Asking at once would go on at the speed of
-  // the network.
+  // The rejection contradicts the peer's earlier acknowledgement, so `next` can't move back. An
+  // immediate retry would loop at network speed.
   if (state_ == progress_state::probe && retry_from >= next_.value)
     return false;
   become_probe();
@@ -157,7 +156,7 @@ bool progress::caught_up(log_index last, std::uint64_t now, std::uint64_t electi
     return false;
   if (last.value - match_.value <= lag_max)
     return true;
-  // The last whole round was fast, and the one under way isn't slow so far.
+  // The last complete round was fast, and the current round isn't slow so far.
   return last_round_ticks_ < election_ticks && now - round_start_ < election_ticks;
 }
 

@@ -1,5 +1,5 @@
-// What a leader knows of one peer's log, and what it may send it (thesis, 10.2.1; etcd calls it the
-// same).
+// The leader's view of one peer's log, and flow control for that peer (thesis, 10.2.1; `Progress`
+// in etcd).
 //
 //             accepted                     window full: waits for answers
 //   probe ───────────────► replicate ◄──┐
@@ -9,19 +9,16 @@
 //     │                          ▼      │
 //     └── unreachable ───────  snapshot ┘   (entered when the log doesn't reach back far enough)
 //
-// - probe: where the logs agree is unknown. One append at a time; a heartbeat's answer permits the
-//   next.
-// - replicate: `next` runs ahead optimistically, at most a window of appends is unanswered.
-// - snapshot: an image is on its way, part by part (`snapshot_sender`); no appends until the whole
-// is
-//   answered.
+// - probe: the match point is unknown. One append at a time; a heartbeat reply permits the next.
+// - replicate: `next` advances optimistically, with at most a window of appends in flight.
+// - snapshot: a snapshot is being sent in chunks (`snapshot_sender`); no appends are sent until it
+//   is acknowledged.
 //
-// `match` is a fact about the peer's disk and never falls. A peer that restarts, or is taken in
-// again, gets a new record: it may have dropped its log in between (`storage::floor`). `born` is
-// the round in which a record was made: answers to older rounds speak of that earlier time and
-// don't count.
+// `match` describes the peer's disk and never decreases. A peer that restarts or is readmitted gets
+// a new record, because it may have dropped its log (`storage::floor`). Replies to rounds before
+// the record's `first_round` are ignored.
 //
-// Thread safety: none; one owner.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include "messages/raft.hpp"
@@ -40,7 +37,7 @@ namespace quorate::raft {
 
 enum class progress_state : std::uint8_t { probe = 1, replicate = 2, snapshot = 3 };
 
-/// The appends that a peer hasn't answered, oldest first. Bounded in number and bytes.
+/// The appends that a peer hasn't acknowledged, oldest first. Bounded in number and bytes.
 class inflight_window {
 public:
   struct bounds {
@@ -50,9 +47,9 @@ public:
 
   explicit inflight_window(bounds capacity);
 
-  /// An append with entries up to `last`.
+  /// Records an append whose last entry is `last`.
   void add(log_index last, std::size_t bytes);
-  /// Everything up to `match` has arrived.
+  /// Frees the appends acknowledged through `match`.
   void free_to(log_index match);
   void clear() noexcept {
     sent_.clear();
@@ -76,23 +73,22 @@ private:
 
   bounds capacity_;
   std::deque<sent_append> sent_;
-  std::size_t bytes_ = 0; ///< Of all in it.
+  std::size_t bytes_ = 0; ///< Total size of `sent_`.
 };
 
 class progress {
 public:
-  /// What a record begins with.
   struct initial_state {
-    log_index next{};        ///< Where to try first.
-    log_index last{};        ///< Of the leader's log: the end of the first round of catching up.
+    log_index next{};        ///< The first index to probe.
+    log_index last{};        ///< The leader's last index, which ends the first catch-up round.
     std::uint64_t now = 0;   ///< In ticks.
-    std::uint64_t round = 0; ///< The oldest round whose answers count.
+    std::uint64_t round = 0; ///< The oldest round whose replies are accepted.
     inflight_window::bounds inflight;
   };
 
   progress(replica peer, const initial_state& from);
 
-  // -- what is known ------------------------------------------------------------------------------
+  // -- accessors ----------------------------------------------------------------------------------
 
   const replica& peer() const noexcept {
     return peer_;
@@ -115,8 +111,8 @@ public:
   std::uint64_t acked_round() const noexcept {
     return acked_round_;
   }
-  /// The newest round that it answered under the leader's own configuration, and so with its
-  /// promise.
+  /// Returns the newest round that the peer acknowledged under the leader's configuration, which
+  /// implies its read lease promise.
   std::uint64_t promised_round() const noexcept {
     return promised_round_;
   }
@@ -139,48 +135,50 @@ public:
     return heartbeat_acked_;
   }
 
-  // -- what may be sent ---------------------------------------------------------------------------
+  // -- sending ------------------------------------------------------------------------------------
 
-  /// Whether an append with entries may go now.
+  /// Returns whether an append with entries may be sent now.
   bool may_send_entries() const noexcept;
-  /// `bytes` of entries up to `last`; zero: none.
+  /// Records a sent append that ends at `last`. `bytes` is zero for an empty append.
   void append_sent(log_index last, log_index commit, std::size_t bytes);
   void commit_sent(log_index commit) noexcept;
-  /// From here on `image` is sent.
+  /// Enters the `snapshot` state.
   void begin_snapshot(snapshot_sender image);
-  /// Of the image that is on its way; in the state `snapshot` only.
+  /// Returns the snapshot transfer in progress. Requires the `snapshot` state.
   snapshot_sender& sending() noexcept {
     return *sending_;
   }
 
-  // -- what came back -----------------------------------------------------------------------------
+  // -- replies ------------------------------------------------------------------------------------
 
-  /// An answer of any kind to `round`.
+  /// Records a reply of any type to `round`.
   void record_reply(std::uint64_t now, std::uint64_t round) noexcept;
-  /// The answer to `round` came with the promise of the present configuration.
+  /// Records that the reply to `round` carried a read lease promise under the current
+  /// configuration.
   void record_promise(std::uint64_t round) noexcept {
     promised_round_ = std::max(promised_round_, round);
   }
   /// The peer's durable log agrees up to `match`. `first` is the oldest entry that the leader still
   /// has.
   void accepted(log_index match, log_index first);
-  /// An append after `previous` was refused; the logs can't agree beyond `agreement`. Returns false
-  /// if that is old news.
+  /// Handles the rejection of an append after `previous`; the logs can't match beyond `agreement`.
+  /// Returns false if the rejection is stale.
   bool rejected(log_index previous, log_index agreement);
-  /// The peer lives: permits the next probe, and one append that finds out what was lost.
+  /// Permits the next probe, and one append that detects lost messages.
   void on_heartbeat_reply() noexcept;
-  /// What was in flight is probably lost.
+  /// Falls back to probing, because the messages in flight are probably lost.
   void unreachable() noexcept;
 
   // -- catching up (thesis, 4.2.1) ----------------------------------------------------------------
 
-  /// A round of catching up ends when the peer has what the log had when the round began.
+  /// Completes a catch-up round once the peer has all entries that existed when the round began.
   void measure_round(log_index last, std::uint64_t now) noexcept;
-  /// With each tick; `last` is the end of the leader's log.
+  /// Updates the stall timer on each tick; `last` is the leader's last index.
   void observe_log(log_index last, std::uint64_t now) noexcept {
     stall_.update(match_.value, last.value, now);
   }
-  /// It lacks entries, and has stored none for so long: it may answer, but its disk doesn't.
+  /// Returns whether the peer lags and has stored no entry for an election timeout, even if it
+  /// still replies.
   bool is_stalled(std::uint64_t now, std::uint64_t election_ticks) const noexcept {
     return stall_.elapsed(now) >= election_ticks;
   }

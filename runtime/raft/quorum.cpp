@@ -18,7 +18,7 @@ bool needs_both_majorities(const configuration& config) noexcept {
 std::uint64_t majority_value(std::vector<std::uint64_t> reached) {
   if (reached.empty())
     return 0;
-  // With the values in falling order, the one at place `majority - 1` is reached by a majority.
+  // In descending order, a majority has reached the value at index `majority - 1`.
   auto nth = reached.begin() + static_cast<std::ptrdiff_t>(majority_of(reached.size()) - 1);
   std::nth_element(reached.begin(), nth, reached.end(), std::greater<>{});
   return *nth;

@@ -1,7 +1,7 @@
-// Majorities, of one voter set and of two. Pure: everything that decides by counting decides here.
+// Majority computations for simple and joint configurations. All quorum decisions are made here.
 //
-// Called by elections (votes), commit (match indexes), reads (rounds) and check-quorum (contacts).
-// Rule: a joint configuration decides what both of its halves decide (thesis, 4.3).
+// Used for elections (votes), commits (match indexes), reads (rounds) and check-quorum (contacts).
+// A joint configuration needs a majority in both halves (thesis, 4.3).
 //
 // Thread safety: pure functions.
 #pragma once
@@ -18,20 +18,21 @@ namespace quorate::raft {
 
 enum class ballot_result : std::uint8_t { pending = 1, won = 2, lost = 3 };
 
-/// More than half: with four voters, three.
+/// Returns the smallest majority: three of four voters, for example.
 std::size_t majority_of(std::size_t voters) noexcept;
 
-/// Whether the outgoing half decides, too.
+/// Returns whether the outgoing voters must also form a majority.
 bool needs_both_majorities(const configuration& config) noexcept;
 
-/// The largest value that a majority of the voters has reached. Zero without voters: nobody decides
-/// nothing.
+/// Returns the largest value that a majority of the voters has reached, or zero if there are no
+/// voters.
 std::uint64_t majority_value(std::vector<std::uint64_t> reached);
 
-/// Whether a majority of `voters` said yes, or so many said no that none can.
+/// Returns `won` if a majority voted yes, `lost` if that is no longer possible, and otherwise
+/// `pending`.
 ballot_result majority_ballot(std::size_t voters, std::size_t yes, std::size_t no) noexcept;
 
-/// What the outcome in both halves is together.
+/// Combines the outcomes of the two halves of a joint configuration.
 ballot_result joint_outcome(ballot_result a, ballot_result b) noexcept;
 
 /// The largest value that a quorum has reached; `reached` maps a replica to its value.
@@ -50,7 +51,7 @@ std::uint64_t quorum_value(const configuration& config, Reached reached) {
   return std::min(incoming, tally(config.outgoing));
 }
 
-/// The outcome of an election; `ballot` maps a replica to its answer, or nothing.
+/// Returns the outcome of an election; `ballot` maps a replica to its vote, if any.
 template <class Ballot>
 ballot_result quorum_ballot(const configuration& config, Ballot ballot) {
   auto tally = [&](const std::vector<replica>& half) {
@@ -67,7 +68,7 @@ ballot_result quorum_ballot(const configuration& config, Ballot ballot) {
   return joint_outcome(incoming, tally(config.outgoing));
 }
 
-/// Whether those for whom `holds` is true are a quorum.
+/// Returns whether the voters that satisfy `holds` form a quorum.
 template <class Holds>
 bool is_quorum(const configuration& config, Holds holds) {
   return quorum_value(config, [&](const replica& voter) { return holds(voter) ? 1U : 0U; }) == 1;

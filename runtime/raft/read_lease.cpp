@@ -1,12 +1,12 @@
-// Leases: reads that ask nobody (thesis, 6.4.1). Off unless the configuration says how long one is.
+// Leader leases for local reads (thesis, 6.4.1). Disabled unless the configuration sets a duration.
 //
-// A voter that hears its leader promises, for `lease_ms` by its own clock, to elect nobody else: it
-// neither campaigns nor grants, not even after a restart, when it no longer knows whom it heard. A
-// leader that was answered by a quorum has its promises from the time when it *asked*, and uses
-// three quarters of them: enough for clocks that are wrong by less than 14 % each.
+// On each leader contact, a voter promises not to campaign or grant votes for `lease_ms` by its own
+// clock, even across a restart. Once a quorum replies, the leader's lease runs from the time it
+// *sent* the round. The leader uses three quarters of the duration, which tolerates a drift below
+// 14 % on each clock.
 //
-// What may elect another leader at once is a `timeout_now`, so its sender gives up its lease first,
-// for the rest of its term: the message may arrive however late (tikv #4680).
+// A `timeout_now` overrides these promises and may be delayed arbitrarily, so its sender first
+// gives up the lease for the rest of its term (tikv #4680).
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -15,17 +15,18 @@
 
 namespace quorate::raft {
 
-/// One tick more, because the first one may be almost over.
+/// Converts the lease to ticks, plus one because the current tick may be almost over.
 std::uint64_t core::promise_ticks(std::uint64_t lease_ms) const noexcept {
   return lease_ms == 0 ? 0 : (lease_ms + options_.tick_ms - 1) / options_.tick_ms + 1;
 }
 
-/// After a word of the leader.
+/// Called on each message from the leader.
 void core::extend_lease_promise() {
   promised_until_ = std::max(promised_until_, now_ + promise_ticks(configs_.active().lease_ms));
 }
 
-/// The promises of the previous life aren't stored, and may still count (braft #365).
+/// Assumes a full promise at boot: the previous incarnation's promises aren't stored, but may still
+/// be in effect (braft #365).
 void core::promise_at_boot() {
   if (mutated(mutant::promise_ends_with_a_restart))
     return;
@@ -66,7 +67,8 @@ std::optional<std::uint64_t> core::lease_start_tick() const {
       [](std::uint64_t round, const round_start& x) { return round < x.round; });
     return after == self->rounds.begin() ? 0 : std::prev(after)->tick + 1;
   };
-  auto basis = quorum_value(active, acked_send_tick); // Counted from one: zero means no answer.
+  // Ticks are offset by one; zero means no reply.
+  auto basis = quorum_value(active, acked_send_tick);
   if (basis == 0)
     return std::nullopt;
   return basis - 1;

@@ -1,12 +1,12 @@
 // Linearizable reads without a log entry: ReadIndex (thesis, 6.4).
 //
-// All reads that wait when `take_ready` is called share one round: a heartbeat with a number of the
-// leader's own. A quorum's answers to it, or to a later one, prove that the leader still led after
-// the reads had been asked. The number is never the caller's: with that, a late answer to an
-// earlier use of it could confirm a later read (etcd #20418).
+// All reads pending at `take_ready` share one round: a heartbeat numbered by the leader. A quorum's
+// replies to that or a later round prove that the node still led after the reads were requested.
+// The caller never chooses the number, because a late reply to a reused number could confirm a
+// later read (etcd #20418).
 //
-// A follower asks its leader, by one message for all of its reads that wait, and is told the index
-// that it has to have applied before it answers them.
+// A follower sends one request for all its pending reads, and the leader replies with the index
+// that the follower must apply before serving them.
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -36,7 +36,8 @@ result<void> core::read_index(read_token token) {
 
 // -- the leader's side ----------------------------------------------------------------------------
 
-/// A new leader has all that is committed, but doesn't know how far that goes (etcd #7331).
+/// Reads wait for a commit in the leader's term, because a new leader doesn't know the commit index
+/// before that (etcd #7331).
 bool core::may_begin_round(const leader& self) const noexcept {
   return !self.reads_waiting.empty()
          && (own_term_committed(self) || mutated(mutant::read_before_own_term));
@@ -86,7 +87,8 @@ void core::complete_read(const waiting_read& read, bool confirmed, log_index ind
   }
 }
 
-/// Leadership is gone. Each is failed exactly once: the leader's data ends right after this.
+/// Fails all pending reads on loss of leadership. Each fails exactly once, because the leader state
+/// is destroyed next.
 void core::fail_reads(leader& self) {
   for (const auto& batch : self.reads_in_flight)
     for (const auto& read : batch.reads)
@@ -126,7 +128,7 @@ void core::on(const envelope& m, const read_reply& response) {
   auto batch = std::find_if(self->reads_in_flight.begin(), self->reads_in_flight.end(),
                             [&](const forwarded_reads& one) { return one.id == response.id; });
   if (batch == self->reads_in_flight.end())
-    return; // It was given up, or this is the second answer.
+    return; // The request has timed out, or this reply is a duplicate.
   for (auto token : batch->tokens) {
     if (response.confirmed)
       confirmed_reads_.push_back({token, response.index});
@@ -137,7 +139,7 @@ void core::on(const envelope& m, const read_reply& response) {
   self->reads_in_flight.erase(batch);
 }
 
-/// The request or its answer was lost.
+/// Fails the forwarded reads that have had no reply for an election timeout.
 void core::expire_forwarded_reads(follower& self) {
   while (!self.reads_in_flight.empty()
          && now_ - self.reads_in_flight.front().sent_at >= options_.election_ticks) {
@@ -148,7 +150,7 @@ void core::expire_forwarded_reads(follower& self) {
   }
 }
 
-/// Another leader, or none.
+/// Fails all of a follower's reads when its leader changes or is lost.
 void core::fail_reads(follower& self) {
   for (const auto& batch : self.reads_in_flight)
     failed_reads_.insert(failed_reads_.end(), batch.tokens.begin(), batch.tokens.end());

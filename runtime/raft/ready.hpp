@@ -1,4 +1,4 @@
-// The driver's list of things to do, taken from a core after any number of calls.
+// The effects that the driver must carry out, accumulated over any number of calls to the core.
 #pragma once
 
 #include "messages/raft.hpp"
@@ -11,7 +11,7 @@
 
 namespace quorate::raft {
 
-/// A number of the driver's own choice that comes back with the read.
+/// An id that the driver chooses for a read, returned with the result.
 using read_token = strong<struct read_token_tag, std::uint64_t>;
 
 /// The read may be served as soon as the machine has applied `index`.
@@ -20,25 +20,26 @@ struct read_state {
   log_index index{};
 };
 
-/// In this order: install, apply, start the write, send, answer. Nothing here has to wait for
-/// anything: messages that need a write to be durable stay in the core until `persisted` says so,
-/// and entries are given out for applying only once they are committed *and* durable here.
+/// Process in this order: install, apply, start the write, send messages, serve reads. No step has
+/// to wait: the core holds back messages until `persisted` reports their write, and hands out only
+/// entries that are committed *and* locally durable.
 struct ready {
   /// A snapshot that was received and is durable: replaces the machine's whole state before
   /// `committed`.
   std::shared_ptr<const snapshot> install;
-  /// To apply, in order. The core assumes that they are applied before the next call of it.
+  /// Entries to apply in order, before the next call to the core.
   std::vector<entry> committed;
-  /// To make durable, answered by `core::persisted`. The next one may be handed out before that.
+  /// A write to persist and acknowledge with `core::persisted`. Several writes may be in flight.
   std::optional<storage::write_batch> write;
-  /// To send; each may be lost.
+  /// Messages to send; delivery need not be reliable.
   std::vector<envelope> messages;
   /// Confirmed reads.
   std::vector<read_state> reads;
-  /// Reads that will not be confirmed: leadership is gone. They may be asked again elsewhere.
+  /// Reads that can't be confirmed, usually after a loss of leadership. They may be retried at
+  /// another node.
   std::vector<read_token> failed_reads;
-  /// A follower is too late for the log, and the last snapshot was released: take one. Said again
-  /// until there is one.
+  /// The driver must take a snapshot: a follower lags behind the log, and no usable snapshot is in
+  /// memory. Stays set until `core::compact`.
   bool snapshot_needed = false;
   /// Role, term or known leader changed: look at `core::current`.
   bool leadership_changed = false;

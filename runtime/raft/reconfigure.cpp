@@ -32,8 +32,8 @@ result<log_position> core::propose_membership(configuration next, shared_bytes p
 quorate::error core::check_config_change(const leader& self, const configuration& next) const {
   if (self.transferring)
     return make_error(errc::transfer_in_progress);
-  // Before that, another leader's change of one voter may still be committed beside this one, and
-  // the two quorums needn't meet: the single-server bug (raft-dev, July 2015).
+  // Until an entry of this term commits, another leader's single-voter change may still commit too,
+  // and the two quorums need not intersect: the single-server bug (raft-dev, July 2015).
   if (!own_term_committed(self) && !mutated(mutant::change_before_own_term))
     return make_error(errc::transition_in_flight, "no entry of this term is committed yet");
   if (auto open = check_previous_change(next);
@@ -48,10 +48,10 @@ quorate::error core::check_config_change(const leader& self, const configuration
   return {};
 }
 
-/// Why `next` doesn't follow the last change yet.
+/// Checks that the previous change is applied, and that `next` has the following version.
 quorate::error core::check_previous_change(const configuration& next) const {
-  // Applied, not only committed: whoever is dropped is fed until then, and an id that is taken in
-  // again has to begin anew.
+  // Committed isn't enough: a removed peer is a replication target until the change is applied, and
+  // a readmitted id must start with fresh progress.
   if (configs_.active_since() > applied_)
     return make_error(errc::transition_in_flight, "the last change isn't applied yet");
   if (next.version.value != configs_.active().version.value + 1)
@@ -59,7 +59,8 @@ quorate::error core::check_previous_change(const configuration& next) const {
   return {};
 }
 
-/// A membership entry was appended by this leader: it decides from now on.
+/// Updates the leader's state after it has appended a membership entry, which takes effect
+/// immediately.
 void core::configuration_changed(leader& self) {
   sync_peers(self);
   confirm_reads(self);
@@ -67,7 +68,7 @@ void core::configuration_changed(leader& self) {
     self.transferring.reset();
 }
 
-/// Feeds exactly the members of the configurations from the last applied one on.
+/// Makes the peers equal to the members of all configurations since the last applied index.
 void core::sync_peers(leader& self) {
   auto targets = configs_.members_since(applied_);
   for (auto i = self.peers.begin(); i != self.peers.end();) {
@@ -82,7 +83,7 @@ void core::sync_peers(leader& self) {
   fresh.last = log_.last().index;
   fresh.next.value = fresh.last.value + 1;
   fresh.now = now_;
-  fresh.round = self.round + 1; // What the new ones are asked from now on counts.
+  fresh.round = self.round + 1; // Accept only replies to messages sent from now on.
   fresh.inflight = {options_.inflight_messages_max, options_.inflight_bytes_max};
   bool added = false;
   for (const auto& target : targets)
@@ -92,9 +93,9 @@ void core::sync_peers(leader& self) {
     next_round(self);
 }
 
-/// A peer has restarted. What was in flight to it is gone, and so may its log be: if it was out,
-/// dropped the log and was taken in again, it has less than it said. What it has is asked
-/// anew; commits don't depend on that.
+/// Resets a restarted peer's progress. Messages in flight are lost, and a peer that was removed and
+/// readmitted may have dropped entries it had acknowledged. Its log is probed again; committed
+/// entries are unaffected.
 void core::reset_peer(leader& self, node_id peer) {
   if (self.peers.erase(peer) == 0)
     return;
@@ -102,8 +103,8 @@ void core::reset_peer(leader& self, node_id peer) {
   replication_due_ = true;
 }
 
-/// The append tells a removed peer that it is out; nothing else is sent to it any more. If the
-/// message is lost, the peer campaigns in vain and gets the answer then.
+/// Sends a final append, from which a removed peer learns of its removal. If the append is lost,
+/// the peer finds out when it campaigns.
 void core::send_last_append(leader& self, progress& peer) {
   if (peer.state() == progress_state::snapshot || !log_.term_at(log_index{peer.next().value - 1}))
     return;
@@ -114,7 +115,7 @@ void core::send_last_append(leader& self, progress& peer) {
        append{{before, *log_.term_at(before)}, std::move(entries), commit_, self.round});
 }
 
-/// A membership entry was taken out for applying.
+/// Called when a membership entry has been handed out for applying.
 void core::configuration_applied() {
   auto* self = std::get_if<leader>(&role_);
   if (self == nullptr)
@@ -125,9 +126,8 @@ void core::configuration_applied() {
     step_down_after_removal(*self);
 }
 
-/// The change that removes this leader is committed: its work is done (thesis, 4.2.2). The others
-/// hear of the commit before it falls silent, and the best of them doesn't have to wait for a
-/// timeout.
+/// Steps down once this leader's removal is committed (thesis, 4.2.2). First sends the commit
+/// index, and tells the most up-to-date voter to campaign immediately.
 void core::step_down_after_removal(leader& self) {
   replication_due_ = true;
   replicate(self);

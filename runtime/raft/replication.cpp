@@ -1,8 +1,8 @@
 // Replication (thesis, 3.5), pipelined and with back-tracking by terms (10.2.1, 5.3 of the paper).
 //
-// A leader doesn't send while it handles an event: it notes that replication is due, and
-// `take_ready` sends what has gathered. So all proposals between two calls of `take_ready` share
-// one append, and a commit index travels with the entries that follow it.
+// A leader doesn't send appends while handling an event; it marks replication as due, and
+// `take_ready` sends them. All proposals between two `take_ready` calls therefore share one append,
+// and the commit index is piggybacked on later entries.
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
@@ -16,10 +16,11 @@ namespace quorate::raft {
 
 namespace {
 
-/// From here on, an entry doesn't wait for others that could travel with it.
+/// Entries of at least this size are sent without waiting for a batch.
 constexpr std::size_t long_entry_bytes = std::size_t{16} << 10;
 
-/// What a correct leader of `sender_term` sends: consecutive entries with terms that never fall.
+/// Checks that the entries are consecutive, and that their terms never decrease or exceed
+/// `sender_term`.
 bool well_formed(const append& request, term sender_term) {
   auto end = request.previous;
   for (const auto& item : request.entries) {
@@ -36,7 +37,7 @@ bool well_formed(const append& request, term sender_term) {
 // -- the follower's side --------------------------------------------------------------------------
 
 void core::on_leader_contact(const envelope& m) {
-  // Two leaders of one term: nothing that follows could be right.
+  // Two leaders in one term would violate election safety.
   QUORATE_CHECK(!is_leader() && (!leader_.id || leader_ == m.from), "from", m.from.id.value,
                 describe());
   if (!std::holds_alternative<follower>(role_) || leader_ != m.from)
@@ -50,10 +51,10 @@ void core::on(const envelope& m, append& request) {
   if (!well_formed(request, m.sender_term))
     return count_dropped();
   on_leader_contact(m);
-  if (installing_) // The log stands still until the image is durable; the leader will ask again.
+  if (installing_) // The log is frozen until the snapshot is durable; the leader will retry.
     return;
   if (request.previous.index < commit_) {
-    // Up to `commit_` all logs agree; what goes beyond is taken from there.
+    // All logs match through `commit_`, so skip the entries up to that index.
     auto known = std::min(commit_.value - request.previous.index.value,
                           std::uint64_t{request.entries.size()});
     request.entries.erase(request.entries.begin(),
@@ -76,8 +77,8 @@ void core::accept_entries(const envelope& m, append& request) {
   store_entries(std::move(request.entries));
   if (mutated(mutant::truncate_without_conflict))
     truncate_from(log_index{std::max(verified, commit_).value + 1});
-  extend_lease_promise(); // Under the configuration that is active now: the answer will name it.
-  // Not by the end of the own log: beyond `verified` it may still differ from the leader's.
+  extend_lease_promise(); // Use the now-active configuration, whose version the reply carries.
+  // Commit only through `verified`, because later local entries may differ from the leader's.
   auto limit = mutated(mutant::commit_beyond_verified) ? log_.last().index : verified;
   if (auto commit = std::min(request.commit, limit); commit > commit_)
     advance_commit(commit);
@@ -87,8 +88,8 @@ void core::accept_entries(const envelope& m, append& request) {
   reply_after(after, m, append_accepted{verified, request.round});
 }
 
-/// Keeps what is there already: only a real conflict shortens the log, or an append that was
-/// overtaken by a later one would take back what was acknowledged (CCF #5991).
+/// Stores entries, truncating only on a real conflict. Otherwise a delayed append could remove
+/// acknowledged entries (CCF #5991).
 void core::store_entries(std::vector<entry> entries) {
   for (auto& item : entries) {
     auto local_term = log_.term_at(item.index);
@@ -105,7 +106,7 @@ void core::store_entry(entry x) {
   persistence_.entries_appended();
   const auto& stored = log_.at(log_.last().index);
   if (stored.config)
-    configs_.activate(stored); // Counts from here on, committed or not.
+    configs_.activate(stored); // Takes effect on append, committed or not.
 }
 
 void core::truncate_from(log_index from) {
@@ -122,9 +123,9 @@ void core::truncate_from(log_index from) {
 void core::on(const envelope& m, const heartbeat& request) {
   on_leader_contact(m);
   if (request.commit > log_.last().index) {
-    count_dropped(); // The sender knew an earlier log of ours, which is gone.
+    count_dropped(); // The heartbeat refers to a log that this node has since dropped.
   } else if (request.commit > commit_ && !installing_) {
-    advance_commit(request.commit); // Bounded by what this log is known to share with the leader's.
+    advance_commit(request.commit); // The leader has capped this index at our match index.
   }
   reply(m, heartbeat_reply{request.round});
 }
@@ -176,7 +177,7 @@ result<void> core::check_entry_size(const shared_bytes& payload) {
                       + std::to_string(limits::entry_bytes_max) + " can be replicated.");
 }
 
-/// This node as the leader that takes so many bytes of commands now.
+/// Returns the leader state if this node leads and can accept `bytes` of new commands.
 result<leader*> core::admit_proposal(std::size_t bytes) {
   auto refuse = [this](errc code) {
     ++counts_.proposals_refused;
@@ -187,7 +188,7 @@ result<leader*> core::admit_proposal(std::size_t bytes) {
     return refuse(errc::not_leader);
   if (self->transferring)
     return refuse(errc::transfer_in_progress);
-  // The first is let in whatever its size, or it never would be.
+  // With nothing uncommitted, accept any size; otherwise a large proposal could never be accepted.
   if (self->uncommitted_bytes != 0
       && self->uncommitted_bytes + bytes > options_.uncommitted_bytes_max)
     return refuse(errc::overloaded);
@@ -225,7 +226,7 @@ void core::on(const envelope& m, const append_accepted& response) {
   if (peer == nullptr)
     return;
   if (response.match > log_.last().index)
-    return count_dropped(); // It follows another history.
+    return count_dropped(); // The reply refers to a different log.
   peer->accepted(response.match, log_.first());
   peer->measure_round(log_.last().index, now_);
   replication_due_ = true;
@@ -240,7 +241,7 @@ void core::on(const envelope& m, const append_rejected& response) {
   auto* peer = self ? peer_of(*self, m, response.round) : nullptr;
   if (peer == nullptr)
     return;
-  // Whole terms are skipped: beyond what both logs could share, every index differs.
+  // Skip whole terms, back to the last position where the logs could match.
   if (peer->rejected(response.previous, log_.last_possible_match(response.hint).index))
     replication_due_ = true;
   confirm_reads(*self);
@@ -275,8 +276,8 @@ void core::replicate(leader& self) {
     self.sent_to = log_index{std::numeric_limits<std::uint64_t>::max()};
 }
 
-/// A leader writes entries when it sends them, not before: until a voter has them, they can't
-/// count, and what comes meanwhile shares the sync.
+/// A leader delays writing entries until it sends them. They can't commit before another voter has
+/// them, and the delay lets more entries share one sync.
 bool core::defers_write() const noexcept {
   const auto* self = std::get_if<leader>(&role_);
   return self != nullptr && persistence_.has_entries_only()
@@ -300,15 +301,15 @@ void core::replicate_to(leader& self, progress& peer) {
   bool replicating = peer.state() == progress_state::replicate;
   bool probes = !replicating && peer.may_send_entries();
   bool sends_commit = replicating && peer.may_send_entries() && peer.sent_commit() < commit_;
-  // An answer to a heartbeat and still something missing: asks for it, as a whole window may be
-  // lost.
+  // The peer acknowledged a heartbeat but still lags. Send an empty append, because the whole
+  // window may have been lost.
   bool checks_for_loss = replicating && peer.heartbeat_acked() && peer.match() < last;
   if (sent == 0 && (probes || sends_commit || checks_for_loss))
     send_append(self, peer, {});
 }
 
-/// While a peer is busy with an append, small ones wait and travel together: each costs it a sync,
-/// and both sides a wake-up, which is most of what a small write takes.
+/// Batches small entries while an append is in flight. Each append costs a sync and two wake-ups,
+/// which dominate the cost of a small write.
 bool core::should_send_append(const progress& to) const {
   const auto last = log_.last().index;
   return to.inflight().size() == 0
@@ -332,7 +333,7 @@ void core::send_append(leader& self, progress& peer, std::vector<entry> entries)
 void core::send_heartbeats(leader& self) {
   self.heartbeat_elapsed = 0;
   if (configs_.active().lease_ms != 0)
-    next_round(self); // Each is a new basis for the lease.
+    next_round(self); // Each heartbeat round renews the read lease.
   for (auto& [id, peer] : self.peers)
     send_heartbeat(self, peer);
 }

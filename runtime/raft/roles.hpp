@@ -1,6 +1,5 @@
-// The four roles. What a role alone needs lives in its alternative and dies with it: nothing of a
-// lost leadership can be read by accident, and functions that take a `leader&` can't run as
-// follower.
+// The four Raft roles. Role-specific state lives in the role's variant alternative, so stale leader
+// state can't be read, and a function that takes a `leader&` can't run on a follower.
 //
 // Thread safety: none; owned by the core.
 #pragma once
@@ -20,14 +19,14 @@
 
 namespace quorate::raft {
 
-/// A read that waits for a word of a quorum, and who asked for it.
+/// A read that awaits confirmation by a quorum, and its requester.
 struct waiting_read {
   read_token token{};
-  replica requester; ///< None: this node itself.
+  replica requester; ///< Empty for a local read.
   boot_number requester_boot;
 };
 
-/// A follower's reads that its leader was asked about together.
+/// A batch of reads that a follower has forwarded to its leader in one request.
 struct forwarded_reads {
   std::uint64_t id = 0;
   std::uint64_t sent_at = 0; ///< In ticks.
@@ -35,59 +34,60 @@ struct forwarded_reads {
 };
 
 struct follower {
-  std::vector<read_token> reads_waiting; ///< For the next request to the leader.
+  std::vector<read_token> reads_waiting; ///< Reads not yet forwarded to the leader.
   std::deque<forwarded_reads> reads_in_flight;
-  std::size_t reads = 0; ///< In both.
+  std::size_t reads = 0; ///< Total number of waiting and in-flight reads.
 };
 
-/// Asks whether it could win, before it disturbs anybody by a new term (thesis, 9.6).
+/// Checks whether the node could win an election before it increments its term (thesis, 9.6).
 struct pre_candidate {
   std::map<node_id, bool> ballots;
 };
 
 struct candidate {
   std::map<node_id, bool> ballots;
-  /// Its own vote counts once this write is durable.
+  /// The candidate's vote for itself counts once this write is durable.
   storage::write_sequence own_vote_after{};
 };
 
-/// Reads that share one round: a quorum answered a heartbeat that was sent after they had been
-/// asked.
+/// Reads that are confirmed together when a quorum acknowledges the heartbeat round sent after
+/// them.
 struct read_batch {
   std::uint64_t round = 0;
   log_index index{};
   std::vector<waiting_read> reads;
 };
 
-/// When a round of heartbeats began: an answer to it proves that its sender heard of this leader at
-/// that time or later.
+/// The start time of a heartbeat round. A reply to the round proves that the peer had leader
+/// contact at or after that time.
 struct round_start {
   std::uint64_t round = 0;
-  std::uint64_t tick = 0; ///< In ticks.
+  std::uint64_t tick = 0;
 };
 
-/// Leadership on its way to another voter (thesis, 3.10).
+/// A leadership transfer in progress (thesis, 3.10).
 struct handover {
   replica target;
   std::uint64_t started_at = 0; ///< In ticks.
 };
 
 struct leader {
-  std::map<node_id, progress> peers; ///< Whoever is fed; never the leader itself.
-  log_index term_start{};  ///< Its first entry. Before that is committed, it knows of no commit for
-                           ///< sure.
-  std::uint64_t round = 0; ///< Of heartbeats and appends; an answer to it came after it began.
+  std::map<node_id, progress> peers; ///< The replication targets, excluding the leader.
+  /// The first entry of this term. The commit index is uncertain until this entry commits.
+  log_index term_start{};
+  /// The round number sent with heartbeats and appends, and echoed in replies.
+  std::uint64_t round = 0;
   std::uint32_t heartbeat_elapsed = 0;
   std::size_t uncommitted_bytes = 0;
   std::optional<handover> transferring;
-  /// A `timeout_now` was sent: whoever got it may be elected in spite of all promises, however late
-  /// it arrives. No lease in this term any more.
+  /// Disables the read lease for the rest of the term. Set after sending `timeout_now`, whose
+  /// receiver may be elected at any later time despite lease promises.
   bool lease_given_up = false;
-  std::deque<round_start> rounds;          ///< The newest ones, while there are leases.
-  log_index sent_to{};                     ///< As far as any voter has been sent entries.
-  std::vector<waiting_read> reads_waiting; ///< For their round to begin.
-  std::deque<read_batch> reads_in_flight;  ///< For their round's answers.
-  std::size_t reads = 0;                   ///< In both.
+  std::deque<round_start> rounds; ///< Recent rounds; tracked only if read leases are enabled.
+  log_index sent_to{};            ///< The highest index sent to any voter.
+  std::vector<waiting_read> reads_waiting; ///< Reads whose round hasn't started.
+  std::deque<read_batch> reads_in_flight;  ///< Reads that await replies to their round.
+  std::size_t reads = 0;                   ///< Total number of waiting and in-flight reads.
 };
 
 using role = std::variant<follower, pre_candidate, candidate, leader>;

@@ -1,4 +1,4 @@
-// What a core is made from: its parameters, and what its storage remembered.
+// A core's parameters, and the state recovered from storage.
 #pragma once
 
 #include "messages/raft.hpp"
@@ -10,58 +10,59 @@
 
 namespace quorate::raft {
 
-/// Election timeouts in which a disk that has something to do says nothing: then it hangs. One
-/// isn't enough: disks that are shared, or that tidy up, do that now and then.
+/// A disk with pending writes is stuck after this many election timeouts without progress. One is
+/// too few, because shared disks and disks doing garbage collection sometimes stall that long.
 inline constexpr std::uint64_t disk_stuck_timeouts = 2;
 
 struct settings {
-  /// A follower that hears nothing for E to E+J-1 ticks campaigns; a leader that hears nothing of a
-  /// quorum for E ticks steps down. At least 3, so that one lost heartbeat is not an election.
+  /// The election timeout E. A follower campaigns after E to E+J-1 ticks without leader contact; a
+  /// leader steps down after E ticks without quorum contact. At least 3, so that one lost heartbeat
+  /// doesn't cause an election.
   std::uint32_t election_ticks = 10;
-  /// J: more of it, and fewer elections are split; less, and they begin sooner. 0: as E.
+  /// The jitter J. A larger value means fewer split votes, but later elections. 0: equal to E.
   std::uint32_t election_jitter_ticks = 0;
-  /// A leader says that it lives every so many ticks.
+  /// The leader's heartbeat interval.
   std::uint32_t heartbeat_ticks = 1;
-  /// How long a tick is by this node's clock: turns the configuration's lease into ticks.
+  /// The duration of a tick, used to convert the read lease to ticks.
   std::uint64_t tick_ms = 20;
   std::size_t inflight_messages_max = limits::inflight_messages_max;
   std::size_t inflight_bytes_max = limits::inflight_bytes_max;
-  /// Writes that storage has been given and hasn't acknowledged; what comes meanwhile shares the
-  /// next one.
+  /// Maximum number of unacknowledged writes. Further changes are batched into the next write.
   std::size_t writes_in_flight_max = limits::writes_in_flight_max;
-  /// A peer that hasn't answered an append gets the next one for so many entries; 1: at once.
+  /// While an append is in flight, the next waits until this many entries have accumulated. 1
+  /// disables batching.
   std::uint64_t append_batch_entries = 32;
   std::size_t append_entries_max = limits::append_entries_max;
   std::size_t append_bytes_max = limits::append_bytes_max;
   std::size_t snapshot_chunk_bytes = limits::snapshot_chunk_bytes;
   std::size_t snapshot_chunks_in_flight_max = limits::snapshot_chunks_in_flight_max;
   std::size_t uncommitted_bytes_max = limits::uncommitted_bytes_max;
-  /// Entries that are kept behind a snapshot for followers that are a little late.
+  /// Number of entries retained before a snapshot, for slightly lagging followers.
   std::uint64_t retained_entries = 1'000;
-  /// So long after a snapshot was taken for a follower or sent, it and the log behind it stay in
-  /// memory: a connection that broke may come back, and the transfer goes on where it was.
+  /// How long a snapshot and the log after it stay in memory after it was taken for or sent to a
+  /// follower, so that a transfer can resume after a reconnect.
   std::uint64_t snapshot_retention_ticks = 600;
   /// A learner counts as caught up if one round of catching up took less than E ticks, or it lacks
   /// at most this many entries.
   std::uint64_t catch_up_lag_max = 64;
 };
 
-/// Who a core is, and what its disk says. A fresh learner has empty storage.
+/// A core's identity and recovered state. A new learner has empty storage.
 struct boot_state {
   fingerprint cluster;
   replica self;
   boot_number boot;
   storage::hard_state state;
   storage::floor config_floor;
-  std::shared_ptr<const snapshot> image;   ///< Null: none.
-  std::vector<entry> entries;              ///< After the image, or after a compacted prefix of it.
-  storage::write_sequence last_sequence{}; ///< Of the writes before this core began (identity,
-                                           ///< boot).
-  /// Where no leader can be expected, the core doesn't wait a whole election timeout for one, but
-  /// so many ticks at most. Zero: it does.
+  std::shared_ptr<const snapshot> image; ///< Null if there is no snapshot.
+  std::vector<entry> entries; ///< The stored log, which may start before the snapshot's last index.
+  /// The last write made before the core started, such as its identity or boot number.
+  storage::write_sequence last_sequence{};
+  /// If no leader is expected, the maximum ticks before the first campaign. Zero: a full election
+  /// timeout.
   std::uint64_t campaign_within_ticks = 0;
-  /// `core::read_requests` of the core that this boot had before: the leader's answer to one of
-  /// those may still come, and must not fit a request of this one.
+  /// `core::read_requests` of the previous core in this boot, so that a late reply to that core
+  /// can't match a new request.
   std::uint64_t read_requests = 0;
 };
 

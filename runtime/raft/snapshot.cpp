@@ -1,5 +1,5 @@
-// Snapshots of the whole machine (thesis, chapter 5): taking one, sending it in parts to a peer
-// that is too late for the log, and replacing everything by one that was received.
+// Snapshots (thesis, chapter 5): taking them, sending them in chunks to a peer that lags behind the
+// log, and installing them.
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/mutants.hpp"
@@ -16,15 +16,15 @@ void core::compact(log_index index, shared_bytes image) {
   checked_call guard{*this};
   QUORATE_CHECK(index <= applied_, "at", index.value, describe());
   const auto before = snapshot_ != nullptr ? snapshot_->last.index : log_index{};
-  // While a received image is on its way, or after it, an own older one is of no use.
+  // An older local snapshot is useless during or after the installation of a received snapshot.
   if (installing_ || index.value == 0 || index < before || (index == before && !snapshot_released_))
     return;
   snapshot_released_ = false;
   if (std::exchange(snapshot_needed_, false) && is_leader()) {
     replication_due_ = true;
-    snapshot_used_tick_ = now_; // Whoever it is for may be away just now.
+    snapshot_used_tick_ = now_; // The peer that needs the snapshot may be briefly unreachable.
   }
-  if (index == before) { // It is on disk.
+  if (index == before) { // This snapshot is already on disk.
     snapshot_ = std::make_shared<const snapshot>(
       snapshot{snapshot_->last, snapshot_->config, std::move(image)});
     return;
@@ -33,8 +33,8 @@ void core::compact(log_index index, shared_bytes image) {
   QUORATE_CHECK(at_term.has_value(), "at", index.value, describe());
   auto taken = std::make_shared<snapshot>();
   taken->last = {index, *at_term};
-  // What is in effect *there*: a later change may not be committed, or never be (NuRaft #111,
-  // canonical #250).
+  // Record the configuration at the snapshot's index, because a later change may never commit
+  // (NuRaft #111, canonical #250).
   taken->config = mutated(mutant::snapshot_of_active_config) ? configs_.active()
                                                              : configs_.at(index);
   taken->image = std::move(image);
@@ -55,8 +55,7 @@ void core::free_memory(log_index up_to) {
   snapshot_released_ = true;
 }
 
-/// An own snapshot is durable: now the log before it may go, but for a little that late followers
-/// can use.
+/// Compacts the log once a local snapshot is durable, retaining some entries for lagging followers.
 void core::drop_prefix(const snapshot& durable) {
   auto end = std::min({durable.last.index, applied_, persistence_.durable()});
   if (mutated(mutant::log_compacted_beyond_snapshot))
@@ -74,7 +73,7 @@ void core::drop_prefix(const snapshot& durable) {
 // -- sending --------------------------------------------------------------------------------------
 
 void core::offer_snapshot(leader& self, progress& peer) {
-  // The peer doesn't answer at present. When it answers a heartbeat, this is called again.
+  // Skip an unresponsive peer; its next heartbeat reply triggers another attempt.
   if (!peer.contacted() || peer.ticks_since_contact(now_) >= options_.election_ticks)
     return;
   const bool has_bytes = !snapshot_released_ || mutated(mutant::released_image_sent);
@@ -110,7 +109,7 @@ void core::on(const envelope& m, const install_snapshot_reply& response) {
     return;
   confirm_reads(*self);
   if (peer->state() != progress_state::snapshot || peer->sending().last() != response.last)
-    return; // Of an earlier image.
+    return; // The reply is for an earlier snapshot.
   peer->sending().acknowledged(response.next_offset, response.gap, response.round, now_);
   replication_due_ = true;
 }
@@ -121,14 +120,14 @@ void core::on(const envelope& m, const install_snapshot& part) {
   if (!well_formed(part, m.sender_term))
     return count_dropped();
   on_leader_contact(m);
-  if (installing_) // It is being written, or another is: the leader repeats it if need be.
+  if (installing_) // A snapshot is being written; the leader retransmits if necessary.
     return;
-  if (part.last.index <= commit_) { // Late: nothing in it is new, and it must not wipe what is
+  if (part.last.index <= commit_) { // A stale snapshot must not replace newer state (NuRaft #407).
     receiving_.reset();             // (NuRaft #407).
     return reply_after(persistence_.write_covering_log(commit_), m,
                        append_accepted{commit_, part.round});
   }
-  // The log has all of it and may have more (willemt/raft #49).
+  // The log already covers the snapshot, and may have later entries to preserve (willemt/raft #49).
   if (log_.contains(part.last) && !mutated(mutant::image_wipes_longer_log)) {
     receiving_.reset();
     advance_commit(part.last.index);
@@ -137,20 +136,21 @@ void core::on(const envelope& m, const install_snapshot& part) {
   }
   if (!accepts_entries_)
     return count_dropped();
-  // One image at a time. The parts of another one are dropped, because the present leader sends
-  // this one.
+  // Receive one snapshot at a time: the current leader's snapshot replaces any other partial
+  // snapshot.
   if (!receiving_ || !receiving_->matches(part))
     receiving_ = std::make_unique<snapshot_receiver>(part);
   auto taken = receiving_->take(part);
   if (taken == snapshot_receiver::result::complete)
     return install(m, part.round);
   if (taken == snapshot_receiver::result::damaged)
-    receiving_ = std::make_unique<snapshot_receiver>(part); // From its beginning.
+    receiving_ = std::make_unique<snapshot_receiver>(part); // Restart at offset 0.
   bool gap = taken == snapshot_receiver::result::gap || taken == snapshot_receiver::result::damaged;
   reply(m, install_snapshot_reply{part.last, receiving_->size(), gap, part.round});
 }
 
-/// All of it is there: the log in memory stands still until it is durable.
+/// Starts writing a fully received snapshot. The in-memory log is frozen until the snapshot is
+/// durable.
 void core::install(const envelope& m, std::uint64_t round) {
   installing_ = std::exchange(receiving_, nullptr)->finish();
   persistence_.snapshot_received(installing_);
@@ -160,7 +160,7 @@ void core::install(const envelope& m, std::uint64_t round) {
   reply_after(after, m, append_accepted{installing_->last.index, round});
 }
 
-/// A received image is durable and has replaced the log on disk: now memory follows.
+/// Resets the in-memory state after a received snapshot has replaced the log on disk.
 void core::finish_install(std::shared_ptr<const snapshot> image) {
   QUORATE_CHECK(image == installing_ && !is_leader(), describe());
   QUORATE_CHECK(image->last.index > commit_, "image", image->last.index.value, describe());

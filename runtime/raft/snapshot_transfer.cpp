@@ -56,19 +56,20 @@ install_snapshot snapshot_sender::next_chunk(std::uint64_t round) {
 void snapshot_sender::acknowledged(std::uint64_t offset, bool gap, std::uint64_t round,
                                    std::uint64_t now) noexcept {
   if (round < acked_round_)
-    return; // It was on its way for long: the peer may have begun anew since.
+    return; // A delayed reply; the peer may have started over since.
   const bool newer = std::exchange(acked_round_, round) < round;
   offset = std::min(offset, total());
-  const bool has_less = newer && offset < acked_bytes_; // What was believed had come late itself.
-  sent_bytes_ = std::max(sent_bytes_, offset); // Beyond that, if it goes on with what another
-                                               // leader began.
+  // The higher offset came from a stale reply.
+  const bool has_less = newer && offset < acked_bytes_;
+  // The peer may be ahead, if another leader started the transfer.
+  sent_bytes_ = std::max(sent_bytes_, offset);
   all_sent_ = sent_bytes_ == total();
   if (offset > acked_bytes_) {
     acked_bytes_ = offset;
     last_progress_tick_ = now;
     tries_ = 0;
   }
-  // Each chunk behind the one that was lost complains: once for each gap, or once a tick.
+  // Every chunk after a lost chunk reports the same gap, so rewind at most once per gap and tick.
   bool known = rewind_offset_ == offset && rewind_tick_ == now;
   const bool old = offset < acked_bytes_ && offset != 0;
   if (!has_less && (!gap || known || old))
@@ -87,7 +88,8 @@ void snapshot_sender::retry_on_timeout(std::uint64_t now, std::uint64_t election
   rewind_to(acked_bytes_);
 }
 
-/// An image that is all there and not answered is asked about by its last chunk.
+/// Resumes sending at `offset`. If the peer has all bytes but hasn't confirmed the installation,
+/// resends the last chunk.
 void snapshot_sender::rewind_to(std::uint64_t offset) noexcept {
   if (offset == total() && total() != 0)
     offset = (total() - 1) / limits_.chunk_bytes * limits_.chunk_bytes;
@@ -119,7 +121,7 @@ snapshot_receiver::result snapshot_receiver::take(const install_snapshot& part) 
   QUORATE_CHECK(matches(part));
   if (part.offset > size())
     return result::gap;
-  // Chunks of another leader may be cut elsewhere.
+  // Another leader may use different chunk boundaries.
   auto known = size() - part.offset;
   if (known >= part.bytes.size() && size() != total_bytes_)
     return result::repeated;
@@ -134,7 +136,7 @@ snapshot_receiver::result snapshot_receiver::take(const install_snapshot& part) 
 }
 
 void snapshot_receiver::append_data(std::string_view more) {
-  // Only addresses are taken at once; memory is as its bytes come.
+  // This reserves only address space; memory is committed as the data arrives.
   constexpr std::uint64_t announced_max = std::uint64_t{256} << 20;
   if (buffer_.empty())
     base::reserve_in_large_pages(buffer_, std::min(total_bytes_, announced_max));

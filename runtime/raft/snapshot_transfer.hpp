@@ -1,14 +1,12 @@
-// A snapshot on its way, in parts: what the sender knows of it, and what the receiver has gathered.
+// The sender's and the receiver's state for a chunked snapshot transfer.
 //
-// A large image as one message would hold up every heartbeat behind it. So it goes in chunks, a few
-// in flight at a time; what was lost is asked for at the offset where it is missing, and nothing of
-// it counts before all of it is there, agrees with its checksum and is durable (thesis, 5.1 and
-// 5.4).
+// A large snapshot in one message would delay heartbeats, so it is sent in chunks, a few in flight
+// at a time. The receiver requests retransmission from the first missing offset. The snapshot takes
+// effect only when it is complete, matches its checksum and is durable (thesis, 5.1 and 5.4).
 //
-//   sender                        receiver
-//   offset 0, 1, 2, 3  ────────►  takes what continues what it has
-//                      ◄────────  next_offset 1, 2, …; or `gap`: go on here
-//   the last one       ────────►  complete: written, then append_accepted
+// The receiver accepts only chunks that extend its data, and replies with `next_offset`, setting
+// `gap` if the sender must rewind to it. After the last chunk it writes the snapshot and replies
+// with `append_accepted`.
 //
 // Thread safety: none; owned by the core. Complexity: O(bytes) once on each side, for the checksum;
 // a chunk isn't copied by the sender.
@@ -24,7 +22,8 @@
 
 namespace quorate::raft {
 
-/// One image to one peer. Holds the image, so that newer ones can be taken meanwhile.
+/// Sends one snapshot to one peer. Shares ownership of the snapshot, so that newer snapshots can be
+/// taken meanwhile.
 class snapshot_sender {
 public:
   struct flow_limits {
@@ -37,7 +36,7 @@ public:
   log_position last() const noexcept {
     return image_->last;
   }
-  /// Bytes that the peer has.
+  /// Returns the number of bytes that the peer has acknowledged.
   std::uint64_t acknowledged() const noexcept {
     return acked_bytes_;
   }
@@ -45,14 +44,14 @@ public:
   bool may_send() const noexcept;
   install_snapshot next_chunk(std::uint64_t round);
 
-  /// The peer has all before `offset`. With `gap` it has nothing of what was sent behind that; with
-  /// a gap at 0 nothing at all, because what it had was damaged. It may have begun anew meanwhile,
-  /// and have less than it once said: `round`, that of the chunk which it answers, tells the newer
-  /// word from one that was late.
+  /// Handles a reply: the peer has all bytes before `offset`. `gap` means that it has discarded the
+  /// later chunks, or everything if `offset` is 0 because the data was corrupt. A peer that started
+  /// over may report less than before; `round`, echoed from the chunk, distinguishes that from a
+  /// delayed reply.
   void acknowledged(std::uint64_t offset, bool gap, std::uint64_t round,
                     std::uint64_t now) noexcept;
-  /// Takes what is in flight for lost if there was no progress for an election timeout, doubled
-  /// with each time in vain: the peer's disk may take long.
+  /// Retransmits the chunks in flight after an election timeout without progress. The timeout
+  /// doubles with each retry, because the peer's disk may be slow.
   void retry_on_timeout(std::uint64_t now, std::uint64_t election_ticks) noexcept;
 
   std::string describe() const;
@@ -67,31 +66,31 @@ private:
   std::shared_ptr<const configuration> config_;
   std::uint64_t checksum_ = 0;
   flow_limits limits_;
-  std::uint64_t sent_bytes_ = 0;         ///< Bytes.
-  std::uint64_t acked_bytes_ = 0;        ///< Bytes.
-  std::uint64_t acked_round_ = 0;        ///< The newest round that was answered.
-  bool all_sent_ = false;                ///< An empty image is sent, too.
-  std::uint64_t last_progress_tick_ = 0; ///< In ticks.
-  std::uint64_t rewind_offset_ = 0;      ///< Bytes; where the last gap was.
-  std::uint64_t rewind_tick_ = 0;        ///< In ticks.
-  std::uint32_t tries_ = 0;              ///< Since the last progress.
+  std::uint64_t sent_bytes_ = 0;
+  std::uint64_t acked_bytes_ = 0;
+  std::uint64_t acked_round_ = 0; ///< The newest round that the peer has replied to.
+  bool all_sent_ = false; ///< A separate flag, because even an empty snapshot needs one chunk.
+  std::uint64_t last_progress_tick_ = 0;
+  std::uint64_t rewind_offset_ = 0; ///< The offset of the last reported gap.
+  std::uint64_t rewind_tick_ = 0;
+  std::uint32_t tries_ = 0; ///< Retries since the last progress.
 };
 
-/// One image from whichever leaders send it.
+/// Assembles one snapshot, possibly from several leaders.
 class snapshot_receiver {
 public:
   enum class result : std::uint8_t {
-    taken = 1,    ///< It continues what was there.
-    repeated = 2, ///< It was there already.
-    gap = 3,      ///< Something before it is missing.
-    complete = 4, ///< It was the last one.
-    damaged = 5,  ///< It was the last one, and the whole isn't what its sender announced.
+    taken = 1,    ///< The chunk extends the received data.
+    repeated = 2, ///< The chunk was already received.
+    gap = 3,      ///< An earlier chunk is missing.
+    complete = 4, ///< The chunk completes the snapshot.
+    damaged = 5,  ///< The snapshot is complete, but its checksum is wrong.
   };
 
-  /// Begins with what `first` announces, and with nothing of it.
+  /// Takes the snapshot's metadata from `first`, but not its data.
   explicit snapshot_receiver(const install_snapshot& first);
 
-  /// Whether `x` is a part of this image.
+  /// Returns whether `part` belongs to this snapshot.
   bool matches(const install_snapshot& part) const noexcept;
   result take(const install_snapshot& part);
   std::uint64_t size() const noexcept {
@@ -100,7 +99,7 @@ public:
   log_position last() const noexcept {
     return last_;
   }
-  /// Once it is complete: all of it.
+  /// Returns the assembled snapshot, which must be complete.
   std::shared_ptr<const snapshot> finish();
 
 private:
@@ -111,10 +110,10 @@ private:
   std::uint64_t total_bytes_ = 0;
   std::uint64_t checksum_ = 0;
   std::string buffer_;
-  shared_bytes single_chunk_; ///< Of an image that came in one part.
+  shared_bytes single_chunk_; ///< The data of a snapshot that arrived in a single chunk.
 };
 
-/// What a correct leader sends.
+/// Returns whether a correct leader could have sent `part`.
 bool well_formed(const install_snapshot& part, term sender_term) noexcept;
 
 } // namespace quorate::raft

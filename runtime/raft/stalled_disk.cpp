@@ -1,14 +1,14 @@
-// A leader whose disk hangs, while its process and its network are fine (hashicorp/raft #503).
+// Handles a leader whose disk is stuck while its process and network are healthy (hashicorp/raft
+// #503).
 //
-// No other node would notice: its heartbeats arrive, and the disks of the others commit what it
-// proposes. But it can't apply what its own disk hasn't stored, so no caller is answered. An entry
-// that is committed and not on the leader's own disk proves that only this disk is slow: a quorum
-// has committed without it. So the leader hands over, and steps down if nobody takes over. Where
-// each quorum needs its disk there is no such entry, and it goes on leading: a sole voter, or one
-// of the last two of three.
+// No other node would notice: heartbeats arrive, and the followers' disks commit the proposals. But
+// the leader can't apply entries it hasn't stored, so no client gets a reply. An entry that is
+// committed but not locally durable proves that a quorum works without this disk. The leader then
+// transfers leadership, and steps down if that fails. If every quorum needs its disk (a sole voter,
+// or two of three remaining), no such entry exists and it keeps leading.
 //
-// A node whose disk hangs can't store a vote either, so it neither campaigns nor grants pre-votes
-// until its disk has answered.
+// A node with a stuck disk can't store a vote either, so it neither campaigns nor grants pre-votes
+// until the disk recovers.
 
 #include "runtime/base/mutants.hpp"
 #include "runtime/raft/core.hpp"
@@ -24,11 +24,11 @@ bool core::stalls_commits() const noexcept {
   return is_disk_stuck() && commit_ > persistence_.durable();
 }
 
-/// Returns false if it doesn't lead any more.
+/// Returns false if the leader has stepped down.
 bool core::step_down_if_disk_stalls(leader& self) {
   if (!stalls_commits())
     return true;
-  // A handover was tried for an election timeout.
+  // The leadership transfer has had a full election timeout to succeed.
   if (disk_stall_.elapsed(now_) > (disk_stuck_timeouts + 1) * options_.election_ticks) {
     become_follower(hard_state_.current_term, replica{});
     return false;

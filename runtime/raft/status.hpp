@@ -1,4 +1,4 @@
-// What a core says of itself and of its peers.
+// The status of a core and its peers.
 //
 // Thread safety: plain values.
 #pragma once
@@ -12,54 +12,56 @@ namespace quorate::raft {
 
 enum class role_kind : std::uint8_t { follower = 1, pre_candidate = 2, candidate = 3, leader = 4 };
 
-/// What a core is at the moment. Cheap: a copy of a few numbers.
+/// A core's current state; cheap to copy.
 struct status {
   role_kind role = role_kind::follower;
   quorate::term current_term{};
-  node_id leader{}; ///< None: unknown.
+  node_id leader{}; ///< Zero if the leader is unknown.
   log_index commit{};
   log_index applied{};
   log_index durable{};
   log_position last;
   log_index first{};               ///< The oldest entry that is still in the log.
-  log_index snapshot{};            ///< Of the newest one; 0: none.
+  log_index snapshot{};            ///< The index of the newest snapshot, or 0.
   bool own_term_committed = false; ///< Leader only: membership changes and reads are possible.
   bool transferring = false;
   config_version active_config{};
   bool joint = false;
-  std::uint64_t now = 0;            ///< In ticks since boot.
-  bool campaign_suppressed = false; ///< Was told that it takes no part in consensus: doesn't
-                                    ///< campaign until a leader speaks to it.
-  std::uint64_t election_elapsed = 0; ///< Ticks of silence: whoever doesn't lead campaigns when it
-                                      ///< reaches the timeout.
+  std::uint64_t now = 0; ///< In ticks since boot.
+  /// The node received `not_member`, and doesn't campaign until a leader contacts it.
+  bool campaign_suppressed = false;
+  /// Ticks without leader contact. A non-leader campaigns when this reaches `election_timeout`.
+  std::uint64_t election_elapsed = 0;
   std::uint64_t election_timeout = 0;
-  bool is_disk_stuck = false; ///< It has owed an answer for two election timeouts.
+  bool is_disk_stuck = false; ///< Pending writes have made no progress for two election timeouts.
 };
 
-/// What a leader knows of one peer.
+/// The leader's view of one peer.
 struct peer_status {
   replica peer;
   bool learner = false;
   log_index match{};
-  std::uint64_t ticks_since_contact = 0; ///< Since its last reply of any kind; counted from the
-                                         ///< election on.
-  bool contacted = false;                ///< It has replied in this term.
+  /// Ticks since the peer's last reply, or else since the election.
+  std::uint64_t ticks_since_contact = 0;
+  bool contacted = false; ///< The peer has replied in this term.
   bool caught_up = false;
-  bool is_stalled = false; ///< It lacks entries, and has stored none for an election timeout.
-  std::uint64_t snapshot_bytes = 0; ///< It has so much of the image that is on its way to it.
+  bool is_stalled = false; ///< The peer lags, and has stored no entry for an election timeout.
+  std::uint64_t snapshot_bytes = 0; ///< Acknowledged bytes of the snapshot being sent to the peer.
 };
 
-/// Counters that only rise; exported by later layers.
+/// Monotonic counters, which higher layers export as metrics.
 struct counters {
-  std::uint64_t elections = 0; ///< Real ones, not pre-votes.
+  std::uint64_t elections = 0; ///< Excludes pre-votes.
   std::uint64_t leaderships = 0;
   std::uint64_t proposals = 0;
   std::uint64_t proposals_refused = 0;
-  std::uint64_t messages_dropped = 0; ///< They didn't fit this node's cluster, storage or boot.
+  /// For example, messages for a different cluster, storage or boot.
+  std::uint64_t messages_dropped = 0;
   std::uint64_t floor_refusals = 0;
-  std::uint64_t snapshots_wanted = 0;     ///< Asked of the driver, because the last was released.
-  std::uint64_t snapshots_sent = 0;       ///< Begun; each goes in parts.
-  std::uint64_t snapshot_chunks_sent = 0; ///< Repeated ones included.
+  /// Snapshots requested from the driver because none was in memory.
+  std::uint64_t snapshots_wanted = 0;
+  std::uint64_t snapshots_sent = 0;       ///< Snapshot transfers started.
+  std::uint64_t snapshot_chunks_sent = 0; ///< Includes retransmissions.
   std::uint64_t snapshots_installed = 0;
 };
 

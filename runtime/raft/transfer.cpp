@@ -21,16 +21,15 @@ result<void> core::transfer(node_id target) {
   return {};
 }
 
-/// Whether it is a voter, of both halves if there are two.
+/// Returns whether the peer is a voter, in both halves of a joint configuration.
 bool core::is_transfer_candidate(const progress& peer) const {
   const auto& active = configs_.active();
   return contains_replica(active.voters, peer.peer())
          && (!active.joint() || contains_replica(active.outgoing, peer.peer()));
 }
 
-/// Until it has all of the log, it is brought up to date; then it is asked to campaign, every tick,
-/// as the request may be lost. If nothing comes of it within an election timeout, proposals are
-/// taken again.
+/// Waits until the target has the whole log, then sends `timeout_now` on every tick, because the
+/// message may be lost. Aborts the transfer after an election timeout, and accepts proposals again.
 void core::continue_transfer(leader& self) {
   if (!self.transferring)
     return;
@@ -49,8 +48,8 @@ void core::continue_transfer(leader& self) {
 void core::on(const envelope& m, const timeout_now&) {
   bool from_leader = !leader_.id || leader_ == m.from;
   if (std::holds_alternative<follower>(role_) && from_leader && may_campaign() && !is_disk_stuck())
-    start_election(true); // Without a pre-vote: the leader itself asks for it (canonical/raft
-                          // #203).
+    // Skip the pre-vote, because the leader requested this election (canonical/raft #203).
+    start_election(true);
 }
 
 } // namespace quorate::raft
