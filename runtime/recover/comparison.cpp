@@ -18,7 +18,7 @@ bool is_usable(const survivor& x) noexcept {
   return x.unusable.code == errc::none;
 }
 
-/// Returns whether a marker was read: a disk without one can't be compared with anything.
+/// Returns false for a disk without a cluster id in its marker, which can't be compared.
 bool has_cluster_id(const survivor& x) noexcept {
   return static_cast<bool>(x.cluster);
 }

@@ -14,12 +14,12 @@ namespace quorate::recover {
 
 namespace {
 
-/// Marks the op ids that come from here, "recover" as bytes: an operator's are drawn.
+/// "recover" in ASCII. Distinguishes a recovery's op id from the random ids of operator requests.
 constexpr std::uint64_t op_mark = 0x00726563'6f766572ULL;
 
 constexpr std::size_t phrase_digits = 8;
 
-/// Hashes all that a person should have read before confirming.
+/// Hashes all the state that the operator's confirmation refers to.
 std::uint64_t digest_of(const examined_disk& from) {
   base::hasher sum;
   for (const auto field :
@@ -41,25 +41,26 @@ std::string phrase_for(const std::string& cluster_name, const op_id& op) {
   return cluster_name + '-' + to_string(op).substr(digits_before, phrase_digits);
 }
 
-/// Whether the row stays beside the survivor's: what an operator has decided outlives the disks.
+/// Keeps the survivor and all parked nodes, so that an operator's decision to park survives the
+/// recovery.
 bool is_row_kept(const node_record& row, node_id survivor_id) {
   return row.id == survivor_id || row.state == node_state::standby;
 }
 
-/// The new version is above the floor, or the node would take no part under its own config
-/// (docs/adr/0003).
+/// The new version must exceed the floor, or the node would refuse to participate under its own
+/// config (docs/adr/0003).
 config_version version_after_recovery(const examined_disk& from) {
   return config_version{std::max(from.replayed->nodes().version(), from.log_floor.version).value
                         + 1};
 }
 
-/// Returns a new term, so that its last entry is newer than any of the old cluster that this disk
-/// could have seen.
+/// Returns the next term, so that the new snapshot is newer than any entry that this disk could
+/// have seen.
 term term_after_recovery(const examined_disk& from) {
   return term{from.state.current_term.value + 1};
 }
 
-/// Lists voters first, because the plan is about them.
+/// Returns the nodes that the recovery removes, voters first.
 std::vector<named_node> nodes_to_remove(const examined_disk& from) {
   std::vector<named_node> out;
   for (const bool voter : {true, false})
@@ -82,7 +83,7 @@ transition recovery_transition(const examined_disk& from, config_version version
   for (const auto& each : removed)
     out.nodes.push_back(each.id);
   const bool moved = nodes.find(from.summary.id)->state != node_state::member;
-  if (moved || removed.empty()) // If nobody goes, it is a joint change that is left.
+  if (moved || removed.empty()) // Without removals, the recovery completes a joint change.
     out.nodes.insert(out.nodes.begin(), from.summary.id);
   out.node = out.nodes.front();
   out.from = to_string(nodes.position_of(out.node));

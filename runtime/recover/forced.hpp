@@ -1,9 +1,9 @@
-// From a survivor to the sole voter of a cluster with another fingerprint: as a plan that a person
-// can read, and as the one write that does it.
+// Makes a survivor the sole voter of a cluster with a new fingerprint. Produces a human-readable
+// plan, and the single write that executes it.
 //
-// It is a reconfiguration that no quorum has agreed to. So it isn't an entry of the old log, which
-// others could have too, but a snapshot one index and one term behind it, of a cluster that nobody
-// else belongs to (docs/adr/0016).
+// No quorum has agreed to this reconfiguration, so it isn't appended to the old log, which other
+// nodes may share. It is written as the new cluster's snapshot, at the next index and term
+// (docs/adr/0016).
 //
 // Thread safety: pure functions. Complexity: O(state).
 #pragma once
@@ -16,20 +16,20 @@
 
 namespace quorate::recover {
 
-/// Returns the cluster's name and eight hexadecimal digits of what the storage holds. Another life
-/// of the node, or another entry, makes another phrase.
+/// Returns the cluster name plus eight hex digits of a hash of the storage. Any node restart or new
+/// entry changes the phrase.
 std::string confirmation_phrase(const examined_disk& from);
 
-/// Returns what `forced` would do. `from` is usable.
+/// Describes the effect of `make_recovery_batch`. The disk must be usable.
 plan plan_of(const examined_disk& from);
 
-/// Returns the nodes config that was written in answer to that phrase; none if this storage isn't
-/// the result of it. `from` is usable.
+/// Returns the config version written by an earlier recovery with this phrase, or nullopt if there
+/// was none. The disk must be usable.
 std::optional<config_version> find_earlier_recovery(const examined_disk& from,
                                                     const std::string& phrase);
 
-/// Makes one batch of all of it, the first of a life: it is durable as a whole or not at all.
-/// `from` is usable, `fresh` drawn for this. Errors: `malformed` if what comes of it breaks an
+/// Returns the recovery as one atomic batch, to be written first after opening the storage. The
+/// disk must be usable, and `fresh` newly generated. Errors: `malformed` if the result violates an
 /// invariant.
 result<storage::write_batch> make_recovery_batch(examined_disk from, const fingerprint& fresh);
 

@@ -16,8 +16,8 @@ error bad_entry(const raft::entry& entry, const std::string& reason) {
                     "entry " + std::to_string(entry.index.value) + " can't be applied: " + reason);
 }
 
-/// Tries a membership entry on a config of its own first, because the machine takes committed
-/// entries for granted.
+/// Applies a membership entry to a scratch config first, because the state machine aborts on
+/// invalid entries.
 result<void> try_membership(const raft::entry& entry, membership::nodes_config& trial) {
   const auto change = base::decode<membership::delta>(entry.payload.view());
   if (!change)
@@ -59,7 +59,7 @@ result<machine::machine> replay(const storage::recovered& disk) {
   auto trial = out.nodes();
   for (const auto& entry : disk.entries) {
     if (entry.index <= out.applied().index)
-      continue; // Such entries are kept for late followers, and the image has them already.
+      continue; // Retained for lagging followers; already in the snapshot.
     if (const auto fits = try_entry(entry, trial); !fits)
       return fits.error();
     out.apply(entry);
@@ -109,7 +109,7 @@ void describe_state(survivor& summary, const machine::machine& state) {
   summary.log_time_ms = state.log_time_ms();
 }
 
-/// Returns why this disk may not vote for anything again, by its own log; `none`: it may.
+/// Returns an error if the disk's own log shows that it must not vote again.
 error check_eligible(const survivor& disk, const membership::nodes_config& nodes) {
   if (nodes.identity().cluster != disk.cluster)
     return make_error(errc::malformed, "the nodes config is of cluster "
@@ -135,9 +135,9 @@ error check_eligible(const survivor& disk, const membership::nodes_config& nodes
   return {};
 }
 
-/// Returns the verdict that others gave this node, if it rules the disk out. A disk that was rolled
-/// back, or belongs to a cluster that went on without it, may still be the best that is left: its
-/// name shows the verdict.
+/// Returns an error if the storage's retirement reason rules it out. A disk that was rolled back,
+/// or whose cluster was recovered without it, may still be the best survivor; its name shows the
+/// reason.
 error check_eligible(errc retirement_reason) {
   const bool is_eligible = retirement_reason == errc::none
                            || retirement_reason == errc::storage_in_use

@@ -1,8 +1,8 @@
-// What one disk tells of a cluster whose majority is gone: all of its log is read as if it were
-// committed, because nobody is left who could say that it isn't.
+// Examines one disk of a cluster that has lost its majority. Treats the whole log as committed,
+// because no quorum remains to decide otherwise.
 //
-// Thread safety: pure functions. Complexity: that of replaying the log. Takes whatever can stand on
-// a disk: an entry that can't be applied is an error, not a broken invariant.
+// Thread safety: pure functions. Complexity: one replay of the log. Accepts any disk content: an
+// entry that can't be applied yields an error instead of an abort.
 #pragma once
 
 #include "quorate/recover.hpp"
@@ -19,10 +19,10 @@ struct examined_disk {
   storage::marker identity;
   storage::hard_state state;
   storage::floor log_floor;
-  std::optional<machine::machine> replayed; ///< None exactly if `about.unusable` has a reason.
+  std::optional<machine::machine> replayed; ///< Empty exactly if `summary.unusable` is set.
 };
 
-/// `disk` is what the storage in that directory was loaded as.
+/// Replays and summarizes `disk`, the storage loaded from `directory`.
 examined_disk examine(std::string directory, const storage::recovered& disk);
 
 } // namespace quorate::recover
