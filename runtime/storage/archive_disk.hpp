@@ -1,4 +1,4 @@
-// Where a node keeps the chunks of its history.
+// The storage interface for a node's history chunks.
 #pragma once
 
 #include "messages/archive.hpp"
@@ -7,10 +7,11 @@
 
 namespace quorate::storage {
 
-/// Nothing is promised, and nothing fails: a chunk that wasn't written whole is noticed by whoever
-/// reads it, who then asks another member.
+/// Best effort: gives no durability guarantee and reports no errors. A reader detects an incomplete
+/// chunk, and fetches it from another member.
 ///
-/// Thread safety: none. The thread of the node's `store` calls, while that is open.
+/// Thread safety: not thread-safe. Called on the thread of the node's `store`, while the store is
+/// open.
 class archive_disk {
 public:
   archive_disk() = default;
@@ -20,7 +21,7 @@ public:
 
   virtual kv::archive_contents list() = 0;
   virtual void write(const kv::chunk_name& name, const shared_bytes& content) = 0;
-  /// Empty: it isn't there, or can't be read.
+  /// Returns empty bytes if the chunk is missing or unreadable.
   virtual shared_bytes read(const kv::chunk_name& name) = 0;
   virtual void drop(const kv::chunk_name& name) = 0;
 

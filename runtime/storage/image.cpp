@@ -34,9 +34,8 @@ void image::apply(const write_batch& batch) {
   drop_some();
 }
 
-/// Half a million entries take tens of milliseconds to free, and the node's next write would wait
-/// for that. So some are left for the next writes: as if a little more had been kept for followers
-/// that are late.
+/// Frees compacted entries incrementally, because freeing 500,000 would delay the next write by
+/// tens of milliseconds. The remainder acts like log retained for lagging followers.
 void image::drop_some() {
   constexpr std::size_t free_batch_size = 1'024;
   for (std::size_t i = 0; i < free_batch_size && !entries_.empty(); ++i) {

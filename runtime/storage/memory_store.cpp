@@ -14,7 +14,7 @@ result<recovered> memory_store::load() {
   return recover(read());
 }
 
-/// As it stands on the disk, with what is wrong with it.
+/// Returns the raw disk content, including injected faults.
 raw_disk_state memory_store::read() const {
   raw_disk_state out;
   out.has_data = durable_.identity() || durable_.snapshot() || !durable_.entries().empty()
@@ -77,7 +77,7 @@ void memory_store::drop_unsynced() {
 void memory_store::replace_disk(image other) {
   QUORATE_CHECK(!loaded_ && unsynced_.empty(), "unsynced", unsynced_.size());
   durable_ = std::move(other);
-  durable_mark_ = durable_.last().index; // It lies on the same disk.
+  durable_mark_ = durable_.last().index; // The mark is part of the replaced disk.
   corrupt_entries_.clear();
   is_state_corrupt_ = false;
 }
@@ -96,7 +96,7 @@ void memory_store::make_durable(std::size_t count) {
   QUORATE_CHECK(count <= unsynced_.size(), "count", count, "unsynced", unsynced_.size());
   for (; count > 0; --count) {
     const auto& batch = unsynced_.front();
-    // What is cut off on purpose isn't missed.
+    // Lower the mark, so that a deliberate truncation isn't mistaken for data loss.
     if (batch.drop_log)
       durable_mark_ = {};
     if (batch.image_replaces_log)

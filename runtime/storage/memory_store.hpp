@@ -1,5 +1,4 @@
-// Storage without a disk: for nodes that may forget everything, and for tests that want a disk to
-// crash and fail at will.
+// In-memory storage, for diskless nodes and for tests that inject crashes and disk faults.
 #pragma once
 
 #include "quorate/storage.hpp"
@@ -12,12 +11,11 @@
 
 namespace quorate::storage {
 
-/// Keeps the durable image and the writes that aren't synced. The object stands for the disk and
-/// outlives the node: each of `reopen`, `crash` and `forget_unsynced` ends one life of the node,
-/// and the next begins with `load`.
+/// Holds the durable state and the unsynced writes. The object models the disk and outlives the
+/// node: `reopen`, `crash` and `drop_unsynced` each end an incarnation, and `load` starts the next.
 ///
-/// Thread safety: none. Errors: only those asked for by `fail_next_sync` and `spoil`. Complexity:
-/// each write is applied when synced, which checks it; `load` is O(entries).
+/// Thread safety: not thread-safe. Errors: only injected by `fail_next_sync` and `corrupt_entry`.
+/// Complexity: each write is checked and applied when synced; `load` is O(entries).
 class memory_store final : public store {
 public:
   result<recovered> load() override;
@@ -26,29 +24,29 @@ public:
   void abandon() override {
     drop_unsynced();
   }
-  /// Enough, unless a test says something else.
+  /// Returns nullopt unless a test has called `set_room`.
   std::optional<disk_room> room() override {
     return free_space_;
   }
 
-  // -- how a life ends ----------------------------------------------------------------------------
+  // -- simulated restarts -------------------------------------------------------------------------
 
-  /// The process ended and the machine went on: all accepted writes survive.
+  /// Simulates a process exit without power loss: all accepted writes survive.
   void reopen();
 
-  /// The power failed: a prefix of the unsynced writes survives, none and all of them included,
-  /// because disks keep some of what they never promised.
+  /// Simulates a power failure. A random prefix of the unsynced writes survives, since disks may
+  /// persist data before a sync.
   void crash(base::random& rng);
 
-  /// The power failed, and not one unsynced write survives.
+  /// Simulates a power failure that loses all unsynced writes.
   void drop_unsynced();
 
-  /// Another disk stands there from now on: an empty one, or an old copy. Between two lives.
+  /// Swaps in an empty disk or an old copy. Call only between incarnations.
   void replace_disk(image other);
 
-  // -- what tests ask -----------------------------------------------------------------------------
+  // -- fault injection and inspection -------------------------------------------------------------
 
-  /// The next `sync` fails, and everything after it, until this life ends.
+  /// Makes the next `sync` and all later operations fail, until the incarnation ends.
   void fail_next_sync() noexcept {
     fail_next_sync_ = true;
   }
@@ -57,23 +55,23 @@ public:
     free_space_ = now;
   }
 
-  /// A durable entry becomes unreadable: a latent fault of the disk. Returns whether it is there.
+  /// Makes a durable entry unreadable. Returns false if it is absent or already corrupt.
   bool corrupt_entry(log_index at);
-  /// The end of the log that was acknowledged last: what is behind it was never promised.
+  /// Returns the last log index that was acknowledged as durable.
   log_index durable_mark() const noexcept {
     return durable_mark_;
   }
-  /// Term and vote become unreadable.
+  /// Makes term and vote unreadable.
   void corrupt_hard_state() noexcept {
     is_state_corrupt_ = true;
   }
 
-  /// What would be there if the power failed now, in the worst case.
+  /// Returns the state that is guaranteed to survive a power failure.
   const image& durable() const noexcept {
     return durable_;
   }
 
-  /// How many accepted writes aren't synced.
+  /// Returns the number of accepted but unsynced writes.
   std::size_t unsynced() const noexcept {
     return unsynced_.size();
   }
@@ -84,12 +82,12 @@ private:
   void make_durable(std::size_t count);
 
   image durable_;
-  log_index durable_mark_{};            ///< The end of the log that was acknowledged last.
+  log_index durable_mark_{};            ///< The last index acknowledged as durable.
   std::set<log_index> corrupt_entries_; ///< Unreadable entries.
   bool is_state_corrupt_ = false;
-  bool has_torn_write_ = false; ///< The write that was under way left something unreadable.
+  bool has_torn_write_ = false; ///< The last crash left a partly written entry.
   std::deque<write_batch> unsynced_;
-  write_sequence last_sequence_{}; ///< The highest that was accepted in this life.
+  write_sequence last_sequence_{}; ///< The last write accepted in this incarnation.
   bool loaded_ = false;
   bool fail_next_sync_ = false;
   bool failed_ = false;

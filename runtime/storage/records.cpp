@@ -29,7 +29,7 @@ std::uint64_t record_checksum(std::string_view key, std::string_view content) {
 
 std::string entry_key(log_index index) {
   std::string out(1, entry_letter);
-  for (int shift = 56; shift >= 0; shift -= 8) // Highest first: in the order of the log.
+  for (int shift = 56; shift >= 0; shift -= 8) // Big-endian, so that keys sort in log order.
     out.push_back(static_cast<char>(index.value >> shift));
   return out;
 }

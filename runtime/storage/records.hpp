@@ -1,10 +1,10 @@
-// What stands in a node's table, byte by byte (docs/storage_format.md): keys and sealed records.
+// The keys and checksummed records in a node's database (docs/storage_format.md).
 //
-// A record is one byte of format, the encoding of its content (runtime/base/encoder.hpp), and eight
-// bytes of XXH3 over its key and all before. The key counts, because a record that the engine hands
-// out under another key is as wrong as one with a flipped bit.
+// A sealed record is a format byte, the encoded content (runtime/base/encoder.hpp), and an 8-byte
+// XXH3 of the key and the preceding bytes. Hashing the key detects records that the engine returns
+// under the wrong key.
 //
-// Thread safety: pure functions. Takes any bytes. Complexity: linear in the bytes.
+// Thread safety: pure functions. Accepts untrusted input. Complexity: linear in the bytes.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -20,28 +20,28 @@
 
 namespace quorate::storage {
 
-/// Of every record of this build. A later format is refused, an earlier one is read.
+/// The format that this build writes. Older formats are read, and newer formats are refused.
 inline constexpr std::uint8_t record_format = 2;
 
-// -- keys: a letter, and for entries the first one's index, highest byte first --------------------
+// -- keys: one letter; entry keys append the first entry's big-endian index -----------------------
 
 inline constexpr std::string_view identity_key = "i";   ///< A `marker`.
 inline constexpr std::string_view state_key = "s";      ///< A `hard_state`.
 inline constexpr std::string_view floor_key = "f";      ///< A `floor`.
 inline constexpr std::string_view log_start_key = "b";  ///< The first index that isn't compacted.
-inline constexpr std::string_view snapshot_key = "m";   ///< An `image_record`.
+inline constexpr std::string_view snapshot_key = "m";   ///< An `snapshot_record`.
 inline constexpr std::string_view last_write_key = "n"; ///< A `last_write`.
-inline constexpr std::string_view entries_end = "f";    ///< Behind all entries.
+inline constexpr std::string_view entries_end = "f";    ///< Sorts after all entry keys.
 
 std::string entry_key(log_index index);
-/// None if it isn't an entry's key.
+/// Returns nullopt if `key` isn't an entry key.
 std::optional<log_index> index_of(std::string_view key);
 
-/// What the newest snapshot is. Its bytes are in a file of their own.
+/// The metadata of the newest snapshot, whose data is in a separate file.
 struct snapshot_record {
   raft::log_position last;
   raft::configuration config;
-  std::uint64_t file = 0; ///< Its number, that no other had in this directory.
+  std::uint64_t file = 0; ///< File number; never reused in this directory.
   std::uint64_t bytes = 0;
   std::uint64_t checksum = 0; ///< XXH3 of the bytes.
 };
@@ -53,12 +53,12 @@ inspected<Inspector, snapshot_record> inspect(Inspector& f, snapshot_record& x) 
                             f.field("checksum", x.checksum));
 }
 
-/// What the table was after its last write, so that a part of it that is gone, or old again, is
-/// missed: the engine doesn't say when it forgets a file of its own.
+/// Summarizes the database after its last write, to detect missing or stale records: the engine
+/// doesn't report the loss of its own files.
 struct last_write {
-  std::uint64_t number = 0; ///< From 1 on, through all lives.
+  std::uint64_t number = 0; ///< Counts from 1, across restarts.
   log_index log_end{};
-  std::uint64_t metadata_digest = 0; ///< `digest` of the small records.
+  std::uint64_t metadata_digest = 0; ///< `digest` of the `metadata_checksums`.
 };
 
 template <class Inspector>
@@ -67,7 +67,7 @@ inspected<Inspector, last_write> inspect(Inspector& f, last_write& x) {
                             f.field("small", x.metadata_digest));
 }
 
-/// The XXH3 of each record but the entries and this one, as it stands there; 0: it isn't.
+/// The XXH3 of each stored record other than entries and `last_write`; 0 if the record is absent.
 struct metadata_checksums {
   std::uint64_t identity = 0;
   std::uint64_t state = 0;
@@ -78,24 +78,25 @@ struct metadata_checksums {
 
 std::uint64_t digest(const metadata_checksums& x);
 
-/// `image-<number>`.
+/// Returns the file name `image-<number>`.
 std::string snapshot_file_name(std::uint64_t number);
-/// None if it isn't an image's.
+/// Returns nullopt if `file` isn't the name of a snapshot file.
 std::optional<std::uint64_t> snapshot_file_number(std::string_view file);
 
 /// XXH3 with 64 bits.
 std::uint64_t checksum_of(std::string_view bytes);
 
-/// Eight bytes, the lowest first.
+/// Write and read a 64-bit little-endian number.
 void append_fixed(std::string& to, std::uint64_t x);
 std::uint64_t fixed_at(std::string_view from, std::size_t at);
 
 // -- records --------------------------------------------------------------------------------------
 
-/// Format byte in front, checksum behind.
+/// Appends the checksum to `content`, which must start with the format byte.
 std::string with_checksum(std::string_view key, std::string content);
 
-/// What was sealed under that key. Errors: `storage_format_newer`, `storage_corrupt`.
+/// Verifies a record's checksum and format, and returns its content. Errors:
+/// `storage_format_newer`, `storage_corrupt`.
 result<std::string_view> verified_content(std::string_view key, std::string_view record);
 
 template <class T>
@@ -112,20 +113,21 @@ result<T> unseal(std::string_view key, std::string_view record) {
   if (!content)
     return content.error();
   auto out = base::decode<T>(*content);
-  if (!out) // It is what was written, so whoever wrote it was mistaken.
+  if (!out) // The checksum matched, so the writer had a bug.
     return make_error(errc::storage_corrupt,
                       "a record is sealed and can't be read: " + out.error().message);
   return out;
 }
 
-// -- entries: as many as were written at once, in one record ---------------------------------------
+// -- runs: entries that are written together share one record -------------------------------------
 //
-// For the engine a record costs the same whatever is in it. A run ends at the latest where the next
-// one begins, and where the log ended with the last write: what was behind was cut off.
+// The engine's cost is mostly per record, so entries are batched. A run's entries count as
+// truncated from the start of the next run on, and past the log end of the last write.
 
-/// The log's beginning is looked for among so many indexes before the first that counts.
+/// Entries per run. Also bounds how far back loading searches for the run with the log's first
+/// entry.
 inline constexpr std::size_t run_entries_max = 256;
-/// But one entry always goes. Bounds what is built up in memory.
+/// Bounds the memory for building a run. A run always has at least one entry.
 inline constexpr std::size_t run_bytes_max = std::size_t{256} << 10;
 
 struct entry_run {
@@ -133,10 +135,11 @@ struct entry_run {
   std::size_t entries = 0;
 };
 
-/// Consecutive entries from `first` on, which is a position in `from`, for the key of that one.
+/// Encodes consecutive entries, starting at `from[first]`, as a record for that entry's key.
 entry_run seal_run(const std::vector<raft::entry>& from, std::size_t first);
 
-/// Errors: as `unsealed`; `storage_corrupt` also if they aren't consecutive from the key's on.
+/// Errors: as for `verified_content`; also `storage_corrupt` unless the indexes are consecutive
+/// from the key's index.
 result<std::vector<raft::entry>> unseal_run(std::string_view key, std::string_view record);
 
 } // namespace quorate::storage

@@ -23,11 +23,11 @@ std::string describe_entry(log_index index) {
   return "entry " + std::to_string(index.value);
 }
 
-/// The intact beginning of the log, and why it may not be what was promised.
+/// The intact prefix of the log, and a description of any inconsistency.
 struct intact_prefix {
   std::vector<raft::entry> entries;
   std::string contradiction;
-  bool is_truncated = false; ///< Something unreadable stood behind it.
+  bool is_truncated = false; ///< An unreadable record follows the prefix.
 };
 
 intact_prefix read_log(std::deque<raw_entry> log) {
@@ -39,7 +39,7 @@ intact_prefix read_log(std::deque<raw_entry> log) {
       continue;
     }
     auto& entry = record.content;
-    if (out.is_truncated) { // A torn write is the last one.
+    if (out.is_truncated) { // Only the last write can be torn.
       out.contradiction = "an entry before " + describe_entry(entry.index) + " is unreadable.";
       return out;
     }

@@ -1,13 +1,13 @@
-// What may be believed of a storage after a crash: the rules, apart from how a disk is read.
+// The rules for recovering a storage after a crash, independent of the storage engine.
 //
-// A crash tears the end of what was being written. That end was never acknowledged, so it is cut
-// off and the node goes on. Damage anywhere else is damage to something that was promised: a node
-// that cut that off would vote and acknowledge with a log that lacks committed entries (Alagappan
-// et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018). It takes no part any
-// more, and its voters count it as dead until it is replaced.
+// A crash can tear the last write. That write was never acknowledged, so recovery truncates it. Any
+// other corruption affects acknowledged data, and truncating it would let the node vote and
+// acknowledge without committed entries (Alagappan et al., "Protocol-Aware Recovery for
+// Consensus-Based Storage", FAST 2018). Such a node stops participating, and counts as dead until
+// it is replaced.
 //
-// The two are told apart by the *durable mark*: what was acknowledged as durable, as far as that is
-// known; it is written lazily and may lag.
+// The *durable mark* distinguishes the two cases. It records the last position acknowledged as
+// durable, is written lazily, and may lag.
 //
 // Thread safety: pure functions. Complexity: O(entries).
 #pragma once
@@ -22,42 +22,40 @@
 
 namespace quorate::storage {
 
-/// One record of the log, in the order of the disk.
+/// One log record as read from disk.
 struct raw_entry {
   raft::entry content;
-  bool intact = true; ///< Its checksum agrees. Else `content` means nothing.
+  bool intact = true; ///< If false, the checksum failed and `content` is invalid.
 };
 
-/// What was read, before anything is believed.
+/// The disk's content before validation.
 struct raw_disk_state {
-  bool has_data = false;          ///< There is some file.
-  std::optional<marker> identity; ///< None: absent or unreadable.
+  bool has_data = false;          ///< The storage isn't empty.
+  std::optional<marker> identity; ///< Empty if absent or unreadable.
   floor log_floor;
   bool floor_intact = true;
-  std::optional<hard_state> state;             ///< The newest one that is intact.
-  bool state_written = false;                  ///< Some was written, intact or not.
-  std::shared_ptr<const raft::snapshot> image; ///< The newest one that is intact.
-  std::deque<raw_entry> log; ///< It grows to hundreds of thousands without being moved.
+  std::optional<hard_state> state;             ///< The newest intact hard state.
+  bool state_written = false;                  ///< A hard state exists, even if corrupt.
+  std::shared_ptr<const raft::snapshot> image; ///< The newest intact snapshot.
+  std::deque<raw_entry> log; ///< A deque, so that growth doesn't move the many entries.
   log_index durable_mark{};
-  /// Where writes are numbered: the last one that can be read, and the last that was acknowledged,
-  /// as far as that is known.
+  /// The last readable write and the last write known to be acknowledged, if the engine numbers
+  /// writes.
   std::uint64_t last_write = 0;
   std::uint64_t acknowledged_write = 0;
-  bool matches_last_write = true; ///< Else some of this is older than the rest.
+  bool matches_last_write = true; ///< False if some records are stale.
 };
 
-/// What the node starts with. With `recovered::damage`, it has the identity and nothing else:
+/// Validates the disk, and returns the node's initial state. If `recovered::damage` is set, the
+/// result contains only the identity:
 ///
-/// - `storage_amnesiac`: data without its marker, without term and vote, or a log whose beginning
-/// is
-///   in no snapshot. What the node promised is forgotten.
-/// - `storage_corrupt`: an entry that was durable is unreadable or gone, or a whole write is, or
-/// the
-///   log contradicts itself.
+/// - `storage_amnesiac`: the marker, the term and vote, or the snapshot before the log is missing,
+///   so the node has forgotten its promises.
+/// - `storage_corrupt`: a durable entry or write is unreadable or missing, or the log is
+///   inconsistent.
 recovered recover(raw_disk_state disk);
 
-/// Whether a snapshot is all that there is: it was put there as a beginning, and nobody has voted
-/// or written since.
+/// Returns true if the storage holds only its initial snapshot, with no vote or entry since.
 bool is_unused(const hard_state& state, const std::shared_ptr<const raft::snapshot>& image,
                const std::vector<raft::entry>& log);
 

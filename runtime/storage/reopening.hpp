@@ -1,4 +1,4 @@
-// When a storage that couldn't be opened is tried again.
+// Decides whether and when to retry opening a storage.
 #pragma once
 
 #include "quorate/errc.hpp"
@@ -9,11 +9,11 @@
 
 namespace quorate::storage {
 
-/// What keeps a node from its storage may pass: a mount comes late, somebody makes room, another
-/// process ends. Nothing was promised in that life yet, so the next one may begin as if the process
-/// had been started again. What is wrong with the data itself doesn't pass.
+/// A failure to open may be transient: a late mount, a full disk, or another process's lock. The
+/// node has acknowledged nothing yet, so a retry is equivalent to a restart. Corrupt data is a
+/// permanent error.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class reopen_policy {
 public:
   static bool is_transient(errc code) noexcept {
@@ -21,7 +21,7 @@ public:
            || code == errc::storage_full || code == errc::storage_failed;
   }
 
-  /// It is short at first, and then never so long that somebody has to help.
+  /// Returns an exponential backoff, capped so that the node recovers promptly without an operator.
   std::uint64_t next_backoff_ms() noexcept {
     constexpr std::uint64_t longest_ms = 5'000;
     const auto out = backoff_ms_;

@@ -1,4 +1,4 @@
-// How much room a disk has, by the bytes that are free and a reserve.
+// Classifies free disk space relative to a reserve.
 #pragma once
 
 #include "quorate/status.hpp"
@@ -7,19 +7,18 @@
 
 namespace quorate::storage {
 
-/// Turns what a file system says into three words, with a distance between turning and turning
-/// back: what is written or removed at the border must not make a cluster change its mind with each
-/// sync.
+/// Maps free bytes to `enough`, `low` or `none`. Hysteresis keeps the level from flapping with each
+/// sync near a threshold.
 ///
-/// Thread safety: none.
+/// Thread safety: not thread-safe.
 class disk_space_gauge {
 public:
-  /// Zero: there is always enough.
+  /// With a reserve of zero, the level is always `enough`.
   explicit disk_space_gauge(std::uint64_t reserve_bytes) : reserve_bytes_(reserve_bytes) {
     // nop
   }
 
-  /// `wanted_bytes`: will be needed at once at some time, on top of the reserve.
+  /// Updates and returns the level. `wanted_bytes` is a future peak demand on top of the reserve.
   disk_room update(std::uint64_t free_bytes, std::uint64_t wanted_bytes);
 
   disk_room level() const noexcept {

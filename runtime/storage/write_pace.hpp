@@ -1,4 +1,4 @@
-// How fast an engine may write its tables beside the log.
+// Computes the rate limit for the engine's background writes of SST files.
 #pragma once
 
 #include <algorithm>
@@ -7,17 +7,17 @@
 
 namespace quorate::storage {
 
-/// A table is written from what was logged seconds ago, so there is time. Written as fast as the
-/// disk can, it holds up every sync of the log meanwhile: writers stood still for 50 to 200 ms. So
-/// tables get four times the bytes a second that the log has, and `least` where little is written.
+/// Flushes aren't urgent, since their data is already in the WAL. Unthrottled, they delayed WAL
+/// syncs and stalled writers for 50 to 200 ms. The limit is therefore four times the WAL's write
+/// rate, but at least `bytes_per_second_min`.
 ///
-/// Thread safety: none. Complexity: O(1).
+/// Thread safety: not thread-safe. Complexity: O(1).
 class flush_rate {
 public:
   static constexpr std::uint64_t bytes_per_second_min = std::uint64_t{16} << 20;
 
-  /// So many bytes were logged. Returns the pace, in bytes a second, if it is to change: up at
-  /// once, down by half at a time.
+  /// Records a WAL write. Returns the new limit in bytes per second if it changed. The limit rises
+  /// immediately, and falls by at most half per window.
   std::optional<std::uint64_t> on_wal_write(std::uint64_t bytes, std::uint64_t now_ms) noexcept {
     constexpr std::uint64_t window_ms = 100;
     constexpr std::uint64_t share = 4;
@@ -38,8 +38,8 @@ public:
 
 private:
   std::uint64_t bytes_per_second_ = bytes_per_second_min;
-  std::uint64_t window_start_ms_ = 0; ///< Of the present window.
-  std::uint64_t window_bytes_ = 0;    ///< Logged in it.
+  std::uint64_t window_start_ms_ = 0;
+  std::uint64_t window_bytes_ = 0; ///< Bytes logged in the current window.
 };
 
 } // namespace quorate::storage

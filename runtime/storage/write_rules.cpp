@@ -39,7 +39,7 @@ void log_terms::compact(log_index last_removed) {
   if (last_removed <= before_.index)
     return;
   before_ = {last_removed, at(last_removed)};
-  // The term that goes on begins behind it now.
+  // If a term spans the compaction point, its first entry is now `last_removed + 1`.
   while (!first_.empty() && first_.front().index <= last_removed)
     first_.pop_front();
   const log_index next{last_removed.value + 1};
@@ -64,7 +64,7 @@ write_rules::write_rules(const recovered& from)
     return;
   const auto first = from.entries.front().index;
   if (first.value != log_.before().index.value + 1) {
-    // Its term is in no entry any more, and is at most that of the first one there is.
+    // The preceding entry's term is unknown, but no higher than the first entry's.
     log_ = log_terms{{log_index{first.value - 1}, term{}}};
   }
   for (const auto& each : from.entries)
@@ -107,7 +107,7 @@ void write_rules::check_floor(const storage::floor& x) {
 void write_rules::check_state(const hard_state& next) {
   QUORATE_CHECK(next.current_term >= state_.current_term, "was", state_.current_term.value, "is",
                 next.current_term.value);
-  // One vote a term, over all lives: two leaders in a term otherwise.
+  // At most one vote per term, even across restarts; otherwise a term could have two leaders.
   bool same_term = next.current_term == state_.current_term;
   QUORATE_CHECK(!same_term || !state_.voted_for.id || next.voted_for == state_.voted_for, "term",
                 next.current_term.value, "was", state_.voted_for.id.value, "is",
@@ -124,7 +124,7 @@ void write_rules::check_snapshot(const write_batch& next) {
     log_ = log_terms{position};
     return;
   }
-  // The node's own: of what it has applied, so of what is in its log.
+  // A locally created snapshot covers applied entries, so it must match the log.
   QUORATE_CHECK(position.index >= log_.before().index && position.index <= log_.last().index, "at",
                 position.index.value, "before", log_.before().index.value, "last",
                 log_.last().index.value);
@@ -135,7 +135,7 @@ void write_rules::check_snapshot(const write_batch& next) {
 
 void write_rules::check_log(const write_batch& next) {
   if (const auto from = next.truncate_from) {
-    // Beyond the end there is nothing to do: what goes may never have been handed out for writing.
+    // Truncating past the end is a no-op: the truncated entries may never have been written.
     QUORATE_CHECK(from > log_.before().index, "from", from.value, "before",
                   log_.before().index.value);
     QUORATE_CHECK(from > snapshot_, "from", from.value, "snapshot", snapshot_.value);
