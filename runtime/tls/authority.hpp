@@ -1,7 +1,7 @@
-// Makes the authority of a cluster, and the certificates that it signs. Keys are on the curve
-// P-256, signatures with SHA-256; a key leaves here as PEM, in plain.
+// Creates a cluster's certificate authority (CA) and issues certificates. Keys use P-256, and
+// signatures SHA-256. Keys are returned as unencrypted PEM.
 //
-// Thread safety: pure but for OpenSSL's random numbers, which any thread may draw.
+// Thread safety: stateless, except for OpenSSL's thread-safe random generator.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -22,21 +22,21 @@ struct key_pair_pem {
   std::string key; ///< PKCS #8.
 };
 
-/// Certificates are valid from so long before they were made: clocks differ.
+/// Certificates are backdated by this much, to tolerate clock skew.
 inline constexpr std::int64_t clock_skew_s = 300;
 
-/// A certificate that signs itself, and others of this cluster; valid from now on for 1 to 36,500
-/// days. It may sign no further authorities.
+/// Creates a self-signed CA for the cluster, valid for 1 to 36,500 days from now. The CA can't sign
+/// intermediate CAs.
 ///
 /// Errors: `invalid_argument`; `tls_unusable` if OpenSSL fails.
 result<key_pair_pem> make_ca(std::string_view cluster_name, std::int64_t now_s, int days);
 
-/// A certificate for `owner`, good for both ends of a connection, and valid as long as asked for or
-/// as its authority is, whichever ends first. `hosts` are further names, of DNS or IP addresses,
-/// for tools that want such; quorate doesn't.
+/// Issues a client and server certificate for `owner`, valid for `days` or until the CA expires,
+/// whichever is earlier. `hosts` are additional DNS names or IP addresses for other tools; quorate
+/// doesn't use them.
 ///
-/// Errors: `invalid_argument`, also if the authority signs for another cluster; `tls_unusable` if
-/// the authority can't be read, has expired, or its key is another one's.
+/// Errors: `invalid_argument`, also if the CA belongs to another cluster; `tls_unusable` if the CA
+/// is unreadable or expired, or doesn't match its key.
 result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
                            const identity& owner, std::int64_t now_s, int days,
                            const std::vector<std::string>& hosts = {});
@@ -45,7 +45,7 @@ result<key_pair_pem> issue(std::string_view ca_pem, std::string_view ca_key_pem,
 /// Errors: `tls_unusable`.
 result<key_pair_pem> make_permanent_ca(evp_pkey_st& key);
 
-/// A certificate that is valid as long as such a CA. Errors: as `issue`.
+/// Issues a certificate with the validity period of a permanent CA. Errors: as for `issue`.
 result<key_pair_pem> issue_permanent(const key_pair_pem& authority, const identity& owner);
 
 } // namespace quorate::tls

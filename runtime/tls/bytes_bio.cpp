@@ -8,7 +8,7 @@ namespace quorate::tls {
 
 namespace {
 
-/// Beyond it, memory that isn't needed at the moment is given back: the longest record is 16 KiB.
+/// An empty buffer above this capacity is released; the largest TLS record is 16 KiB.
 constexpr std::size_t idle_capacity_max = std::size_t{32} << 10;
 
 bytes_pipe& pipe_of(BIO* bio) {
@@ -34,7 +34,7 @@ long control(BIO*, int what, long, void*) {
   return what == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
-/// Made once, and kept until the process ends.
+/// Returns the BIO method table, which is created once and never freed.
 BIO_METHOD* method() {
   static auto* const instance = [] {
     auto* out = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "quorate bytes");

@@ -1,6 +1,5 @@
-// What a TLS connection reads from and writes to: two strings in place of a socket. OpenSSL's own
-// memory BIOs would do, but they never give memory back, and what is to be sent would be copied
-// once more. Included in this module only.
+// A BIO backed by two strings instead of a socket. OpenSSL's memory BIOs never release memory, and
+// would cost an extra copy of the output. Internal to this module.
 #pragma once
 
 #include "runtime/tls/openssl.hpp"
@@ -11,25 +10,26 @@
 
 namespace quorate::tls {
 
-/// Thread safety: none. It mustn't move while a BIO refers to it.
+/// Thread safety: not thread-safe. The pipe must not move while a BIO refers to it.
 class bytes_pipe {
 public:
   bytes_pipe() = default;
   bytes_pipe(const bytes_pipe&) = delete;
   bytes_pipe& operator=(const bytes_pipe&) = delete;
 
-  /// A BIO that reads what was fed, asks for more when it is used up, and writes to `output`.
+  /// Returns a BIO that reads the fed input, signals a retry when the input is empty, and writes to
+  /// `output`.
   bio_ptr bio();
 
   void feed(std::string_view bytes);
-  /// Moves up to `bytes` of what was fed to `to`: how many it were.
+  /// Moves up to `bytes` bytes of input to `to`, and returns the number moved.
   std::size_t read(char* to, std::size_t bytes);
 
-  std::string output; ///< To be sent.
+  std::string output; ///< Bytes to send to the peer.
 
 private:
   std::string input_;
-  std::size_t read_offset_ = 0; ///< What is before it was read.
+  std::size_t read_offset_ = 0;
 };
 
 } // namespace quorate::tls

@@ -44,7 +44,8 @@ result<std::int64_t> seconds_of(const ASN1_TIME* time) {
   return std::int64_t{days} * 86'400 + rest;
 }
 
-/// A scheme has no case, so that an odd one isn't overlooked: it is refused when it is parsed.
+/// Matches the scheme case-insensitively, so that a non-canonical URI is rejected by the parser
+/// instead of being ignored.
 bool is_quorate_uri(std::string_view uri) {
   constexpr std::string_view scheme = "quorate:";
   return uri.size() >= scheme.size()
@@ -53,7 +54,7 @@ bool is_quorate_uri(std::string_view uri) {
             });
 }
 
-/// The `quorate:` URIs in the subject alternative name, as they are.
+/// Returns the unparsed `quorate:` URIs in the subject alternative name.
 result<std::vector<std::string>> quorate_uris(const X509& certificate) {
   int found = 0;
   const general_names_ptr names{static_cast<GENERAL_NAMES*>(
@@ -74,7 +75,7 @@ result<std::vector<std::string>> quorate_uris(const X509& certificate) {
   return out;
 }
 
-/// Fills in whom the certificate is about.
+/// Sets the owner and cluster name from the URIs.
 result<void> find_owner(const std::vector<std::string>& uris, certificate_info& out) {
   if (uris.size() > 1)
     return malformed("The certificate names more than one owner.");

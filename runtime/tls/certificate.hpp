@@ -1,5 +1,5 @@
-// What a certificate says, and about whom. Nothing here says whether it may be believed: that is
-// for `credentials` and `session`, which know the authority.
+// Parses certificates without verifying them. `credentials` and `session` verify them against the
+// CA.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -13,34 +13,34 @@
 namespace quorate::tls {
 
 struct certificate_info {
-  std::optional<identity> owner; ///< None: an authority.
-  std::string cluster_name;      ///< Of the owner; an authority's own, or empty if it doesn't say.
+  std::optional<identity> owner; ///< Empty for a CA certificate.
+  std::string cluster_name;      ///< The owner's or CA's cluster; empty if a CA names none.
   std::string subject;           ///< RFC 2253: printable characters only.
-  std::string issuer;            ///< Likewise.
+  std::string issuer;            ///< Same format as `subject`.
   std::string serial;            ///< Hexadecimal.
-  std::int64_t not_before_s = 0; ///< Since 1970, UTC.
+  std::int64_t not_before_s = 0; ///< Unix time.
   std::int64_t not_after_s = 0;
-  bool is_ca = false; ///< May sign others.
+  bool is_ca = false; ///< The certificate may sign other certificates.
 };
 
-/// Of the first certificate in `pem`.
+/// Parses the first certificate in `pem`.
 ///
-/// Errors: `malformed` if there is none, or one that doesn't decode; and if it isn't clear who its
-/// owner is: the subject alternative name has exactly one `quorate:` URI, and that is an identity.
-/// An authority has none of its own, but may say for which cluster it signs.
+/// Errors: `malformed` if there is no certificate, one doesn't decode, or the owner is ambiguous.
+/// The subject alternative name must have exactly one `quorate:` URI, which is the owner's
+/// identity. A CA has no identity, but may name its cluster.
 ///
 /// Thread safety: pure. Complexity: linear.
 result<certificate_info> parse_certificate(std::string_view pem);
 
-/// Whether the first certificate in `pem` stands for a name of DNS or an IP address. Errors:
+/// Returns whether the first certificate in `pem` covers the DNS name or IP address. Errors:
 /// `malformed`.
 result<bool> is_for_host(std::string_view pem, const std::string& host);
 
-/// Whether there is one in it, by its first line.
+/// Returns whether `pem` contains the PEM header of a private key or a certificate, respectively.
 bool holds_key(std::string_view pem);
 bool holds_certificate(std::string_view pem);
 
-/// `2026-11-27T05:37:00Z`; a number of seconds if it is no year that people write.
+/// Formats Unix time as `2026-11-27T05:37:00Z`, or as seconds if it is out of range.
 std::string format_utc(std::int64_t seconds);
 
 } // namespace quorate::tls

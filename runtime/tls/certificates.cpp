@@ -1,4 +1,4 @@
-// The public functions for certificates, on what this module makes and reads.
+// Implements the public certificate API on top of the tls module.
 #include "quorate/certificates.hpp"
 
 #include "runtime/tls/authority.hpp"

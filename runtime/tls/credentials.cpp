@@ -16,7 +16,7 @@ const unsigned char* bytes_of(const std::string& x) {
   return reinterpret_cast<const unsigned char*>(x.data());
 }
 
-/// Not what is in it.
+/// Frees the stack, but not its certificates.
 void free_stack(STACK_OF(X509) * x) {
   sk_X509_free(x);
 }
@@ -42,7 +42,7 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
   return SSL_TLSEXT_ERR_OK;
 }
 
-/// The authorities become the only ones that are believed.
+/// Adds the CAs to the trust store, after checking that they are CAs for this cluster.
 result<void> trust_cas(X509_STORE* store, const std::vector<certificate_ptr>& authorities,
                        const std::string& cluster_name) {
   for (const auto& ca : authorities) {
@@ -114,8 +114,8 @@ result<void> credentials::configure() {
   SSL_CTX_set_security_level(context_, security_level);
   SSL_CTX_set_options(context_, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_session_cache_mode(context_, SSL_SESS_CACHE_OFF);
-  // An idle connection gives its buffers back. The chain is sent as it was given, without the
-  // authority that the peer has anyhow.
+  // Idle connections release their buffers. The chain is sent as configured, without the CA, which
+  // the peer already has.
   SSL_CTX_set_mode(context_, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_max_cert_list(context_, static_cast<long>(limits::tls_chain_bytes_max));
   SSL_CTX_set_verify_depth(context_, limits::tls_intermediate_cas_max);
@@ -164,7 +164,7 @@ result<std::shared_ptr<const credentials>> credentials::make(const pem_files& fr
   if (!configured)
     return configured.error();
   auto* store = SSL_CTX_get_cert_store(out->context_);
-  // Whoever is named in ca is trusted, also if another authority has signed for it.
+  // Trust every certificate in `ca`, even an intermediate CA.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   const auto trusted = trust_cas(store, *authorities, facts->cluster_name);
   if (!trusted)

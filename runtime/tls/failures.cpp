@@ -14,7 +14,7 @@ error untrusted(std::string message) {
   return make_error(errc::untrusted_peer, std::move(message));
 }
 
-/// The peer says by an alert that it doesn't believe this end.
+/// Returns the error for an alert with which the peer rejected the local certificate.
 error refused_by_peer(const char* because) {
   return untrusted(std::string{"The peer rejected this process's certificate: "} + because + '.');
 }

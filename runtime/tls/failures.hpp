@@ -1,4 +1,4 @@
-// Why a TLS connection has failed, in quorate's words. Included in this module only.
+// Translates OpenSSL failures to quorate errors. Internal to this module.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -11,8 +11,8 @@ struct peer_check;
 
 error malformed(std::string message);
 
-/// `why`: the first error in OpenSSL's queue. `untrusted_peer` if it is about certificates, of
-/// either end; else `malformed`.
+/// `code` is the first error in OpenSSL's queue. Returns `untrusted_peer` for a problem with either
+/// side's certificate, and otherwise `malformed`.
 error failure_of(unsigned long code, const peer_check& found);
 
 } // namespace quorate::tls

@@ -16,16 +16,16 @@ constexpr std::string_view scheme = "quorate://";
 constexpr std::string_view digits = "0123456789ABCDEF";
 constexpr std::array roles{wire::peer_role::node, wire::peer_role::client,
                            wire::peer_role::operator_};
-/// Two names with every byte escaped, and what stands between them.
+/// Two fully escaped names, plus the scheme and role.
 constexpr std::size_t uri_bytes_max = 6 * limits::name_bytes_max + 32;
 
-/// RFC 3986, section 2.3: what never needs an escape.
+/// Returns whether `c` needs no escaping (RFC 3986, section 2.3).
 bool unreserved(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-'
          || c == '.' || c == '_' || c == '~';
 }
 
-/// The bytes that a segment stands for.
+/// Percent-decodes a URI segment.
 result<std::string> decoded(std::string_view segment) {
   std::string out;
   for (std::size_t i = 0; i < segment.size(); ++i) {
@@ -52,7 +52,7 @@ result<std::string> decoded(std::string_view segment) {
   return out;
 }
 
-/// What is behind the scheme.
+/// Returns the URI without its scheme, or `nullopt` if the scheme is wrong or the URI is too long.
 std::optional<std::string_view> strip_scheme(std::string_view uri) {
   if (uri.size() > uri_bytes_max || uri.substr(0, scheme.size()) != scheme)
     return std::nullopt;
@@ -101,7 +101,7 @@ result<std::string> parse_cluster_uri(std::string_view uri) {
   const auto rest = strip_scheme(uri);
   if (!rest)
     return malformed("A CA's URI must be quorate://CLUSTER.");
-  return decoded(*rest); // A slash in it has to be escaped.
+  return decoded(*rest); // Rejects an unescaped slash.
 }
 
 result<identity> parse_identity(std::string_view uri) {
@@ -117,7 +117,7 @@ result<identity> parse_identity(std::string_view uri) {
   auto cluster = decoded(rest->substr(0, first));
   if (!cluster)
     return cluster.error();
-  auto name = decoded(rest->substr(second + 1)); // A third slash has to be escaped.
+  auto name = decoded(rest->substr(second + 1)); // Rejects a third unescaped slash.
   if (!name)
     return name.error();
   const auto role_name = rest->substr(first + 1, second - first - 1);

@@ -1,14 +1,14 @@
-// Who the owner of a certificate is, as a URI that stands in it:
+// The identity of a certificate's owner, stored as a URI in the certificate:
 //
 //     quorate://CLUSTER/node/NAME
 //     quorate://CLUSTER/client/NAME
 //     quorate://CLUSTER/operator/NAME
 //
-// An authority says for which cluster it signs: `quorate://CLUSTER`.
+// A CA certificate names its cluster: `quorate://CLUSTER`.
 //
-// A cluster and a name are any 1 to 255 bytes. All but letters, digits, `-`, `.`, `_` and `~` are
-// written as `%` and two capital hexadecimal digits. There is one form for each identity, and
-// nothing else is understood: two forms of one name would be two names to whoever compares URIs.
+// CLUSTER and NAME are 1 to 255 arbitrary bytes. Bytes other than letters, digits, `-`, `.`, `_`
+// and `~` are percent-encoded with uppercase digits. Only this canonical form is accepted, so that
+// comparing URIs is the same as comparing identities.
 //
 // Thread safety: pure functions. Complexity: linear.
 #pragma once
@@ -34,24 +34,25 @@ struct identity {
   }
 };
 
-/// The word in the URI: `node`, `client` or `operator`; empty for what is no role.
+/// Returns the role's name in a URI: `node`, `client` or `operator`; empty for an invalid role.
 std::string_view to_string(wire::peer_role role) noexcept;
 
 std::string to_uri(const identity& owner);
 
-/// Errors: `malformed`, with what is wrong with it.
+/// Errors: `malformed`, with a description of the problem.
 result<identity> parse_identity(std::string_view uri);
 
-/// The URI of an authority.
+/// Returns the URI for a CA certificate.
 std::string cluster_uri(std::string_view cluster_name);
 
 /// Errors: `malformed`.
 result<std::string> parse_cluster_uri(std::string_view uri);
 
-/// As it stands in a URI: nothing but harmless characters.
+/// Escapes `bytes` for use in a URI.
 std::string percent_encoded(std::string_view bytes);
 
-/// Errors: `invalid_argument` if a cluster or a name is empty or too long, or if the role is none.
+/// Errors: `invalid_argument` if the cluster name or name is empty or too long, or the role is
+/// invalid.
 result<void> validate(const identity& owner);
 
 } // namespace quorate::tls

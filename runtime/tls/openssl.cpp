@@ -11,7 +11,7 @@ namespace quorate::tls {
 
 namespace {
 
-/// Without it OpenSSL would ask at the terminal.
+/// Keeps OpenSSL from prompting for a password on the terminal.
 int no_password(char*, int, int, void*) {
   return -1;
 }
@@ -21,7 +21,7 @@ result<bio_ptr> reader_of(std::string_view pem) {
     return make_error(errc::malformed, "A PEM file is limited to 256 KiB.");
   if (pem.empty())
     return make_error(errc::malformed, "The file is empty.");
-  // Some editors write it in front, and OpenSSL would overlook the first line.
+  // Skip the byte order mark that some editors add; OpenSSL would miss the first line.
   constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
   if (pem.substr(0, utf8_bom.size()) == utf8_bom)
     pem.remove_prefix(utf8_bom.size());
@@ -31,8 +31,8 @@ result<bio_ptr> reader_of(std::string_view pem) {
   return out;
 }
 
-/// Its lines are whole, from the first to the last. OpenSSL would prepare all its decoders, which
-/// takes 50 us, before it looks.
+/// Checks that the key's PEM block is complete. Cheaper than decoding, for which OpenSSL first
+/// spends 50 us preparing its decoders.
 bool holds_whole_key(BIO& in) {
   unsigned char* bytes = nullptr;
   long size = 0;
@@ -80,7 +80,7 @@ result<std::vector<certificate_ptr>> read_certificates(std::string_view pem) {
       return make_error(errc::malformed, "It contains more than 16 certificates.");
     out.push_back(std::move(next));
   }
-  // The end is told as the absence of a further one.
+  // OpenSSL reports the normal end of input as a missing start line.
   const auto code = ERR_peek_last_error();
   if (ERR_GET_LIB(code) != ERR_LIB_PEM || ERR_GET_REASON(code) != PEM_R_NO_START_LINE)
     return make_error(errc::malformed, "It contains a certificate that can't be parsed: "

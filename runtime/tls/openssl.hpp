@@ -1,4 +1,4 @@
-// OpenSSL's objects with owners, and its errors as words. Included in this module only.
+// RAII wrappers and error strings for OpenSSL. Internal to this module.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -33,8 +33,8 @@ using ssl_ptr = std::unique_ptr<SSL, freed_by<SSL_free>>;
 using chain_check_ptr = std::unique_ptr<X509_STORE_CTX, freed_by<X509_STORE_CTX_free>>;
 using general_names_ptr = std::unique_ptr<GENERAL_NAMES, freed_by<GENERAL_NAMES_free>>;
 
-/// OpenSSL's errors are a queue of the thread, and one that is left there is taken for the next
-/// call's. So each of our calls begins and ends with an empty one.
+/// Clears OpenSSL's thread-local error queue on construction and destruction, so that a leftover
+/// error isn't attributed to a later call.
 class error_queue_guard {
 public:
   error_queue_guard();
@@ -43,22 +43,23 @@ public:
   ~error_queue_guard();
 };
 
-/// What OpenSSL says of what failed last.
+/// Returns the description of OpenSSL's most recent error.
 std::string last_openssl_error();
 
-/// All certificates in it, at least one. Errors: `malformed`.
+/// Returns all certificates in `pem`; there must be at least one. Errors: `malformed`.
 result<std::vector<certificate_ptr>> read_certificates(std::string_view pem);
 
-/// Errors: `malformed`, also if it is encrypted: there is nobody to ask for its password.
+/// Errors: `malformed`, also for an encrypted key, because there is no way to prompt for a
+/// password.
 result<key_ptr> read_key(std::string_view pem);
 
-/// As `facts_of`, of one that is read already.
+/// Overload for an already decoded certificate.
 result<certificate_info> parse_certificate(X509& certificate);
 
-/// When it expires. Errors: `malformed`.
+/// Returns the certificate's expiry time. Errors: `malformed`.
 result<std::int64_t> not_after_s(const X509& certificate);
 
-/// OpenSSL's: 112 bits, so RSA from 2,048 bits on, and no SHA-1.
+/// OpenSSL's level 2: 112 bits of security, so RSA keys of at least 2,048 bits, and no SHA-1.
 inline constexpr int security_level = 2;
 
 } // namespace quorate::tls

@@ -16,7 +16,7 @@ namespace quorate::tls {
 
 namespace {
 
-// What the first record of a connection can be (RFC 8446, section 5.1).
+// The valid types of a connection's first record (RFC 8446, section 5.1).
 constexpr char alert_record = 21;
 constexpr char handshake_record = 22;
 
@@ -29,9 +29,9 @@ public:
   bytes_pipe pipe;
   peer_check verification;
   std::string protocol;
-  ssl_ptr ssl;                     // Ends before what it refers to.
-  std::size_t handshake_bytes = 0; ///< That the peer has said before it is established.
-  std::uint64_t records = 0;       ///< Written and read under the present keys, at least.
+  ssl_ptr ssl;                     // Destroyed before the members that it refers to.
+  std::size_t handshake_bytes = 0; ///< Bytes received during the handshake.
+  std::uint64_t records = 0; ///< Records written and read under the current keys; may overcount.
   bool established = false;
   bool closing = false;
   bool closed_by_peer = false;
@@ -76,7 +76,7 @@ void session::start() {
   continue_handshake();
 }
 
-/// After a call of OpenSSL that didn't succeed: whether it waits, has ended or has failed.
+/// Classifies an unsuccessful OpenSSL call: more input needed, closed by the peer, or failed.
 void session::handle_ssl_error(int returned) {
   auto& state = *state_;
   switch (SSL_get_error(state.ssl.get(), returned)) {
@@ -112,8 +112,7 @@ void session::continue_handshake() {
   state.established = true;
 }
 
-/// Decrypts the next record, if there is one and none is waiting to be read: it may be an end or an
-/// alert.
+/// Decrypts the next record if no data is pending, to detect a close_notify or an alert.
 void session::look_ahead() {
   auto& state = *state_;
   if (!state.established || state.closed_by_peer || failure_.code != errc::none)
@@ -182,7 +181,7 @@ result<std::size_t> session::read(std::string& plain, std::size_t bytes_max) {
     ++state_->records;
   }
   if (state_ && total == bytes_max && failure_.code == errc::none)
-    look_ahead(); // So that an end behind what was read is known.
+    look_ahead(); // Detect a close_notify that directly follows the data.
   if (total == 0 && failure_.code != errc::none)
     return failure_;
   return total;
@@ -198,14 +197,14 @@ result<void> session::write(std::string_view plain) {
   if (plain.empty())
     return {};
   auto& records = state_->records;
-  // The peer is asked to do the same: it may send far more than this end, and needn't count.
+  // Request a key update from the peer too, which may send far more and need not count its records.
   if (records >= records_per_key_ && SSL_version(state_->ssl.get()) == TLS1_3_VERSION
       && SSL_key_update(state_->ssl.get(), SSL_KEY_UPDATE_REQUESTED) == 1)
     records = 0;
   records += 1 + plain.size() / record_bytes_max;
   std::size_t written = 0;
   const auto done = SSL_write_ex(state_->ssl.get(), plain.data(), plain.size(), &written);
-  if (done != 1) // It doesn't wait: there is always room in a string.
+  if (done != 1) // A write never blocks, because the output buffer is unbounded.
     failure_ = failure_of(ERR_peek_error(), state_->verification);
   return failure_;
 }
@@ -240,7 +239,8 @@ void session::close() {
   if (!established() || state_->closing || failure_.code != errc::none)
     return;
   state_->closing = true;
-  static_cast<void>(SSL_shutdown(state_->ssl.get())); // Waits for the peer's, or is done.
+  // The result only says whether the peer's close_notify has arrived.
+  static_cast<void>(SSL_shutdown(state_->ssl.get()));
 }
 
 bool session::closed_by_peer() const noexcept {

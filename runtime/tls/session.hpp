@@ -1,16 +1,14 @@
-// One TLS connection, without a socket: bytes come in, bytes go out. Whoever owns the socket moves
-// them.
+// One TLS connection, without I/O. The socket's owner moves the bytes in and out.
 //
-//     session.start();             a dialer's first bytes
-//     session.received(bytes)      what came; then
-//     session.take_output()        what has to be sent, also after an error: an alert may be in it
-//     session.established()        the peer is known: session.peer()
-//     session.read(plain, n)       what the peer said
-//     session.write(plain)         what is said to it
+// - `start()` produces a dialer's first bytes.
+// - `received(bytes)` takes input from the network.
+// - `take_output()` returns bytes to send; call it after an error too, to send the alert.
+// - `established()` reports that `peer()` is known.
+// - `read(plain, n)` and `write(plain)` transfer application data.
 //
-// The two ends aren't established at the same time. With TLS 1.3 the dialer is as soon as it has
-// answered, when its own certificate hasn't been looked at yet: a refusal of it comes as an error
-// of `received` later on. That the peer has said something proves that it was accepted.
+// The two sides aren't established simultaneously. In TLS 1.3 the dialer is established before its
+// certificate has been verified, so a rejection arrives later as an error from `received`.
+// Application data from the peer proves acceptance.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -25,63 +23,62 @@
 
 namespace quorate::tls {
 
-/// Which end of a connection.
+/// The local role in a connection.
 enum class side {
-  dialer,  ///< Has connected.
-  acceptor ///< Was connected to.
+  dialer,  ///< The TLS client.
+  acceptor ///< The TLS server.
 };
 
-/// That are written and read under one key: AES-GCM is safe for three times as many of full length
-/// (RFC 8446, section 5.5).
+/// Maximum records written and read under one key. AES-GCM is safe for three times as many
+/// full-size records (RFC 8446, section 5.5).
 inline constexpr std::uint64_t records_per_key_max = std::uint64_t{1} << 23;
 
-/// Memory: nothing to speak of before the first byte; in the handshake what the peer says, at most
-/// 128 KiB; then what was received and not read, and what was written and not taken.
+/// Memory: negligible before the first byte; at most 128 KiB of peer data during the handshake;
+/// afterwards, the unread input and the untaken output.
 ///
-/// Thread safety: none. Sessions that share credentials are independent of each other.
+/// Thread safety: not thread-safe. Sessions that share credentials are independent of each other.
 class session {
 public:
-  /// After so many records, both ends take new keys.
+  /// Both sides update their keys after `records_per_key` records.
   session(std::shared_ptr<const credentials> local, side end,
           std::uint64_t records_per_key = records_per_key_max);
   session(session&&) noexcept;
   session& operator=(session&&) noexcept;
   ~session();
 
-  /// A dialer begins. For an acceptor, and the second time, nothing.
+  /// Starts a dialer's handshake. Does nothing for an acceptor, or if already started.
   void start();
 
-  /// Takes what came from the network, in any pieces.
+  /// Processes bytes from the network, which may be split arbitrarily.
   ///
-  /// Errors, each of them final: `untrusted_peer` if a certificate isn't believed, the peer's or,
-  /// as the peer says, the own one; `malformed` for what is no TLS 1.3, or was spoiled under way;
-  /// `tls_unusable` if OpenSSL can't go on. An error behind bytes that weren't read yet is
-  /// returned once they are, by `read` or the next call.
+  /// All errors are final: `untrusted_peer` if either side rejects the other's certificate;
+  /// `malformed` for data that isn't TLS 1.3 or is corrupt; `tls_unusable` if OpenSSL fails. An
+  /// error that follows unread data is returned after that data, by `read` or the next call.
   result<void> received(std::string_view ciphertext);
 
-  /// Appends what the peer said to `plain`, up to `at_most` bytes: how many. Zero if there is
-  /// nothing at the moment. Errors: as `received`.
+  /// Appends up to `bytes_max` decrypted bytes to `plain`, and returns their number, which is zero
+  /// if none are available. Errors: as for `received`.
   result<std::size_t> read(std::string& plain, std::size_t bytes_max);
 
-  /// Errors: `invalid_argument` before it is established or after `close`; that of `received` once
-  /// that has failed.
+  /// Errors: `invalid_argument` before the handshake completes or after `close`; or the session's
+  /// earlier failure.
   result<void> write(std::string_view plain);
 
-  /// What has to be sent to the peer.
+  /// Returns the bytes to send to the peer.
   std::string take_output();
   void take_output(std::string& append_to);
 
   bool established() const noexcept;
 
-  /// Who is at the other end, as its certificate says. Only once it is established.
+  /// Returns the identity in the peer's certificate. Requires `established`.
   const identity& peer() const;
-  /// What is spoken behind TLS; empty if the peer has named nothing. Only once it is established.
+  /// Returns the ALPN protocol, or an empty string if none was negotiated. Requires `established`.
   std::string_view protocol() const;
 
-  /// Says that nothing more comes from this end. What the peer still says can be read.
+  /// Sends close_notify. Data from the peer can still be read.
   void close();
-  /// The peer has said so, and all that it said before was read. A connection that ends without it
-  /// may have been cut off.
+  /// Returns whether the peer has sent close_notify and all its data has been read. Without
+  /// close_notify, the data may be truncated.
   bool closed_by_peer() const noexcept;
 
 private:
@@ -96,7 +93,7 @@ private:
   std::shared_ptr<const credentials> credentials_;
   side side_;
   std::uint64_t records_per_key_;
-  std::unique_ptr<ssl_state> state_; ///< None: nothing was said yet.
+  std::unique_ptr<ssl_state> state_; ///< Null until the handshake starts.
   error failure_;
 };
 

@@ -1,6 +1,6 @@
 // TLS credentials from a secret that all processes of a cluster share (docs/adr/0038).
 //
-// Thread safety: pure but for OpenSSL's random numbers, which any thread may draw.
+// Thread safety: stateless, except for OpenSSL's thread-safe random generator.
 #pragma once
 
 #include "runtime/tls/credentials.hpp"

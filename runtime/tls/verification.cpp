@@ -12,15 +12,15 @@ namespace quorate::tls {
 
 namespace {
 
-/// Refuses with an alert that says so (bad_certificate), whatever was wrong with the identity.
+/// Rejects the peer's identity with a bad_certificate alert.
 int refuse(X509_STORE_CTX* chain, peer_check& found, std::string message) {
   found.refusal = std::move(message);
   X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
   return 0;
 }
 
-/// Where it is only the time that is wrong, a sentence about it; else nothing. It may be that of an
-/// authority in the chain.
+/// Returns a message if a certificate in the chain is expired or not yet valid, and otherwise an
+/// empty string.
 std::string validity_period_error(X509_STORE_CTX* chain) {
   const auto code = X509_STORE_CTX_get_error(chain);
   auto* certificate = X509_STORE_CTX_get_current_cert(chain);
@@ -44,7 +44,7 @@ std::string rejection_reason(X509_STORE_CTX* chain) {
   return out.empty() ? X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain)) : out;
 }
 
-/// As one end of a connection sees the own certificate.
+/// Verifies the local certificate for one purpose: client or server.
 result<std::int64_t> verify_as(int purpose, X509_STORE* authorities, X509* certificate,
                                STACK_OF(X509) * intermediates, std::int64_t now_s) {
   const chain_check_ptr check{X509_STORE_CTX_new()};
@@ -110,7 +110,8 @@ bool verify_chain(X509_STORE_CTX* chain, peer_check& found) {
     found.refusal = "The peer's certificate is rejected: " + rejection_reason(chain) + '.';
     if (lacks_shared_secret(chain))
       found.refusal += " The peer uses a shared secret that this process doesn't have.";
-    // There is one alert for both (RFC 8446, section 6.2); OpenSSL would say bad_certificate.
+    // certificate_expired also covers "not yet valid" (RFC 8446, section 6.2), but OpenSSL would
+    // send bad_certificate.
     if (X509_STORE_CTX_get_error(chain) == X509_V_ERR_CERT_NOT_YET_VALID)
       X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_HAS_EXPIRED);
     return false;

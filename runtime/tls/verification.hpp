@@ -1,5 +1,5 @@
-// Whether a certificate may be believed: the own one before it is used, and a peer's within the
-// handshake, so that a peer that isn't believed is told by an alert. Included in this module only.
+// Verifies the local certificate before use, and a peer's certificate during the handshake, so that
+// a rejected peer gets an alert. Internal to this module.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -13,20 +13,20 @@
 
 namespace quorate::tls {
 
-/// What the handshake has found of the peer. The connection's application data in OpenSSL.
+/// The result of verifying the peer, stored as the SSL object's application data.
 struct peer_check {
-  std::optional<identity> peer; ///< Its chain leads to the authority.
-  std::string refusal;          ///< Why it isn't believed, if it isn't.
+  std::optional<identity> peer; ///< Set if the peer's chain leads to a trusted CA.
+  std::string refusal;          ///< Why the peer was rejected; empty otherwise.
 };
 
-/// OpenSSL's callback for the whole check of a peer's chain. `own` is the `identity` of this end.
+/// The OpenSSL callback that verifies a peer's chain. `local` points to the local `identity`.
 int verify_peer(X509_STORE_CTX* chain, void* local);
 
 /// As `verify_peer`, for `protocols::external_ca`.
 int verify_external_client(X509_STORE_CTX* chain, void*);
 
-/// The own certificate, as both ends of a connection see it at that time. Returns when the first of
-/// its chain expires. Errors: `tls_unusable`.
+/// Verifies the local certificate for both client and server use at `now_s`. Returns the earliest
+/// expiry time in its chain. Errors: `tls_unusable`.
 result<std::int64_t> verify_local(X509_STORE* authorities, X509* certificate,
                                   STACK_OF(X509) * intermediates, std::int64_t now_s);
 
