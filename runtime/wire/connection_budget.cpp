@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t cluster_port_slots = limits::node_slots + limits::operator_slots
                                            + limits::handshake_slots + limits::client_slots;
 
-/// A port's own places: so many at most, and of few places such a part.
+/// A port reserves 1/`divisor` of all slots, but at most `limit`.
 struct slot_reservation {
   std::size_t limit = 0;
   std::size_t divisor = 0;
@@ -27,7 +27,7 @@ slot_reservation reservation_for(port_use use) noexcept {
 
 std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise) noexcept {
   const auto kept = std::min(limits::reserved_descriptors, limit / 2);
-  // What is open otherwise may grow while it is looked at once a second.
+  // Leave headroom, because other usage is sampled only once a second.
   const auto used = open_otherwise + std::min(limits::reserved_descriptors, limit / 4) / 2;
   return limit - std::min(limit, std::max(kept, used));
 }
@@ -39,7 +39,7 @@ std::size_t required_file_limit(std::size_t clients) noexcept {
 
 connection_budget::port_id connection_budget::open(port_use use) {
   const auto wanted = reservation_for(use);
-  // With many ports, half of all places remain shared.
+  // Even with many ports, half of all slots stay shared.
   const auto left = slots_ / 2 - std::min(slots_ / 2, reserved_);
   port x;
   x.reserved = std::max<std::size_t>(std::min({wanted.limit, slots_ / wanted.divisor, left}), 1);
@@ -70,8 +70,8 @@ bool connection_budget::take_shared(port_id port, std::size_t count) {
 }
 
 surplus_connections connection_budget::surplus(port_id port) const {
-  constexpr std::size_t headroom_divisor = 16; // A part of the shared places, for whoever comes
-                                               // next.
+  // Keep 1/16 of the shared slots free for new connections.
+  constexpr std::size_t headroom_divisor = 16;
   const auto shared = all_shared();
   const auto of_port = ports_.at(port).shared;
   surplus_connections out;

@@ -1,4 +1,4 @@
-// How many connections others may make to this process, at all of its ports together.
+// Limits the inbound connections across all ports of a process.
 #pragma once
 
 #include "quorate/port_places.hpp"
@@ -10,27 +10,25 @@
 
 namespace quorate::wire {
 
-/// How many of a process's files are for connections that others make. The rest is for the storage
-/// engine, this process's own connections to others, and whatever else the process does.
+/// Returns how many file descriptors inbound connections may use. The rest are for the storage
+/// engine, outbound connections and the application.
 ///
-/// `open_otherwise`: files that are open now and aren't such connections.
+/// `open_otherwise` is the number of descriptors now open for other purposes.
 std::size_t files_for_connections(std::size_t limit, std::size_t open_otherwise) noexcept;
 
-/// A limit on open files that leaves room for so many clients at the port for the cluster, and for
-/// all others.
+/// Returns the open-file limit needed for `clients` clients on the cluster port, plus all other
+/// uses.
 std::size_t required_file_limit(std::size_t clients) noexcept;
 
-/// One rule for all ports:
+/// Divides the connection slots among ports:
 ///
-/// - A port has some places of its own, and shares the others with all ports. So whoever fills one
-///   port keeps nobody away from another one.
-/// - A shared place is given to whoever asks first. Whoever finds none is told so.
-/// - When few are left, ports close connections that are idle, longest idle first.
-/// - When the process has fewer files than before, the port that has most shared places gives some
-///   up.
+/// - Each port has reserved slots, and all ports share the rest, so a full port can't lock clients
+///   out of another.
+/// - Shared slots are first come, first served; a peer that gets none is told why.
+/// - When few slots are left, ports close idle connections, longest idle first.
+/// - When the budget shrinks, the port with the most shared slots gives some up.
 ///
-/// Thread safety: none. Complexity: O(log ports), and O(ports) while there are fewer files than
-/// before.
+/// Thread safety: not thread-safe. Complexity: O(log ports), or O(ports) while over budget.
 class connection_budget {
 public:
   using port_id = std::uint64_t;
@@ -39,7 +37,7 @@ public:
     // nop
   }
 
-  /// There are more files for connections, or fewer.
+  /// Sets the total number of slots.
   void resize(std::size_t slots) noexcept {
     slots_ = slots;
   }
@@ -52,7 +50,7 @@ public:
   bool take_shared(port_id port, std::size_t count);
   surplus_connections surplus(port_id port) const;
 
-  /// Shared places that ports have.
+  /// Returns the number of shared slots in use.
   std::size_t taken() const noexcept {
     return taken_;
   }
@@ -68,8 +66,8 @@ private:
   }
 
   std::size_t slots_;
-  std::size_t reserved_ = 0; ///< Of all ports.
-  std::size_t taken_ = 0;    ///< Likewise.
+  std::size_t reserved_ = 0; ///< Reserved slots of all ports.
+  std::size_t taken_ = 0;    ///< Shared slots in use by all ports.
   port_id last_id_ = 0;
   std::map<port_id, port> ports_;
 };

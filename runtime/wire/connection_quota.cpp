@@ -25,7 +25,7 @@ connection_limits connection_limits_for(std::size_t clients, std::size_t reserve
 error connection_quota::admit(connection_id id, peer_role role) {
   auto into = pool::shared;
   if (role == peer_role::node && has_free_slot(pool::nodes))
-    into = pool::nodes; // First, so that clients lose nothing to a few nodes.
+    into = pool::nodes; // Use the nodes' pool first, to leave the client slots free.
   else if (role == peer_role::operator_ && !has_free_slot(pool::shared))
     into = pool::operators;
   if (!take_from(into))
@@ -82,7 +82,7 @@ bool connection_quota::take_from(pool target) {
 
 void connection_quota::return_to(pool target) {
   if (target == pool::shared)
-    static_cast<void>(set_clients(shared_ - 1)); // Fewer are always granted.
+    static_cast<void>(set_clients(shared_ - 1)); // Shrinking always succeeds.
   else
     --(target == pool::nodes ? nodes_ : operators_);
 }

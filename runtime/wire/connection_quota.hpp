@@ -1,5 +1,4 @@
-// How many incoming connections a process keeps open, by what their peers are: clients, nodes or
-// operators.
+// Limits inbound connections by peer role: client, node or operator.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -13,30 +12,29 @@
 
 namespace quorate::wire {
 
-/// The most incoming connections of each kind.
+/// The maximum number of inbound connections of each kind.
 struct connection_limits {
-  std::size_t clients = 0;    ///< `connections_max`.
-  std::size_t nodes = 0;      ///< For nodes alone; more of them are taken in place of clients.
-  std::size_t operators = 0;  ///< For operators alone, likewise.
-  std::size_t handshakes = 0; ///< Their peers haven't identified themselves yet.
-  /// Clients that use the port's own places; more need places that all ports of the process share.
+  std::size_t clients = 0;    ///< The `connections_max` option.
+  std::size_t nodes = 0;      ///< Reserved for nodes; further nodes use client slots.
+  std::size_t operators = 0;  ///< Reserved for operators, who may also use client slots.
+  std::size_t handshakes = 0; ///< For peers that haven't identified themselves yet.
+  /// Clients that fit in the port's reserved slots; further clients need slots shared by all ports.
   std::size_t clients_reserved = clients;
 };
 
-/// Divides the port's own places among all kinds. More clients than fit there use shared places.
+/// Divides the port's reserved slots among the kinds of peers. Further clients use shared slots.
 connection_limits connection_limits_for(std::size_t clients, std::size_t reserved_slots) noexcept;
 
 /// Nodes and operators have pools of their own. Otherwise clients could take all connections: the
 /// nodes couldn't elect a leader, and no operator could get in to help.
 ///
-/// An operator is a peer that may change the cluster. Without TLS every peer may, and says so.
-/// Therefore the operators' pool is for operating only: a peer that uses the store counts as a
-/// client.
+/// An operator is a peer that may change the cluster. Without TLS, every peer may claim that role,
+/// so a peer that uses the store counts as a client.
 ///
-/// Thread safety: none. Complexity: O(log connections).
+/// Thread safety: not thread-safe. Complexity: O(log connections).
 class connection_quota {
 public:
-  /// Reserves so many shared places in all for the port; false: there are fewer.
+  /// Sets the port's total number of shared slots to `count`. Returns false if too few are free.
   using take_shared = std::function<bool(std::size_t count)>;
 
   explicit connection_quota(connection_limits sizes, take_shared take = {})
@@ -45,7 +43,7 @@ public:
     // nop
   }
 
-  /// Errors: `overloaded`; then the connection doesn't count.
+  /// Assigns a slot to the connection. Errors: `overloaded`.
   error admit(connection_id id, peer_role role);
   /// To be called before the first request to the store. Errors: as `admit`.
   error admit_to_store(connection_id id);
@@ -56,8 +54,8 @@ public:
     return pools_.size();
   }
 
-  /// The client that connected last: the first to be closed when places are lost. `none`: there is
-  /// no client.
+  /// Returns the most recently connected client, which is closed first when the budget shrinks;
+  /// zero if there is none.
   connection_id newest_client() const noexcept;
 
 private:

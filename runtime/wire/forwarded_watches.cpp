@@ -52,7 +52,7 @@ std::optional<forwarded_watches::forwarded_start> forwarded_watches::forward_if_
   return out;
 }
 
-/// A mark is about all watches of a connection, and says nothing that has to be known.
+/// Drops progress marks, which apply to a whole connection and are optional.
 bool forwarded_watches::translate(kv::watch_notification& update) {
   return std::visit(
     [&](auto& content) {

@@ -1,7 +1,7 @@
-// The watches of one connection that this process's node can't serve, because it has no log: its
-// leader serves them, and this end passes on what both say, under ids of its own.
+// Tracks a connection's watches that the local node can't serve because it has no log. They are
+// forwarded to the leader under new ids, and messages are relayed in both directions.
 //
-// Thread safety: none; one owner. Complexity: O(log watches) for each call and each piece of news.
+// Thread safety: not thread-safe. Complexity: O(log watches) per request or update.
 #pragma once
 
 #include "messages/watch.hpp"
@@ -13,7 +13,7 @@
 
 namespace quorate::wire {
 
-/// Ids from here on are of watches that are forwarded. No client of a process comes so far.
+/// Forwarded watches use ids from this value on, which local clients never reach.
 inline constexpr kv::watch_id first_forwarded_watch{std::uint64_t{1} << 63};
 
 constexpr bool is_forwarded(kv::watch_id id) noexcept {
@@ -22,25 +22,27 @@ constexpr bool is_forwarded(kv::watch_id id) noexcept {
 
 class forwarded_watches {
 public:
-  /// By address.
+  /// Watch requests, grouped by destination address.
   using requests_by_address = std::map<std::string, kv::watch_calls>;
 
-  /// Takes what is for nodes elsewhere out of what the other end says.
+  /// Removes the requests for forwarded watches from `batch`, and returns them with translated ids.
   requests_by_address take_forwarded(kv::watch_calls& batch);
 
   struct forwarded_start {
     std::string address;
     kv::watch_begin request;
   };
-  /// The watch that begins at the leader because this process's node has told this; none: it is for
-  /// the other end. `as`: an id that no other watch of this process has.
+  /// If `update` is the local node's `not_leader` refusal of a new watch, returns the request to
+  /// send to the leader. Otherwise the update is for the client. `remote_id` must be unique in this
+  /// process.
   std::optional<forwarded_start> forward_if_refused(const kv::watch_notification& update,
                                                     kv::watch_id remote_id);
 
-  /// Gives what a node elsewhere has told the other end's id. False: that doesn't want to know it.
+  /// Rewrites a remote node's update to the client's watch id. Returns false if the update should
+  /// be dropped.
   bool translate(kv::watch_notification& update);
 
-  /// The other end is gone: ends them all.
+  /// Returns requests that cancel all forwarded watches, for when the client disconnects.
   requests_by_address cancel_all();
 
 private:
@@ -51,10 +53,10 @@ private:
 
   void remove(kv::watch_id id);
 
-  std::map<kv::watch_id, kv::watch_begin> pending_; ///< Of this process's node, which hasn't
-                                                    ///< answered.
-  std::map<kv::watch_id, remote_watch> forwarded_;  ///< By the other end's ids,
-  std::map<kv::watch_id, kv::watch_id> client_ids_; ///< and those by the ids that are used there.
+  /// Watch requests that await the local node's reply.
+  std::map<kv::watch_id, kv::watch_begin> pending_;
+  std::map<kv::watch_id, remote_watch> forwarded_;  ///< Keyed by the client's watch id.
+  std::map<kv::watch_id, kv::watch_id> client_ids_; ///< Maps remote ids to the client's ids.
 };
 
 } // namespace quorate::wire

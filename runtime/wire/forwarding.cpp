@@ -31,7 +31,7 @@ error check_kind(std::uint8_t number, peer_role role, const std::string& name) {
 
 template <class T>
 void set_call_id(T&, call_id) {
-  // It is no call.
+  // Only calls have an id.
 }
 
 template <class Content>
@@ -68,7 +68,7 @@ error check_permission(const message& request, peer_role role, const std::string
       && !std::holds_alternative<ops::page_request>(question->content))
     return not_authorised_error(
       role, name, "query more than status and members: that needs an operator certificate.");
-  // A copy of the whole state has the nodes, and all clients' sessions.
+  // A full snapshot exposes the nodes config and all clients' sessions.
   if (const auto* asked = std::get_if<call<kv::store_request>>(&request);
       asked != nullptr && std::holds_alternative<kv::image_request>(asked->content))
     return not_authorised_error(role, name,

@@ -1,9 +1,9 @@
-// Requests by way of another node, for callers that don't reach the one that can answer them:
+// Forwards requests for callers that can't reach the serving node directly:
 //
 //   caller == forward_request ==> node == forwarded_request ==> the node that answers
 //
-// The first node says who the caller is, by its own connection to it; the last one judges the
-// request by that role. It never forwards a request again.
+// The forwarding node attaches the caller's identity from its connection. The serving node
+// authorizes the request by that role, and never forwards it again.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -17,8 +17,8 @@
 
 namespace quorate::wire {
 
-/// A request as a frame would have it, with its late fields: only builds that read them take
-/// requests that were forwarded. Its kind has to be forwardable. O(bytes).
+/// Encodes a forwardable request as a frame payload. Includes the late fields, which every build
+/// that accepts forwarded requests can read. O(bytes).
 enclosed_request enclose(const message& request);
 
 template <class Content>
@@ -26,16 +26,17 @@ enclosed_request enclose(const Content& content, const principal& caller = {}) {
   return enclose(message{call<Content>{call_id{}, content, caller}});
 }
 
-/// Why a node doesn't forward this for the peer that greeted with `from`; `none`: it does.
-/// `not_authorised`, `invalid_argument`.
+/// Checks whether the peer `from` may have this request forwarded. Returns `not_authorised`,
+/// `invalid_argument` or `none`.
 error check_permission(const forward_request& x, const hello& from);
 
-/// Why that caller may not ask this, beside what the kind of the request says already.
-/// `not_authorised`, or `none`.
+/// Checks the restrictions on a caller's role that depend on the request's content rather than its
+/// kind. Returns `not_authorised` or `none`.
 error check_permission(const message& request, peer_role role, const std::string& name);
 
-/// The request that was forwarded, as if its caller had sent it here itself. Errors:
-/// `not_authorised`, and `malformed`, for which the node that forwarded it can't be blamed.
+/// Decodes and authorizes a forwarded request as if its caller had sent it directly. Errors:
+/// `not_authorised`, `invalid_argument` and `malformed`, none of which is the forwarding node's
+/// fault.
 result<message> unwrap_request(const call<forwarded_request>& forwarded, bool over_tls);
 
 } // namespace quorate::wire

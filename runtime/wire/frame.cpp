@@ -16,8 +16,8 @@ constexpr std::size_t minor_at = 5;
 constexpr std::size_t kind_at = 6;
 constexpr std::size_t flags_at = 7;
 
-/// Shorter payloads get a block of their own, which is smaller and sooner made than to give the
-/// buffer away and make another one.
+/// Payloads up to this size are copied, which is cheaper than giving up the buffer and allocating a
+/// new buffer.
 constexpr std::size_t copied_bytes_max = 4'096;
 
 static_assert(limits::frame_payload_bytes_max <= UINT32_MAX, "a length has 32 bits");
@@ -33,7 +33,7 @@ std::string number(std::uint64_t x) {
 std::string& frame_writer::begin(kind type) {
   QUORATE_CHECK(!frame_start_, "begun_at", *frame_start_);
   frame_start_ = out_->size();
-  out_->append(length_bytes, '\0'); // Known at the end.
+  out_->append(length_bytes, '\0'); // `finish` fills in the length.
   const auto minor = info_of(type).since.minor;
   for (auto x : {version_major, minor, static_cast<std::uint8_t>(type), std::uint8_t{0}})
     out_->push_back(static_cast<char>(x));
@@ -102,8 +102,8 @@ error frame_reader::start_payload() {
   return {};
 }
 
-/// The length comes first, because it tells what isn't a frame at all: text and TLS records have a
-/// length there that nobody allows.
+/// Checks the length before the version, because text and TLS records decode to an impossible
+/// length.
 error frame_reader::check_header(std::uint64_t length) const {
   constexpr std::string_view http_reply = "HTTP";
   if (std::equal(http_reply.begin(), http_reply.end(), header_.begin()))
@@ -134,7 +134,7 @@ frame frame_reader::finish_frame() {
   frame out{static_cast<kind>(header_[kind_at]), header_[minor_at], {}};
   if (payload_.size() <= copied_bytes_max) {
     out.payload = shared_bytes::copy_of(payload_);
-    payload_.clear(); // Its memory is for the next one.
+    payload_.clear(); // Reuse the buffer for the next frame.
   } else {
     out.payload = shared_bytes{std::exchange(payload_, {})};
   }

@@ -1,8 +1,7 @@
-// Frames: how messages follow each other on a connection (docs/wire.md). Bytes in, frames out, and
-// the other way round; nothing here knows where the bytes come from.
+// Splits a connection's byte stream into frames, and writes frames (docs/wire.md). Performs no I/O.
 //
-// A frame is a header of 8 bytes and a payload. Everything in a header is checked before anything
-// is allocated, because anybody who can connect may send one.
+// A frame is an 8-byte header and a payload. Headers are untrusted, so they are fully validated
+// before any allocation.
 //
 // Thread safety: none; a reader and a writer belong to one connection.
 #pragma once
@@ -21,22 +20,22 @@
 
 namespace quorate::wire {
 
-/// The wire of this build. Another major version is refused. A minor version adds kinds, and
-/// whoever doesn't know them skips them.
+/// This build's wire version. A different major version is refused. A minor version adds frame
+/// kinds, which older builds skip.
 inline constexpr std::uint8_t version_major = 1;
 inline constexpr std::uint8_t version_minor = 2;
 
-/// Length of the payload (4 bytes, lowest first), major and minor version, kind, and a byte of
-/// flags, of which none is defined.
+/// The header holds the payload length (4 bytes, little-endian), the major and minor version, the
+/// kind, and a reserved flags byte.
 inline constexpr std::size_t frame_header_bytes = 8;
 
 struct frame {
   kind type = kind::heartbeat;
-  std::uint8_t minor = version_minor; ///< Of the sender's build.
+  std::uint8_t minor = version_minor; ///< The minor version in the frame's header.
   shared_bytes payload;
 };
 
-/// Appends frames to a buffer, each payload written in its place.
+/// Appends frames to a buffer; payloads are encoded in place.
 ///
 ///   frame_writer out{buffer, peer_takes, peer_reads_late_fields};
 ///   out.begin(kind::heartbeat).append(payload);
@@ -45,8 +44,8 @@ struct frame {
 /// Complexity: linear in the payload; no copy of it is made.
 class frame_writer {
 public:
-  /// `out` has to outlive the writer. `payload_max` is what the other end takes; `late_fields`:
-  /// whether that end's build reads them (late_fields.hpp).
+  /// `out` must outlive the writer. `payload_max` is the peer's limit, and `late_fields` is whether
+  /// the peer can read late fields (late_fields.hpp).
   explicit frame_writer(std::string& out, std::size_t payload_max = limits::frame_payload_bytes_max,
                         bool late_fields = false)
     : out_(&out),
@@ -59,26 +58,26 @@ public:
     return late_fields_;
   }
 
-  /// Begins a frame, and returns the buffer for the caller to append the payload to, and to do
-  /// nothing else with it before `finish`.
+  /// Starts a frame and returns the buffer. Until `finish`, the caller may only append the payload
+  /// to it.
   std::string& begin(kind type);
 
-  /// Ends the frame. Errors: `invalid_argument` if the payload is too long; then the buffer is as
-  /// it was before `begin`, and the writer is good for the next one.
+  /// Completes the frame. Errors: `invalid_argument` if the payload is too long; the frame is then
+  /// removed, and the writer remains usable.
   result<void> finish();
 
 private:
   std::string* out_;
   std::size_t payload_max_;
   bool late_fields_;
-  std::optional<std::size_t> frame_start_; ///< Where the frame under way begins.
+  std::optional<std::size_t> frame_start_; ///< The offset of the unfinished frame.
 };
 
-/// Finds frames in bytes that arrive in any pieces. Holds at most one unfinished frame; its payload
-/// is copied once, from the piece to where it stays, or twice if it is short.
+/// Reassembles frames from arbitrarily split input. Holds at most one incomplete frame. A payload
+/// is copied once, or twice if it is short.
 ///
-/// Memory for a payload is asked for when its header has come, and at most `payload_max`. A peer
-/// that hasn't said who it is gets the little that a hello needs.
+/// Memory for a payload, at most `payload_max`, is reserved when its header arrives. Before the
+/// handshake, the limit is just enough for a `hello`.
 class frame_reader {
 public:
   explicit frame_reader(std::size_t payload_max = limits::hello_payload_bytes_max)
@@ -86,32 +85,31 @@ public:
     // nop
   }
 
-  /// From the next header on: once the peer is known, it may send longer frames.
+  /// Sets the limit for subsequent frames; an identified peer may send larger frames.
   void set_payload_max(std::size_t payload_max) noexcept {
     payload_max_ = payload_max;
   }
 
-  /// Takes bytes from the front of `bytes` until a frame is whole, and returns it; what is left in
-  /// `bytes` is for the next call. None: all of `bytes` was taken, and the next frame isn't whole.
+  /// Consumes `bytes` until a frame is complete, and returns the frame, leaving the rest in
+  /// `bytes`. Returns `nullopt` if more input is needed.
   ///
-  /// Errors, after which it takes nothing any more: `malformed` for a payload that is longer than
-  /// allowed, a flag, or an unknown kind of a version that this build knows;
-  /// `protocol_unsupported` for another major version.
+  /// Errors are final: `malformed` for an oversized payload, a set flag, or an unknown kind in a
+  /// known version; `protocol_unsupported` for a different major version.
   ///
   /// Complexity: linear in the bytes taken.
   result<std::optional<frame>> feed(std::string_view& bytes);
 
-  /// Frames of kinds that only newer minor versions know.
+  /// Returns how many frames were skipped because their kind is from a newer minor version.
   std::uint64_t skipped() const noexcept {
     return skipped_;
   }
 
-  /// Whether a frame has begun and isn't whole: the end of the connection would cut it off.
+  /// Returns whether a frame is partially received.
   bool within_frame() const noexcept {
     return header_size_ > 0;
   }
 
-  /// Bytes of memory that it holds for the payload under way, or the next one.
+  /// Returns the capacity of the payload buffer.
   std::size_t reserved() const noexcept {
     return payload_.capacity();
   }
@@ -124,10 +122,10 @@ private:
 
   std::size_t payload_max_;
   std::array<unsigned char, frame_header_bytes> header_{};
-  std::size_t header_size_ = 0; ///< How much of it has come.
+  std::size_t header_size_ = 0; ///< Header bytes received so far.
   std::string payload_;
   std::size_t payload_left_ = 0;
-  bool skipping_ = false; ///< The payload under way is thrown away as it comes.
+  bool skipping_ = false; ///< The current payload is being discarded.
   std::uint64_t skipped_ = 0;
   error failure_;
 };

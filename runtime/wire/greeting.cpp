@@ -18,8 +18,8 @@ bool is_same_incarnation(const hello& a, const hello& b) {
          && a.boot == b.boot;
 }
 
-/// Whether one cluster was recovered from the other. Their nodes may connect, so that those of the
-/// old one learn of it.
+/// Returns whether one cluster was recovered from the other. Their nodes may connect, so that the
+/// old cluster's nodes learn of the recovery.
 bool is_recovery_pair(const hello& a, const hello& b) {
   return a.role == peer_role::node && b.role == peer_role::node
          && (base::is_recovered_from(a.cluster, b.cluster)

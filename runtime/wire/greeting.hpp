@@ -1,5 +1,5 @@
-// Who may be talked to, and what each may say: what two ends of a connection hold against each
-// other's `hello` (docs/wire.md).
+// The checks that each side of a connection applies to the peer's `hello` and later messages
+// (docs/wire.md).
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -15,26 +15,26 @@
 
 namespace quorate::wire {
 
-/// What this build takes on a connection.
+/// Returns the frame and window limits that this build announces.
 link_limits local_limits(peer_role role = peer_role::client) noexcept;
 
-/// Whether both say of which cluster they are, and it isn't the same.
+/// Returns whether both sides name a cluster, and the clusters differ.
 bool clusters_differ(const hello& a, const hello& b) noexcept;
 
-/// Why an end that says `own` of itself has nothing to do with one that says `theirs`; `none`: it
-/// does. `they_dialed`: they connected, so this end is the one that answers.
+/// Checks that the peer's `hello` is compatible with the local one; returns `errc::none` if so.
+/// `they_dialed` is true if the peer opened the connection.
 ///
-/// `protocol_unsupported`, `cluster_name_differs`, `foreign_cluster`; `invalid_argument` for a node
-/// that has connected to itself, and for an answer by somebody who is no node. Nodes of a cluster
-/// and of the one that was recovered from it have mail for each other, and nothing else.
+/// Errors: `protocol_unsupported`, `cluster_name_differs`, `foreign_cluster`; `invalid_argument` if
+/// a node connected to itself or the dialed peer isn't a node. Nodes of a recovered cluster and its
+/// predecessor may exchange only `node_mail`.
 error check_peer(const hello& remote, const hello& local, bool they_dialed);
 
-/// Why an end with that certificate can't say `theirs` of itself; `none`: it can. A client needn't
-/// name its cluster. `untrusted_peer`.
+/// Checks that the peer's `hello` matches its certificate. A client may omit the cluster name.
+/// Returns `untrusted_peer` or `none`.
 error check_peer(const hello& remote, const tls::identity& certified);
 
-/// Why mail can't come from the node that greeted with `from`: it speaks for another one.
-/// `untrusted_peer`, or `none`.
+/// Checks that the peer `from` doesn't send a message in another node's name. Returns
+/// `untrusted_peer` or `none`.
 error check_peer(const node_mail& incoming, const hello& from);
 
 } // namespace quorate::wire

@@ -1,8 +1,8 @@
-// Every kind of frame, one a row. The enumeration, the type `message`, who may send what, and which
-// build knows it follow from here.
+// The table of frame kinds. It defines the `kind` enumeration, the `message` variant, the roles
+// that may send each kind, and the version that introduced it.
 //
-// To add one, add a row at the end, with a new minor version and feature level if the last release
-// doesn't know it. Numbers are part of the protocol: they are never changed or used again.
+// To add a kind, append a row, with a new minor version and feature level if the last release
+// doesn't support it. The numbers are part of the protocol, and are never changed or reused.
 //
 // Thread safety: constant data.
 #pragma once
@@ -15,27 +15,28 @@
 
 namespace quorate::wire {
 
-/// What a frame is for, which says from which end of a connection it comes.
+/// A frame's purpose, which determines which side may send it.
 enum class frame_purpose : std::uint8_t {
-  greeting,       ///< The first frame of either end, and only that.
-  upkeep,         ///< Of either end, about the connection itself.
-  message,        ///< From the end that connected; not answered.
-  own_request,    ///< From the end that connected, and for the node that is asked only.
-  shared_request, ///< Likewise, but another node may forward it.
-  answer,         ///< From the end that was connected to.
+  greeting,       ///< Each side's first frame.
+  upkeep,         ///< Connection management, from either side.
+  message,        ///< From the dialing side; has no reply.
+  own_request,    ///< From the dialing side; can't be forwarded.
+  shared_request, ///< From the dialing side; may be forwarded to another node.
+  answer,         ///< From the accepting side.
 };
 
-/// Since when frames of a kind exist.
+/// The version that introduced a frame kind.
 struct introduction {
-  std::uint8_t minor;          ///< Minor version of the wire, which the header names.
-  std::uint16_t feature_level; ///< That the `hello` of a build names which knows the kind.
+  std::uint8_t minor; ///< Minor version of the wire, which the header names.
+  /// The minimum level in the `hello` of a build that supports the kind.
+  std::uint16_t feature_level;
 };
 
 inline constexpr introduction in_1_0{0, 1};
 inline constexpr introduction in_1_1{1, 3};
 inline constexpr introduction in_1_2{2, 4};
 
-/// row(number, name, message, purpose, the least that its sender has to be, introduction)
+/// row(number, name, message, purpose, minimum sender role, introduction)
 // clang-format off
 #define QUORATE_WIRE_KINDS(row)                                                                    \
   row(1, hello, hello, greeting, client, in_1_0)                                                   \
@@ -81,7 +82,7 @@ enum class kind : std::uint8_t {
 };
 
 struct kind_info {
-  std::string_view name{}; ///< The enumerator's own; empty: this build doesn't know the number.
+  std::string_view name{}; ///< The enumerator's name; empty for an unknown number.
   frame_purpose purpose = frame_purpose::greeting;
   peer_role least_role = peer_role::node;
   introduction since = in_1_0;
@@ -93,20 +94,21 @@ const kind_info& info_of(kind x) noexcept;
 /// Empty for a number that this build doesn't know.
 std::string_view to_string(kind x) noexcept;
 
-/// Whether a frame of this kind asks for an answer.
+/// Returns whether a frame of this kind expects a reply.
 bool is_request(kind x) noexcept;
 
-/// Whether nodes forward requests of that kind. All others are about the node that is asked itself.
+/// Returns whether nodes forward requests of this kind. Other requests concern the receiving node
+/// itself.
 bool is_forwardable(kind x) noexcept;
 
-/// Whether a frame of this kind may come from a peer of this role that has connected.
+/// Returns whether a dialing peer with this role may send a frame of this kind.
 ///
-/// A node may send all requests: the service in its process uses its connections. Anybody may ask a
-/// node to forward a request, which is then judged itself.
+/// A node may send every request, because the service in its process shares its connections. Any
+/// peer may request forwarding; the enclosed request is then checked separately.
 bool may_send(peer_role role, kind x) noexcept;
 
-/// Whether a frame of this kind may come from a node that was connected to: replies, and what ends
-/// the connection. Its mail comes on a connection that it has made.
+/// Returns whether the accepting node may send this kind: replies and connection management only.
+/// Its `node_mail` uses a connection that it dials itself.
 bool acceptor_may_send(kind x) noexcept;
 
 } // namespace quorate::wire

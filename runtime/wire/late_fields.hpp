@@ -1,8 +1,8 @@
-// Fields that a message got after its release. They stand behind all others in a frame, in its
-// tail: each with its number and its length, in ascending order, so that a build skips those that
-// it doesn't know (docs/wire.md).
+// Late fields are fields added to a message after its release. They form the tail of a frame, in
+// ascending order and each with a number and a length, so that a build can skip unknown fields
+// (docs/wire.md).
 //
-// A message declares them beside its `inspect`, with numbers that it never uses again:
+// A message declares its late fields next to its `inspect`, with numbers that are never reused:
 //
 //   template <class Visitor>
 //   void late_fields(Visitor& f, node_status& x) {
@@ -10,8 +10,8 @@
 //     f(2, x.serves);
 //   }
 //
-// Only frames have them. Log entries, snapshots and tables don't: where one replica skips what
-// another one reads, the two differ.
+// Only frames have late fields. Log entries, snapshots and tables don't, because replicas would
+// diverge if one skipped a field that another reads.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -32,9 +32,9 @@
 
 namespace quorate::wire {
 
-// -- finding them ---------------------------------------------------------------------------------
+// -- traversal ------------------------------------------------------------------------------------
 
-/// Takes any field, and does nothing with it.
+/// A no-op visitor, used to detect `late_fields` overloads.
 struct ignores_fields {
   template <class Field>
   void operator()(std::uint8_t, Field&) {
@@ -50,9 +50,9 @@ inline constexpr bool has_late_fields<
   T,
   std::void_t<decltype(late_fields(std::declval<ignores_fields&>(), std::declval<T&>()))>> = true;
 
-/// Calls `visit` for each part of a message that has late fields, the innermost first: what a call
-/// or a node's mail carries, and of alternatives the one that is there. All share one tail, so what
-/// stands around other messages has higher numbers than they (200 and more).
+/// Calls `visit` for each part of a message that has late fields, innermost first, descending into
+/// calls, envelopes and the active alternative of variants. All parts share one tail, so wrappers
+/// use higher numbers (200 and up) than their contents.
 template <class Visit>
 class late_parts {
 public:
@@ -103,7 +103,7 @@ struct late_field {
   std::string bytes;
 };
 
-/// Those of `x` itself, whatever they say.
+/// Encodes all late fields of `x` itself, including those with default values.
 template <class T>
 std::vector<late_field> encode_late_fields(T& x) {
   std::vector<late_field> out;
@@ -114,13 +114,14 @@ std::vector<late_field> encode_late_fields(T& x) {
   return out;
 }
 
-/// Messages that come often say this by an overload, which spares encoding their fields twice.
+/// Returns true if all late fields are known to have default values. Frequent messages overload
+/// this, to avoid encoding their fields twice.
 template <class T>
 bool has_usual_late_fields(const T&) noexcept {
   return false;
 }
 
-/// Appends the tail of a message: nothing if all late fields are as in a new message of its type.
+/// Appends a message's tail, omitting late fields that have their default value.
 template <class T>
 void write_late_fields(std::string& to, const T& x) {
   base::encoder f{to};
@@ -146,10 +147,10 @@ void write_late_fields(std::string& to, const T& x) {
 
 // -- reading --------------------------------------------------------------------------------------
 
-/// What is left of a frame behind the fields that `inspect` names.
+/// Parses the tail of a frame, after the fields that `inspect` lists.
 class late_field_reader {
 public:
-  /// Takes any bytes. Errors: `malformed`, with a sentence that says where.
+  /// Parses untrusted bytes. Errors: `malformed`, with the location in the message.
   static result<late_field_reader> open(base::decoder& from);
 
   /// Fills the late fields of a message. Errors: `malformed`.

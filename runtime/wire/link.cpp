@@ -18,10 +18,10 @@ namespace {
 
 constexpr auto never = std::numeric_limits<std::uint64_t>::max();
 
-/// Decrypted bytes that are looked at together.
+/// The maximum number of bytes decrypted per step.
 constexpr std::size_t plain_bytes = std::size_t{64} << 10;
 
-/// The first byte of whoever begins with TLS; no frame begins with it, because the first is short.
+/// The first byte of a TLS handshake; used to detect a TLS peer on a plaintext link.
 constexpr char tls_handshake_record = 0x16;
 
 template <class T>
@@ -38,7 +38,7 @@ struct id_of<call<Content>> {
   }
 };
 
-/// None: it isn't a call.
+/// Returns the call id, or `nullopt` if the message isn't a call.
 std::optional<call_id> call_id_of(const message& x) {
   return std::visit([](const auto& each) { return id_of<std::decay_t<decltype(each)>>::get(each); },
                     x);
@@ -90,7 +90,7 @@ void link::receive_ciphertext(std::string_view bytes) {
       break;
     receive_plaintext(plain);
   }
-  tls_->take_output(ciphertext_); // Also after an error: the other end is told.
+  tls_->take_output(ciphertext_); // Also after an error, to send the alert.
   if (!done && phase_ != link_phase::ended)
     mark_closed(close_cause::closed_locally, done.error());
 }
@@ -141,7 +141,8 @@ void link::tick(std::uint64_t now_ms) {
                        make_error(errc::unreachable, "Nothing was received from the peer for "
                                                        + std::to_string(options_.timeout_ms)
                                                        + " ms."));
-  // Nothing is added to what the other end doesn't take: that tells it nothing, and would pile up.
+  // Skip the heartbeat while output is pending: it couldn't reach the peer sooner, and heartbeats
+  // would pile up.
   if (now_ms >= last_sent_ms_ + options_.heartbeat_ms) {
     last_sent_ms_ = now_ms;
     if (unwritten_bytes() == 0)
@@ -161,12 +162,12 @@ std::uint64_t link::next_due_ms() const noexcept {
   return never;
 }
 
-// -- what it hears --------------------------------------------------------------------------------
+// -- receiving ------------------------------------------------------------------------------------
 
 void link::on_frame(const frame& incoming) {
   if (phase_ == link_phase::open && !peer_may_send(incoming.type))
     return on_unauthorised(incoming);
-  // Checked before anything else: nothing but a greeting is accepted at first.
+  // The first frame must be a handshake; check this before decoding it.
   const auto is_handshake = incoming.type == (options_.dialed ? kind::hello_ack : kind::hello);
   if (phase_ == link_phase::handshake && !is_handshake)
     return refuse(make_error(errc::malformed, "The first frame is a "
@@ -194,8 +195,8 @@ void link::on_frame(const frame& incoming) {
     messages_.push_back(std::move(*parsed));
 }
 
-/// A request that another node forwards is judged by the role of its caller, and is one like any
-/// other from here on.
+/// Authorizes a request. A forwarded request is checked against its original caller's role, and
+/// then treated as a direct request.
 void link::on_request(call_id id, message& request) {
   error refusal;
   if (const auto* forwarded = std::get_if<call<forwarded_request>>(&request)) {
@@ -220,8 +221,8 @@ bool link::peer_may_send(kind type) const noexcept {
   return may_send(peer_.role, type) && !(is_request(type) && clusters_differ(peer_, options_.self));
 }
 
-/// A request gets its answer, like any other that is refused; whoever sends anything else doesn't
-/// keep to the protocol.
+/// An unauthorized request gets a refusal. Any other unauthorized frame is a protocol violation,
+/// and closes the link.
 void link::on_unauthorised(const frame& incoming) {
   const auto reason = make_error(errc::not_authorised, std::string{tls::to_string(peer_.role)} + ' '
                                                          + peer_.name + " may not send a "
@@ -273,7 +274,7 @@ void link::open_with(hello remote) {
                                         : limits::frame_payload_bytes_max);
 }
 
-/// Sends the reason to the other end, too, so that its log has it.
+/// Closes the link, and sends the reason to the peer for its log.
 void link::refuse(error reason) {
   if (phase_ == link_phase::handshake) {
     if (!options_.dialed)
@@ -290,7 +291,7 @@ void link::mark_closed(close_cause cause, error reason) {
   close_reason_ = std::move(reason);
 }
 
-// -- what it says ---------------------------------------------------------------------------------
+// -- sending --------------------------------------------------------------------------------------
 
 template <class T>
 void link::write_frame(const T& x) {
@@ -351,10 +352,11 @@ std::vector<message> link::take_messages() {
   return std::exchange(messages_, {});
 }
 
-/// What is sealed is dropped once it is half of all, so no byte is moved often.
+/// Encrypts up to `bytes_max` of output. Compacts the buffer once half of it is consumed, so
+/// copying is amortized O(1) per byte.
 void link::encrypt_output(std::size_t bytes_max) {
   const auto next = std::string_view{output_}.substr(encrypted_offset_, bytes_max);
-  // A failure here is that of a session that has ended, and with it the link.
+  // This fails only if the TLS session, and therefore the link, has already closed.
   static_cast<void>(tls_->write(next));
   encrypted_offset_ += next.size();
   if (encrypted_offset_ >= output_.size() / 2)

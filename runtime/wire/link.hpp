@@ -1,5 +1,5 @@
-// One connection, pure: bytes of a socket in, messages out, and the other way round; greets, keeps
-// itself alive, and ends.
+// The state machine of one connection, without I/O. Converts between bytes and messages, and
+// handles the handshake, heartbeats and closing.
 //
 //   link one{options, now_ms};
 //   one.received(bytes, now_ms);        // what the socket has read
@@ -8,9 +8,9 @@
 //   auto refusal = one.send(node_mail{…});
 //   socket.write(one.take_output());    // and, once that is on its way, one.written(size)
 //
-// The owner brings bytes and time; nothing here knows sockets, threads or clocks.
+// The owner supplies bytes and time; the link uses no sockets, threads or clocks.
 //
-// Thread safety: none; one owner. Complexity: linear in the bytes that pass.
+// Thread safety: not thread-safe. Complexity: linear in the bytes that pass.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -33,33 +33,32 @@
 namespace quorate::wire {
 
 struct link_options {
-  bool dialed = false; ///< This end connected, so it greets first.
+  bool dialed = false; ///< The local side opened the connection, so it starts the handshake.
   hello self;
-  std::uint64_t handshake_ms = 5'000; ///< From the begin until both have greeted.
-  std::uint64_t heartbeat_ms = 500;   ///< Silence of this end that a heartbeat breaks.
-  std::uint64_t timeout_ms = 3'000;   ///< Silence of the other end after which it's given up.
-  /// What makes the connection private, and this end believed. `self` has to say of itself what its
-  /// certificate says. Null: plain.
+  std::uint64_t handshake_ms = 5'000; ///< Timeout for the whole handshake.
+  std::uint64_t heartbeat_ms = 500;   ///< A heartbeat is sent after this long without output.
+  std::uint64_t timeout_ms = 3'000;   ///< The link closes after this long without input.
+  /// The TLS credentials, whose identity `self` must match. Null: no TLS.
   std::shared_ptr<const tls::credentials> credentials;
-  /// Asked when somebody has said who it is, and before it is let in: why there is no room for it.
-  /// `none`: there is. Null: always.
+  /// Called with the peer's `hello`. Returns `errc::none` to admit the peer, or the reason for
+  /// refusing it. Null admits every peer.
   std::function<error(const hello& remote)> admit;
 };
 
 enum class link_phase {
-  handshake, ///< The other end hasn't said who it is.
+  handshake, ///< The peer hasn't identified itself yet.
   open,
-  ended, ///< What output there is may still be written; then the connection is to be closed.
+  ended, ///< The owner may write the remaining output, and must then close the socket.
 };
 
-/// How a connection ended.
+/// How a connection was closed.
 enum class close_cause {
-  none,            ///< It hasn't.
-  closed_locally,  ///< This end closed it, or refused what came.
-  closed_by_peer,  ///< The other end said that it closes, and why.
-  refused,         ///< The other end didn't take this one's greeting.
-  connection_lost, ///< It closed without a word: its process died, or something between them did.
-  timed_out,       ///< Nothing came for too long. It may be alive.
+  none,            ///< Not closed.
+  closed_locally,  ///< The local side closed the connection, or rejected the peer's input.
+  closed_by_peer,  ///< The peer closed the connection and sent a reason.
+  refused,         ///< The peer rejected the handshake.
+  connection_lost, ///< The socket closed without notice: the peer died or the network failed.
+  timed_out,       ///< No input arrived in time. The peer may still be alive.
 };
 
 class link {
@@ -69,34 +68,35 @@ public:
   // -- events -------------------------------------------------------------------------------------
 
   void received(std::string_view bytes, std::uint64_t now_ms);
-  /// So many bytes of `take_output` have been taken over by the system.
+  /// Reports that `bytes` bytes from `take_output` have been written to the socket.
   void written(std::size_t bytes) noexcept;
-  /// The socket has ended; nothing more comes or goes.
+  /// Reports that the socket has closed.
   void lost();
   void tick(std::uint64_t now_ms);
-  /// When `tick` has something to do next, if nothing else happens until then. The maximum: never.
+  /// Returns when `tick` is next needed; the maximum value means never.
   std::uint64_t next_due_ms() const noexcept;
 
-  // -- what this end says -------------------------------------------------------------------------
+  // -- sending ------------------------------------------------------------------------------------
 
-  /// Errors, of which nothing is sent: `unreachable` if it isn't open; `overloaded` if more is
-  /// under way than the other end takes; `invalid_argument` if it is longer than that end takes;
-  /// `feature_level_too_low` if that end's build doesn't know it.
+  /// Queues a message. On error nothing is sent: `unreachable` if the link isn't open; `overloaded`
+  /// if the peer's window is full; `invalid_argument` if the message exceeds the peer's frame
+  /// limit; `feature_level_too_low` if the peer's build doesn't support it.
   template <class T>
   result<void> send(const T& outgoing);
 
-  /// Says why, and ends. `none`: it isn't needed any more.
+  /// Sends `reason` to the peer and closes the link. `errc::none` means that it is no longer
+  /// needed.
   void close(error reason);
 
   // -- effects ------------------------------------------------------------------------------------
 
-  /// What came from a peer that may say it, in order.
+  /// Returns the received messages that the peer is authorized to send, in order.
   std::vector<message> take_messages();
   bool has_output() const noexcept {
     return !ciphertext_.empty() || (!output_.empty() && (!tls_ || tls_->established()));
   }
-  /// Bytes for the socket; they count as under way until they are `written`.
-  /// With TLS, no more than `sealed_max` bytes are encrypted by one call.
+  /// Returns bytes for the socket, which count as unwritten until `written` is called. With TLS,
+  /// one call encrypts at most `encrypt_max` bytes.
   std::string take_output(std::size_t encrypt_max = std::string::npos);
 
   // -- observers ----------------------------------------------------------------------------------
@@ -104,35 +104,35 @@ public:
   link_phase phase() const noexcept {
     return phase_;
   }
-  /// Both have greeted; it may have ended since.
+  /// Returns whether the handshake completed, even if the link has closed since.
   bool was_open() const noexcept {
     return was_open_;
   }
-  /// This end connected.
+  /// Returns whether the local side opened the connection.
   bool dialed() const noexcept {
     return options_.dialed;
   }
-  /// Who the other end is; as soon as it is open.
+  /// Returns the peer's `hello`; valid once the link is open.
   const hello& peer() const noexcept {
     return peer_;
   }
   close_cause cause_of_close() const noexcept {
     return close_cause_;
   }
-  /// Why; `none` if it isn't needed any more, or hasn't ended.
+  /// Returns why the link closed; `errc::none` if it is still open or was no longer needed.
   const error& close_reason() const noexcept {
     return close_reason_;
   }
-  /// Bytes that are said and not yet written.
+  /// Returns the number of queued bytes not yet written to the socket.
   std::size_t unwritten_bytes() const noexcept {
     return output_.size() - encrypted_offset_ + ciphertext_.size() + taken_;
   }
-  /// Frames of kinds that only later minor versions know.
+  /// Returns how many frames were skipped because their kind is from a newer minor version.
   std::uint64_t skipped() const noexcept {
     return reader_.skipped();
   }
 
-  /// Frames that the other end sent and may not.
+  /// Returns the number of unauthorized frames received.
   std::uint64_t unauthorised() const noexcept {
     return unauthorised_;
   }
@@ -159,14 +159,15 @@ private:
   close_cause close_cause_ = close_cause::none;
   error close_reason_;
   hello peer_;
-  std::shared_ptr<const std::string> peer_name_; ///< Its name, shared by all mail that comes.
+  std::shared_ptr<const std::string> peer_name_; ///< Shared by all received `node_mail`.
   frame_reader reader_{limits::hello_payload_bytes_max};
   std::vector<message> messages_;
-  std::optional<tls::session> tls_;  ///< None: plain.
-  std::string output_;               ///< In plain.
-  std::size_t encrypted_offset_ = 0; ///< TLS has what `output_` has before that.
-  std::string ciphertext_;           ///< What TLS has to say.
-  std::size_t taken_ = 0;            ///< Of the output, not yet written.
+  std::optional<tls::session> tls_; ///< Empty without TLS.
+  std::string output_;              ///< Plaintext output.
+  /// The bytes of `output_` before this offset have been passed to TLS.
+  std::size_t encrypted_offset_ = 0;
+  std::string ciphertext_; ///< TLS output for the socket.
+  std::size_t taken_ = 0;  ///< Bytes returned by `take_output` and not yet written.
   std::uint64_t unauthorised_ = 0;
   std::uint64_t began_ms_;
   std::uint64_t last_received_ms_;

@@ -20,8 +20,8 @@ static_assert(membership::this_build.protocol_max == version_major,
 template <class T>
 constexpr bool is_handshake_message = std::is_same_v<T, hello> || std::is_same_v<T, hello_ack>;
 
-/// A later minor version may say more behind what this one knows, in a greeting only: it is said
-/// before the two know each other's version.
+/// Allows trailing bytes from a newer minor version, because a handshake is sent before the sides
+/// know each other's version.
 template <class T>
 result<message> decode_handshake(const frame& from) {
   T content{};
@@ -72,7 +72,7 @@ frame_decoder decoder_for(kind type, std::index_sequence<Is...>) {
   return out;
 }
 
-// -- greetings ------------------------------------------------------------------------------------
+// -- handshakes -----------------------------------------------------------------------------------
 
 error malformed_hello(const std::string& what) {
   return make_error(errc::malformed, "A hello " + what + '.');

@@ -1,4 +1,5 @@
-// What is in a frame: each kind is one message, in the encoding of runtime/base/encoder.hpp.
+// Encodes and decodes frame payloads. Each frame kind carries one message type, encoded as in
+// runtime/base/encoder.hpp.
 //
 //   std::string buffer;
 //   frame_writer out{buffer, peer_takes};
@@ -43,28 +44,29 @@ constexpr kind kind_for = T::has_no_kind;
 QUORATE_WIRE_KINDS(QUORATE_KIND_FOR)
 #undef QUORATE_KIND_FOR
 
-/// Which frames a message stands in.
+/// Returns the frame kind of a message.
 kind kind_of(const message& x) noexcept;
 
-/// Appends a frame with `x`, which is one of the alternatives of `message`. Errors, of which
-/// nothing is left in the buffer: `invalid_argument` if it is longer than the peer takes.
-/// Complexity: linear in the bytes appended.
+/// Appends a frame with one of the alternatives of `message`. Errors: `invalid_argument` if it
+/// exceeds the peer's limit; the buffer is then unchanged. Complexity: linear in the bytes
+/// appended.
 template <class T>
 result<void> write(frame_writer& writer, const T& content);
 result<void> write(frame_writer& to, const message& x);
 
-/// The message in a frame. Takes any frame. Errors: `malformed`, with a sentence that says where.
+/// Decodes an untrusted frame. Errors: `malformed`, with the location in the message.
 ///
-/// What it says is well formed by its type; whether it makes sense is for those to judge whom it is
-/// for. Only a `hello` is judged here (`check`), because everything rests on it.
+/// Checks only the encoding; the receiver validates the content. The exception is `hello`, which is
+/// validated here (`check`) because all later checks rely on it.
 ///
-/// Byte strings of calls share the frame's payload. Those of `node_mail` are copies: a log and a
-/// store keep single entries and values for long, and each would keep a whole append in memory.
+/// Byte strings in calls share the frame's payload. Byte strings in `node_mail` are copied, because
+/// a long-lived entry or value would otherwise pin a whole append in memory.
 ///
 /// Complexity: linear in the payload.
 result<message> read(const frame& x);
 
-/// Whether a `hello` says what its role has to say, within bounds. Errors: `malformed`.
+/// Checks that a `hello` has the fields its role requires, within their limits. Errors:
+/// `malformed`.
 result<void> check(const hello& peer);
 
 } // namespace quorate::wire

@@ -24,8 +24,8 @@ connection_id pending_handshakes::add(connection_id id, const std::string& host,
   return dropped;
 }
 
-/// The oldest if the time of none is over, which doesn't happen to an owner that follows
-/// `accepts_at_ms`.
+/// Falls back to the oldest connection if none has timed out, which can't happen if the owner
+/// respects `accepts_at_ms`.
 connection_id pending_handshakes::next_to_drop(std::uint64_t now_ms) const {
   if (handshakes_.empty())
     return {};

@@ -1,5 +1,5 @@
-// Incoming connections whose peers haven't identified themselves: how many there may be, and which
-// one is closed if there are more.
+// Limits the inbound connections that haven't completed their handshake, and chooses which to close
+// when there are too many.
 #pragma once
 
 #include "quorate/types.hpp"
@@ -13,15 +13,13 @@ namespace quorate::wire {
 
 using connection_id = strong<struct connection_id_tag, std::uint64_t>;
 
-/// Any of them may be a node, so a handshake that has begun may finish: when the table is full, the
-/// next connection is accepted once another has left or has used up its time. That is `silent_ms`
-/// for a peer that has sent nothing, `greeting_ms` during a handshake, and `leaving_ms` after a
-/// refusal. Until then, new connections wait in the system's queue, in their order. So a thousand
-/// clients that reconnect at once are served one after the other, however long their handshakes
-/// take, and none is pushed out by those behind it; silent peers delay a good one for a moment
-/// only.
+/// Any peer may be a node, so a started handshake is allowed to finish. When the table is full, the
+/// next connection is accepted only after another completes or times out: `first_byte_timeout_ms`
+/// if the peer has sent nothing, `handshake_timeout_ms` during a handshake, and `linger_ms` after a
+/// refusal. Meanwhile new connections wait in the listen backlog. A thousand reconnecting clients
+/// are thus served in order without evicting each other, and idle peers cause only a short delay.
 ///
-/// Thread safety: none. Complexity: O(handshakes) for one that comes to a full table, else
+/// Thread safety: not thread-safe. Complexity: O(handshakes) when the table is full, otherwise
 /// O(log handshakes).
 class pending_handshakes {
 public:
@@ -36,7 +34,7 @@ public:
   /// Enough to read the refusal; good peers then close by themselves.
   static constexpr std::uint64_t linger_ms = 100;
 
-  /// Changes the limit. Handshakes beyond it go on.
+  /// Changes the limit without closing existing handshakes.
   void resize(std::size_t handshakes_max) noexcept {
     handshakes_max_ = handshakes_max;
   }
@@ -44,8 +42,8 @@ public:
   /// When the next connection may be accepted; 0: at any time.
   std::uint64_t accepts_at_ms() const;
 
-  /// `id` rises from call to call. Returns the connection that has to be closed if the table is
-  /// full: the oldest one whose time is over, of the host that has the most. `none`: no one.
+  /// Adds a connection; ids must increase. If the table is full, returns the connection to close:
+  /// the oldest timed-out connection of the host with the most. Otherwise returns zero.
   connection_id add(connection_id id, const std::string& host, std::uint64_t now_ms);
   /// The peer has sent something.
   void handshake_started(connection_id id);
@@ -62,14 +60,14 @@ private:
   struct handshake {
     std::string host;
     std::uint64_t began_ms = 0;
-    std::uint64_t deadline_ms = 0; ///< From then on it may be closed in favour of another.
+    std::uint64_t deadline_ms = 0; ///< After this time, the connection may be evicted.
   };
 
   connection_id next_to_drop(std::uint64_t now_ms) const;
 
   std::size_t handshakes_max_;
   std::map<connection_id, handshake> handshakes_;
-  std::map<std::string, std::size_t> counts_; ///< By host; none is zero.
+  std::map<std::string, std::size_t> counts_; ///< Handshakes per host; zero counts are erased.
 };
 
 } // namespace quorate::wire

@@ -27,7 +27,7 @@ void resolve_principals(message& request, const request_sender& sender) {
     if (is_anonymous(sender)) {
       claimed = {proof::none, {}, 0, claimed.needs_rights};
     } else if (sender.role == peer_role::client) {
-      // One that believes that it acts for another must not get its own rights instead.
+      // A client that claims to act for another user must not fall back to its own permissions.
       const bool is_own = is_trusted(claimed)
                           || (claimed.by == proof::connection && claimed.user == sender.name);
       claimed = {is_own ? proof::connection : proof::invalid, std::string{sender.name}, 0};

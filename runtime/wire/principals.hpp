@@ -1,6 +1,6 @@
-// Who asks, on a connection. Nodes and operators may name anybody, since they may do everything
-// themselves. A client is who its certificate says, whatever it names. Without TLS, a peer that
-// isn't a node has no user.
+// Determines the principal of a request on a connection. Nodes and operators may act as any user,
+// since they have all permissions. A client is always the user in its certificate. Without TLS, a
+// peer that isn't a node has no user.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -14,13 +14,13 @@
 
 namespace quorate::wire {
 
-/// Before watches leave: their principals go where a connection carries them.
+/// Copies each watch's principal to the batch's serialized list. Call before sending.
 void gather_principals(kv::watch_calls& batch);
 
 struct request_sender {
   peer_role role = peer_role::client;
   std::string_view name;
-  std::uint16_t feature_level = 0; ///< Of its build.
+  std::uint16_t feature_level = 0; ///< The feature level of the sender's build.
   bool over_tls = false;
 };
 
@@ -28,7 +28,8 @@ struct request_sender {
 /// older builds, which would serve clients of etcd without authenticating them.
 bool is_anonymous(const request_sender& sender) noexcept;
 
-/// Replaces the principals that a request or a batch of watches names by those that count.
+/// Replaces the principals that a request or a batch of watches claims with the effective
+/// principals.
 void resolve_principals(message& request, const request_sender& sender);
 
 } // namespace quorate::wire

@@ -6,7 +6,7 @@ namespace quorate::wire {
 
 namespace {
 
-/// By what a build says in its greeting.
+/// Infers the peer's release from the feature level in its handshake.
 std::string release_of(const hello& peer) {
   switch (peer.versions.feature_level) {
   case 2:

@@ -1,5 +1,5 @@
-// What the build at the other end of a connection has to know, or it takes a message for garbage or
-// never answers it.
+// The feature level that a peer needs for each message. An older peer would treat the message as
+// malformed, or never reply.
 //
 // Thread safety: free functions without shared state.
 #pragma once
@@ -15,15 +15,16 @@
 
 namespace quorate::wire {
 
-/// Builds from here on read late fields (late_fields.hpp); any other takes them for garbage.
+/// Builds from this level on read late fields (late_fields.hpp); older builds reject them as
+/// malformed.
 inline constexpr std::uint16_t level_with_late_fields = 4;
 
 inline bool reads_late_fields(const hello& peer) noexcept {
   return peer.versions.feature_level >= level_with_late_fields;
 }
 
-/// Whether some alternatives of a message are newer than its kind: then `feature_level_of` stands
-/// beside it in messages/.
+/// True if messages/ declares `feature_level_of` for the type, because some of its alternatives are
+/// newer than its frame kind.
 template <class T, class = void>
 inline constexpr bool has_levels = false;
 
@@ -51,16 +52,17 @@ template <class T>
 std::uint16_t required_level(const T& x) noexcept {
   const auto& kind = info_of(kind_for<T>);
   if (kind.purpose == frame_purpose::answer)
-    return 1; // Whoever asked knows the answer.
+    return 1; // A peer that sent a request understands its reply.
   return std::max(kind.since.feature_level, level_of_content(x));
 }
 
-/// `feature_level_too_low`, with the peer's release and the way out.
+/// Returns `feature_level_too_low` with the peer's release and a remedy.
 error too_old(const hello& peer, std::uint16_t required);
 error too_old_to_forward(const hello& peer);
 error too_old_for_forwarded(const hello& peer);
 
-/// Why that peer can't be told this; `none`: it can.
+/// Returns an error if the peer's feature level is too low for the message, and otherwise
+/// `errc::none`.
 template <class T>
 error check_peer_level(const T& x, const hello& peer) {
   const auto required = required_level(x);
