@@ -1,4 +1,4 @@
-// What a node says of itself: notices, its status, and its troubles.
+// A node's notices, status and diagnostics.
 #include "actors/node_actor.hpp"
 #include "runtime/base/tables/metrics.hpp"
 #include "runtime/base/tables/status_rows.hpp"

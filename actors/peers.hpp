@@ -1,5 +1,5 @@
-// What connections and the node of a process share: the process's own greeting, and what is known
-// of peers.
+// State shared between a process's connections and its node: the local handshake message and
+// information about peers.
 #pragma once
 
 #include "quorate/errc.hpp"
@@ -24,8 +24,8 @@
 
 namespace quorate::actors {
 
-/// The greeting that this process sends. Its node adds its storage, its boot number, and its
-/// cluster as soon as it has one.
+/// The handshake message that this process sends. The node adds its storage id, its boot number
+/// and, once known, its cluster fingerprint.
 ///
 /// Thread safety: all methods may be called from any thread.
 class local_hello {
@@ -39,7 +39,7 @@ public:
     return hello_;
   }
 
-  /// False until the node has read its storage; before that it can't greet anybody.
+  /// Returns false until the node has read its storage; no handshake is possible before then.
   bool has_identity() const {
     const std::lock_guard guard{mutex_};
     return hello_.role != wire::peer_role::node || hello_.storage;
@@ -80,21 +80,21 @@ private:
   std::map<errc, std::uint64_t> counts_;
 };
 
-/// The result of the last attempt to connect to each other node. Some are kept after their
-/// connection actor has ended: a node that can't join asks its seeds every few seconds only, and
-/// has to say why that failed.
+/// The result of the last attempt to connect to each other node. Some results outlive their
+/// connection actor: a node that can't join contacts its seeds only every few seconds, and must be
+/// able to report why that failed.
 ///
 /// Thread safety: all methods may be called from any thread.
 class link_states {
 public:
-  /// `how`: `none` if it is connected.
+  /// Records the result of a connection attempt; `errc::none` means connected.
   void set(const std::string& address, error status) {
     const std::lock_guard guard{mutex_};
     states_[address] = std::move(status);
     inactive_.erase(std::remove(inactive_.begin(), inactive_.end(), address), inactive_.end());
   }
 
-  /// The connection actor for that address has ended.
+  /// Records that the connection actor for `address` has terminated.
   void mark_inactive(const std::string& address) {
     const std::lock_guard guard{mutex_};
     inactive_.push_back(address);
@@ -117,12 +117,12 @@ private:
   std::deque<std::string> inactive_; ///< Addresses without a connection actor, oldest first.
 };
 
-/// Clusters with the name of this process's cluster and another identity, whose nodes were met.
+/// Records encounters with clusters that have the local cluster's name but a different fingerprint.
 ///
-/// Thread safety: all methods may be called from any thread; `on_new` is set before.
+/// Thread safety: all methods may be called from any thread; set `on_new` before the first call.
 class other_clusters {
 public:
-  /// Called for each new one.
+  /// Called once for each distinct address and error message.
   std::function<void(const error&)> on_new;
 
   void add(const std::string& address, const error& failure) {
@@ -138,7 +138,7 @@ public:
       on_new(failure);
   }
 
-  /// `none`: there was none.
+  /// Returns the latest error, or `errc::none` if no foreign cluster was seen.
   error newest() const {
     const std::lock_guard guard{mutex_};
     return newest_;
@@ -149,15 +149,15 @@ private:
 
   mutable std::mutex mutex_;
   error newest_;
-  std::set<std::pair<std::string, std::string>> reported_; ///< Address and message of each.
+  std::set<std::pair<std::string, std::string>> reported_; ///< Pairs of address and error message.
 };
 
-/// What this process serves beside quorate's own protocol.
+/// The protocols that this process serves in addition to the native protocol.
 ///
 /// Thread safety: all methods may be called from any thread.
 class other_protocols {
 public:
-  /// `where` is empty when the protocol isn't served any more.
+  /// Records where `protocol` is served. An empty `location` removes the protocol.
   void serve(const std::string& protocol, const std::string& location) {
     const std::lock_guard guard{mutex_};
     if (location.empty())
@@ -193,7 +193,7 @@ struct peers {
   std::shared_ptr<link_states> links = std::make_shared<link_states>();
   std::shared_ptr<other_clusters> foreign_clusters = std::make_shared<other_clusters>();
   std::shared_ptr<other_protocols> protocols = std::make_shared<other_protocols>();
-  /// The node's, for `node::term_source`.
+  /// The local node's term, for `node::term_source`.
   std::shared_ptr<std::atomic<term>> local_term = std::make_shared<std::atomic<term>>(term{});
 };
 

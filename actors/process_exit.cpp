@@ -18,16 +18,16 @@ namespace quorate::actors {
 
 struct process_exit::entry {
   std::function<void()> shutdown;
-  std::mutex mutex; ///< Of the call.
+  std::mutex mutex; ///< Held while `shutdown` runs.
 };
 
 namespace {
 
 std::atomic<bool> exiting{false};
-std::atomic<int> registered_count{0}; ///< How many are registered.
+std::atomic<int> registered_count{0};
 std::atomic<bool> forked_child{false};
 
-/// Never destroyed, because it is needed until the process has ended.
+/// Never destroyed, because exit handlers use the registry.
 template <class Entry>
 struct exit_registry {
   std::mutex mutex;
@@ -40,8 +40,8 @@ struct exit_registry {
   }
 };
 
-/// Runs first in `exit`, except for what was registered after the fork, and ends the process: the
-/// handlers behind it would wait for threads that don't exist here.
+/// Terminates a forked child. Runs in `exit` right after the handlers registered since the fork;
+/// the remaining handlers would wait for threads that don't exist in the child.
 void exit_forked_child(int status, void*) {
   std::cout.flush();
   std::clog.flush();
@@ -52,14 +52,14 @@ void exit_forked_child(int status, void*) {
 void on_fork_in_child() {
   if (registered_count == 0 || forked_child.exchange(true))
     return;
-  static_cast<void>(::on_exit(exit_forked_child, nullptr)); // It fails for want of memory only.
+  static_cast<void>(::on_exit(exit_forked_child, nullptr)); // Fails only when out of memory.
 }
 
 } // namespace
 
 process_exit::process_exit(std::function<void()> shutdown) : entry_(std::make_shared<entry>()) {
   static const int atfork_result = ::pthread_atfork(nullptr, nullptr, on_fork_in_child);
-  static_cast<void>(atfork_result); // It fails for want of memory only.
+  static_cast<void>(atfork_result); // Fails only when out of memory.
   entry_->shutdown = std::move(shutdown);
   auto& registry = exit_registry<entry>::get();
   const std::lock_guard guard{registry.mutex};
@@ -102,7 +102,7 @@ void process_exit::record_started(const std::type_info& type) {
         std::exchange(each->shutdown, nullptr)();
     }
   };
-  static_cast<void>(std::atexit(shut_down_all)); // It fails for want of memory only.
+  static_cast<void>(std::atexit(shut_down_all)); // Fails only when out of memory.
 }
 
 bool process_exit::is_exiting() noexcept {

@@ -1,4 +1,4 @@
-// Ends nodes when the process calls `exit`, before the objects that they use are destroyed.
+// Stops nodes when the process calls `exit`, before the static objects that they use are destroyed.
 #pragma once
 
 #include <chrono>
@@ -8,36 +8,38 @@
 
 namespace quorate::actors {
 
-/// `exit` destroys static objects, those of the storage engine among them, while all other threads
-/// go on. So whatever has threads registers here how it is ended, and that is done first.
+/// `exit` destroys static objects, including the storage engine's, while other threads keep
+/// running. Every object that owns threads therefore registers a shutdown function here, which runs
+/// first.
 ///
-/// A process that is forked meanwhile has none of these threads, and what they held stays locked
-/// there. So its `exit` runs only what was registered in it, writes out what is buffered, and ends.
+/// A forked child has none of these threads, and their mutexes stay locked in the child. The
+/// child's `exit` therefore runs only the handlers registered after the fork, flushes buffered
+/// output, and terminates.
 ///
 /// Thread safety: all methods may be called from any thread.
 class process_exit {
 public:
-  /// How long `exit` waits for what it interrupts: a disk may hang, and so may a callback.
+  /// How long `exit` waits for the shutdown; a disk or a callback may be stuck.
   static constexpr std::chrono::seconds shutdown_timeout{5};
 
-  /// `end` is called on the thread that exits. It must not wait for ever.
+  /// Registers `shutdown`, which runs on the exiting thread and must not block indefinitely.
   explicit process_exit(std::function<void()> shutdown);
   process_exit(const process_exit&) = delete;
   process_exit& operator=(const process_exit&) = delete;
-  /// Afterwards `end` isn't running, and won't be called.
+  /// Unregisters the shutdown function, and waits for it if it is running.
   ~process_exit();
 
-  /// Notes that an object of that type has started, with the static objects that it needs. Static
-  /// objects are destroyed in the opposite order of their construction; so those that exist at the
-  /// first call stay until all has ended.
+  /// Records that an object of `type` has started and constructed the static objects that it needs.
+  /// Static objects are destroyed in reverse order of construction, so all that exist at the first
+  /// call outlive the shutdown functions.
   static void record_started(const std::type_info& type);
 
-  /// Whether the process exits. Users' callbacks aren't called any more then: what they use may be
-  /// gone.
+  /// Returns whether the process is exiting. User callbacks must not run then, because their state
+  /// may already be destroyed.
   static bool is_exiting() noexcept;
 
-  /// Whether this process was forked from one with running nodes: its copies of them can't be used,
-  /// nor ended.
+  /// Returns whether this process was forked from a process with running nodes. The child can
+  /// neither use nor stop its copies of those nodes.
   static bool is_forked_child() noexcept;
 
 private:

@@ -13,14 +13,13 @@
 
 namespace quorate::actors {
 
-/// Gathers replies by the actor that gets them: one message for all costs little more than one for
-/// each.
+/// Groups replies by receiving actor, because a batch costs little more to send than a single
+/// reply.
 ///
-/// Thread safety: none. Complexity: O(receivers) a reply; there are few.
+/// Thread safety: not thread-safe. Complexity: O(receivers) per reply; there are few receivers.
 class reply_batches {
 public:
-  /// `expected`: how many replies a batch has room for from the start, because moving them is
-  /// expensive.
+  /// Reserves space for `expected` replies in each batch, because moving replies is expensive.
   explicit reply_batches(std::size_t expected = 0) : expected_replies_(expected) {
     // nop
   }

@@ -23,7 +23,7 @@ error resource_limit_error(std::size_t wanted, const char* resource, const std::
                                         + ". Raise its limit (" + limit + "), or configure fewer.");
 }
 
-/// Holds all threads at once, because they are needed at the same time.
+/// Keeps all probe threads alive together, because the real threads will run concurrently.
 result<void> probe_threads(std::size_t count) {
   std::promise<void> all_started;
   const auto wait = all_started.get_future().share();

@@ -1,4 +1,4 @@
-// Threads and files that a process may run out of.
+// Checks the process's limits on threads and file descriptors.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -7,9 +7,9 @@
 
 namespace quorate::actors {
 
-/// Whether the system gives this process so many more threads and files at this moment. To be asked
-/// before an actor system is made, and before an actor gets a thread of its own: CAF has nobody to
-/// tell that there is none, and ends the process, or waits for ever. Errors: `overloaded`.
+/// Checks that the process can currently create this many more threads and file descriptors. Call
+/// it before creating an actor system or a detached actor: CAF can't report such a failure, and
+/// aborts or blocks forever. Errors: `overloaded`.
 result<void> check_resources(std::size_t threads, std::size_t files);
 
 } // namespace quorate::actors

@@ -1,5 +1,4 @@
-// Messages between a node and those who follow it: subscriptions to its cluster's changes, and
-// tasks that run while it leads.
+// Messages between a node and its observers: membership subscriptions and leader tasks.
 //
 // Thread safety: plain values; a handle may be copied on any thread.
 #pragma once
@@ -26,14 +25,14 @@ struct subscribe {
   std::function<void(const transition&)> on_transition;
 };
 
-/// The sender gets `membership_events` until it ends or sends `unsubscribe_events`.
+/// Subscribes the sender to `membership_events` until it terminates or sends `unsubscribe_events`.
 struct subscribe_events {
   subscription_options options;
 };
 
 struct unsubscribe_events {};
 
-/// Events in order. The next come after `acknowledge_events`.
+/// An ordered batch of events. The next batch is sent after `acknowledge_events`.
 struct membership_events {
   std::vector<std::shared_ptr<const membership_event>> events;
 };
@@ -42,19 +41,19 @@ struct acknowledge_events {
   std::size_t count = 0;
 };
 
-/// Answered by `table_reply` with the nodes table as that node has applied it.
+/// Requests the node's applied nodes table. The reply is `table_reply`.
 struct table_request {};
 
 struct table_reply {
   nodes_view table;
 };
 
-/// Answered by `node_troubles`.
+/// The reply is `node_troubles`.
 struct diagnostics_request {};
 
-// -- a node and the tasks of its leader -----------------------------------------------------------
+// -- between a node and its leader tasks ----------------------------------------------------------
 
-/// The sender gets `leadership_changed` until it ends.
+/// Subscribes the sender to `leadership_changed` until it terminates.
 struct attach_task {};
 
 struct leadership_changed {
@@ -64,13 +63,13 @@ struct leadership_changed {
 /// From a task's actor to itself: the user's callback has returned, and the next may be called.
 struct callback_returned {};
 
-/// Refusals of a node's controller, as many as are reported.
+/// The refusals by a node's controller that were selected for reporting.
 struct refusals_reported {
   std::vector<membership::reported_refusal> refusals;
 };
 
 struct subscribe_refusals {
-  /// Returns whether it is to be called again.
+  /// Returns false to unsubscribe.
   std::function<bool(const refusal_record&, std::uint64_t)> on_refusal;
 };
 

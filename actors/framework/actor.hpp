@@ -1,4 +1,4 @@
-// What all of quorate's actors are made of, the same for each version of CAF.
+// The base class of quorate's actors, which hides the differences between CAF versions.
 #pragma once
 
 #include "actors/lifetime/end_listeners.hpp"
@@ -11,8 +11,8 @@
 
 namespace quorate::actors {
 
-/// Sends, asks and ends in the same way with CAF 0.17 and 1.x. `Base`: an actor of CAF's that has a
-/// behavior.
+/// Provides the same send, request and termination interface with CAF 0.17 and 1.x. `Base` is a CAF
+/// actor class that has a behavior.
 template <class Base>
 class portable_actor : public Base, public exit_listeners {
 public:
@@ -56,7 +56,7 @@ public:
 #endif
 };
 
-/// Most of them.
+/// The base class of most actors.
 using event_actor = portable_actor<caf::event_based_actor>;
 
 } // namespace quorate::actors

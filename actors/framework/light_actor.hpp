@@ -19,7 +19,8 @@
 
 namespace quorate::actors {
 
-/// Handles what it gets at once, on the thread of whoever sends. No actor system waits for it.
+/// Handles each message immediately on the sender's thread. The actor system doesn't wait for light
+/// actors at shutdown.
 #if CAF_MAJOR_VERSION < 1
 class light_actor : public caf::monitorable_actor {
 public:
@@ -29,11 +30,11 @@ public:
     receive(*envelope);
   }
   void on_destroy() override {
-    cleanup(caf::exit_reason::unreachable, nullptr); // Tells who monitors it.
+    cleanup(caf::exit_reason::unreachable, nullptr); // Notifies the monitors.
   }
 
 protected:
-  /// From any thread, and from several at once.
+  /// May be called concurrently from any thread.
   virtual void receive(caf::mailbox_element& envelope) = 0;
 };
 #else
@@ -48,16 +49,16 @@ public:
     return true;
   }
   void setup_metrics() {
-    // CAF calls it where it makes actors.
+    // Required by `caf::make_actor`.
   }
 
 protected:
-  /// From any thread, and from several at once.
+  /// May be called concurrently from any thread.
   virtual void receive(caf::mailbox_element& mail) = 0;
 
 private:
   void force_close_mailbox() final {
-    // There is none.
+    // A light actor has no mailbox.
   }
 };
 #endif
@@ -69,7 +70,8 @@ caf::actor make_light_actor(caf::actor_system& host, Args&&... args) {
                                             std::forward<Args>(args)...);
 }
 
-/// What CAF says in the name of an actor that has ended, or dropped a question, without an answer.
+/// Returns whether CAF generated the error because the receiver terminated or dropped the request
+/// without replying.
 inline bool is_missing_reply(const caf::error& x) {
 #if CAF_MAJOR_VERSION < 1
   return x == caf::sec::request_receiver_down && x.context().size() == 0;
@@ -86,8 +88,8 @@ using execution_context = caf::execution_unit;
 using execution_context = caf::scheduler;
 #endif
 
-/// Puts a message into an actor's mailbox in the name of `from`, which may be nobody. An actor that
-/// passes its own `context` schedules the receiver on its own worker, which needs no wake-up.
+/// Enqueues a message on behalf of `from`, which may be null. An actor that passes its own
+/// `context` schedules the receiver on its own worker, which needs no wake-up.
 inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from, caf::message_id id,
                     caf::message content, execution_context* context = nullptr) {
 #if CAF_MAJOR_VERSION < 1
@@ -97,7 +99,7 @@ inline void deliver(const caf::strong_actor_ptr& to, caf::strong_actor_ptr from,
 #endif
 }
 
-/// Who wants an answer. With CAF 0.17 it may go on to other actors first.
+/// The destination of a reply. With CAF 0.17, the reply may pass through forwarding stages first.
 class reply_target {
 public:
   explicit reply_target(caf::mailbox_element& envelope)
@@ -108,7 +110,7 @@ public:
 #endif
   }
 
-  /// `is_error`: then it goes no further.
+  /// Sends the reply. An error skips the forwarding stages.
   void reply(caf::message content, [[maybe_unused]] bool is_error) const {
     if (actor_ == nullptr)
       return;

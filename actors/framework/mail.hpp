@@ -1,5 +1,4 @@
-// Messages from where no actor is, or in the name of another one, in the same words for each
-// version of CAF.
+// Sends messages from outside an actor or on behalf of another actor, with any CAF version.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -17,7 +16,7 @@
 
 namespace quorate::actors {
 
-/// To nobody, it is dropped.
+/// Drops the message if `to` is null.
 template <class Message>
 void anon_send(const caf::actor& to, Message&& message) {
 #if CAF_MAJOR_VERSION < 1
@@ -27,7 +26,7 @@ void anon_send(const caf::actor& to, Message&& message) {
 #endif
 }
 
-/// `from` gets the answer.
+/// Sends on behalf of `from`, which receives the reply.
 template <class From, class Message>
 void send_as(const From& from, const caf::actor& to, Message&& message) {
 #if CAF_MAJOR_VERSION < 1
@@ -40,7 +39,8 @@ void send_as(const From& from, const caf::actor& to, Message&& message) {
 #endif
 }
 
-/// `by`: a `caf::scoped_actor`, or a pointer to the calling actor. `at_most`: also `caf::infinite`.
+/// `sender` is a `caf::scoped_actor` or a pointer to the calling actor. `timeout` may be
+/// `caf::infinite`.
 template <class Actor, class Duration, class Message>
 auto request(const Actor& sender, const caf::actor& to, Duration timeout, Message&& message) {
 #if CAF_MAJOR_VERSION < 1

@@ -1,4 +1,4 @@
-// What a mailbox has, value by value, for each version of CAF.
+// Access to the individual values of a message, with any CAF version.
 #pragma once
 
 #include <caf/config.hpp>
@@ -17,7 +17,7 @@
 
 namespace quorate::actors {
 
-/// A type as CAF knows it: by a number, or by its C++ type.
+/// Identifies a type in CAF, either by type id or by C++ type.
 using type_key = std::pair<std::uint64_t, std::type_index>;
 
 #if CAF_MAJOR_VERSION < 1

@@ -1,6 +1,7 @@
-// Makes types known to CAF, which carries them between the actors of one process, as they are.
+// Registers message types with CAF, which passes them between the actors of one process without
+// serialization.
 //
-// CAF 1.x wants a number for each type, and numbers in a row for each header that has some:
+// CAF 1.x needs an id for each type, and a block of consecutive ids for each header:
 //
 //   QUORATE_MESSAGES_AFTER(fruits, vegetables) // The numbers begin behind those of `fruits`.
 //   QUORATE_MESSAGE(vegetables, quorate::carrot)
@@ -8,9 +9,8 @@
 //
 // One source file, which is always linked, has QUORATE_REGISTER_MESSAGES(vegetables).
 //
-// "Unsafe" is CAF's word for a type that it can't serialize, and that is on purpose: CAF's own
-// transport is never used (docs/adr/0004), so CAF could not send a message to another host if
-// somebody asked it to.
+// The types are deliberately "unsafe", CAF's term for not serializable: CAF's transport is never
+// used (docs/adr/0004), and this way CAF cannot send them to another host.
 #pragma once
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -30,7 +30,7 @@
 #include <caf/io/middleman.hpp>
 #include <caf/type_id.hpp>
 
-// A service's own types have numbers from 200 on. CAF keeps one table of 100 bytes a number.
+// A service's type ids start at 200. CAF's type table takes 100 bytes per id.
 #ifndef QUORATE_FIRST_TYPE_ID
 #define QUORATE_FIRST_TYPE_ID 8000
 #endif
@@ -43,8 +43,8 @@
   CAF_ADD_TYPE_ID(quorate_##block, (type)) CAF_ALLOW_UNSAFE_MESSAGE_TYPE(type)
 #define QUORATE_MESSAGES_END(block) CAF_END_TYPE_ID_BLOCK(quorate_##block)
 
-// Before `main`: CAF's table of types moves when it grows, and no actor system of the service's may
-// look at it then.
+// Runs before `main`: CAF reallocates its type table when the table grows, so none of the service's
+// actor systems may be running.
 #define QUORATE_REGISTER_MESSAGES(block)                                                           \
   [[maybe_unused]] const bool block##_are_registered = [] {                                        \
     caf::core::init_global_meta_objects();                                                         \

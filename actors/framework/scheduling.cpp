@@ -79,8 +79,8 @@ void set_scheduler(caf::actor_system_config& config, scheduling how, std::size_t
 }
 
 std::size_t worker_count(caf::actor_system& system) {
-  // The scheduler doesn't tell. Without a setting, CAF makes one for each processor, but at least
-  // four, and doesn't write that number down.
+  // The scheduler doesn't expose its size. By default, CAF starts one worker per processor, but at
+  // least four, and doesn't store that number in the configuration.
   const std::size_t by_default = std::max(4U, std::thread::hardware_concurrency());
   return caf::get_or(system.config(), "caf.scheduler.max-threads", by_default);
 }
@@ -90,7 +90,7 @@ bool has_manual_scheduler(caf::actor_system& system) {
 }
 
 bool has_manual_multiplexer(caf::actor_system&) {
-  return false; // There is no such option any more.
+  return false; // CAF 1.x has no such option.
 }
 
 #endif

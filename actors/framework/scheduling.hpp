@@ -1,5 +1,4 @@
-// How the threads of an actor system are set and asked for, which each version of CAF names in its
-// own way.
+// Configures and queries an actor system's scheduler, with any CAF version.
 #pragma once
 
 #include <caf/fwd.hpp>
@@ -9,19 +8,19 @@
 namespace quorate::actors {
 
 enum class scheduling {
-  threads, ///< CAF's `sharing`: measured to be idle when idle, and quick to wake.
+  threads, ///< CAF's `sharing` policy: in measurements it uses no CPU when idle and wakes quickly.
   manual,  ///< The test coordinator: single-threaded, with virtual time.
 };
 
-/// `started`: called on each thread that the actor system makes, or null.
+/// `started`, if not null, is called on each thread that the actor system creates.
 void set_scheduler(caf::actor_system_config& config, scheduling mode, std::size_t threads,
                    void (*started)() = nullptr);
 
 std::size_t worker_count(caf::actor_system& system);
 
-/// Whether somebody has to call the actor system for anything to happen.
+/// Returns whether the actor system uses the test scheduler, which must be driven manually.
 bool has_manual_scheduler(caf::actor_system& system);
-/// The same of its sockets.
+/// Returns whether the socket multiplexer must be driven manually.
 bool has_manual_multiplexer(caf::actor_system& system);
 
 } // namespace quorate::actors

@@ -1,4 +1,4 @@
-// Who is told that an actor has ended.
+// Callbacks that run when an actor has terminated.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -11,11 +11,10 @@
 
 namespace quorate::actors {
 
-/// A part of each of quorate's actors. CAF has functors and monitors for that, too, but 0.17 calls
-/// them behind `on_exit` and 1.x before it, while the actor still holds its disk and its port; and
-/// the monitors of 1.1 stay in the memory of the actor that was monitored. These are called last:
-/// the mailbox is closed then, requests in it are answered, and `on_exit` has given everything
-/// back.
+/// A base class of all of quorate's actors. CAF's attached functors and monitors are unsuitable:
+/// 0.17 calls them after `on_exit`, but 1.x calls them before, while the actor still holds its disk
+/// and port; and 1.1 never frees a monitor in the monitored actor. These listeners run last, after
+/// the mailbox is closed, queued requests are rejected, and `on_exit` has released all resources.
 ///
 /// Thread safety: all methods may be called from any thread.
 class exit_listeners {
@@ -27,13 +26,15 @@ public:
   exit_listeners(const exit_listeners&) = delete;
   exit_listeners& operator=(const exit_listeners&) = delete;
 
-  /// Calls it once, on the thread on which the actor ends, or at once if it has ended already.
+  /// Calls `callback` once: on the thread where the actor terminates, or immediately if the actor
+  /// has already terminated.
   listener_id add(listener callback);
-  /// Of one that was called already, too. It may be called just now.
+  /// Removes a listener, if it is still registered. Doesn't wait for a concurrent call of the
+  /// listener.
   void remove(listener_id id);
 
 protected:
-  virtual ~exit_listeners() = default; // Virtual, so that `ends_of` finds this part.
+  virtual ~exit_listeners() = default; // Virtual, for the `dynamic_cast` in `exit_listeners_of`.
 
   /// Idempotent.
   void notify_exit(const caf::error& reason);
@@ -46,7 +47,7 @@ private:
   caf::error exit_reason_;
 };
 
-/// `which`: one of quorate's own actors.
+/// `actor` must be one of quorate's actors.
 exit_listeners& exit_listeners_of(const caf::actor& actor);
 
 } // namespace quorate::actors

@@ -40,7 +40,7 @@ void monitors::remove(caf::actor_id target) {
 void monitors::tell(const actor_ended& event) {
   const auto found = monitored_.find(event.id);
   if (found == monitored_.end())
-    return; // It ended when nobody waited for that any more.
+    return; // The monitor was removed in the meantime.
   const auto on_exit = std::move(found->second.on_exit);
   monitored_.erase(found);
   on_exit(event.why);

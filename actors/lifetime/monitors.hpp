@@ -1,4 +1,4 @@
-// Whose end an actor waits for.
+// Lets an actor monitor the termination of other actors.
 #pragma once
 
 #include "actors/lifetime/end_listeners.hpp"
@@ -12,13 +12,13 @@
 
 namespace quorate::actors {
 
-/// The one way in which actors monitor others. Whoever is monitored keeps a listener, and with it
-/// the memory of the one that monitors, also when that has ended. So the monitors end with their
-/// owner, of which this is a member, and whose behaviors all have
+/// All monitoring goes through this class. A listener in the monitored actor keeps the monitoring
+/// actor's memory allocated, even after termination, so the destructor removes all listeners. The
+/// owning actor holds this object as a member, and includes this handler in every behavior:
 ///
 ///   [this](actor_ended& x) { monitors_.tell(x); },
 ///
-/// Thread safety: none; the owner's turns only.
+/// Thread safety: none; use only from the owner's message handlers.
 class monitors {
 public:
   using handler = std::function<void(const caf::error& reason)>;
@@ -28,8 +28,8 @@ public:
   monitors& operator=(const monitors&) = delete;
   ~monitors();
 
-  /// Calls `ended` once, when that actor has ended, also if it had already. Of two for one actor,
-  /// the newer counts.
+  /// Calls `on_exit` once when `target` terminates, or if it already has. Replaces an earlier
+  /// handler for the same actor.
   void add(const caf::actor& target, handler on_exit);
   void remove(caf::actor_id target);
 
