@@ -1,4 +1,4 @@
-// How an answer reaches its caller: by a callback, as a future, or by waiting for it.
+// Delivers a reply to the caller through a callback, a future, or a blocking call.
 #pragma once
 
 #include "messages/store.hpp"
@@ -14,7 +14,7 @@
 
 namespace quorate::api {
 
-/// Takes the reply of the store out of an answer, or the reason why there is none.
+/// Extracts the store's reply, or returns the request's error.
 inline result<kv::store_reply> extract_store_reply(client_side::client_reply reply) {
   if (auto* failed = std::get_if<error>(&reply))
     return std::move(*failed);
@@ -24,7 +24,7 @@ inline result<kv::store_reply> extract_store_reply(client_side::client_reply rep
   return std::move(*store);
 }
 
-/// Likewise, if it is of that kind.
+/// Extracts a store reply of type `Reply`. Any other type is an error.
 template <class Reply>
 result<Reply> extract_reply(client_side::client_reply reply) {
   auto store = extract_store_reply(std::move(reply));
@@ -36,8 +36,8 @@ result<Reply> extract_reply(client_side::client_reply reply) {
   return std::move(*found);
 }
 
-/// Makes the callback of one call: it converts the answer and calls the user once, on a thread that
-/// brings the answers of other calls, too.
+/// Returns a callback that converts a reply and passes it to `done` once. `done` must not block,
+/// because its thread also delivers other replies.
 template <class T, class Convert>
 std::function<void(client_side::client_reply)> make_reply_callback(
   std::function<void(result<T>)> done, Convert convert) {
@@ -45,14 +45,13 @@ std::function<void(client_side::client_reply)> make_reply_callback(
     return [](const client_side::client_reply&) {};
   return [done = std::move(done), convert](client_side::client_reply x) mutable {
     call_user(callback_kind::must_not_block, [&] {
-      const auto once = std::exchange(done, nullptr); // What it holds is destroyed within the
-                                                      // callback, too.
+      const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
       once(convert(std::move(x)));
     });
   };
 }
 
-/// Starts a call by `start(done)`, and returns a future of its answer.
+/// Starts a request with `start(done)`, and returns a future for the reply.
 template <class T, class Start>
 std::future<result<T>> call_async(Start start) {
   reply_promise<T> promise;
@@ -64,8 +63,7 @@ std::future<result<T>> call_async(Start start) {
   return future;
 }
 
-/// Starts a call and waits for its answer. Refused on a thread that would have to bring that
-/// answer.
+/// Starts a request and waits for the reply. Fails if this thread is needed to deliver the reply.
 template <class T, class Start>
 result<T> call_and_wait(Start start) {
   if (auto allowed = check_may_block(); !allowed)

@@ -28,14 +28,14 @@ client_handle::client_handle(const client_handle& parent, principal requester, c
   // nop
 }
 
-/// How long a call may take that begins now.
+/// Returns the timeout for a request that starts now.
 std::uint64_t client_handle::remaining_ms() const {
   const auto left = std::min(
     {connection_->deadline->remaining(), time_until(limits_.until), limits_.each});
   return static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 0));
 }
 
-/// Answers on another thread, as the actor would, so that no callback runs within the call.
+/// Reports `shutting_down` on another thread, so that the callback never runs synchronously.
 template <class Callback>
 void client_handle::refuse(Callback callback) const {
   connection_->users->run([callback = std::move(callback)] {
@@ -65,7 +65,7 @@ void client_handle::call_soon(std::function<void()> call) {
   };
   {
     const std::lock_guard guard{connection_->mutex};
-    if (connection_->clients) // The actor doesn't know a client 0, and answers such calls at once.
+    if (connection_->clients) // Client 0 doesn't exist, so the actor replies immediately.
       return actors::anon_send(connection_->clients,
                                actors::client_call{actors::client_id{}, {}, on_reply});
   }

@@ -17,12 +17,12 @@
 
 namespace quorate::api {
 
-/// Closed by its user, or by the actor system before it ends, whichever comes first. Until then it
-/// keeps the actor, which other clients share.
+/// Keeps the shared `clients_actor` alive until the handle is closed, either by its user or by the
+/// actor system's shutdown.
 ///
-/// Every call that is submitted is answered exactly once, and never before `submit` returns: by the
-/// actor, or with `shutting_down` once the handle is closed. The handle refuses calls before the
-/// actor gets `close_client`, so no call is lost between.
+/// Every submitted request completes exactly once, and never inside `submit`: with the actor's
+/// reply, or with `shutting_down` if the handle is closed. The handle starts to refuse requests
+/// before the actor receives `close_client`, so no request is lost.
 ///
 /// Thread safety: all methods may be called from any thread. The lock is held for one enqueue at
 /// most.
@@ -30,23 +30,26 @@ class client_handle {
 public:
   client_handle(caf::actor clients, actors::client_id id, std::shared_ptr<user_threads> users,
                 std::shared_ptr<const common_deadline> deadline);
-  /// By the same line, on other terms. It is closed with `first`, and only so.
+  /// Shares the connection of `parent`, with a different principal and limits. Only closing
+  /// `parent` closes this handle.
   client_handle(const client_handle& parent, principal requester, call_limits limits);
 
   client_handle(const client_handle&) = delete;
   client_handle& operator=(const client_handle&) = delete;
 
-  /// `at_most_ms`: how long it may take, if the client's own deadline is later.
+  /// Submits a request. `timeout_ms` applies if it expires before the client's deadline.
   void submit(client_side::client_request request,
               std::function<void(client_side::client_reply)> done,
               std::uint64_t timeout_ms = actors::never);
 
-  /// Makes the call on the thread that brings answers, or on another one once the handle is closed.
+  /// Runs `call` on the thread that delivers replies, or on a callback thread if the handle is
+  /// closed.
   void call_soon(std::function<void()> call);
 
   /// An id for a new watch, unique in this process.
   static kv::watch_id next_watch_id();
-  /// `callback` is called as `done` above, the last time with an error.
+  /// Opens a watch. `callback` runs on the thread that delivers replies; its last call has an
+  /// error.
   void open_watch(kv::watch_begin request, bool progress,
                   std::function<void(client_side::watch_notification)> callback);
   void acknowledge_watch(kv::watch_id id);
@@ -54,15 +57,15 @@ public:
   void request_watch_progress(kv::watch_id id, revision reached);
   void close_watch(kv::watch_id id);
 
-  /// Keeps a lease alive that was granted. `callback` is called as above.
+  /// Keeps a granted lease alive. `callback` runs on the thread that delivers replies.
   void keep_lease_alive(lease_id id, actors::lease_validity validity,
                         std::function<void(actors::lease_update)> callback);
   void stop_keep_alive(lease_id id);
 
-  /// A queue for callbacks that may take their time.
+  /// Returns a new queue for user callbacks that may block.
   std::shared_ptr<callback_queue> make_callback_queue() const;
 
-  /// Refuses all further calls; those before are answered. Idempotent.
+  /// Refuses further requests. Earlier requests still complete. Idempotent.
   void close();
 
   bool closed() const;
@@ -80,7 +83,7 @@ private:
 
   struct shared_connection {
     std::mutex mutex;
-    caf::actor clients; ///< None: closed.
+    caf::actor clients; ///< Null once the handle is closed.
     actors::client_id id;
     std::shared_ptr<user_threads> users;
     std::shared_ptr<const common_deadline> deadline;

@@ -1,4 +1,4 @@
-// The public client's part for many keys: ranges, transactions, and the store as a whole.
+// Implements the public client's ranges, transactions and store-wide operations.
 #include "quorate/client.hpp"
 #include "api/answers.hpp"
 #include "api/facade.hpp"
@@ -15,7 +15,7 @@ namespace quorate {
 
 namespace {
 
-// -- answers --------------------------------------------------------------------------------------
+// -- reply conversion -----------------------------------------------------------------------------
 
 result<kv::change_result> extract_change_result(client_side::client_reply reply) {
   auto done = api::extract_reply<kv::change_result>(std::move(reply));
@@ -76,9 +76,9 @@ kv::change make_single_step_txn(Step request) {
   return all;
 }
 
-// -- ranges, in as many answers as it takes -------------------------------------------------------
+// -- paged range reads ----------------------------------------------------------------------------
 
-/// Reads a range in pages. All are of the first page's revision, whichever node answers.
+/// Reads a range in pages. All pages are read at the first page's revision, on any node.
 class paged_range : public std::enable_shared_from_this<paged_range> {
 public:
   paged_range(std::shared_ptr<api::client_handle> to, const range_request& request,

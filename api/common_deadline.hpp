@@ -9,7 +9,7 @@
 
 namespace quorate::api {
 
-/// Zero if it has passed. The maximum stays that.
+/// Returns the time until `end`: zero if it has passed, `max()` if `end` is `max()`.
 inline std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point end) noexcept {
   using std::chrono::milliseconds;
   if (end == std::chrono::steady_clock::time_point::max())
@@ -22,12 +22,12 @@ class common_deadline {
 public:
   using clock = std::chrono::steady_clock;
 
-  /// For calls that begin from now on. The maximum: there is none.
+  /// Sets the deadline for future requests. `time_point::max()` means no deadline.
   void set(clock::time_point end) noexcept {
     deadline_ = end;
   }
 
-  /// How long a call may take that begins now; the maximum if there is no common deadline.
+  /// Returns the time until the deadline, or `max()` if no deadline is set.
   std::chrono::milliseconds remaining() const noexcept {
     return time_until(deadline_.load());
   }

@@ -1,4 +1,4 @@
-// Reports notices of a node to its service, and an end that nobody asked for.
+// Reports a node's notices and its unexpected exit to the embedding service.
 #pragma once
 
 #include "quorate/node_options.hpp"
@@ -14,26 +14,26 @@
 
 namespace quorate::api {
 
-/// Makes a function that passes notices to the service's callback, or troubles to standard error if
-/// there is none. It may be called from any thread, and returns at once.
+/// Returns a function that passes notices to the service's callback. Without a callback, it prints
+/// problems to standard error. The function is thread-safe and doesn't block.
 std::function<void(notice)> notice_reporter_for(const node_options& options,
                                                 std::shared_ptr<callback_queue> calls);
 
-/// Reports that a node has ended, unless its stop was requested.
+/// Reports a node's exit, unless the stop was requested.
 ///
 /// Thread safety: all methods may be called from any thread.
 class exit_reporter {
 public:
   explicit exit_reporter(std::function<void(notice)> report);
 
-  /// The stop was requested, so it isn't reported.
+  /// Records that a stop was requested, so that the exit isn't reported.
   void expect_exit();
-  /// The node has ended.
+  /// Records the node's exit, and reports it if it was unexpected.
   void exited(const caf::error& reason);
-  /// Why the node has ended by itself; `none`: it hasn't.
+  /// Returns the cause of an unexpected exit, or `errc::none` if there was none.
   error get() const;
-  /// The same for a node that doesn't answer any more. It refuses pending requests before it closes
-  /// its disk, and has ended only after that, so this waits for the end.
+  /// Like `get`, but first waits for the exit. A failing node refuses pending requests before it
+  /// closes its storage and exits, so a caller can see the refusal before the cause is known.
   error wait() const;
 
 private:

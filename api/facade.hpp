@@ -34,7 +34,7 @@ public:
   api::client_handle& handle() noexcept {
     return *handle_;
   }
-  /// For calls that may come later: the handle may be closed by then.
+  /// Returns shared ownership for deferred requests. The handle may be closed before they run.
   const std::shared_ptr<api::client_handle>& shared_handle() const noexcept {
     return handle_;
   }
@@ -47,14 +47,14 @@ private:
 
 class client::state : public api::client_handle_owner {
 public:
-  /// `work`: of the process that the client belongs to.
+  /// `host` is the sharding host of the client's process.
   state(std::shared_ptr<api::client_handle> to, std::shared_ptr<api::sharding_host> host)
     : api::client_handle_owner(std::move(to)),
       sharding_(std::move(host)) {
     // nop
   }
 
-  /// Shares the session of `first`, and keeps that open.
+  /// Shares the session of `parent`, and keeps the session open.
   state(std::shared_ptr<state> parent, principal requester, call_limits limits)
     : api::client_handle_owner(std::make_shared<api::client_handle>(
       parent->handle(), std::move(requester), std::move(limits))),
@@ -67,7 +67,7 @@ public:
     return *sharding_;
   }
 
-  /// For functions that are given a client.
+  /// Gives internal code access to a client's handle.
   static api::client_handle& handle_of(const client& x) noexcept {
     return x.state_->handle();
   }
@@ -88,7 +88,7 @@ public:
     // nop
   }
 
-  /// Names one intent; its retries carry the same.
+  /// Generates the id of a membership operation. Retries reuse the id.
   op_id generate_op_id() {
     const std::lock_guard guard{mutex_};
     return {rng_.next(), rng_.next() | 1};

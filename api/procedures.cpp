@@ -14,21 +14,21 @@
 
 namespace quorate {
 
-// -- within a procedure ---------------------------------------------------------------------------
+// -- operations available to a procedure ----------------------------------------------------------
 
 class procedure_call::state {
 public:
-  /// Ends a procedure whose run has failed. It is no `std::exception`, which the procedure might
-  /// take for one of its own.
+  /// Thrown to abort a failed procedure. Not a `std::exception`, which the procedure might catch by
+  /// mistake.
   struct aborted {};
 
   explicit state(procedures::execution_context& in) : context(in) {
     // nop
   }
 
-  /// After each step.
+  /// Throws `aborted` if the run has failed. Called after each store operation.
   void abort_if_failed(bool is_write = false) {
-    // Threads have 8 MiB of stack as a rule, and the end of it is that of the process.
+    // Threads usually have 8 MiB of stack, and an overflow would crash the process.
     constexpr std::uintptr_t stack_bytes_max = std::uintptr_t{512} << 10;
     if (const auto here = stack_position();
         here < stack_start_ && stack_start_ - here > stack_bytes_max)
@@ -38,8 +38,8 @@ public:
     // A second exception, from a destructor during the unwinding, would terminate the process.
     if (context.failure().code == errc::none || std::uncaught_exceptions() > exceptions_before_)
       return;
-    // A procedure that has caught `ended` may still write from its destructors. Only a loop needs
-    // another exception.
+    // A procedure that has caught `aborted` may still write from its destructors. Throw again only
+    // to break an endless loop.
     if (has_thrown_ && is_write && ++ignored_writes_ <= limits::procedure_steps_max)
       return;
     has_thrown_ = true;
@@ -100,7 +100,7 @@ void procedure_call::erase(std::string key) {
   state_.abort_if_failed(true);
 }
 
-// -- running one ----------------------------------------------------------------------------------
+// -- running a procedure --------------------------------------------------------------------------
 
 namespace {
 
@@ -122,7 +122,7 @@ procedures::timed_result run_procedure(const procedure& function,
   });
   if (!answer)
     answer = make_error(errc::procedure_failed, "The procedure didn't return.");
-  // Rounded up, so that thousands of short runs add up to something.
+  // Rounded up, so that many short runs don't add up to zero.
   const auto took = std::chrono::ceil<std::chrono::microseconds>(std::chrono::steady_clock::now()
                                                                  - began);
   return {std::move(*answer), static_cast<std::uint64_t>(took.count())};
@@ -163,7 +163,7 @@ std::set<std::string> api::names_without_retry(const procedure_table& all) {
   return out;
 }
 
-// -- calling one ----------------------------------------------------------------------------------
+// -- calling a procedure --------------------------------------------------------------------------
 
 void client::call(std::string name, std::string input, callback<procedure_result> done) {
   state_->handle().submit(kv::invocation{std::move(name), std::move(input)},

@@ -1,4 +1,4 @@
-// Users' procedures as a node runs them.
+// Wraps users' procedures so that a node can run them.
 #pragma once
 
 #include "quorate/procedure.hpp"
@@ -10,7 +10,8 @@
 
 namespace quorate::api {
 
-/// Each is timed, and returns whatever the user's function does. Null if there are none.
+/// Wraps each procedure to measure its run time and catch its exceptions. Returns null for an empty
+/// table.
 std::shared_ptr<const procedures::table> wrap_procedures(const procedure_table& all);
 
 std::set<std::string> names_without_retry(const procedure_table& all);

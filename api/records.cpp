@@ -43,7 +43,7 @@ namespace api {
 
 namespace {
 
-/// Both enumerations have the same order; the one that travels begins with 1.
+/// Converts a public enum to its wire enum, which has the same order but starts at 1.
 template <class To, class From>
 To to_wire_enum(From x) {
   return static_cast<To>(static_cast<std::uint8_t>(x) + 1);
@@ -100,7 +100,7 @@ kv::erase_step to_message(const erase_request& x) {
 
 kv::txn to_message(const txn& transaction) {
   kv::txn out;
-  std::vector<const txn*> transactions{&transaction}; // Each becomes the next block.
+  std::vector<const txn*> transactions{&transaction}; // Element i becomes block i.
   const auto step_of = [&](const txn_step& step) -> kv::txn_step {
     if (const auto* put = std::get_if<put_request>(&step))
       return to_message(*put);
@@ -137,7 +137,7 @@ range_result to_public(kv::range_result x, revision at) {
   return {to_key_values(std::move(x.records)), x.more, x.count, at, at};
 }
 
-/// Inner results stand behind those that name them, so the last one is made first.
+/// Converts the blocks in reverse order, because a nested block comes after its parent.
 txn_result to_public(kv::txn_result result, revision store_revision) {
   std::vector<txn_result> results(result.blocks.size());
   for (auto i = result.blocks.size(); i-- > 0;) {

@@ -1,4 +1,4 @@
-// The public cluster in other processes: connections, and calls that wait.
+// Implements `remote_cluster`: connections and blocking requests to nodes in other processes.
 #include "quorate/remote_cluster.hpp"
 
 #include "api/facade.hpp"
@@ -19,7 +19,7 @@ namespace quorate {
 
 namespace {
 
-/// Says why that certificate isn't for a client with these options; empty: it is.
+/// Explains why the certificate doesn't match the client's options. Returns "" if it matches.
 std::string describe_mismatch(const remote_options& options, const tls::identity& certified) {
   if (certified.role == wire::peer_role::node)
     return "; to connect from outside the cluster, use a client or operator certificate";
@@ -30,7 +30,7 @@ std::string describe_mismatch(const remote_options& options, const tls::identity
   return {};
 }
 
-/// Without TLS, a peer can't prove its role, so each may do everything.
+/// Without TLS, roles can't be verified, so every client acts as an operator.
 tls::identity identity_of(const remote_options& options, network::tls_files* tls) {
   if (tls != nullptr)
     return tls->current()->self();
@@ -59,7 +59,7 @@ api::system_options system_options_of(const remote_options& from,
   settings.tls = std::move(tls);
   settings.addresses = from.addresses;
   auto caller = settings.self->get();
-  if (settings.tls == nullptr) // Else it has the name that it can prove.
+  if (settings.tls == nullptr) // With TLS, the name comes from the certificate.
     caller.name = from.work_name;
   settings.calls = api::make_call_network(settings,
                                           std::make_shared<actors::local_hello>(std::move(caller)));
@@ -81,7 +81,7 @@ public:
     // nop
   }
 
-  /// What one node answers, or why there is no answer.
+  /// Sends a request to the node at `address`, and waits for the reply.
   template <class Reply, class Request>
   result<Reply> request(const std::string& address, Request message,
                         std::chrono::milliseconds timeout,
@@ -110,7 +110,7 @@ public:
       auto status = request<node_status>(forwarder, forwarded, left, connect_timeout);
       if (status)
         return status;
-      // If the other node couldn't reach it either, its reason says more than this one.
+      // If forwarding failed too, the forwarder's error is the more informative one.
       const bool about_node = status.error().message.rfind(address, 0) == 0;
       if (about_node || status.error().code == errc::feature_level_too_low)
         failure = status.error();

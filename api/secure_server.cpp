@@ -17,7 +17,7 @@ public:
   }
 
   tls::session session;
-  certificate_owner peer; ///< Both as soon as it is established.
+  certificate_owner peer; ///< Set after the handshake, like `protocol`.
   std::string protocol;
 };
 

@@ -1,4 +1,4 @@
-// Starts all actors of one process, and ends them in order.
+// Starts all actors of a process, and shuts them down gracefully.
 #pragma once
 
 #include "quorate/events.hpp"
@@ -34,32 +34,33 @@ namespace quorate::api {
 
 struct system_options {
   actors::scheduling scheduling = actors::scheduling::threads;
-  std::size_t worker_threads = 0; ///< 0: two.
+  std::size_t worker_threads = 0; ///< 0 selects the default of two.
   actors::ticker_options ticker;
-  /// Threads for stores that wait for a disk; none with `by_hand`. 0: the stores don't wait.
+  /// Dedicated threads for blocking storage. Use 0 if storage never blocks, and with `manual`.
   std::size_t storage_threads = 0;
-  /// For connections to other processes, with `threads` only. Null: there are none.
+  /// Settings for connections to other processes; null disables networking. Requires
+  /// `scheduling::threads`.
   std::shared_ptr<const network::network_settings> network;
 };
 
-/// Checks that the process may have the threads and files that such a system needs. `host`: as for
-/// `system`. Errors: `overloaded`.
+/// Returns `overloaded` unless the process's limits allow the threads and files that a `system`
+/// with these arguments needs.
 result<void> can_start(const system_options& options, const caf::actor_system* host = nullptr);
 
-/// Owns an actor system, or uses a host's beside the host's own actors. Order of construction:
-/// configuration, actor system, common actors (storage, hub, ticker, subscription, clients), then
-/// nodes and clients as they come. Order of the end: the clients' handles are closed, which answers
-/// their calls; all actors are told to end, and waited for; then the actor system ends, if it is
-/// owned. CAF would wait for them, too, but for ever if actors hold each other's handles.
+/// Owns an actor system, or shares the host application's. Startup order: configuration, actor
+/// system, common actors (storage, hub, ticker, subscription, clients), then nodes and clients on
+/// demand. Shutdown order: close the client handles, which completes their requests; stop all
+/// actors and wait for them; destroy the actor system if it is owned. CAF's own wait would never
+/// return if actors hold each other's handles.
 ///
-/// Nothing here waits for an actor, except the destructor and `find_peer`. If the process exits
-/// before the destructor is called, everything ends then.
+/// Only the destructor and `find_peer` wait for actors. If the process exits before the destructor
+/// runs, an exit handler performs the shutdown.
 ///
 /// Thread safety: all methods may be called from any thread, except the destructor.
 class system {
 public:
-  /// `host`: null for an actor system of its own. A host outlives this object, `can_host` accepts
-  /// it, and its own scheduling counts.
+  /// Creates an actor system if `host` is null. Otherwise `host` must outlive this object and
+  /// satisfy `can_host`, and its scheduler is used.
   explicit system(const system_options& options, caf::actor_system* host = nullptr);
   ~system();
 
@@ -68,54 +69,55 @@ public:
 
   caf::actor start_node(actors::node_setup setup);
 
-  /// Accepts connections to that node on this socket, which listens already and is taken over.
+  /// Takes ownership of a listening socket, and accepts connections to `node` on it.
   void listen(int socket, const caf::actor& node);
 
-  /// The actor that takes a `node_call` for that address. Blocks for a moment.
+  /// Returns the actor that handles a `node_call` for `address`. Blocks briefly.
   caf::actor find_peer(const std::string& address);
 
-  /// Ends the node as if its process had died. The next node on its disk waits until then.
+  /// Kills the node as if its process had crashed. A new node on the same storage waits for the
+  /// exit.
   void kill(const caf::actor& node);
 
   std::shared_ptr<client_handle> open_client(client_side::caller_options options,
                                              std::uint64_t seed);
 
-  /// Applies to the calls of all clients, and to requests to one node.
+  /// Returns the deadline shared by all client requests and direct requests to nodes.
   common_deadline& deadline() noexcept {
     return *deadline_;
   }
 
-  /// Answers the pending calls of all clients, and refuses later ones: `shutting_down`. Idempotent.
+  /// Completes all clients' pending requests, and refuses later ones with `shutting_down`.
+  /// Idempotent.
   void close_clients();
 
   /// Calls `on_transition` on a thread of the actor system. Not for callbacks of users.
   void watch(std::function<void(const transition&)> on_transition);
 
-  // Users are called in order, on a thread where they may take their time.
+  // These subscriptions run their callbacks in order, on a thread that may block.
   void subscribe(std::function<void(const transition&)> on_transition);
   void subscribe_refusals(std::function<void(const refusal_record&, std::uint64_t)> on_refusal);
   std::shared_ptr<refusal_subscription::state> watch_refusals(
     std::function<void(const refusal_record&, std::uint64_t)> on_refusal);
-  /// A queue for other callbacks of the user's.
+  /// Returns a new queue for user callbacks.
   std::shared_ptr<callback_queue> make_callback_queue();
 
-  /// Calls the user with events, as fast as the user takes them.
+  /// Delivers membership events at the pace at which `on_event` consumes them.
   std::shared_ptr<membership_subscription::state> subscribe(
     std::function<void(const membership_event&)> on_event, subscription_options options);
 
-  /// Starts a leader task. It works for the nodes that are started with it, or get its
-  /// `attach_task`.
+  /// Starts a leader task. Attach it to a node when the node starts, or later with `attach_task`.
   std::pair<caf::actor, std::shared_ptr<leader_task::state>> start_task(leader_callbacks user);
 
-  /// For the clients of one process that shares work with others.
+  /// Creates the sharding host that the clients of one process share.
   std::shared_ptr<sharding_host> make_sharding_host(const sharding_host::settings& options,
                                                     client_side::caller_options client,
                                                     std::uint64_t seed);
 
   void wait_until_joined(actors::join_wait request);
 
-  /// Tells all actors to end. Idempotent. (By hand: then run the scheduler until nothing is left to
-  /// do.)
+  /// Tells all actors to stop. Idempotent. With manual scheduling, run the scheduler until it is
+  /// idle afterwards.
   void stop();
 
   caf::actor_system& caf() noexcept {
@@ -123,7 +125,7 @@ public:
   }
 
 private:
-  /// Returns whether it is to be called again.
+  /// Returns false to unsubscribe.
   using refusal_callback = std::function<bool(const refusal_record&, std::uint64_t)>;
 
   void add_refusal_callback(refusal_callback callback);
@@ -143,30 +145,30 @@ private:
     caf::actor_system system;
   };
 
-  const std::unique_ptr<owned_actor_system> owned_system_; ///< Null: the actor system is a host's.
+  /// Null if the host's actor system is used.
+  const std::unique_ptr<owned_actor_system> owned_system_;
   caf::actor_system& system_;
   const std::shared_ptr<const network::network_settings> network_;
-  const actors::live_actors alive_;  ///< All actors of this object, and those that they have
-                                     ///< spawned.
-  const actors::live_actors stores_; ///< The storage actors among them.
+  const actors::live_actors alive_;  ///< All actors of this system, including their children.
+  const actors::live_actors stores_; ///< The storage actors in `alive_`.
   const std::shared_ptr<user_threads> callback_threads_;
   const std::shared_ptr<common_deadline> deadline_ = std::make_shared<common_deadline>();
   const std::shared_ptr<in_process_callees> callees_ = std::make_shared<in_process_callees>();
   const std::shared_ptr<platform::task_thread>
     call_timer_ = std::make_shared<platform::task_thread>();
   actors::process process_;
-  caf::actor acceptor_; ///< None: the process takes no connections.
+  caf::actor acceptor_; ///< Null if the process doesn't listen.
   std::mutex mutex_;
   bool stopped_ = false;
   bool clients_closed_ = false;
-  std::vector<caf::actor_addr> nodes_; ///< Some may have ended: they are removed together.
-  std::vector<caf::actor_addr> tasks_; ///< Likewise.
-  std::vector<std::shared_ptr<client_handle>> handles_;      ///< Likewise.
-  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_; ///< Likewise.
-  std::vector<caf::actor> clients_;                          ///< New clients go to them in turn.
-  std::vector<caf::actor> storages_; ///< New disks go to them in turn; there is at least one.
+  std::vector<caf::actor_addr> nodes_;                  ///< Terminated nodes are pruned lazily.
+  std::vector<caf::actor_addr> tasks_;                  ///< Pruned lazily.
+  std::vector<std::shared_ptr<client_handle>> handles_; ///< Pruned lazily.
+  std::vector<std::weak_ptr<sharding_host>> sharding_hosts_; ///< Pruned lazily.
+  std::vector<caf::actor> clients_;  ///< Assigned to new clients round-robin.
+  std::vector<caf::actor> storages_; ///< Assigned to nodes round-robin. At least one.
   std::uint64_t clients_opened_ = 0;
-  std::optional<actors::process_exit> at_exit_; ///< Until all have ended.
+  std::optional<actors::process_exit> at_exit_; ///< Registered until all actors have terminated.
 };
 
 } // namespace quorate::api

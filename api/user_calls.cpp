@@ -66,11 +66,11 @@ void mark_actor_thread() noexcept {
   is_actor_thread = true;
 }
 
-// -- whatever a callback does ---------------------------------------------------------------------
+// -- containing callback failures -----------------------------------------------------------------
 
 namespace {
 
-/// Writes to standard error what a callback has done wrong.
+/// Reports a callback's misbehaviour on standard error.
 void report_callback_failure(const std::string& description) noexcept {
   try {
     std::cerr << "quorate: a callback has " + single_line(description) + '\n';
@@ -87,9 +87,9 @@ struct thread_exception_state {
 
 } // namespace
 
-/// `pthread_exit` unwinds the stack like an exception that nobody may keep: a handler that ends
-/// without throwing it on ends the process. So this one is left by a jump, behind which nothing is
-/// left to unwind.
+/// `pthread_exit` unwinds the stack with a special exception, and a handler that finishes without
+/// rethrowing it aborts the process. Leave that handler with `longjmp` instead; no frames remain to
+/// be unwound.
 void call_and_catch_all(void (*call)(void*), void* argument) noexcept {
   std::jmp_buf next;
   if (_setjmp(next) != 0)
@@ -113,7 +113,7 @@ void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept {
     const platform::signal_blocker held;
     std::thread{[destroy, object, destroyed, promise = std::move(promise)]() mutable {
       const actors::process_exit at_exit{[destroyed] {
-        if (!within_callback()) // `end` may wait for the very callback that has called `exit`.
+        if (!within_callback()) // `destroy` may be waiting for the callback that called `exit`.
           destroyed->wait_for(actors::process_exit::shutdown_timeout);
       }};
       destroy(object);

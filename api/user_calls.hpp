@@ -1,4 +1,4 @@
-// Calls users' functions in such a way that nothing they do ends or blocks the work of others.
+// Runs user callbacks so that they can't terminate or deadlock the library's threads.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -10,27 +10,27 @@
 
 namespace quorate::api {
 
-/// Refuses to wait on the thread that would have to bring the answer: `invalid_argument`.
+/// Returns `invalid_argument` if this thread must not block because it delivers replies.
 result<void> check_may_block();
 
-/// Whether this thread is within a callback, or is needed by quorate: waiting here for the end of
-/// something could take for ever.
+/// Returns whether this thread is in a callback or belongs to the actor system. Waiting for a
+/// shutdown on such a thread could deadlock.
 bool within_callback() noexcept;
 
-/// Whether other work, and maybe the very thing that is waited for, needs this thread.
+/// Returns whether blocking this thread would stall other work, possibly the awaited work itself.
 bool is_shared_thread() noexcept;
 
-/// Refuses all calls of a procedure that give a future: it could only wait for that for ever.
+/// Returns `invalid_argument` inside a procedure, where waiting for a future would deadlock.
 result<void> check_not_in_procedure();
 
-/// What a callback may do on its thread, each less than the one before: some threads bring the
-/// answers of other calls, too, and a procedure has that of its node.
+/// The restrictions on a callback, from weakest to strongest. Some threads also deliver other
+/// replies, and a procedure runs on its node's thread.
 enum class callback_kind { none, may_block, must_not_block, procedure };
 
 /// Marks this thread as within a callback for its lifetime.
 class callback_scope {
 public:
-  /// Within one that must not block, none may.
+  /// A scope nested in a non-blocking scope is non-blocking too.
   explicit callback_scope(callback_kind kind) noexcept;
   callback_scope(const callback_scope&) = delete;
   callback_scope& operator=(const callback_scope&) = delete;
@@ -40,12 +40,12 @@ private:
   callback_kind previous_kind_;
 };
 
-/// Marks this thread as one of the actor system: the last reference to one of the user's objects
-/// may be dropped there.
+/// Marks this thread as an actor-system thread, where the last reference to a user's object may be
+/// dropped.
 void mark_actor_thread() noexcept;
 
-/// Calls `call(with)`, and returns also if that throws or ends its thread by `pthread_exit`,
-/// because others need the thread.
+/// Calls `call(argument)`. Returns even if the function throws or calls `pthread_exit`, because the
+/// thread is shared.
 void call_and_catch_all(void (*call)(void*), void* argument) noexcept;
 
 /// Calls a user's function, unless the process exits.
@@ -59,13 +59,12 @@ void call_user(callback_kind kind, F&& f) noexcept {
                      const_cast<std::remove_const_t<function>*>(std::addressof(f)));
 }
 
-/// Calls `end` on a thread of its own, which `exit` waits for.
+/// Calls `destroy(object)` on a new thread, which `exit` waits for.
 void destroy_on_new_thread(void (*destroy)(void*), void* object) noexcept;
 
-/// Destroys an object that has threads for callbacks, and waits for those. Within a callback,
-/// another thread does that a little later. The object isn't destroyed if `exit` has ended it
-/// already, because what it uses may be gone, nor if it belongs to the process that this one was
-/// forked from.
+/// Destroys an object whose destructor joins callback threads. Inside a callback, the destruction
+/// is deferred to another thread. The object is leaked during `exit`, when its dependencies may be
+/// destroyed already, and in a forked child, which lacks its threads.
 template <class T>
 void destroy_outside_callbacks(std::unique_ptr<T> object) noexcept {
   if (object == nullptr)

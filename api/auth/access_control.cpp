@@ -24,7 +24,7 @@ result<void> to_auth_change_result(client_side::client_reply from) {
   return done->outcome == errc::none ? result<void>{} : make_error(done->outcome);
 }
 
-/// A cluster below feature level 4 has no users, and no rights.
+/// Extracts the auth report. It is empty below feature level 4, where auth doesn't exist.
 result<auth::report> extract_auth_report(client_side::client_reply from) {
   auto found = api::extract_reply<auth::report>(std::move(from));
   return !found && found.error().code == errc::feature_level_too_low ? auth::report{} : found;
@@ -87,7 +87,7 @@ public:
       timeout_ms);
   }
 
-  /// What an answer to `admit` means.
+  /// Converts the reply to an `admit` query into an access decision.
   result<access_status> to_access_decision(const result<auth::report>& found,
                                            const principal& requester, read_level level) {
     if (found) {

@@ -1,4 +1,4 @@
-// The keys that shards and queues keep in the store, as permissions.
+// The permissions that shard sets and queues need for their internal keys.
 #include "quorate/access_control.hpp"
 #include "runtime/client/sharding/keys.hpp"
 #include "runtime/kv/own_keys.hpp"

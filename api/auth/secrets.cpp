@@ -17,13 +17,13 @@ namespace {
 
 constexpr std::size_t password_bytes_max = 72; ///< bcrypt ignores what follows.
 constexpr std::size_t bcrypt_hash_bytes = 60;
-constexpr unsigned long bcrypt_cost = 10; ///< As etcd's.
+constexpr unsigned long bcrypt_cost = 10; ///< The same as etcd's.
 
 bool fits_bcrypt(std::string_view password) {
   return password.size() <= password_bytes_max && password.find('\0') == std::string_view::npos;
 }
 
-/// Empty: it has failed.
+/// Returns the hash, or "" on failure.
 std::string bcrypt(std::string_view password, const char* setting) {
   const auto scratch = std::make_unique<crypt_data>();
   std::string phrase{password};
@@ -49,7 +49,7 @@ result<password_hash> password_hash::of(std::string_view password) {
   return out;
 }
 
-/// Each step of the cost doubles the time, and anybody may try a password.
+/// Limits the cost: each increment doubles the hashing time, and any client may try a password.
 result<password_hash> password_hash::parse(std::string_view text) {
   constexpr std::string_view
     digits = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -68,8 +68,8 @@ result<password_hash> password_hash::parse(std::string_view text) {
 
 namespace api {
 
-/// An empty password never matches, whichever release has stored its hash. Of a long password, the
-/// first 72 bytes count, as they did when etcd made the hash.
+/// An empty password never matches, even if an older release stored its hash. Only the first 72
+/// bytes are compared, as in etcd.
 bool password_matches(std::string_view password, const std::string& hash) {
   password = password.substr(0, password_bytes_max);
   const bool is_known = static_cast<bool>(password_hash::parse(hash));

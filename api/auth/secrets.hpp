@@ -1,4 +1,4 @@
-// Passwords and tokens, by libcrypt and OpenSSL.
+// Password hashing and token generation, using libcrypt and OpenSSL.
 //
 // Thread safety: functions without shared state.
 #pragma once
@@ -10,12 +10,12 @@
 
 namespace quorate::api {
 
-/// Takes as long for an empty `hash`, which no password matches.
+/// Verifies a password. An empty `hash` never matches, but takes just as long to check.
 bool password_matches(std::string_view password, const std::string& hash);
 
 /// 192 random bits, in hexadecimal digits.
 result<std::string> generate_token();
-/// SHA-256.
+/// Returns the token's SHA-256.
 std::string hash_of_token(std::string_view token);
 
 } // namespace quorate::api

@@ -21,7 +21,7 @@ std::string errno_message() {
   return std::generic_category().message(errno);
 }
 
-/// Returns the number of bytes read; 0: that was all; below 0: it failed.
+/// Returns the number of bytes read: 0 at end of file, negative on error.
 ssize_t read_some(const platform::descriptor& file, std::string& into) {
   for (;;) {
     const auto got = ::read(file.get(), into.data(), into.size());
@@ -79,7 +79,7 @@ result<file_header> read_backup(const std::string& file,
                                            + "pipe: write it to a file first.");
     const auto taken = reader.add(next);
     if (head_only && reader.header())
-      return *reader.header(); // Whatever is wrong behind it.
+      return *reader.header(); // Errors after the header don't matter.
     if (!taken)
       return with_file_name(file, taken.error());
   }

@@ -1,4 +1,4 @@
-// A backup's file, read from its beginning to its end.
+// Reads a backup file sequentially.
 #pragma once
 
 #include "quorate/backup.hpp"
@@ -11,14 +11,14 @@
 
 namespace quorate::backup {
 
-/// The same error, with the file's name in front.
+/// Returns the error with the file name prepended to its message.
 error with_file_name(const std::string& file, const error& failure);
 
-/// What it has in front, for users.
+/// Converts a backup's header to its public description.
 contents contents_of(const file_header& x);
 
-/// Reads it to its end, or as far as its head only. `image` gets the image, in parts; it may be
-/// empty. The errors of `part_reader`, with the file's name; `storage_unreadable`.
+/// Reads the whole file, or only its header. `image`, if set, receives the snapshot image in parts.
+/// Errors: `storage_unreadable`, and `part_reader`'s errors with the file name prepended.
 result<file_header> read_backup(const std::string& file,
                                 std::function<void(std::string_view)> image, bool head_only);
 

@@ -50,7 +50,7 @@ private:
   bool ok_ = false;
 };
 
-/// A regular file, read in any order.
+/// Random access to a regular file.
 class snapshot_file {
 public:
   explicit snapshot_file(const std::string& name)
@@ -58,7 +58,7 @@ public:
     // nop
   }
 
-  /// As `bolt::source`.
+  /// Appends `count` bytes at `offset` to `to`, as `bolt::source` requires.
   result<void> read(std::uint64_t offset, std::size_t count, std::string& to) const {
     to.resize(to.size() + count);
     while (count > 0) {
@@ -80,7 +80,7 @@ private:
   platform::descriptor file_;
 };
 
-/// Returns the SHA-256 of the database, if that is what stands behind it.
+/// Computes the database's SHA-256, and verifies it against the file's trailer if `has_sum`.
 result<std::string> verify_checksum(const bolt::source& from, std::uint64_t database_bytes,
                                     bool has_sum) {
   constexpr std::uint64_t piece_bytes = std::uint64_t{1} << 20;
@@ -134,7 +134,7 @@ void report_import_warnings(const etcd::import_result& snapshot,
 
 result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file_bytes,
                                    const restore_options& options) {
-  constexpr std::uint64_t sector_bytes = 512; // Pages are made of them.
+  constexpr std::uint64_t sector_bytes = 512; // Page sizes are multiples of this.
   const bool has_sum = file_bytes % sector_bytes == sha256::bytes;
   const auto database_bytes = file_bytes - (has_sum ? sha256::bytes : 0);
   std::uint64_t done = 0;
@@ -174,7 +174,7 @@ result<etcd_snapshot> read_checked(const snapshot_file& file, std::uint64_t file
 } // namespace
 
 bool is_etcd_snapshot(const std::string& file) {
-  std::error_code problem; // A pipe would lose what is read of it.
+  std::error_code problem; // Probing a pipe would consume its data.
   std::string front;
   return std::filesystem::is_regular_file(file, problem)
          && snapshot_file{file}.read(0, bolt::page_header_bytes + sizeof bolt::magic, front)

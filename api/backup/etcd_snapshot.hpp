@@ -1,4 +1,4 @@
-// Snapshots of etcd as files: a database (runtime/backup/etcd), and its SHA-256 behind it.
+// Reads and writes etcd snapshot files: a database (runtime/backup/etcd) followed by its SHA-256.
 #pragma once
 
 #include "quorate/backup.hpp"
@@ -11,19 +11,19 @@
 
 namespace quorate::backup {
 
-/// Whether it is a regular file that begins like one.
+/// Returns whether `file` is a regular file that starts like an etcd database.
 bool is_etcd_snapshot(const std::string& file);
 
 struct etcd_snapshot {
-  file_header header; ///< Its checksum stands for the cluster and for the hash of the state.
+  file_header header; ///< The cluster id and the state hash are derived from the checksum.
   machine::machine state;
 };
 
-/// With history if nothing followed. Errors: those of `etcd::import_snapshot`, with the file's
-/// name; `storage_unreadable`.
+/// Imports a snapshot, with its history if `nothing_followed` is set. Errors: `storage_unreadable`,
+/// and the errors of `etcd::import_snapshot` with the file name prepended.
 result<etcd_snapshot> read_etcd_snapshot(const std::string& file, const restore_options& options);
 
-/// Returns the bytes of the file. Errors: `malformed` for the image; the sink's.
+/// Returns the number of bytes written. Errors: `malformed` for an invalid image, or the sink's.
 result<std::uint64_t> write_etcd_snapshot(std::string_view image, const file_header& header,
                                           const sink& output, const save_options& options);
 

@@ -21,22 +21,23 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr auto partial_mark = ".partial-";
-constexpr auto random_suffix_template = "XXXXXX"; // As mkostemp() wants them.
-/// That of every file system in use.
+constexpr auto random_suffix_template = "XXXXXX"; // The template that mkostemp() requires.
+/// The file name limit of all common file systems.
 constexpr std::size_t name_bytes_max = 255;
-/// As many as the system follows itself.
+/// The kernel's limit for following symbolic links.
 constexpr int links_max = 40;
-/// Somebody may take a new file for one that was left behind, in the moment before it is locked.
+/// Retries are needed because another writer may remove a new file as abandoned before it is
+/// locked.
 constexpr int create_attempts_max = 10;
 
 std::string errno_text() {
   return std::generic_category().message(errno);
 }
 
-/// What a name stands for, when all links are followed.
+/// The result of resolving a path's symbolic links.
 struct destination {
   std::string path;
-  int descriptor = -1; ///< Of this process, like that of `/dev/stdout`; below 0: none.
+  int descriptor = -1; ///< The open descriptor that a path like `/dev/stdout` names, or -1.
 };
 
 std::string folder_of(const std::string& path) {
@@ -44,7 +45,7 @@ std::string folder_of(const std::string& path) {
   return folder.empty() ? "." : folder;
 }
 
-/// The number of a descriptor, if `path` is its name in the system's list of this process's own.
+/// Returns the descriptor number if `path` is an entry of `/proc/self/fd`, and -1 otherwise.
 int descriptor_at(const std::string& path) {
   std::error_code problem;
   const auto folder = fs::canonical(folder_of(path), problem);
@@ -61,7 +62,7 @@ destination resolve_links(std::string path) {
     std::error_code problem;
     const auto next = fs::read_symlink(path, problem);
     if (problem)
-      break; // It is none, or isn't there.
+      break; // Not a link, or missing.
     if (const auto descriptor = descriptor_at(path); descriptor >= 0)
       return {std::move(path), descriptor};
     path = next.is_absolute() ? next.string() : (fs::path{folder_of(path)} / next).string();
@@ -69,7 +70,7 @@ destination resolve_links(std::string path) {
   return {std::move(path), -1};
 }
 
-/// What all partial files of a target begin with, its own folder left out.
+/// Returns the file name prefix, without the directory, of the target's partial files.
 std::string partial_prefix(const std::string& target) {
   const std::string mark{partial_mark};
   auto name = fs::path{target}.filename().string();
@@ -78,7 +79,7 @@ std::string partial_prefix(const std::string& target) {
   return name + mark;
 }
 
-/// Whoever writes to one has it locked for as long as its process lives. Best effort.
+/// Removes unlocked partial files; a live writer always holds the lock. Best effort.
 void remove_abandoned(const std::string& folder, const std::string& prefix) {
   std::error_code problem;
   fs::directory_iterator entry{folder, problem};
@@ -125,7 +126,7 @@ result<void> output_file::open() {
   return create_partial_file();
 }
 
-/// A descriptor is used as it is: opened anew, a file would be written from its beginning.
+/// Duplicates an open descriptor, because reopening its file would reset the write offset.
 result<void> output_file::open_stream(int descriptor) {
   file_ = platform::descriptor{descriptor >= 0
                                  ? ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
@@ -142,7 +143,7 @@ result<void> output_file::create_partial_file() {
   remove_abandoned(folder, prefix);
   for (int tries = 0; tries < create_attempts_max; ++tries) {
     auto path = (fs::path{folder} / (prefix + random_suffix_template)).string();
-    file_ = platform::descriptor{::mkostemp(path.data(), O_CLOEXEC)}; // For its owner only.
+    file_ = platform::descriptor{::mkostemp(path.data(), O_CLOEXEC)}; // Mode 0600.
     if (!file_.is_open())
       return io_error("made");
     partial_path_ = std::move(path);
@@ -160,7 +161,8 @@ result<void> output_file::create_partial_file() {
                     name_ + " can't be created: another process keeps removing it.");
 }
 
-/// Whoever could read the last backup can read the next one, others than its owner's group never.
+/// Copies the owner, group and group read permission of the previous backup, unless that backup is
+/// world-accessible.
 void output_file::copy_target_ownership() const {
   struct stat last {};
   if (::stat(target_.c_str(), &last) != 0 || (last.st_mode & S_IRWXO) != 0)
@@ -186,7 +188,7 @@ result<void> output_file::write(std::string_view bytes) {
 
 result<void> output_file::finish() {
   const bool synced = ::fsync(file_.get()) == 0;
-  if (is_stream_) // Pipes and the like have nothing to be synced.
+  if (is_stream_) // Pipes and terminals don't support fsync.
     return synced || errno == EINVAL || errno == ENOTSUP || errno == EROFS ? result<void>{}
                                                                            : io_error("synced");
   if (!synced)
@@ -198,8 +200,8 @@ result<void> output_file::finish() {
   return {};
 }
 
-/// Whoever may write to a directory needn't be allowed to read it. Then all of its file system is
-/// synced.
+/// Makes the rename durable. If the directory is writable but not readable, syncs the whole file
+/// system instead.
 void output_file::sync_directory() {
   const auto folder = folder_of(target_);
   const platform::descriptor names{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};

@@ -1,4 +1,4 @@
-// Where a backup is written to: a file, or whatever else a name stands for.
+// The destination of a backup: a regular file or a stream.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -9,17 +9,16 @@
 
 namespace quorate::backup {
 
-/// Links are followed: what they name is written to, and they stay.
+/// Follows symbolic links and writes to their target, leaving the links intact.
 ///
-/// A file gets its name, in place of one that had it, when all of it is durable. Until then it is a
-/// file of its own beside that, `NAME.partial-` and six letters, which goes with the object; those
-/// of writers that were killed go with the next one. So several may write under one name, and the
-/// last that is whole keeps it.
+/// A regular file is written as `NAME.partial-XXXXXX`, and renamed over `NAME` once it is durable.
+/// The destructor removes an unfinished partial file, and the next writer removes those of killed
+/// processes. Among concurrent writers, the last to finish wins.
 ///
-/// Everything else (a pipe, a terminal, a device, a descriptor of this process like `/dev/stdout`)
-/// gets the bytes as they come.
+/// Other destinations (pipes, terminals, devices, open descriptors such as `/dev/stdout`) are
+/// written directly.
 ///
-/// Thread safety: none. Errors: `storage_unreadable`.
+/// Thread safety: not thread-safe. Errors: `storage_unreadable`.
 class output_file {
 public:
   explicit output_file(std::string name);
@@ -28,14 +27,14 @@ public:
   ~output_file();
 
   result<void> write(std::string_view bytes);
-  /// All of it is there. What goes wrong after the file has its name is a `warning`.
+  /// Syncs the file and renames it into place. A failure after the rename only sets `warning`.
   result<void> finish();
 
-  /// Nothing was written that would stay if it is begun anew.
+  /// Returns whether the written data can be discarded for a retry, which streams don't allow.
   bool can_restart() const noexcept {
     return !is_stream_;
   }
-  /// Why it isn't sure that the file keeps its name if the machine fails now; empty: it is.
+  /// Explains why the rename might not survive a machine crash. Empty if it is durable.
   const std::string& warning() const noexcept {
     return warning_;
   }
@@ -48,9 +47,9 @@ private:
   void sync_directory();
   error io_error(const std::string& action) const;
 
-  const std::string name_;   ///< As it was given, for people.
-  std::string target_;       ///< Where its links lead.
-  std::string partial_path_; ///< Empty: there is none.
+  const std::string name_;   ///< The path as given, for error messages.
+  std::string target_;       ///< The path with symbolic links resolved.
+  std::string partial_path_; ///< The temporary file's path, if any.
   std::string warning_;
   bool is_stream_ = false;
   platform::descriptor file_;

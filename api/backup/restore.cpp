@@ -1,4 +1,4 @@
-// From a file to the data directory of a new cluster's first node.
+// Restores a backup file into the data directory of a new cluster's first node.
 #include "quorate/backup.hpp"
 #include "api/backup/backup_file.hpp"
 #include "api/backup/etcd_snapshot.hpp"
@@ -23,7 +23,7 @@ namespace {
 struct loaded_file {
   file_header header;
   std::string image;
-  std::optional<machine::machine> state; ///< In its place, of a snapshot of etcd.
+  std::optional<machine::machine> state; ///< Set instead of `image` for an etcd snapshot.
 };
 
 result<loaded_file> load(const std::string& file, const restore_options& options) {
@@ -51,8 +51,8 @@ error not_empty_error(const std::string& directory, const storage::marker& owner
                       + ". Use an empty directory, or move that directory away.");
 }
 
-/// A node that has been started there, and has never belonged to a cluster, has nothing to lose.
-/// One with a floor has had a log.
+/// Returns whether the directory is empty, or belongs to a node of the same name that never joined
+/// a cluster. A floor (`lowest`) shows that the node once had a log.
 bool may_be_replaced(const storage::recovered& disk, const std::string& node_name) {
   const auto& owner = disk.identity;
   return !owner
@@ -60,8 +60,8 @@ bool may_be_replaced(const storage::recovered& disk, const std::string& node_nam
              && disk.entries.empty() && !disk.lowest);
 }
 
-/// The directory has data already, and stays as it is. That is right only if it is what was asked
-/// for.
+/// Handles a directory that already has data, without changing it. Succeeds only if it contains
+/// this backup, restored for the same node and cluster.
 result<outcome> check_already_restored(const loaded_file& from, const std::string& directory,
                                        const restore_options& options,
                                        const storage::recovered& disk) {
@@ -104,13 +104,13 @@ first_node first_node_of(const restore_options& options, const file_header& from
   return out;
 }
 
-/// The directory is as it was until the last sync is through.
+/// Writes and syncs the batch, which takes effect only when the final sync completes.
 result<void> write_all(storage::rocksdb_store& store, storage::write_batch batch) {
   if (auto done = store.write(std::move(batch)); !done)
     return done;
   if (auto done = store.sync(); !done)
     return done.error();
-  return store.close(); // For want of room, too.
+  return store.close(); // Can also fail if the disk is full.
 }
 
 } // namespace
@@ -122,7 +122,7 @@ result<outcome> restore(const std::string& file, const std::string& directory,
     return from.error();
   storage::rocksdb_store::options options;
   options.engine.directory = directory;
-  options.reserve_bytes = 0; // It is written once; whether that fits is found out before.
+  options.reserve_bytes = 0; // The single write checks for free space beforehand.
   storage::rocksdb_store store{std::move(options)};
   const auto disk = store.load();
   if (!disk)

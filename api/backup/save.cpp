@@ -1,4 +1,4 @@
-// From a replica's image to a file.
+// Downloads a replica's snapshot image into a backup file.
 #include "quorate/backup.hpp"
 #include "api/answers.hpp"
 #include "api/backup/backup_file.hpp"
@@ -25,19 +25,19 @@ namespace quorate::backup {
 
 namespace {
 
-/// Parts under way: so a long way costs little.
+/// Requests are pipelined to hide network latency.
 constexpr std::size_t parts_in_flight_max = 4;
-/// The image isn't ready yet: between two questions.
+/// Backoff between polls while the replica prepares the snapshot image.
 constexpr std::chrono::milliseconds poll_backoff_min{5};
 constexpr std::chrono::milliseconds poll_backoff_max{250};
-/// A replica may die on the way, or be somebody else's for a while.
+/// A replica may fail during the download, or be busy with another backup.
 constexpr int tries_max = 3;
-/// So long a replica may take to hear that its image isn't needed any more.
+/// How long to wait for the replica to acknowledge the release of its snapshot image.
 constexpr std::chrono::seconds release_timeout{1};
 
 using clock = std::chrono::steady_clock;
 
-/// Of the whole call; the maximum if there is none.
+/// Returns the deadline of the whole backup, or `max()` if there is no timeout.
 clock::time_point deadline_of(const save_options& options) {
   return options.at_most.count() > 0 ? clock::now() + clamp_timeout(options.at_most)
                                      : clock::time_point::max();
@@ -48,7 +48,7 @@ error timeout_error(const save_options& options) {
                                                + std::to_string(options.at_most.count()) + " ms.");
 }
 
-/// The image of one replica, part by part.
+/// Downloads one replica's snapshot image in parts.
 class image_reader {
 public:
   image_reader(client from, const save_options& options, clock::time_point deadline)
@@ -61,13 +61,13 @@ public:
   image_reader(const image_reader&) = delete;
   image_reader& operator=(const image_reader&) = delete;
   ~image_reader() {
-    next_request_.offset = UINT64_MAX; // It needn't be kept any more.
+    next_request_.offset = UINT64_MAX; // Tells the replica to release the image.
     const auto answer = request_part();
-    if (got_reply_) // Else a client that goes now would take the question with it.
+    if (got_reply_) // Wait, because destroying the client would cancel the request.
       answer.wait_for(release_timeout);
   }
 
-  /// The first part, with what is known of the whole; waits until there is an image.
+  /// Waits until the snapshot image is ready, and returns its first part, which has the metadata.
   result<kv::image_part> first_part() {
     for (auto pause = poll_backoff_min;; pause = std::min(2 * pause, poll_backoff_max)) {
       auto first = await_part(request_part());
@@ -88,7 +88,7 @@ public:
     }
   }
 
-  /// Nothing is left if it has no content.
+  /// Returns the next part. Empty content marks the end.
   result<kv::image_part> next() {
     while (in_flight_.size() < parts_in_flight_max && next_request_.offset < bytes_) {
       in_flight_.push_back(request_part());
@@ -107,7 +107,7 @@ public:
     return out;
   }
 
-  /// A replica has answered.
+  /// Returns whether a replica has replied.
   bool got_reply() const noexcept {
     return got_reply_;
   }
@@ -146,12 +146,13 @@ std::uint64_t now_ms() {
     std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
-/// Whether another replica, or the same one later, would do better.
+/// Returns whether a retry, possibly at another replica, could succeed.
 bool is_transient(errc why) noexcept {
   return why == errc::deadline_exceeded || why == errc::unreachable || why == errc::no_leader;
 }
 
-/// The parts of an image as one. Those of a replica in this process are one already.
+/// Concatenates the parts of a snapshot image. Avoids the copy if they are contiguous in memory, as
+/// with a replica in this process.
 class image_assembler {
 public:
   void add(const kv::image_part& next) {
@@ -173,12 +174,12 @@ public:
   }
 
 private:
-  std::vector<shared_bytes> parts_; ///< As long as they lie behind each other.
+  std::vector<shared_bytes> parts_; ///< Keeps the contiguous parts alive.
   std::string copy_;
   std::string_view view_;
 };
 
-/// The replica may give its next image while this one is written.
+/// Releases the replica before writing the file, so that it can serve the next backup meanwhile.
 result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::image_part> part,
                                const sink& output, const save_options& options) {
   file_header header;
@@ -197,7 +198,7 @@ result<contents> save_for_etcd(std::optional<image_reader>& from, result<kv::ima
   return contents_of(header);
 }
 
-/// One attempt. `has_begun`: a replica has answered, so that another one may do better.
+/// Makes one attempt. Sets `got_reply` if a replica replied, in which case a retry may help.
 result<contents> save_once(const client& from, const sink& output, const save_options& options,
                            clock::time_point deadline, bool& got_reply) {
   std::optional<image_reader> image{std::in_place, from, options, deadline};
@@ -227,13 +228,13 @@ result<contents> save_once(const client& from, const sink& output, const save_op
   return written ? result<contents>{contents_of(header)} : written.error();
 }
 
-/// The backup that has the name already, if it is whole and has all of this one and more: somebody
-/// began later, and was done earlier.
+/// Returns the backup already at `file` if it is intact, from the same cluster, and newer. This
+/// happens when a concurrent backup started later but finished first.
 std::optional<contents> find_newer_backup(const std::string& file, const contents& than) {
   const auto is_newer = [&than](const result<contents>& found) {
     return found && found->cluster == than.cluster && found->store > than.store;
   };
-  std::error_code problem; // A pipe would be read empty.
+  std::error_code problem; // Probing a pipe would consume its data.
   if (!std::filesystem::is_regular_file(file, problem) || is_etcd_snapshot(file)
       || !is_newer(describe(file)))
     return std::nullopt;
@@ -247,7 +248,7 @@ result<contents> read_contents(const std::string& file, bool head_only) {
     return found ? result<contents>{contents_of(*found)} : found.error();
   }
   restore_options options;
-  options.nothing_followed = true; // With the history that would come along.
+  options.nothing_followed = true; // Also count the history that a restore could import.
   options.without_checksum = head_only;
   const auto found = read_etcd_snapshot(file, options);
   return found ? result<contents>{contents_of(found->header)} : found.error();

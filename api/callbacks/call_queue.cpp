@@ -10,8 +10,8 @@ namespace quorate::api {
 
 namespace {
 
-/// How long a callback may wait on a thread that brings the answers of other calls: what it waits
-/// for may itself wait for such an answer.
+/// Limits the wait in `close` on a thread that delivers replies, because the awaited callback may
+/// need such a reply.
 constexpr std::chrono::seconds shared_thread_close_timeout{1};
 
 struct thread_and_queue {
@@ -23,8 +23,8 @@ struct thread_and_queue {
   }
 };
 
-/// All calls and waits of the process, because two callbacks may destroy each other's objects.
-/// Never destroyed, because static objects have callbacks, too.
+/// Tracks all running callbacks and waits, to detect the deadlock when two callbacks destroy each
+/// other's objects. Never destroyed, because static objects have callbacks too.
 struct callback_registry {
   std::mutex mutex; ///< Guards what follows.
   std::condition_variable returned;
@@ -41,7 +41,7 @@ struct callback_registry {
                        [queue](const thread_and_queue& x) { return x.queue == queue; });
   }
 
-  /// Returns whether a call of that queue has to wait for this thread.
+  /// Returns whether a callback of `queue` runs on this thread or transitively waits for it.
   bool would_deadlock(const callback_queue* queue) const {
     const auto self = std::this_thread::get_id();
     std::vector<const callback_queue*> found{queue};
@@ -68,7 +68,7 @@ void remove_one(std::vector<thread_and_queue>& from, const thread_and_queue& x) 
 
 } // namespace
 
-// -- one after the other --------------------------------------------------------------------------
+// -- ordered execution ----------------------------------------------------------------------------
 
 void callback_queue::add(std::function<void()> job) {
   {
@@ -102,7 +102,7 @@ void callback_queue::run_queued_jobs() {
   }
 }
 
-// -- until it is closed ---------------------------------------------------------------------------
+// -- closing --------------------------------------------------------------------------------------
 
 bool callback_queue::enter() {
   auto& all = callback_registry::get();

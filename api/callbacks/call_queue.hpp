@@ -1,4 +1,4 @@
-// The callbacks of one of the user's objects.
+// Serializes the callbacks of one public object, such as a watch or a lease.
 #pragma once
 
 #include "api/callbacks/user_threads.hpp"
@@ -12,8 +12,8 @@
 
 namespace quorate::api {
 
-/// Calls the user's functions in order until the object is destroyed: then `close` waits for the
-/// call that is under way.
+/// Runs user callbacks in order. The owning object's destructor calls `close`, which waits for
+/// running callbacks.
 ///
 /// Thread safety: all methods may be called from any thread.
 class callback_queue : public std::enable_shared_from_this<callback_queue> {
@@ -22,16 +22,15 @@ public:
     // nop
   }
 
-  /// Runs a job after those that were added before, on a thread where it may take its time; also
-  /// when this is closed.
+  /// Queues a job, which runs in order on a thread that may block, even after `close`.
   void add(std::function<void()> job);
 
-  /// Runs a job beside all others, on a thread where it may take its time.
+  /// Runs a job concurrently with the queue, on a thread that may block.
   void run(std::function<void()> job) {
     threads_->run(std::move(job));
   }
 
-  /// Calls the user at once, unless this is closed. `kind`: as for `callback_scope`.
+  /// Runs a callback on this thread in a `callback_scope` of `kind`, unless the queue is closed.
   template <class F>
   void call(callback_kind kind, F&& f) {
     if (!enter())
@@ -40,12 +39,12 @@ public:
     leave();
   }
 
-  /// Calls the user behind all that was added before, unless this is closed.
+  /// Queues a callback, which is skipped if the queue is closed by then.
   void add_callback(std::function<void()> user);
 
-  /// Begins no more calls, except for `last`. Returns when those under way, and `last`, have
-  /// returned. It can't wait for a call that it is made in, nor for one that waits for this thread,
-  /// because it destroys the object that this one belongs to. Idempotent.
+  /// Prevents further callbacks except `last`, and waits for running callbacks and `last`. Doesn't
+  /// wait if that would deadlock: inside one of this queue's callbacks, or if such a callback is
+  /// itself waiting in a `close` for this thread. Idempotent.
   void close(std::function<void()> last = {});
 
 private:
@@ -59,9 +58,9 @@ private:
   std::vector<std::function<void()>> waiting_;
   bool is_running_ = false;
 
-  // These two are guarded by the lock of all queues.
+  // The next two members are guarded by the process-wide `callback_registry` mutex.
   bool closed_ = false;
-  bool final_callback_pending_ = false; ///< `last` waits to be called, or is under way.
+  bool final_callback_pending_ = false; ///< The final callback is queued or running.
 };
 
 } // namespace quorate::api

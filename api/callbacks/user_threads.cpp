@@ -11,15 +11,15 @@ namespace quorate::api {
 
 namespace {
 
-/// If no call returns for so long, the busy threads seem to wait for something.
+/// The busy threads count as blocked if no task finishes for this long.
 constexpr std::chrono::milliseconds stuck_after{10};
-/// How long threads that don't stay wait for the next call: a caller that retries a dead node again
-/// and again needs no new thread each time.
+/// Transient threads linger, so that a caller that keeps retrying a dead node doesn't start a
+/// thread each time.
 constexpr std::chrono::milliseconds thread_idle_timeout{200};
 
 } // namespace
 
-// -- one pool -------------------------------------------------------------------------------------
+// -- thread_pool ----------------------------------------------------------------------------------
 
 thread_pool::~thread_pool() {
   if (is_persistent_)
@@ -38,7 +38,7 @@ bool thread_pool::run(std::function<void()>& call) {
 /// Wakes or starts one thread at a time, which does the same if calls still wait. So a burst of
 /// short calls needs few threads and context switches.
 void thread_pool::wake_and_unlock(std::unique_lock<std::mutex>& lock) {
-  // Threads that stay are started right away, because none may be added once `end` has begun.
+  // Start persistent threads immediately, because none may be added once `shut_down` has started.
   if (!is_shutting_down_ && idle_workers_ < waiting_.size()) {
     if (worker_count_ >= eager_threads_)
       wake_supervisor();
@@ -68,11 +68,11 @@ void thread_pool::wake_supervisor() {
     supervisor_ = make_thread(&thread_pool::grow_pool_when_stuck);
     has_supervisor_ = true;
   } catch (const std::system_error&) {
-    return; // The present threads have to do all of it.
+    return; // The existing threads must handle all tasks.
   }
 }
 
-/// False: the thread isn't needed any more.
+/// Waits until `ready` holds. Returns false if the thread should exit.
 template <class Ready>
 bool thread_pool::wait(std::unique_lock<std::mutex>& lock, std::condition_variable& condition,
                        Ready ready) {
@@ -87,7 +87,7 @@ void thread_pool::grow_pool_when_stuck() {
   std::size_t more = 1;
   std::unique_lock lock{mutex_};
   const auto calls_pile_up = [this] {
-    supervisor_waits_ = idle_workers_ >= waiting_.size(); // It is woken only when calls pile up.
+    supervisor_waits_ = idle_workers_ >= waiting_.size(); // Request a wakeup for the next backlog.
     return !supervisor_waits_;
   };
   for (;;) {
@@ -109,8 +109,8 @@ void thread_pool::grow_pool_when_stuck() {
   has_supervisor_ = supervisor_waits_ = false;
 }
 
-/// If the system refuses a thread, the present ones do all calls, or the caller's own if there are
-/// none.
+/// Starts a worker. If that fails, leaves the tasks to the existing workers, or runs the newest
+/// task inline if there are none.
 void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
   try {
     if (!is_persistent_ && at_exit_ == nullptr)
@@ -138,8 +138,8 @@ void thread_pool::start_worker(std::unique_lock<std::mutex>& lock) {
 }
 
 void thread_pool::worker_loop() {
-  const callback_scope scope{callback_kind::may_block}; // Covers also what is destroyed with a
-                                                        // call, which may be the user's.
+  // Also covers the destructors of a task's captures.
+  const callback_scope scope{callback_kind::may_block};
   std::unique_lock lock{mutex_};
   const auto has_call = [this, has_slept = false]() mutable {
     if (std::exchange(has_slept, true) || waiting_.empty())
@@ -198,7 +198,7 @@ void thread_pool::shut_down() {
     each.join();
 }
 
-// -- before and behind the end --------------------------------------------------------------------
+// -- user_threads ---------------------------------------------------------------------------------
 
 user_threads::user_threads(bool runs_inline)
   : runs_inline_(runs_inline),

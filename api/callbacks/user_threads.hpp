@@ -1,4 +1,4 @@
-// Threads on which users' functions may take their time.
+// Threads for user callbacks that may block.
 #pragma once
 
 #include "actors/process_exit.hpp"
@@ -16,15 +16,15 @@
 
 namespace quorate::api {
 
-/// A pool that grows when its threads are stuck, so no call waits for long behind others. It has no
-/// threads before the first call.
+/// A pool that grows when its threads are blocked, so that no task waits long. Starts threads
+/// lazily.
 ///
-/// Thread safety: all methods may be called from any thread, except `end`.
+/// Thread safety: all methods except `shut_down` may be called from any thread.
 class thread_pool : public std::enable_shared_from_this<thread_pool> {
 public:
   enum class thread_lifetime {
-    persistent, ///< They stay until `end`, which has to be called.
-    transient ///< They end when there was nothing to do for a while, and keep the pool until then.
+    persistent, ///< Threads run until `shut_down`, which must be called.
+    transient   ///< Threads exit when idle, and keep the pool alive until then.
   };
 
   /// Up to `eager_threads` are started as soon as calls wait; more only when all are stuck. One
@@ -38,11 +38,11 @@ public:
   thread_pool& operator=(const thread_pool&) = delete;
   ~thread_pool();
 
-  /// False: the pool has ended, and `call` is left as it was.
+  /// Queues `call`. After shutdown, returns false and leaves `call` untouched.
   bool run(std::function<void()>& call);
-  /// For threads that stay. Returns when all calls have returned and the threads have ended.
+  /// Waits for all tasks and joins the threads. Only for persistent pools.
   void shut_down();
-  /// Waits until all calls have returned, but not for longer than that.
+  /// Waits until all tasks have finished or the timeout expires.
   void wait_until_idle(std::chrono::milliseconds timeout);
 
 private:
@@ -62,26 +62,26 @@ private:
   std::condition_variable call_added_;
   std::condition_variable idle_;
   std::deque<std::function<void()>> waiting_;
-  std::vector<std::thread> threads_;  ///< Threads that stay.
-  std::size_t worker_count_ = 0;      ///< All threads but the supervisor.
-  std::size_t idle_workers_ = 0;      ///< Threads without a call.
-  std::uint64_t completed_tasks_ = 0; ///< How many calls have returned.
-  std::thread supervisor_; ///< None until it is needed, and in a pool whose threads don't stay.
+  std::vector<std::thread> threads_; ///< Persistent threads only.
+  std::size_t worker_count_ = 0;     ///< All threads but the supervisor.
+  std::size_t idle_workers_ = 0;
+  std::uint64_t completed_tasks_ = 0;
+  std::thread supervisor_; ///< Started on demand. Not stored in a transient pool.
   bool has_supervisor_ = false;
   bool supervisor_waits_ = false;
   std::condition_variable backlog_grew_;
   bool is_waking_ = false; ///< A thread was notified, and hasn't run yet.
   bool is_shutting_down_ = false;
-  std::unique_ptr<actors::process_exit> at_exit_; ///< While there are threads that don't stay.
+  std::unique_ptr<actors::process_exit> at_exit_; ///< Registered while transient threads exist.
 };
 
-/// The threads for callbacks of one actor system. They outlive it: callbacks come after its end,
-/// too, and may be what drops the last client.
+/// The callback threads of one actor system. They outlive the actor system, because callbacks can
+/// run after its shutdown and may drop the last client.
 ///
-/// Thread safety: all methods may be called from any thread, except `end`.
+/// Thread safety: all methods except `shut_down` may be called from any thread.
 class user_threads {
 public:
-  /// `here`: calls are made by `run` itself, for tests with virtual time.
+  /// With `runs_inline`, `run` executes tasks synchronously, for tests with virtual time.
   explicit user_threads(bool runs_inline);
   user_threads(const user_threads&) = delete;
   user_threads& operator=(const user_threads&) = delete;
@@ -89,10 +89,10 @@ public:
     shut_down();
   }
 
-  /// Makes the call soon on another thread; at once on this one if the process exits, when users
-  /// aren't called any more.
+  /// Runs `call` on another thread. During process exit, when user callbacks are skipped, runs it
+  /// inline.
   void run(std::function<void()> call);
-  /// Returns when all that was run before has returned, and its threads are gone. Idempotent.
+  /// Waits for all earlier tasks and joins their threads. Idempotent.
   void shut_down() {
     threads_->shut_down();
   }
@@ -103,7 +103,7 @@ public:
 private:
   const bool runs_inline_;
   const std::shared_ptr<thread_pool> threads_;
-  const std::shared_ptr<thread_pool> late_threads_; ///< For calls after `end`.
+  const std::shared_ptr<thread_pool> late_threads_; ///< For tasks after `shut_down`.
 };
 
 } // namespace quorate::api

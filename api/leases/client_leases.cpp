@@ -1,4 +1,4 @@
-// The public client's part for leases.
+// Implements the public client's lease operations.
 #include "quorate/client.hpp"
 #include "api/answers.hpp"
 #include "api/facade.hpp"
@@ -15,7 +15,7 @@ namespace quorate {
 
 namespace {
 
-/// Negative times are none, and longer ones than there are become the longest.
+/// Clamps the TTL to the range from zero to `lease_ttl_ms_max`.
 std::uint64_t ttl_ms_of(std::chrono::milliseconds ttl) {
   const auto ms = static_cast<std::uint64_t>(std::max<std::int64_t>(ttl.count(), 0));
   return std::min(ms, limits::lease_ttl_ms_max);
@@ -62,7 +62,7 @@ result<lease_state> to_single_lease(client_side::client_reply from) {
 
 } // namespace
 
-// -- one that keeps itself alive ------------------------------------------------------------------
+// -- leases with automatic keep-alive -------------------------------------------------------------
 
 void client::lease(std::chrono::milliseconds ttl, on_lease_lost on_lost,
                    callback<quorate::lease> done) {
@@ -90,7 +90,7 @@ result<quorate::lease> client::lease(std::chrono::milliseconds ttl, on_lease_los
     [&](auto done) { lease(ttl, std::move(on_lost), std::move(done)); });
 }
 
-// -- by hand --------------------------------------------------------------------------------------
+// -- manually managed leases ----------------------------------------------------------------------
 
 void client::grant(std::chrono::milliseconds ttl, lease_id id, callback<lease_state> done) {
   if (!id)
@@ -139,7 +139,7 @@ namespace {
 
 void query_lease(api::client_handle& handle, kv::lease_request request,
                  client::callback<lease_state> done) {
-  if (!request.lease) // To the cluster, that would mean all of them.
+  if (!request.lease) // The cluster would interpret id 0 as "all leases".
     return handle.call_soon(
       [callback = api::make_reply_callback(std::move(done), [](const client_side::client_reply&) {
          return result<lease_state>{lease_state{}};

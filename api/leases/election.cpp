@@ -12,7 +12,7 @@ namespace quorate {
 
 namespace {
 
-/// The oldest entry of the queue. Null: there is none.
+/// Returns the oldest entry of the election's queue, or null if it is empty.
 template <class Entries, class Entry>
 const key_value* oldest_of(const Entries& all, const std::string& prefix, Entry entry) {
   const key_value* out = nullptr;
@@ -32,9 +32,9 @@ std::optional<elected> as_elected(const key_value* x) {
 
 } // namespace
 
-// -- who is elected -------------------------------------------------------------------------------
+// -- observing the leader -------------------------------------------------------------------------
 
-/// Keeps a copy of all candidates.
+/// Caches all candidates through a watch.
 class election_watch::state : public std::enable_shared_from_this<election_watch::state> {
 public:
   state(const client& in, std::string prefix, on_leader_change callback)
@@ -76,15 +76,15 @@ private:
       oldest_of(entries, prefix_, [](const auto& x) -> const key_value& { return x.second; }));
     const std::lock_guard guard{mutex_};
     if (is_first && is_leader_known_)
-      return; // A change has updated it already.
+      return; // A watch update has already set the leader.
     const bool same = now ? leader_ && leader_->token == now->token && leader_->value == now->value
                           : !leader_;
     changed_ |= !std::exchange(is_leader_known_, true) || !same;
     leader_ = std::move(now);
   }
 
-  /// Makes one call at a time, so that the last one has the newest leader: the thread that makes
-  /// calls goes on with later changes.
+  /// Runs one callback at a time, so that the last one reports the newest leader. The thread that
+  /// is notifying also delivers later changes.
   void call_user() {
     {
       const std::lock_guard guard{mutex_};
@@ -152,7 +152,8 @@ lock election::campaign(std::string value, lock_options options, on_lock_held he
   return client_.lock(name_, std::move(options), std::move(held));
 }
 
-/// The oldest key is enough, unless the names of other elections begin with this one's.
+/// Reads only the oldest key first. Reads all keys if that one belongs to an election with a nested
+/// name.
 result<std::optional<elected>> election::leader() {
   const auto prefix = client_side::queue_prefix(name_);
   range_options options;

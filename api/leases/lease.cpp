@@ -11,7 +11,8 @@ namespace quorate {
 
 namespace {
 
-/// Whoever ends its process at once would leave others waiting for the lease's time.
+/// The destructor waits for the revocation. Otherwise a process that exits immediately would make
+/// other clients wait for the full TTL.
 constexpr std::chrono::seconds revoke_timeout{1};
 
 } // namespace
@@ -60,7 +61,7 @@ std::chrono::milliseconds lease::state::remaining_at(std::chrono::milliseconds n
   return is_invalid_ ? 0ms : std::max(validity_.since + validity_.ttl - now, 0ms);
 }
 
-// -- what it hears --------------------------------------------------------------------------------
+// -- keep-alive results ---------------------------------------------------------------------------
 
 void lease::state::handle(const actors::lease_update& update) {
   if (const auto* reason = std::get_if<error>(&update))
@@ -88,7 +89,7 @@ void lease::state::mark_lost(const error& reason) {
     callbacks_->add_callback([self = shared_from_this(), reason] { self->on_lost_(reason); });
 }
 
-// -- its end --------------------------------------------------------------------------------------
+// -- revocation -----------------------------------------------------------------------------------
 
 void lease::state::revoke(client::callback<void> done) {
   lease_id id;
@@ -104,7 +105,7 @@ void lease::state::revoke(client::callback<void> done) {
     return;
   }
   client_->handle().stop_keep_alive(id);
-  // The session stays open until this is answered.
+  // The capture keeps the session open until the reply arrives.
   client{client_}.revoke(
     id, [owner = client_, done = std::move(done)](const result<revision>& revoked) {
       const bool ended = revoked || revoked.error().code == errc::lease_unknown;

@@ -1,4 +1,4 @@
-// The state of a public lease: until when it is valid, and the callback for its loss.
+// The state of a public lease: its expiry time and its `on_lost` callback.
 #pragma once
 
 #include "quorate/lease.hpp"
@@ -14,7 +14,7 @@
 
 namespace quorate {
 
-/// A lease whose time is over stays lost: a later renewal doesn't bring it back.
+/// An expired lease stays lost, even if a renewal arrives later.
 ///
 /// Thread safety: all methods may be called from any thread.
 class lease::state : public std::enable_shared_from_this<lease::state> {
@@ -22,17 +22,17 @@ public:
   /// Keeps the client's session open.
   state(std::shared_ptr<client::state> owner, on_lease_lost on_lost);
 
-  /// Called once the lease was granted. Keeps it alive.
+  /// Starts the keep-alives for a granted lease.
   void start_keep_alive(lease_id id, actors::lease_validity since);
 
   lease_id id() const;
   std::chrono::milliseconds ttl() const;
   std::chrono::milliseconds left() const;
 
-  /// Ends the lease without calling its user. Idempotent; `done` may be empty.
+  /// Revokes the lease without calling `on_lost`. Idempotent; `done` may be empty.
   void revoke(client::callback<void> done);
-  /// Ends the lease for its user: afterwards no callback is under way. Waits a little for the
-  /// cluster, on threads that may wait.
+  /// Waits for running callbacks, then revokes the lease. Waits briefly for the revocation if this
+  /// thread may block.
   void close();
 
 private:
@@ -47,9 +47,8 @@ private:
   mutable std::mutex mutex_; ///< Guards what follows.
   lease_id id_{};
   actors::lease_validity validity_;
-  bool is_invalid_ = false; ///< The lease was lost, or ended by its user.
-  bool is_revoked_ = false; ///< The cluster doesn't have the lease any more, or was asked to end
-                            ///< it.
+  bool is_invalid_ = false; ///< The lease was lost, or revoked by its user.
+  bool is_revoked_ = false; ///< The cluster no longer has the lease, or a revocation was sent.
 };
 
 } // namespace quorate

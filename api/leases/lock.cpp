@@ -11,8 +11,8 @@ namespace quorate {
 
 namespace {
 
-/// Returns whether to repeat a request after that error: its outcome isn't known, and repeating it
-/// is safe. There is no pause, because these errors take their time.
+/// Returns whether to retry a lock request, which is idempotent. No backoff is needed, because
+/// these errors follow a timeout.
 bool is_retryable(errc reason) {
   return reason == errc::deadline_exceeded || reason == errc::outcome_unknown;
 }
@@ -27,7 +27,7 @@ lock::state::state(std::shared_ptr<client::state> owner, std::string name, lock_
   // nop
 }
 
-// -- to the front of the queue --------------------------------------------------------------------
+// -- acquisition ----------------------------------------------------------------------------------
 
 void lock::state::acquire(on_lock_held held) {
   {
@@ -113,7 +113,7 @@ void lock::state::handle(client_side::client_reply answer) {
     next = entered != nullptr ? entry_->on_reply(entered->results, entered->at_revision)
                               : entry_->on_reply(found->found, found->store_revision);
   }
-  if (is_unwanted) // The lock was ended before its key was there.
+  if (is_unwanted) // The lock was closed while its key was being created.
     return erase_key({});
   run_step(next);
 }
@@ -151,7 +151,7 @@ void lock::state::on_acquired(revision from) {
     held(token);
 }
 
-// -- what it watches ------------------------------------------------------------------------------
+// -- watching keys --------------------------------------------------------------------------------
 
 /// Watches this key in place of the previous one.
 void lock::state::watch_key(const std::string& key, revision from) {
@@ -171,8 +171,8 @@ void lock::state::watch_key(const std::string& key, revision from) {
         alive->handle(x, number);
     }}};
   const std::lock_guard guard{mutex_};
-  if (!is_closed_ && number == watch_generation_) // The new watch may have reported something
-                                                  // already, and be replaced.
+  // The new watch may already have fired and been replaced.
+  if (!is_closed_ && number == watch_generation_)
     std::swap(resources_.watch, opened);
 }
 
@@ -193,7 +193,7 @@ void lock::state::handle(const result<watch_update>& update, std::uint64_t gener
   enqueue_or_query();
 }
 
-// -- its end --------------------------------------------------------------------------------------
+// -- release --------------------------------------------------------------------------------------
 
 std::optional<lock::state::resources> lock::state::take_resources() {
   const std::lock_guard guard{mutex_};
@@ -215,7 +215,8 @@ void lock::state::fail(const error& reason) {
       [self = shared_from_this(), reason] { self->options_.on_lost(reason); });
 }
 
-/// Ends the lease last, after all callbacks: so nobody works under the lock when others get it.
+/// Revokes the lease only after all callbacks have returned, so that none runs while another client
+/// holds the lock.
 void lock::state::close() {
   if (actors::process_exit::is_forked_child())
     return;
@@ -244,7 +245,7 @@ void lock::state::detach() {
   close();
 }
 
-/// If the key isn't there yet, the answer to `enqueue` has it erased.
+/// If the key is still being created, the handler of that reply deletes it.
 void lock::state::erase_key(client::callback<void> done) {
   txn change;
   {
@@ -268,7 +269,7 @@ void lock::state::erase_key(client::callback<void> done) {
     done({});
 }
 
-// -- while it is held -----------------------------------------------------------------------------
+// -- operations on a held lock --------------------------------------------------------------------
 
 bool lock::state::held() const {
   const std::lock_guard guard{mutex_};
@@ -355,7 +356,7 @@ bool is_key_of_lock(std::string_view key, std::string_view name) {
   return key.substr(0, prefix.size()) == prefix && client_side::is_queue_entry(key, prefix);
 }
 
-// -- how a client asks for one --------------------------------------------------------------------
+// -- client methods -------------------------------------------------------------------------------
 
 quorate::lock client::lock(std::string name, lock_options options, on_lock_held held) {
   auto pending = std::make_shared<quorate::lock::state>(state_, std::move(name),

@@ -1,4 +1,4 @@
-// The state of a public lock: its lease, its place in the queue, and its watch.
+// The state of a public lock: its lease, its queue entry, and its watch.
 #pragma once
 
 #include "quorate/client.hpp"
@@ -18,8 +18,8 @@
 
 namespace quorate {
 
-/// Exists from the request for the lock to its end. Until it is held, it watches the key before its
-/// own in the queue; then its own, which somebody may erase.
+/// Covers a lock from request to release. While waiting, watches the preceding key in the queue.
+/// Once the lock is held, watches its own key for deletion.
 ///
 /// Thread safety: all methods may be called from any thread. Nothing is called or destroyed under
 /// the lock.
@@ -27,19 +27,19 @@ class lock::state : public std::enable_shared_from_this<lock::state> {
 public:
   state(std::shared_ptr<client::state> owner, std::string name, lock_options options);
 
-  /// To be called before `begin`: it is held at once or not at all.
+  /// Makes `acquire` fail instead of waiting. Must be called first.
   void try_only() noexcept {
     is_try_lock_ = true;
   }
-  /// It was only tried, and somebody else has it or waits for it.
+  /// Returns whether a try-lock failed because another client holds or awaits the lock.
   bool is_occupied() const noexcept {
     return is_occupied_;
   }
-  /// `held` is called once at most, on any thread; never if the user ends the lock before.
+  /// Starts the acquisition. `held` is called at most once, on any thread, and not after `close`.
   void acquire(on_lock_held held);
-  /// The same, with a callback of the user's.
+  /// Like `acquire`, but runs `held` on the callback queue, where it may block.
   void acquire_with_user_callback(on_lock_held held);
-  /// Ends the lock as a lease's destructor does.
+  /// Waits for running callbacks, then releases the lock. Called by the public destructor.
   void close();
   result<void> release();
   void detach();
@@ -58,7 +58,7 @@ private:
 
   void on_lease_granted(result<quorate::lease> granted);
   void enqueue(lease_id lease);
-  /// Enters the queue, or asks which entry is before.
+  /// Creates the queue entry, or queries its predecessor if the entry exists.
   void enqueue_or_query();
   void handle(client_side::client_reply x);
   void run_step(const client_side::lock_queue_entry::next_step& step);
@@ -66,9 +66,10 @@ private:
   void watch_key(const std::string& key, revision from);
   void handle(const result<watch_update>& x, std::uint64_t generation);
   void fail(const error& reason);
-  /// None: the lock has ended already.
+  /// Marks the lock as closed and returns its resources. Returns nullopt if it was closed already.
   std::optional<resources> take_resources();
-  /// Erases the key if the lease is the caller's: a lease of the lock's own takes the key with it.
+  /// Deletes the key if the caller supplied the lease. Otherwise revoking the lock's lease deletes
+  /// it.
   void erase_key(client::callback<void> done);
 
   const std::shared_ptr<client::state> client_;
@@ -82,7 +83,7 @@ private:
   bool is_closed_ = false;
   bool is_detached_ = false;
   resources resources_;
-  std::optional<client_side::lock_queue_entry> entry_; ///< Since the lease was granted.
+  std::optional<client_side::lock_queue_entry> entry_; ///< Set once the lease is granted.
   fencing_token token_{};                              ///< Set when the lock is held.
   std::uint64_t watch_generation_ = 0; ///< Counts the watches; only the newest one matters.
 };

@@ -1,5 +1,4 @@
-// How a process shows itself to others and connects to them, by the options of a node or of a
-// client in another process.
+// Builds a process's identity and network settings from the options of a node or remote client.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -16,21 +15,21 @@
 
 namespace quorate::api {
 
-/// Says why a process can't use the certificate of `self`; empty: it can.
+/// Returns why the certificate's identity is unsuitable, or "" if it is acceptable.
 using certificate_check = std::function<std::string(const tls::identity& self)>;
 
-/// Null: without TLS. Errors: `tls_unusable`.
+/// Loads the TLS files. Returns null if TLS is off. Errors: `tls_unusable`.
 result<std::shared_ptr<network::tls_files>> open_tls_files(const tls_options& options,
                                                            const certificate_check& check);
 
 /// Credentials for `self` from a shared secret. Errors: `tls_unusable`.
 result<std::shared_ptr<network::tls_files>> open_tls_secret(std::string path, tls::identity self);
 
-/// The greeting of this build as `self`.
+/// Returns the handshake message with this build's versions and the identity `self`.
 wire::hello make_hello(tls::identity self);
 
-/// Sets the times and the seed, which nodes and clients have in common. `Options`: `node_options`
-/// or `remote_options`.
+/// Returns settings with the timeouts and a random seed. `Options` is `node_options` or
+/// `remote_options`.
 template <class Options>
 network::network_settings make_network_settings(const Options& from) {
   network::network_settings out;
@@ -41,7 +40,7 @@ network::network_settings make_network_settings(const Options& from) {
   return out;
 }
 
-/// Connections of their own for calls to the holders of shards. `self`: who calls.
+/// Creates the dedicated network for calls to shard owners. `self` identifies the caller.
 std::shared_ptr<network::call_network> make_call_network(const network::network_settings& settings,
                                                          std::shared_ptr<actors::local_hello> self);
 

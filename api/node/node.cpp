@@ -23,7 +23,7 @@ namespace quorate {
 
 namespace {
 
-/// Puts that port into `address`, if that has port 0.
+/// Replaces port 0 in `address` with `port`. Leaves other ports unchanged.
 std::string with_port(const std::string& address, std::uint16_t port) {
   const auto colon = address.rfind(':');
   return address.substr(colon) == ":0" ? address.substr(0, colon + 1) + std::to_string(port)
@@ -38,7 +38,7 @@ result<actors::disk> disk_for(const node_options& options) {
   return actors::disk{std::make_shared<storage::memory_store>()};
 }
 
-/// One with another node's certificate would be refused by everybody.
+/// Loads the node's credentials. Rejects another node's certificate, which all peers would refuse.
 result<std::shared_ptr<network::tls_files>> open_node_tls(const node_options& options,
                                                           const tls::identity& self) {
   if (!options.tls_secret_file.empty())

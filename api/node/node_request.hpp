@@ -18,8 +18,8 @@
 
 namespace quorate::api {
 
-/// Returns the answer of the node at that address, or why there is none. `connect_max`: how long to
-/// wait for a connection; zero: until the attempt fails.
+/// Sends a request to the node at `address` and waits for the reply. A `connect_timeout` of zero
+/// waits until the connection attempt fails.
 template <class Reply, class Request>
 result<Reply> request_from_node(system& process, const std::string& address, Request content,
                                 std::chrono::milliseconds timeout,

@@ -21,7 +21,7 @@ namespace api {
 
 namespace {
 
-/// The initial nodes are seeds like others.
+/// Returns the configured seeds plus the addresses of the initial nodes.
 std::vector<std::string> seeds_of(const node_options& options) {
   auto out = options.seeds;
   for (const auto& node : options::initial_nodes_of(options))
@@ -90,11 +90,11 @@ void node::state::start(actors::disk storage, int socket) {
                                                 options_.tick * options_.election_ticks);
   setup.options.address = address_;
   for (const auto& seed : api::seeds_of(options_))
-    if (seed != address_) // Not itself: a node that is to found a cluster asks its seeds first.
+    if (seed != address_) // Skip this node, which queries its seeds before it bootstraps.
       setup.options.seeds.push_back(seed);
   setup.options.parked = options_.parked;
   setup.options.zone = options_.zone;
-  if (options::is_initial_node(options_)) // For any other node, they are only seeds.
+  if (options::is_initial_node(options_)) // Other nodes use the list only as seeds.
     setup.options.initial_nodes = options::initial_nodes_of(options_);
   setup.options.initial_policy = options::initial_policy_of(options_);
   setup.options.versions.feature_level = static_cast<std::uint16_t>(options_.feature_level);
@@ -135,7 +135,7 @@ result<node_status> node::state::status() {
   return ended;
 }
 
-/// The node itself doesn't know what else its process does.
+/// Adds the shard, job and call counters, which the node's actor doesn't have.
 void node::state::add_sharding_counters(node_status& report) const {
   using base::metric;
   for (const auto& [shards, counts] : sharding_->counts()) {
@@ -188,7 +188,7 @@ result<void> node::state::stop() {
   const auto handed_off = sharding_->shut_down(); // First, because this node may be the leader.
   api::reply_promise<void> promise;
   auto future = promise.future();
-  // If the node has ended, the message is dropped, and with it the promise.
+  // If the node has exited, dropping the message fails the promise.
   actors::anon_send(actor, actors::stop_node{[done = std::exchange(promise, {})] { done({}); }});
   const bool in_time = future.wait_for(options_.deadline) == std::future_status::ready;
   if (!in_time)

@@ -1,4 +1,4 @@
-// The state of the public node: one `node_actor`, its network, and calls that wait.
+// The state of the public node: its `node_actor`, its network, and blocking requests to the actor.
 #pragma once
 
 #include "quorate/node.hpp"
@@ -31,7 +31,7 @@ inline error node_stopped_error() {
   return make_error(errc::shutting_down, "The node has stopped.");
 }
 
-/// Those of a node's process. `network`: null if they are only to be checked.
+/// Returns the system options for a node. `network` may be null if they are only for `can_start`.
 system_options system_options_of(const node_options& from,
                                  std::shared_ptr<const network::network_settings> network);
 
@@ -46,10 +46,10 @@ public:
 
   void start(actors::disk storage, int socket);
 
-  /// If the node has ended by itself, makes a status that says why.
+  /// Returns the node's status. After an unexpected exit, the status contains the cause.
   result<node_status> status();
 
-  /// The answer of the node to one request, or why there is none.
+  /// Sends a request to the node's actor and waits for the reply.
   template <class Reply, class Request>
   result<Reply> request(Request content) {
     if (auto may = api::check_may_block(); !may)
@@ -87,7 +87,7 @@ public:
   const std::string& listens_at() const noexcept {
     return listens_at_;
   }
-  /// Null: without TLS.
+  /// Returns null without TLS.
   network::tls_files* tls() const noexcept {
     return network_->tls.get();
   }
@@ -104,16 +104,16 @@ public:
 private:
   client_side::caller_options client_options() const;
   void add_sharding_counters(node_status& report) const;
-  /// Called when the node didn't answer: says why it has ended.
+  /// Returns why the node exited. Called when a request got no reply.
   error exit_error() const;
 
   const node_options options_;
   const std::string address_;
   std::string listens_at_; ///< Set by `start`.
   const std::shared_ptr<const network::network_settings> network_;
-  std::mutex mutex_; ///< Guards the next two.
+  std::mutex mutex_; ///< Guards `rng_` and `node_`.
   base::random rng_;
-  caf::actor node_; ///< None: it was stopped.
+  caf::actor node_; ///< Null after `stop`.
   api::system system_;
   const std::shared_ptr<api::sharding_host> sharding_;
   const std::function<void(notice)> report_;

@@ -26,7 +26,7 @@ namespace {
 /// because a paused process is no fault of the procedure.
 constexpr int checks_per_election_timeout = 8;
 constexpr int checks_until_stuck = 3;
-/// For reaching the other replicas. A crash is delayed this long if one of them is unreachable.
+/// Timeout for reaching the other replicas. An unreachable replica delays a crash by this long.
 constexpr std::chrono::milliseconds fault_report_timeout{1'000};
 
 class procedure_watchdog {
@@ -111,7 +111,7 @@ private:
   const std::shared_ptr<const network::network_settings> network_;
   const std::chrono::milliseconds interval_;
   sem_t wakeup_{};                       ///< A signal handler may post a semaphore.
-  std::atomic<bool> has_crashed_{false}; ///< And the report hasn't been sent yet.
+  std::atomic<bool> has_crashed_{false}; ///< Cleared once the report is sent.
   std::atomic<bool> is_stopping_{false};
   std::mutex mutex_; ///< Guards `running_` and `checks_`.
   const procedures::execution_context* running_ = nullptr;

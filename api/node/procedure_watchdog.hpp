@@ -12,8 +12,8 @@
 
 namespace quorate::api {
 
-/// Returns the same procedures under supervision; null for null. The watchdog's thread lives as
-/// long as the result. Only one of the procedures may run at a time.
+/// Wraps the procedures with a watchdog, whose thread lives as long as the result. Returns null for
+/// a null table. Only one procedure may run at a time.
 std::shared_ptr<const procedures::table> with_watchdog(
   const std::shared_ptr<const procedures::table>& registered,
   std::shared_ptr<const network::network_settings> network,

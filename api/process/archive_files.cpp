@@ -19,7 +19,7 @@ namespace quorate::api {
 
 namespace {
 
-/// A file's name is these in hexadecimal digits, with `-` between them.
+/// Returns the fields that form a chunk's file name, in hexadecimal and separated by `-`.
 std::array<std::uint64_t*, 7> name_fields_of(kv::chunk_name& x) {
   return {&x.cluster.high, &x.cluster.low,          &x.from.at_revision.value,
           &x.from.skip,    &x.to.at_revision.value, &x.to.skip,
@@ -36,7 +36,7 @@ std::string file_name_of(kv::chunk_name name) {
   return out;
 }
 
-/// None: the file is somebody else's.
+/// Returns nullopt if `file` isn't the name of a chunk.
 std::optional<kv::chunk_name> parse_chunk_name(const std::string& file) {
   kv::chunk_name out;
   const auto* next = file.data();
@@ -48,7 +48,7 @@ std::optional<kv::chunk_name> parse_chunk_name(const std::string& file) {
   return file_name_of(out) == file ? std::optional{out} : std::nullopt;
 }
 
-/// What root makes in the directory of another user is that user's.
+/// When running as root, gives a new file to the user who owns the node's data.
 void chown_to_data_owner(const std::string& directory, const std::string& made) {
   struct stat mark {};
   if (::geteuid() == 0 && ::stat((directory + "/durable_mark").c_str(), &mark) == 0) {

@@ -9,7 +9,8 @@ namespace quorate::api {
 
 class archive_files final : public storage::archive_disk {
 public:
-  /// The node's own. Nothing is made in it before the first chunk.
+  /// `directory` is the node's data directory. Nothing is created before the first chunk is
+  /// written.
   explicit archive_files(std::string directory);
 
   kv::archive_contents list() override;

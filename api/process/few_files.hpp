@@ -1,4 +1,4 @@
-// Whether the process may open as many files as its node needs.
+// Checks that the open-file limit is high enough for a node.
 #pragma once
 
 #include "quorate/node_options.hpp"
@@ -12,7 +12,7 @@ namespace quorate::api {
 /// An error if the process's soft limit is too low for these options; `none`: it is high enough.
 error check_file_limit(const node_options& options);
 
-/// Reports that error, once in a process.
+/// Reports a too low open-file limit, at most once per process.
 void report_low_file_limit(const node_options& options, const std::function<void(notice)>& report);
 
 } // namespace quorate::api

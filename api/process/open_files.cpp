@@ -17,7 +17,7 @@ std::size_t files_max() {
 }
 
 std::size_t open_files(std::size_t limit) {
-  // The system gives the lowest number that is free. While that is low, counting would be a waste.
+  // The kernel allocates the lowest free descriptor, so a low number makes counting unnecessary.
   const auto next = ::eventfd(0, EFD_CLOEXEC);
   if (next < 0)
     return limit;
@@ -31,7 +31,7 @@ std::size_t open_files(std::size_t limit) {
   while (::readdir(directory) != nullptr)
     ++out;
   ::closedir(directory);
-  constexpr std::size_t others = 3; // `.`, `..` and the directory's own.
+  constexpr std::size_t others = 3; // `.`, `..` and the descriptor from opendir.
   return out - others;
 }
 

@@ -7,10 +7,10 @@
 
 namespace quorate::api {
 
-/// The soft limit. The maximum of the type: there is none.
+/// Returns the soft limit on open files, or `SIZE_MAX` if unlimited.
 std::size_t files_max();
 
-/// How many are open; 0: less than a quarter of `limit`, as far as one can tell cheaply.
+/// Counts the open files. Returns 0 if a cheap probe suggests fewer than a quarter of `limit`.
 std::size_t open_files(std::size_t limit);
 
 } // namespace quorate::api

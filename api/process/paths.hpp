@@ -8,8 +8,8 @@
 
 namespace quorate::api {
 
-/// Relative paths start at the process's present directory, which services may change later. Empty
-/// paths stay empty. Errors: `storage_unreadable`, if that directory doesn't exist any more.
+/// Resolves `path` against the working directory, which the service may change later. An empty path
+/// stays empty. Returns `storage_unreadable` if the working directory no longer exists.
 result<void> make_absolute(std::string& path);
 result<void> make_absolute(tls_options& options);
 

@@ -11,7 +11,7 @@ namespace quorate {
 
 namespace {
 
-/// The budget of this process.
+/// The connection budget that all ports of the process share.
 class shared_budget {
 public:
   using port_id = wire::connection_budget::port_id;
@@ -43,7 +43,7 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
-  /// Many ports ask, each once a second.
+  /// Limits how often open files are counted, because every port polls once a second.
   static constexpr std::chrono::milliseconds refresh_interval{900};
 
   void refresh() {
@@ -59,7 +59,7 @@ private:
   clock::time_point last_refresh_;
 };
 
-/// Never destroyed: a server may end after all static objects have.
+/// Never destroyed, because a server may outlive all static objects.
 shared_budget& budget_of_process() {
   static auto& out = *new shared_budget;
   return out;

@@ -136,7 +136,7 @@ result<bool> enqueue(procedure_call& call, const std::string& queue, const std::
 
 // -- removing and retrying ------------------------------------------------------------------------
 
-/// The removal of the claim tells the job's worker.
+/// Deleting the claim notifies the job's worker of the cancellation.
 result<bool> queue::cancel(const std::string& name) {
   if (auto valid = api::check_job_name(name_, name); !valid)
     return valid.error();

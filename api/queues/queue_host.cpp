@@ -17,7 +17,7 @@ void queue_host::join(join_queue request) {
     return request.user->on_drained();
   }
   const auto number = ++last_number_;
-  constexpr int sequence_bits = 40; // Decades of polls, below the sequences of the next worker.
+  constexpr int sequence_bits = 40; // Gives each worker enough sequence numbers for decades.
   request.options.first_sequence = number << sequence_bits;
   workers_[number] = {
     queue, std::move(request.user),

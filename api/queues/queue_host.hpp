@@ -18,11 +18,11 @@ class queue_user {
 public:
   virtual ~queue_user() = default;
 
-  /// Called once, unless the worker is drained before: the cluster has accepted or refused it.
+  /// Called once when the cluster accepts or refuses the worker, unless the worker drains first.
   virtual void on_joined(const result<void>& outcome) = 0;
   /// Starts and stops handlers, and reports problems. `effects.requests` is empty.
   virtual void apply(queues::queue_worker::effects effects) = 0;
-  /// The last call.
+  /// Called when the worker has drained. No other method is called afterwards.
   virtual void on_drained() = 0;
 };
 
@@ -37,7 +37,7 @@ struct drain_queue {
   std::shared_ptr<queue_user> user;
 };
 
-/// The user has handlers that returned.
+/// Tells the actor that job handlers have returned.
 struct handlers_returned {
   std::shared_ptr<queue_user> user;
   /// Collects the results when the actor gets to this message, so that they form one batch.
@@ -46,7 +46,8 @@ struct handlers_returned {
 
 class queue_host {
 public:
-  /// Sends a request. The actor later passes the answer to `answered`, with the same numbers.
+  /// Sends a request. The actor passes the reply to `on_reply`, with the same worker and request
+  /// id.
   using sender = std::function<void(std::uint64_t worker, queues::queue_worker::request_id,
                                     sharding::request)>;
 
@@ -59,13 +60,13 @@ public:
   void on_reply(std::uint64_t worker, queues::queue_worker::request_id id,
                 sharding::store_response answer);
 
-  /// Carries out what the workers want. `lease_refusal` says why the process gets no lease.
+  /// Executes the workers' effects. `lease_refusal` is the reason if the process has no lease.
   void run_effects(lease_id lease, const error& lease_refusal, const sender& send);
   std::uint64_t due_ms() const;
   bool empty() const noexcept {
     return workers_.empty();
   }
-  /// The actor ends.
+  /// Stops all workers. Called when the actor terminates.
   void close();
 
 private:

@@ -14,16 +14,16 @@
 namespace quorate::api {
 
 result<void> check_queue_name(const std::string& queue);
-/// For a new job or schedule.
+/// Validates the names and the value of a new job or schedule.
 result<void> check_new_job(const std::string& queue, const std::string& name,
                            const std::string& value);
-/// For an existing job, whose name may be that of a schedule's occurrence.
+/// Validates the name of an existing job, which may be longer if a schedule generated it.
 result<void> check_job_name(const std::string& queue, const std::string& name);
 
 /// Negative durations count as zero, and very long durations as a century.
 std::uint64_t job_duration_ms(std::chrono::milliseconds duration);
 kv::retry_policy policy_of(const work_options& options);
-/// Without `is_wanted`.
+/// Converts an assigned job to the public type. Leaves `is_wanted` unset.
 job to_public(kv::assigned_job assigned, const queues::queue_keys& keys);
 /// How long the leader may hold a poll of a client with that deadline.
 std::uint32_t poll_wait_ms(std::chrono::milliseconds deadline);

@@ -65,7 +65,7 @@ public:
     callbacks_->close();
   }
 
-  /// For a worker that never joined: the cluster may be unreachable, so nothing is waited for.
+  /// Stops a worker that never joined. Doesn't wait, because the cluster may be unreachable.
   void abandon() {
     request_drain();
     callbacks_->close();

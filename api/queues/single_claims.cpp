@@ -15,7 +15,8 @@ namespace quorate {
 
 namespace {
 
-/// Heartbeats and results come from any process, and follow all polls of `claim`.
+/// Any process may send heartbeats and results, so they use fixed sequence numbers above those of
+/// the polls in `claim`.
 constexpr std::uint64_t heartbeat_sequence = std::numeric_limits<std::uint64_t>::max() - 1;
 constexpr std::uint64_t result_sequence = heartbeat_sequence + 1;
 
@@ -94,7 +95,7 @@ result<std::optional<claimed_job>> queue::claim(const claim_options& options) {
   handle.token = content.token;
   if (content.timeout.count() != 0)
     handle.deadline_ms = actors::unix_time_ms() + api::job_duration_ms(content.timeout);
-  if (options.keep_waiting && !options.keep_waiting()) { // Nobody is left to run the job.
+  if (options.keep_waiting && !options.keep_waiting()) { // The caller has cancelled.
     poll = make_claim_poll(name_, handle, policy);
     poll.sequence = result_sequence;
     poll.results = {{{handle.name, poll.received}, kv::attempt_outcome::released, {}}};

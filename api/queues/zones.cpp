@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* zone_directory = "/usr/share/zoneinfo/";
 
-/// Nothing but what names of zones have: it becomes a path.
+/// Restricts the characters of a zone name, because the name becomes part of a path.
 bool is_valid_zone_name(const std::string& name) {
   const auto fits = [](unsigned char x) {
     return std::isalnum(x) != 0 || x == '/' || x == '_' || x == '-' || x == '+';

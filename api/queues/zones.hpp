@@ -1,4 +1,4 @@
-// Time zones as this machine has them.
+// Loads time zones from the system's zoneinfo database.
 #pragma once
 
 #include "runtime/queues/time_zone.hpp"
@@ -8,8 +8,7 @@
 
 namespace quorate::api {
 
-/// Reads the system's file of that name, which is like `Europe/Berlin`, and keeps it. Null: there
-/// is none.
+/// Loads and caches a zone such as `Europe/Berlin`. Returns null if it doesn't exist.
 ///
 /// Thread safety: may be called from any thread.
 std::shared_ptr<const queues::time_zone> find_zone(const std::string& name);

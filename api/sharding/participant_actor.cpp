@@ -134,7 +134,7 @@ void participant_actor::flush_soon() {
     actors::event_actor::send(this, actors::flush{});
 }
 
-/// Everything that waited in the mailbox was handled.
+/// Executes the participant's effects, after a batch of messages has been handled.
 void participant_actor::run_effects() {
   flush_scheduled_ = false;
   const bool had_queue_workers = !queues_.empty();
@@ -148,7 +148,8 @@ void participant_actor::run_effects() {
   for (auto& each : todo.watches_to_open)
     watch(std::move(each));
   notify_users(todo);
-  // Now that calls know which shards are given up: others may have those as soon as this is read.
+  // Send only after the users know which shards are released: another process may acquire a shard
+  // as soon as its release is committed.
   for (auto& [id, request] : todo.requests)
     send(id, std::move(request));
   run_queue_workers();
@@ -204,7 +205,7 @@ void participant_actor::watch(kv::watch_begin request) {
     });
 }
 
-/// Zero: the set no longer exists.
+/// Returns the id of the user's shard set, or 0 if the set no longer exists.
 sharding::set_id participant_actor::set_of(const shard_user* user) const {
   const auto found = std::find_if(sets_.begin(), sets_.end(),
                                   [user](const auto& x) { return x.second.get() == user; });

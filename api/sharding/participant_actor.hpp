@@ -1,5 +1,5 @@
-// The actor that keeps a process's part in shared work: `sharding::participant` and the queue
-// workers, with a client and a clock.
+// The actor that runs a process's `sharding::participant` and queue workers, and connects them to a
+// client and a clock.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -9,7 +9,7 @@
 #include "api/client_handle.hpp"
 #include "api/queues/queue_host.hpp"
 #include "api/sharding/entities/signals.hpp"
-#include "network/resolver.hpp" // Its numbers of messages come before this one.
+#include "network/resolver.hpp" // Its message type ids precede this file's.
 #include "runtime/client/sharding/calls/outbound_calls.hpp"
 #include "runtime/client/sharding/participant.hpp"
 
@@ -28,19 +28,19 @@
 
 namespace quorate::api {
 
-/// What the actor knows of one set of shards that a user has joined. Its methods are called on a
-/// thread of the actor system, and don't wait.
+/// The actor's interface to a joined shard set. The methods run on an actor thread and must not
+/// block.
 class shard_user {
 public:
   virtual ~shard_user() = default;
 
-  /// Calls the user, and then `returned`, which says whether the callback has thrown.
+  /// Runs the user's callback, then calls `returned` with whether the callback failed.
   virtual void run_callback(const sharding::shard_event& event,
                             std::function<void(bool)> returned) = 0;
-  /// The earliest expiry of the process's lease, as an `unstopped_time`; zero: there is no lease.
+  /// The earliest expiry of the process's lease, as an `boottime`; zero: there is no lease.
   virtual void set_valid_until(std::uint64_t ms) = 0;
   virtual void set_status(const sharding::set_status& status) = 0;
-  /// These shards have another holder than before; as of now, all holders are known.
+  /// Reports the shards whose owner changed. After the first call, all owners are known.
   virtual void update_owners(
     std::vector<std::pair<std::uint32_t, std::optional<sharding::known_owner>>>) = 0;
   /// The unreachable process at this address has left the set.
@@ -59,7 +59,7 @@ struct drain_shards {
   bool closes = false; ///< The user's object is destroyed.
 };
 
-/// Answered by `set_holders`, again and again.
+/// Subscribes to changes of shard owners, which are reported through `update_owners`.
 struct subscribe_to_owners {
   const shard_user* user = nullptr;
 };
@@ -112,7 +112,7 @@ struct shard_callback_returned {
 
 class participant_actor final : public actors::event_actor {
 public:
-  /// `on_end` is called when it has ended.
+  /// `on_end` is called when the actor terminates.
   participant_actor(caf::actor_config& config, sharding::entry_options options, std::uint64_t seed,
                     std::shared_ptr<client_handle> handle, std::function<void()> on_end);
 
@@ -144,8 +144,8 @@ private:
   const std::shared_ptr<client_handle> client_;
   std::function<void()> on_end_;
   std::map<sharding::set_id, std::shared_ptr<shard_user>> sets_;
-  std::unordered_map<kv::watch_id, kv::watch_id> watches_; ///< Those of the participant, as the
-                                                           ///< process knows them.
+  /// Maps the participant's watch ids to process-wide ids.
+  std::unordered_map<kv::watch_id, kv::watch_id> watches_;
   waiters on_present_;
   waiters on_handed_off_;
   waiters on_left_;

@@ -40,7 +40,7 @@ public:
     // nop
   }
 
-  /// Returns when others see it.
+  /// Announces the process, and waits until other processes can see it.
   result<void> announce(std::string value) {
     api::reply_promise<void> promise;
     auto seen = promise.future();

@@ -1,11 +1,12 @@
-// The name under which a process shares work, if nobody has given it one.
+// Generates a default process name for sharding and queues.
 #pragma once
 
 #include <string>
 
 namespace quorate::api {
 
-/// `given`, or the host's name with drawn digits behind it: several processes may run there.
+/// Returns `given` if set. Otherwise returns the host name with a random suffix, because a host may
+/// run several processes.
 std::string process_name(const std::string& given);
 
 } // namespace quorate::api

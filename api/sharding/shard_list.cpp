@@ -11,7 +11,7 @@ namespace quorate {
 
 namespace {
 
-/// Gathers one set from its keys.
+/// Builds the description of a shard set from its keys in the store.
 class shard_set_builder {
 public:
   void add(const sharding::shard_key& key, const key_value& entry) {

@@ -41,7 +41,7 @@ sharding::shard_options to_shard_options(const std::string& name, const shards_o
   return out;
 }
 
-/// False: the callback has thrown, or its queue is closed.
+/// Runs a shard callback. Returns false if it throws or its queue is closed.
 bool run_shard_callback(api::callback_queue& queue,
                         const std::function<void(const shard&)>& callback, const shard& owned) {
   bool succeeded = callback == nullptr;
@@ -247,7 +247,7 @@ void shards::state::call(std::string key, std::string input,
   calls_->start(std::move(key), std::move(input), clamp_timeout(timeout), std::move(done));
 }
 
-/// At the latest, the callbacks time out and the lease expires.
+/// The wait is bounded by the callback timeout plus the lease's TTL.
 void shards::state::drain() {
   client_->sharding().send_if_started(api::drain_shards{this, false});
   if (!api::check_may_block() || api::within_callback())

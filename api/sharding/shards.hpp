@@ -1,4 +1,4 @@
-// The user's end of a set of shards.
+// The private state of the public `shards` class.
 #pragma once
 
 #include "quorate/shards.hpp"
@@ -35,7 +35,7 @@ public:
   state(std::shared_ptr<client::state> store, const std::string& name, shard_callbacks callbacks,
         const shards_options& options, bool has_entities);
 
-  /// Blocks as `shards::join` does. `end` must follow, also after an error.
+  /// Blocks like `shards::join`. The caller must call `close` later, even after an error.
   result<void> join();
   void drain();
   /// Drains, and waits for running callbacks. Idempotent.
@@ -50,7 +50,7 @@ public:
   std::vector<shard> owned_shards() const;
   result<void> check_participating() const;
 
-  // -- what the actor says ------------------------------------------------------------------------
+  // -- events from the actor ----------------------------------------------------------------------
   void run_callback(const sharding::shard_event& event,
                     std::function<void(bool)> returned) override;
   void set_valid_until(std::uint64_t ms) override;

@@ -1,4 +1,4 @@
-// A process's part in shared work, for all clients that belong to the process.
+// The sharding, presence and queue state that all clients of a process share.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -20,16 +20,16 @@ namespace quorate::api {
 
 class call_host;
 
-/// Starts its `participant_actor` when the first user comes. May outlive the actor system.
+/// Starts its `participant_actor` on first use. May outlive the actor system.
 ///
 /// Thread safety: all methods may be called from any thread.
 class sharding_host {
 public:
   struct settings {
-    std::string name;                     ///< Of the process.
-    std::chrono::milliseconds lease{};    ///< So long others wait for it when it has died.
-    std::chrono::milliseconds deadline{}; ///< For calls of its users.
-    std::string address; ///< Where it takes calls to its shards; empty: others can't call it.
+    std::string name;                     ///< The process name.
+    std::chrono::milliseconds lease{};    ///< The TTL of the process's lease.
+    std::chrono::milliseconds deadline{}; ///< The default timeout for users' calls.
+    std::string address; ///< The address for incoming shard calls. Empty if none are accepted.
   };
 
   sharding_host(settings config, std::shared_ptr<call_host> calls,
@@ -48,7 +48,7 @@ public:
     return calls_;
   }
 
-  /// False: the actor has ended, or can't start any more.
+  /// Sends a message, starting the actor if necessary. Returns false after shutdown.
   template <class Message>
   bool send(Message message) {
     const std::lock_guard guard{mutex_};
@@ -59,7 +59,7 @@ public:
     return static_cast<bool>(actor_);
   }
 
-  /// As `send`, if there is an actor already.
+  /// Like `send`, but doesn't start the actor.
   template <class Message>
   bool send_if_started(Message message) {
     const std::lock_guard guard{mutex_};
@@ -68,13 +68,13 @@ public:
     return static_cast<bool>(actor_);
   }
 
-  /// What the process has of the shards of one name.
+  /// This process's metrics for one shard set.
   struct shard_counts {
     std::uint64_t acquired_total = 0;
     std::uint64_t held = 0;
     std::vector<std::uint32_t> hanging;
   };
-  /// Changes the counts of that name.
+  /// Applies `change` to the metrics of the set `shards`.
   template <class Change>
   void update_shard_counts(const std::string& shards, Change change) {
     const std::lock_guard guard{counts_mutex_};
@@ -85,10 +85,10 @@ public:
     return counts_;
   }
 
-  /// What the process has done of the queue of one name.
+  /// This process's metrics for one queue.
   struct job_counts {
     std::uint64_t done_total = 0;
-    std::uint64_t failed_total = 0; ///< Attempts.
+    std::uint64_t failed_total = 0; ///< Counts attempts, not jobs.
     std::uint64_t running = 0;
     std::uint64_t problems_total = 0;
   };
@@ -107,7 +107,7 @@ public:
   /// itself.
   result<void> shut_down();
 
-  /// The actor has ended, or must not start any more.
+  /// Releases the actor, prevents it from starting, and fails outgoing shard calls.
   void close();
 
 private:

@@ -78,7 +78,7 @@ revision watch::state::start_revision() const {
   return start_revision_;
 }
 
-// -- what it hears --------------------------------------------------------------------------------
+// -- incoming events ------------------------------------------------------------------------------
 
 void watch::state::handle(client_side::watch_notification event) {
   if (const auto* started = std::get_if<client_side::watch_started>(&event)) {
@@ -99,7 +99,7 @@ void watch::state::handle(client_side::watch_notification event) {
   }
 }
 
-/// Makes one update of all events of a revision.
+/// Groups the batch's events into one update per revision.
 void watch::state::handle(kv::watch_batch batch) {
   std::vector<watch_update> updates;
   for (auto& each : batch.events) {
@@ -148,7 +148,7 @@ void watch::state::call_user(result<watch_update> x) {
   callbacks_->add_callback([self = shared_from_this(), x = std::move(x)] { self->on_update_(x); });
 }
 
-// -- what its user takes --------------------------------------------------------------------------
+// -- consuming updates ----------------------------------------------------------------------------
 
 result<std::optional<watch_update>> watch::state::next(
   std::optional<std::chrono::milliseconds> wait) {
@@ -270,7 +270,7 @@ void watch::report_at(revision reached) {
   state_->request_progress(reached);
 }
 
-// -- one of quorate's own -------------------------------------------------------------------------
+// -- internal watches -----------------------------------------------------------------------------
 
 namespace api {
 
@@ -294,7 +294,7 @@ internal_watch::~internal_watch() {
 
 } // namespace api
 
-// -- how a client begins one ----------------------------------------------------------------------
+// -- client methods -------------------------------------------------------------------------------
 
 quorate::watch client::watch(key_range keys, watch_options options, on_watch_update on_update) {
   auto opened = std::make_shared<quorate::watch::state>(state_, std::move(on_update));

@@ -17,8 +17,8 @@
 
 namespace quorate {
 
-/// A batch is acknowledged when its last update has been taken, so no more than one is ever kept
-/// here.
+/// Buffers at most one batch, because a batch is acknowledged only after its last update is
+/// consumed.
 ///
 /// Thread safety: all methods may be called from any thread.
 class watch::state : public std::enable_shared_from_this<watch::state> {
@@ -26,12 +26,12 @@ public:
   /// Without `on_update`, updates wait for `next`. Keeps the client's session open.
   state(std::shared_ptr<client::state> owner, on_watch_update on_update);
 
-  /// `begun` is called when the watch has begun, or can't; it may be empty.
+  /// Opens the watch. `on_started`, if set, receives the start revision or an error.
   void start(key_range keys, const watch_options& options,
              std::function<void(result<revision>)> on_started);
-  /// Ends the watch. A callback may still be under way.
+  /// Cancels the watch. A callback may still be running.
   void cancel();
-  /// Ends the watch, and waits for a callback that is under way.
+  /// Cancels the watch, and waits for a running callback.
   void close();
 
   revision start_revision() const;
@@ -46,7 +46,7 @@ private:
   void add(std::vector<watch_update> updates, bool is_last);
   void call_user(result<watch_update> x);
 
-  bool is_ready() const; ///< Call it under the lock.
+  bool is_ready() const; ///< Requires `mutex_`.
   void deliver_updates();
 
   void report_started(const result<revision>& outcome);
@@ -61,20 +61,19 @@ private:
   std::condition_variable changed_;
   std::function<void(result<revision>)> on_started_; ///< Empty once it was called.
   revision start_revision_{};
-  bool is_cancelled_ = false; ///< The user has ended the watch.
+  bool is_cancelled_ = false;
   error failure_;
   std::deque<watch_update> waiting_;
   on_watch_updates on_next_; ///< The callback of `next`, if one waits.
-  bool ack_pending_ = false; ///< The last of them ends a batch, which is acknowledged when
-                             ///< it is taken.
+  bool ack_pending_ = false; ///< A batch must be acknowledged once `waiting_` is empty.
 };
 
 namespace api {
 
-/// A watch for quorate's own use: its end doesn't wait for callbacks.
+/// A watch for the library's internal use. Its destructor doesn't wait for callbacks.
 class internal_watch {
 public:
-  /// `on_update` may take its time.
+  /// `on_update` may block.
   internal_watch(std::shared_ptr<client::state> owner, key_range keys, const watch_options& options,
                  on_watch_update on_update);
   internal_watch(internal_watch&&) noexcept = default;

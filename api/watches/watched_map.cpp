@@ -14,7 +14,7 @@
 
 namespace quorate {
 
-/// Connects a `range_copy` to a client. After `start`, only the jobs of `calls_` change the copy.
+/// Connects a `range_cache` to a client. After `start`, only jobs on `callbacks_` modify the cache.
 class watched_map::state : public std::enable_shared_from_this<watched_map::state> {
 public:
   state(client store, key_range keys, on_change callback)
@@ -106,7 +106,7 @@ private:
     return make_error(errc::deadline_exceeded, "The cache is stale: " + to_string(failure));
   }
 
-  /// Applies an event to the copy, and notifies the user, except of the first read.
+  /// Applies an event to the cache, and notifies the user unless this is the initial read.
   template <class Event>
   void update(Event event) {
     std::vector<std::string> keys;

@@ -117,7 +117,7 @@ void add_counters(std::vector<counter>& counters, const call_host& from) {
   const auto outcomes = from.counts().outcomes();
   if (const auto hanging = from.stuck_calls().size(); hanging > 0 || !outcomes.empty())
     base::add(counters, metric::calls_hanging, hanging);
-  if (outcomes.empty()) // Most processes call nobody.
+  if (outcomes.empty()) // Most processes make no shard calls.
     return;
   for (const auto& [code, count] : outcomes)
     base::add(counters, metric::calls_total, count,
@@ -145,7 +145,7 @@ call_host::caller call_host::find(calls::caller_id id) const {
   return found != callers_.end() ? found->second : caller{};
 }
 
-// -- what connections say -------------------------------------------------------------------------
+// -- connection events ----------------------------------------------------------------------------
 
 void call_host::on_open(const std::string& address) {
   update_all([&](auto& state, std::uint64_t now) { state.outbound().on_open(address, now); });
@@ -156,7 +156,7 @@ void call_host::on_closed(const std::string& address, const error& reason) {
     [&](auto& state, std::uint64_t now) { state.outbound().on_closed(address, reason, now); });
 }
 
-/// Most are for one set.
+/// Handles consecutive replies for the same shard set as one batch.
 void call_host::on_replies(std::vector<reply_or_refusal> batch) {
   const auto id_of = [](const reply_or_refusal& x) {
     return std::visit([](const auto& each) { return each.id; }, x);
@@ -213,7 +213,8 @@ void call_host::on_requests(calls::caller_id sender, std::vector<wire::call<call
   }
 }
 
-/// All are for one set. Without it, the caller asks the next holder; what isn't permitted ends.
+/// Delivers requests that all belong to one shard set. If the set isn't joined, refuses them so
+/// that the caller retries at the next owner. Unauthorized requests fail permanently.
 void call_host::dispatch_requests(calls::caller_id sender, call_permits::requests batch,
                                   const result<void>& permitted) {
   const auto set = set_of(batch.front().content.shards);

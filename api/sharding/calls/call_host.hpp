@@ -1,4 +1,4 @@
-// What a process has of calls to shards: its connections, and the sets that it has joined.
+// Routes shard calls between a process's connections and the shard sets that it has joined.
 #pragma once
 
 #include "quorate/status.hpp"
@@ -23,7 +23,7 @@
 
 namespace quorate::api {
 
-/// How the calls of a process have ended.
+/// Outcome counters and a latency histogram for a process's shard calls.
 class call_counts {
 public:
   /// Upper bounds in microseconds; the last one has no bound.
@@ -33,7 +33,7 @@ public:
   void add(errc outcome, std::chrono::microseconds took);
 
   std::map<errc, std::uint64_t> outcomes() const;
-  /// How many were at most so long, by bound.
+  /// Returns the cumulative count for each bucket of `bounds_us`.
   std::array<std::uint64_t, bounds_us.size()> latency_buckets() const;
   std::uint64_t us_total() const noexcept {
     return us_total_;
@@ -53,9 +53,9 @@ class call_host final : public network::call_events,
 public:
   struct settings {
     std::string process;
-    std::string address; ///< Where it takes calls; empty: others can't call it.
+    std::string address; ///< The address for incoming calls. Empty if none are accepted.
     std::shared_ptr<network::call_transport> transport;
-    std::weak_ptr<platform::task_thread> timer; ///< Of the actor system.
+    std::weak_ptr<platform::task_thread> timer; ///< Owned by `api::system`.
     std::shared_ptr<call_permits> permits;      ///< Null: all callers are in this process.
   };
 
@@ -85,16 +85,16 @@ public:
 
   std::shared_ptr<shard_set_calls> join(shard_set_calls::settings config,
                                         std::shared_ptr<callback_queue> users);
-  /// The process has accepted the set's join: routes the calls for its name to it.
+  /// Routes incoming calls for the set's name to `set`. Called once its join is accepted.
   void route_to(const std::shared_ptr<shard_set_calls>& set);
   void leave(const shard_set_calls& set);
-  /// Ends all calls that are made, and refuses later ones: the process has no actors any more.
+  /// Fails all outgoing calls and refuses later ones. Called when the process's actors stop.
   void close();
   bool is_closed() const noexcept {
     return is_closed_;
   }
   std::vector<std::shared_ptr<shard_set_calls>> joined_sets() const;
-  /// Calls `set_calls::update` for each set.
+  /// Calls `shard_set_calls::update` for each set.
   template <class Event>
   void update_all(const Event& event) const {
     for (const auto& each : joined_sets())
@@ -105,7 +105,7 @@ public:
 
   struct caller {
     std::string name;
-    std::shared_ptr<network::call_connection> connection; ///< Null: it has gone.
+    std::shared_ptr<network::call_connection> connection; ///< Null after a disconnect.
     bool is_client = false;                               ///< Its permissions are checked.
   };
   caller find(calls::caller_id id) const;
@@ -118,7 +118,7 @@ public:
   void on_requests(calls::caller_id sender, std::vector<wire::call<calls::request>> all) override;
   void on_caller_disconnected(calls::caller_id sender) override;
 
-  /// Keys of calls that are handled for too long: `carts/customer/17`.
+  /// Returns the set and key of each call whose handler is stuck, such as `carts/customer/17`.
   std::vector<std::string> stuck_calls() const;
 
 private:
@@ -129,15 +129,15 @@ private:
   const settings settings_;
   call_counts counts_;
   std::atomic<bool> is_closed_{false};
-  mutable std::mutex mutex_;                                     ///< Guards what follows.
-  std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> sets_; ///< By the beginning of their
-                                                                 ///< calls' ids.
+  mutable std::mutex mutex_; ///< Guards what follows.
+  /// Keyed by the high bits of the set's call ids.
+  std::map<std::uint64_t, std::weak_ptr<shard_set_calls>> sets_;
   std::map<std::string, std::weak_ptr<shard_set_calls>> by_name_;
   std::map<calls::caller_id, caller> callers_;
   std::uint64_t last_set_ = 0;
 };
 
-/// What a node tells of the calls of its process.
+/// Appends the process's shard call metrics to a node's counters.
 void add_counters(std::vector<counter>& counters, const call_host& from);
 
 } // namespace quorate::api

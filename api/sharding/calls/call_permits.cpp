@@ -8,7 +8,7 @@ namespace quorate::api {
 
 namespace {
 
-/// Of one caller's requests that wait for a verdict, which takes one round trip to the leader.
+/// Limits a caller's requests that await authorization, which takes one round trip to the leader.
 constexpr std::size_t pending_bytes_max = std::size_t{64} << 20;
 
 } // namespace
@@ -31,7 +31,7 @@ void call_permits::check(calls::caller_id caller, const std::string& user, reque
   guard.unlock();
   if (!is_new)
     return;
-  // Nobody writes this key, so the watch says nothing but that it has ended.
+  // This key is never written, so the watch only ever reports its cancellation.
   store_.on_behalf_of(has_tls_ ? principal{proof::certificate, user} : principal{proof::none})
     .watch(only(sharding::shard_keys{key.second}.prefix() + "call"), {},
            client::callback<watch>{[weak = weak_from_this(), key, done](result<watch> begun) {
@@ -40,7 +40,8 @@ void call_permits::check(calls::caller_id caller, const std::string& user, reque
            }});
 }
 
-/// What comes meanwhile waits behind what is passed on, so all stays in order.
+/// Delivers the waiting requests. New requests keep queueing until none are left, to preserve
+/// order.
 void call_permits::on_watch_opened(const permit_key& key, result<watch> begun,
                                    const decision_callback& done) {
   const auto verdict = begun ? result<void>{} : begun.error();
@@ -63,7 +64,7 @@ void call_permits::on_watch_opened(const permit_key& key, result<watch> begun,
   revoke_on_watch_event(key, *revocation_watch);
 }
 
-/// Whatever the watch says, the next request asks anew.
+/// Drops the permit on any watch event, so that the next request is authorized again.
 void call_permits::revoke_on_watch_event(const permit_key& key, watch& revocation_watch) {
   revocation_watch.next([weak = weak_from_this(), key](const result<std::vector<watch_update>>&) {
     const auto self = weak.lock();

@@ -1,5 +1,5 @@
-// Whether a process with a client's certificate may call the holders of a set of shards: for as
-// long as it may read the set's keys. A watch on its behalf says when that begins and ends.
+// Authorizes shard calls from clients. A client may call a set's owners while it may read the set's
+// keys. A watch opened on the client's behalf checks that permission and detects its revocation.
 #pragma once
 
 #include "quorate/client.hpp"
@@ -18,11 +18,12 @@
 
 namespace quorate::api {
 
-/// Thread safety: all methods may be called from any thread, `check` for one caller by one only.
+/// Thread safety: all methods may be called from any thread, but only one thread may call `check`
+/// for a given caller.
 class call_permits : public std::enable_shared_from_this<call_permits> {
 public:
   using requests = std::vector<wire::call<calls::request>>;
-  /// Gets requests in their order, and whether they are permitted.
+  /// Receives the requests in order, with the authorization result.
   using decision_callback = std::function<void(requests, const result<void>&)>;
 
   /// Without TLS, a caller's name proves nothing: the caller has no user.
@@ -30,7 +31,7 @@ public:
     // nop
   }
 
-  /// `all` are for one set, and not empty. They wait while the store is asked.
+  /// Authorizes a non-empty batch for one shard set. The requests wait while the store is queried.
   void check(calls::caller_id caller, const std::string& user, requests batch,
              const decision_callback& done);
   void remove_caller(calls::caller_id caller);
@@ -38,7 +39,7 @@ public:
 private:
   using permit_key = std::pair<calls::caller_id, std::string>;
   struct permit {
-    std::shared_ptr<watch> revocation_watch; ///< Null: the store is being asked.
+    std::shared_ptr<watch> revocation_watch; ///< Null while authorization is pending.
     requests waiting;
     std::size_t waiting_bytes = 0;
   };

@@ -4,7 +4,7 @@ namespace quorate::api {
 
 namespace {
 
-/// One direction: brings what is said to whoever is there.
+/// One direction of an in-memory connection.
 class in_process_connection final : public network::call_connection {
 public:
   in_process_connection(in_process_callees::callee from, in_process_callees::callee to,
@@ -15,7 +15,7 @@ public:
     // nop
   }
 
-  /// Whoever ends before it comes there hasn't seen it.
+  /// Refuses the request if the receiver stops before delivery, because the request has not run.
   bool send(const wire::call<calls::request>& request) override {
     if (receiver_.events.expired())
       return false;

@@ -1,4 +1,4 @@
-// Calls between the processes of a `local_cluster`, which are one.
+// In-memory transport for shard calls between the simulated processes of a `local_cluster`.
 #pragma once
 
 #include "api/callbacks/call_queue.hpp"
@@ -14,18 +14,18 @@
 
 namespace quorate::api {
 
-/// Who takes calls, by the name of the process, which is its address, too.
+/// A registry of call receivers by process name, which also serves as the address.
 ///
 /// Thread safety: all methods may be called from any thread.
 class in_process_callees {
 public:
-  /// `queue`: brings what others say to it, in order.
+  /// Registers a process. `queue` delivers its incoming events in order.
   void add(const std::string& process, std::weak_ptr<network::call_events> events,
            std::shared_ptr<callback_queue> queue);
 
   struct callee {
     std::weak_ptr<network::call_events> events;
-    std::shared_ptr<callback_queue> queue; ///< Null: nobody has that name.
+    std::shared_ptr<callback_queue> queue; ///< Null if the process is unknown.
   };
   callee find(const std::string& process) const;
   calls::caller_id next_caller() {
@@ -39,7 +39,7 @@ private:
   std::uint64_t last_caller_ = 0;
 };
 
-/// The connections of one of them. They never break.
+/// The connections of one simulated process. They never fail.
 ///
 /// Thread safety: all methods may be called from any thread.
 class in_process_transport final : public network::call_transport {

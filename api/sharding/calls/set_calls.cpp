@@ -13,18 +13,18 @@ namespace quorate::api {
 
 namespace {
 
-/// So many calls under way that what they say can gather.
+/// With this many calls in flight, flushes are deferred so that messages are sent in batches.
 constexpr std::size_t batching_threshold = 4;
 
-/// The shard whose call this thread handles; null: none.
+/// The shard whose call this thread is handling, or null.
 thread_local const calls::origin* current_origin = nullptr;
 
-/// On a thread that brings the answers of other calls, too.
+/// Passes the reply to the caller's callback, which must not block this shared thread.
 void deliver_reply(shard_set_calls::reply_callback& done, result<shared_bytes> answer) {
   if (!done)
     return;
   call_user(callback_kind::must_not_block, [&] {
-    const auto once = std::exchange(done, nullptr); // What it holds is destroyed within, too.
+    const auto once = std::exchange(done, nullptr); // Its captures are destroyed in this scope.
     once(answer ? result<std::string>{std::string{answer->view()}} : answer.error());
   });
 }
@@ -77,7 +77,8 @@ void shard_set_calls::perform_effects(std::unique_lock<std::mutex>& lock, std::u
   run_deferred(std::move(deferred));
 }
 
-/// Messages leave under the lock, which keeps their order. Whether there may be more to do.
+/// Sends messages under the lock, to preserve their order. Returns whether sending may have
+/// produced more effects.
 bool shard_set_calls::apply_effects(calls::shard_calls::effects todo, deferred_effects& deferred,
                                     std::uint64_t now_ms) {
   for (const auto& each : todo.connect)
@@ -158,7 +159,7 @@ void shard_set_calls::set_timer(std::uint64_t now_ms) {
                    });
 }
 
-// -- calls that are made ----------------------------------------------------------------------------
+// -- outbound calls -------------------------------------------------------------------------------
 
 void shard_set_calls::start(std::string key, std::string input, std::chrono::milliseconds timeout,
                             reply_callback done) {
@@ -197,7 +198,7 @@ void shard_set_calls::start(std::string key, std::string input, std::chrono::mil
   deliver_reply(done, *refused);
 }
 
-// -- calls that are handled -------------------------------------------------------------------------
+// -- inbound calls --------------------------------------------------------------------------------
 
 void shard_set_calls::activate_shard(shard owned) {
   if (!settings_.on_call && !options().has_entities)
@@ -293,7 +294,7 @@ void shard_set_calls::apply(calls::entity_output output, const sharding::entity_
 }
 
 void shard_set_calls::await_one_way_messages() {
-  // A hand-off takes milliseconds. The last process of a set waits in vain.
+  // A hand-off takes milliseconds. The timeout matters only if no next owner exists.
   constexpr std::chrono::seconds timeout{2};
   if (!is_shared_thread())
     one_way_messages_.wait_for(timeout);

@@ -1,5 +1,5 @@
-// The calls of one process to the shards of one name, and those that it handles:
-// `calls::shard_calls` with a clock, connections, and threads for users' functions.
+// A process's outgoing and incoming calls for one shard set. Connects `calls::shard_calls` to a
+// clock, the network, and threads for user handlers.
 #pragma once
 
 #include "quorate/shard.hpp"
@@ -28,8 +28,8 @@ namespace quorate::api {
 
 class call_host;
 
-/// While it lives, what this thread asks is asked by a call to that shard, and has to end soon when
-/// the shard moves.
+/// Attributes the calls that this thread starts to the shard whose call it is handling, so that
+/// their deadlines can be shortened when that shard moves.
 class origin_scope {
 public:
   explicit origin_scope(const calls::origin& now) noexcept;
@@ -58,7 +58,7 @@ public:
     std::function<void(calls::reachability)> on_reachability;
   };
 
-  /// `first_id`: the id of the first call. `users`: provides the threads for `on_call`.
+  /// Call ids start at `first_id`. `callbacks` provides the threads for `on_call`.
   shard_set_calls(settings options, std::shared_ptr<call_host> host, std::uint64_t first_id,
                   std::shared_ptr<callback_queue> callbacks);
 
@@ -76,16 +76,16 @@ public:
   void complete_call(calls::run_id id, result<std::string> reply);
   void unblock_key(calls::run_id id);
 
-  /// `on_begin` has returned.
+  /// Starts accepting calls for a shard, after its `on_begin` has returned.
   void activate_shard(shard owned);
-  /// Calls `then` when no call and no entity of the shard runs, with whether all stopped
-  /// gracefully.
+  /// Calls `then` once the shard has no running calls or entities. Its argument is true if all
+  /// stopped gracefully.
   void drain(std::uint32_t number, stop_reason reason, std::function<void(bool)> then);
 
   // -- entities -------------------------------------------------------------------------------------
 
-  /// `wake` is called when there is input, and then not again before `apply`. Set it before the
-  /// join.
+  /// Sets the function that signals new entity input, at most once per `apply`. Must be called
+  /// before the set is joined.
   void set_entity_wakeup(std::function<void()> wake) {
     wake_entities_ = std::move(wake);
   }
@@ -99,7 +99,7 @@ public:
   /// Gives the last one-way messages, such as those of exit handlers, time to reach the next
   /// owners.
   void await_one_way_messages();
-  /// Returns the new total.
+  /// Counts a lost one-way message, and returns the new total.
   std::uint64_t count_lost_message() noexcept {
     return ++lost_messages_;
   }
@@ -112,7 +112,7 @@ public:
   void add_counters(std::vector<counter>& counters);
   /// Fails the outbound calls, also future calls, with `shutting_down`.
   void close_outbound();
-  /// Also redirects the queued calls, and waits for the running handlers.
+  /// Fails the outbound calls, redirects the queued inbound calls, and waits for running handlers.
   void close();
 
 private:

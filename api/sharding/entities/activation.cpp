@@ -91,9 +91,9 @@ private:
   std::atomic<bool> has_response_{false};
 };
 
-/// The sender of a response to no request. CAF discards such a response, and with it this actor,
-/// when the receiver has taken all earlier messages and awaits nothing. No handler sees the
-/// response.
+/// Detects that an entity has consumed its mailbox, by sending a response that matches no request.
+/// CAF discards the response, destroying this sender, once the receiver has taken all earlier
+/// messages and awaits nothing. No handler sees the response.
 class probe_actor final : public actors::light_actor {
 public:
   probe_actor(caf::actor_config& config, std::shared_ptr<shard_set_calls> transport,

@@ -1,6 +1,5 @@
-// One actor of an entity, as its host drives it. The actor is the service's own, so this class
-// finds out from outside whether the actor has taken, answered, dropped or never seen a message
-// (ADR 36).
+// One activation of an entity. The actor is user code, so this class observes from outside whether
+// the actor has received, replied to, dropped or never seen a message (ADR 36).
 #pragma once
 
 #include "actors/framework/light_actor.hpp"
@@ -37,14 +36,15 @@ public:
   void on_bounced(const message_bounced& bounce) {
     bounced_.push_back(bounce);
   }
-  /// The actor has terminated on this thread. Returns the calls that no handler has seen.
+  /// Returns the calls that no handler saw before the actor terminated on `thread`.
   std::vector<calls::run_id> take_unhandled(std::thread::id thread);
 
 private:
   const std::shared_ptr<entity::context> context_;
   caf::strong_actor_ptr actor_;
   std::unique_ptr<error> spawn_failure_;
-  std::vector<message_bounced> bounced_; ///< Without a thread: the mailbox was already closed.
+  /// An empty thread id means the mailbox was already closed.
+  std::vector<message_bounced> bounced_;
 };
 
 } // namespace quorate::api

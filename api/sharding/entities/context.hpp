@@ -36,7 +36,7 @@ void notify_host(const caf::actor_addr& host, Message message) {
 
 } // namespace api
 
-/// Belongs to one activation.
+/// The per-activation state of an entity.
 class entity::context {
 public:
   context(std::shared_ptr<const api::shard_context> shared, sharding::activation_id activation)
@@ -52,10 +52,10 @@ public:
 
 namespace api {
 
-/// Records that an actor of this process is an entity or, with null, no longer is.
+/// Registers `actor` as an entity. A null context unregisters it.
 void set_entity_of(const caf::strong_actor_ptr& actor,
                    std::shared_ptr<const entity::context> context);
-/// Null: the actor is no entity.
+/// Returns the actor's entity context, or null if the actor isn't an entity.
 std::shared_ptr<const entity::context> entity_of(const caf::strong_actor_ptr& actor);
 
 } // namespace api

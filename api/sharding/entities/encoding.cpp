@@ -13,18 +13,18 @@
 
 namespace quorate {
 
-// -- what is known --------------------------------------------------------------------------------
+// -- type registration ----------------------------------------------------------------------------
 
 entity_messages::entity_messages() : state_(std::make_shared<state>()) {
   add<bool>("bool").add<std::string>("string").add<float>("float").add<double>("double");
   add<std::int8_t>("int8").add<std::int16_t>("int16").add<std::int32_t>("int32");
   add<std::int64_t>("int64").add<std::uint8_t>("uint8").add<std::uint16_t>("uint16");
   add<std::uint32_t>("uint32").add<std::uint64_t>("uint64");
-  // A version of CAF that has more of them numbers the last ones anew.
+  // CAF versions number these codes differently, so the name identifies the numbering.
   add_errors<caf::sec>("caf::sec/" + std::to_string(static_cast<int>(caf::sec::runtime_error)));
 }
 
-/// Copies share what they know until one of them learns more.
+/// Registers a message type. The shared state is copied on write.
 entity_messages& entity_messages::add(message entry) {
   if (state_.use_count() > 1)
     state_ = std::make_shared<state>(*state_);
@@ -69,7 +69,7 @@ caf::error to_caf_error(const error& failure) {
 
 namespace {
 
-/// The text that an error came with, if that is all.
+/// Returns the error's text, or nullopt if its context is anything but empty or a single string.
 std::optional<std::string> text_of(const caf::error& x) {
   const auto& context = x.context();
   if (context.size() == 0)
@@ -92,7 +92,7 @@ errc errc_of(const caf::error& x) {
   return found != all.end() ? *found : errc::none;
 }
 
-// -- bytes ----------------------------------------------------------------------------------------
+// -- serialization --------------------------------------------------------------------------------
 
 namespace api {
 
@@ -102,7 +102,7 @@ using fields::reader;
 using fields::writer;
 
 constexpr std::uint64_t format_version = 1;
-/// Values of one message: nobody writes handlers with so many parameters.
+/// The most values per message, more than any realistic handler has parameters.
 constexpr std::uint64_t values_max = 32;
 
 enum class reply_kind : std::uint64_t { message = 0, error = 1 };
@@ -138,7 +138,7 @@ result<void> write_content(const entity_messages::state& known, const mail_conte
   return {};
 }
 
-/// What this process knows instead.
+/// Returns an error that lists the versions of the message that this process knows.
 error unknown_message(const entity_messages::state& known, const std::string& name,
                       std::uint64_t version) {
   std::string versions;

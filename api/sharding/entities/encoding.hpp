@@ -1,7 +1,7 @@
-// Messages of CAF as the bytes that one process sends another to reach an entity, and what comes
-// back. Each value has its name and version, so what the other end doesn't know, it refuses.
+// Serializes CAF messages to entities, and their replies. Each value carries its type name and
+// version, so that the receiver can reject unknown types.
 //
-// Thread safety: free functions; whoever reads a `state` shares it with readers only.
+// Thread safety: free functions. A `state` must not be modified while they read it.
 #pragma once
 
 #include "quorate/entities/messages.hpp"
@@ -25,7 +25,7 @@ public:
   std::map<caf_type, std::pair<std::string, std::uint32_t>> names;
   std::map<std::string, errors> errors_by_name;
   std::map<std::uint64_t, std::string> error_names; ///< By category.
-  std::string registration_error;                   ///< What `add` was given wrongly.
+  std::string registration_error;                   ///< Describes an invalid `add`, if any.
 };
 
 namespace api {
@@ -37,18 +37,20 @@ struct entity_envelope {
   caf::message content;
 };
 
-/// Errors: `invalid_argument`: a type that isn't among `known`; `value_too_large`.
+/// Encodes a message. Errors: `invalid_argument` for a type missing from `known`,
+/// `value_too_large`.
 result<std::string> encode_message(const entity_messages::state& known, const mail_content& content,
                                    bool wants_reply);
-/// Errors: `malformed`.
+/// Decodes a message, or returns `malformed`.
 result<entity_envelope> decode_message(const entity_messages::state& known, std::string_view bytes);
 
-/// An answer of an actor: also one that is an error. Errors: as `encode_mail`.
+/// Encodes an actor's reply, which may be a CAF error. Fails like `encode_message`.
 result<std::string> encode_reply(const entity_messages::state& known, const mail_content& content);
-/// What the asker gets: an error where `bytes` is one, or nothing that is known here.
+/// Decodes a reply. Returns a message with a CAF error if the reply is an error or has an unknown
+/// type.
 caf::message decode_reply(const entity_messages::state& known, std::string_view bytes);
 
-/// The error that a message is, or none.
+/// Returns the error if the message consists of one, and an empty error otherwise.
 caf::error error_in(const mail_content& content);
 
 } // namespace api

@@ -13,13 +13,13 @@
 
 namespace quorate {
 
-// -- an entity as others see it -------------------------------------------------------------------
+// -- entity handles -------------------------------------------------------------------------------
 
 namespace api {
 
 namespace {
 
-/// Of an actor that is linked to a handle, or monitored by it: an entity has neither.
+/// Returns whether the message comes from a link or a monitor, which entities don't support.
 bool is_system_message(const mail_content& x) {
   return x.size() == 1 && (x.match_element<caf::exit_msg>(0) || x.match_element<caf::down_msg>(0));
 }

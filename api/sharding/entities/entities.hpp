@@ -1,4 +1,4 @@
-// The user's end of a set of entities.
+// The private state of the public `entities` class.
 #pragma once
 
 #include "quorate/entities.hpp"
@@ -17,10 +17,10 @@ namespace quorate {
 
 /// Sends messages to entities, wherever they run. All handles of the set share it.
 ///
-/// Thread safety: all methods may be called from any thread, except `start_host` and `end`.
+/// Thread safety: all methods may be called from any thread, except `start_host` and `close`.
 class entities::state : public std::enable_shared_from_this<entities::state> {
 public:
-  /// `users`: provides the threads for `on_lost`.
+  /// `callbacks` provides the threads for `on_lost`.
   state(caf::actor_system& system, std::shared_ptr<const entity_messages::state> known,
         const entities_options& options, std::shared_ptr<shards::state> set,
         std::shared_ptr<api::callback_queue> callbacks);
@@ -30,7 +30,7 @@ public:
   void close();
 
   caf::actor handle_for(std::string key);
-  /// Takes a message that was sent to the handle of `key`.
+  /// Forwards a message from the handle of `key` to the entity's owner.
   void send(const std::string& key, caf::mailbox_element& envelope);
 
   const quorate::shards& processes() const noexcept {
