@@ -1,4 +1,4 @@
-// The checksum of RocksDB's log by the processor's own instruction.
+// Hardware-accelerated CRC-32C, the checksum of RocksDB's write-ahead log.
 #pragma once
 
 #include <cstddef>
@@ -6,11 +6,11 @@
 
 namespace quorate::app {
 
-/// Whether this processor has it.
+/// Returns whether the processor has the CRC-32C instruction.
 bool has_crc32c() noexcept;
 
-/// CRC-32C of what `crc` was computed of, 0 for nothing, followed by these bytes. Only where
-/// `has_crc32c`. O(size): 8 bytes in 3 cycles.
+/// Extends the checksum `crc` (0 for empty input) with `bytes`. Requires `has_crc32c()`. O(size): 8
+/// bytes in 3 cycles.
 std::uint32_t crc32c(std::uint32_t crc, const char* bytes, std::size_t size) noexcept;
 
 } // namespace quorate::app

@@ -27,7 +27,7 @@ process_options process_presets(const node_options& node) {
 }
 
 result<void> start_cluster(node& self, const node_options& options, std::ostream& out) {
-  constexpr std::chrono::seconds join_timeout{60}; // A large store has to be read.
+  constexpr std::chrono::seconds join_timeout{60}; // Loading a large store is slow.
   if (const auto status = self.status(); status && !status->cluster) {
     membership_policy policy;
     policy.target_members = 1;
@@ -39,7 +39,7 @@ result<void> start_cluster(node& self, const node_options& options, std::ostream
   const auto status = joined ? self.status() : joined.error();
   if (!status)
     return status.error();
-  if (const auto read = self.client().get("health"); !read) // Its election may be a tick away.
+  if (const auto read = self.client().get("health"); !read) // Waits for the leader election.
     return read.error();
   out << "quorate  " << status->address << '\n';
   if (const auto url = served_at(*status, "etcd"); !url.empty())

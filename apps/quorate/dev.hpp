@@ -1,4 +1,4 @@
-// `quorate dev`: what differs from `quorate serve`.
+// The parts of `quorate dev` that differ from `quorate serve`.
 #pragma once
 
 #include "quorate/node.hpp"
@@ -14,7 +14,8 @@ extern const char* const usage;
 node_options node_presets();
 process_options process_presets(const node_options& node);
 
-/// Founds the cluster unless the node's data has one, and says where it is once it takes writes.
+/// Bootstraps a single-node cluster unless the node already belongs to a cluster. Prints the node's
+/// addresses once it accepts writes.
 result<void> start_cluster(node& self, const node_options& options, std::ostream& out);
 
 } // namespace quorate::app::dev

@@ -26,7 +26,7 @@ error exec_etcd_program(int argc, const char* const* argv) {
     return missing_program_error("can't be located: /proc/self/exe can't be read.");
   std::vector<char*> args{program_invocation_name};
   for (int i = 0; i < argc; ++i)
-    args.push_back(const_cast<char*>(argv[i])); // `execv` changes none of them.
+    args.push_back(const_cast<char*>(argv[i])); // `execv` doesn't modify its arguments.
   args.push_back(nullptr);
   const auto folder = executable.parent_path();
   for (const auto& directory : {folder, folder / QUORATE_PROGRAMS_FROM_BIN}) {

@@ -1,4 +1,4 @@
-// What a node is called that nobody has given a name.
+// The host name, which is the default name of a node.
 #pragma once
 
 #include <unistd.h>
@@ -8,7 +8,7 @@
 
 namespace quorate::app {
 
-/// The machine's name, as far as its first dot. Empty if it has none.
+/// Returns the host name up to its first dot, or an empty string on failure.
 inline std::string host_name() {
   std::array<char, 256> text{};
   if (::gethostname(text.data(), text.size() - 1) != 0)

@@ -1,5 +1,5 @@
-// The verbs that run something in this process, rather than ask a cluster. Each has a command line
-// of its own: `argv[0]` is the verb itself, and the exit code is returned.
+// Subcommands that run locally instead of sending requests to a cluster. Each function gets the
+// subcommand's name in `argv[0]`, parses the other arguments, and returns the exit code.
 #pragma once
 
 #include "apps/quorate/command/exit_codes.hpp"
@@ -9,19 +9,19 @@
 
 namespace quorate::app {
 
-/// Makes a cluster's authority and the certificates for its connections, and shows what is in one.
+/// Creates a cluster's CA and TLS certificates, or prints a certificate's details.
 int cert_command(int argc, const char* const* argv);
 
-/// A whole life of a cluster, and a verdict on it.
+/// Runs a cluster through a scripted scenario, and checks the results.
 int demo_command(int argc, const char* const* argv);
 
-/// What is left of a cluster that has lost its majority goes on as another one.
+/// Forces a new cluster from a surviving node after a permanent loss of quorum.
 int recover_command(int argc, const char* const* argv);
 
-/// One node, until it is told to end: `serve`, `dev` and `etcd`.
+/// Runs one node until it is signalled to stop. Implements `serve`, `dev` and `etcd`.
 int serve_command(int argc, const char* const* argv);
 
-/// Says what is wrong with the words after `quorate VERB`. Returns the exit code.
+/// Prints a usage error for a subcommand, and returns the exit code.
 inline int report_usage_error(const std::string& subcommand, const std::string& message) {
   std::cerr << "quorate " << subcommand << ": " << message << "\nTry 'quorate " << subcommand
             << " --help'.\n";

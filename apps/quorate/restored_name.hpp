@@ -23,7 +23,8 @@ inline std::string read_restored_name(const std::string& data_dir) {
   return !data_dir.empty() && std::getline(file, name) && !file.eof() ? name : std::string{};
 }
 
-/// The file gets the directory's owner, like the other restored files. Returns whether it worked.
+/// Records the cluster name, and returns whether that succeeded. The file gets the directory's
+/// owner, like the other restored files.
 inline bool write_restored_name(const std::string& data_dir, const std::string& name) {
   if (read_restored_name(data_dir) == name)
     return true;

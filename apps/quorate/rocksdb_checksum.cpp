@@ -1,13 +1,13 @@
-// Stands in front of RocksDB's own checksum, where that is linked into a program (docs/adr/0019).
+// Replaces RocksDB's checksum function in programs that link RocksDB statically (docs/adr/0019).
 #include "apps/quorate/crc32c.hpp"
 
 namespace quorate::app {
 
-/// `rocksdb::crc32c::Extend`, which Debian builds for any processor: it looks up a table.
+/// The original `rocksdb::crc32c::Extend`. Debian builds its portable, table-based version.
 std::uint32_t extend_by_table(std::uint32_t crc, const char* bytes,
                               std::size_t size) __asm__("__real__ZN7rocksdb6crc32c6ExtendEjPKcm");
 
-/// What the linker gives to whoever calls that.
+/// The linker redirects calls of `rocksdb::crc32c::Extend` to this function (`--wrap`).
 std::uint32_t extend(std::uint32_t crc, const char* bytes,
                      std::size_t size) __asm__("__wrap__ZN7rocksdb6crc32c6ExtendEjPKcm");
 

@@ -45,7 +45,8 @@ po::options_description all_options() {
   return out;
 }
 
-/// The node's own port has the same rule.
+/// Rejects a plaintext etcd port on a non-loopback address unless `--insecure` is given, as for the
+/// node's own port.
 result<void> check_etcd_security(const serve_options& options) {
   const auto& etcd = options.process.etcd;
   const bool has_tls = options.etcd_tls_files().wanted();
@@ -132,8 +133,8 @@ int report_start_failure(const std::string& subcommand, const error& failure) {
 
 int run_node(const std::string& subcommand, const serve_options& options,
              const etcd_starter& etcd) {
-  service::shutdown_request shutdown; // Before there are other threads, which inherit what it does
-                                      // to signals.
+  // Must be created before other threads, which inherit its signal mask.
+  service::shutdown_request shutdown;
   service::node_process process;
   process.node = options.node;
   process.process = options.process;

@@ -1,8 +1,8 @@
-// One node in this process, until it is told to end: what `quorate serve` does.
+// `quorate serve`: runs one node in this process until it is signalled to stop.
 //
-// Two programs have it: `quorate` itself, and one that also speaks etcd's protocol. What that takes
-// is nothing for `quorate kv put` to load, so whoever wants it gets a program of its own, and the
-// same process.
+// Two executables link this code: `quorate`, and a variant that also serves etcd's protocol. The
+// split saves client subcommands such as `quorate kv put` from loading that protocol's libraries;
+// `quorate serve --etcd` execs the variant.
 #pragma once
 
 #include "service/node_service.hpp"
@@ -41,12 +41,13 @@ struct serve_options {
   tls_options etcd_tls_files() const;
 };
 
-/// Starts what speaks etcd's protocol beside a node. It ends with the last who has it.
+/// Starts a node's etcd-compatible server. The server stops when the last copy of the returned
+/// pointer is destroyed.
 using etcd_starter = std::function<result<std::shared_ptr<void>>(
   node& self, const serve_options& options, service::node_service& services)>;
 
-/// `argv[0]` is the verb. Returns the exit code. Without `etcd`, and if the options want it, the
-/// process becomes the program that has it.
+/// Parses the command line, runs a node, and returns the exit code. `argv[0]` is the subcommand. If
+/// `etcd` is empty and the options enable the etcd port, execs `etcd_program` instead.
 int serve(int argc, const char* const* argv, const etcd_starter& etcd);
 
 /// Runs a node with validated options. Returns the exit code.
@@ -55,11 +56,11 @@ int run_node(const std::string& subcommand, const serve_options& options, const 
 /// Prints the error, and returns the exit code.
 int report_start_failure(const std::string& subcommand, const error& failure);
 
-/// The name of that program. It lies beside `quorate`, or where the installation keeps programs
-/// that nobody calls by hand.
+/// The executable that includes the etcd server. It is located next to `quorate`, or in the
+/// installation's directory for helper programs.
 inline constexpr const char* etcd_program = "quorate-serve-etcd";
 
-/// Returns only if it can't: why.
+/// Replaces this process with `etcd_program`. Returns only on failure.
 error exec_etcd_program(int argc, const char* const* argv);
 
 } // namespace quorate::app

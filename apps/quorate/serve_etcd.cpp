@@ -1,4 +1,4 @@
-// The program that `quorate serve --etcd` becomes: the same, with etcd's protocol beside the node.
+// The executable that `quorate serve --etcd` execs: a node with the etcd-compatible server.
 #include "etcd/front.hpp"
 #include "etcd/rpc/calls.hpp"
 #include "apps/quorate/etcd_config/etcd_command.hpp"
@@ -16,8 +16,8 @@ namespace {
 
 namespace app = quorate::app;
 
-/// Clients of etcd look for the host's name in a certificate, which nodes don't. Empty: it is
-/// there.
+/// Returns a warning if the certificate doesn't name the URL's host, or else an empty string.
+/// Unlike nodes, etcd clients verify the host name.
 std::string certificate_host_warning(const std::string& certificate_file, const std::string& url) {
   const auto address = quorate::parse_endpoint(url.substr(url.find("//") + 2));
   const auto pem = app::read_small_file(certificate_file, app::pem_bytes_max);
@@ -69,7 +69,7 @@ quorate::result<std::shared_ptr<void>> start_etcd_server(quorate::node& node,
 
 int main(int argc, char** argv) {
   app::reserve_standard_streams();
-  // Behind the program's name comes the verb, as after `quorate`.
+  // `argv[1]` is the subcommand, as in `quorate`.
   if (argc > 1 && std::string_view{argv[1]} == "etcd")
     return app::exit_code_after_flush(app::etcd_config::etcd_command(
       {argv + 2, argv + argc}, quorate::etcd::version, start_etcd_server));

@@ -1,14 +1,15 @@
-// Standard input, output and errors of a program, as whoever started it has left them.
+// Handles standard streams that are closed or unwritable.
 #pragma once
 
 namespace quorate::app {
 
-/// The number of one that is closed would go to the next file or connection, and what is said to
-/// people would be written there. Here it takes the number, and can't be used either.
+/// Opens an unusable placeholder for each closed standard stream. Otherwise the next file or socket
+/// would get that descriptor, and receive the program's output.
 void reserve_standard_streams();
 
-/// What wasn't written, onto a full disk or so, wasn't told to anybody; another code tells more.
-/// Returns the exit code.
+/// Flushes standard output, and returns the final exit code. If the output couldn't be written (a
+/// full disk, say), `exit_unwritten` replaces `exit_ok` and `exit_failed`; more specific codes are
+/// kept.
 int exit_code_after_flush(int code);
 
 } // namespace quorate::app

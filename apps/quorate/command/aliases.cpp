@@ -16,7 +16,7 @@ struct synonym {
   std::string_view canonical;
 };
 
-/// A synonym applies only where the typed word isn't a subcommand, and the meant word is.
+/// A synonym applies only where the alias isn't a subcommand, and the canonical name is.
 constexpr synonym subcommand_synonyms[] = {
   {"list", "ls"},         {"set", "put"},          {"del", "erase"},
   {"delete", "erase"},    {"delete", "rm"},        {"delete", "remove"},

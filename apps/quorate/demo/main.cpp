@@ -1,4 +1,4 @@
-// `quorate demo` without the other verbs, for who wants to see it soon.
+// A standalone `quorate demo`, which builds faster than the whole command.
 #include "apps/quorate/own_verbs.hpp"
 
 int main(int argc, char** argv) {

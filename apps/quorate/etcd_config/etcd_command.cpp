@@ -38,7 +38,7 @@ bool take_switch(std::vector<std::string>& arguments, const std::string& name) {
   return arguments.size() != before;
 }
 
-/// QUORATE_* variables override what etcd's settings are mapped to.
+/// Translates etcd's settings into options, and then applies QUORATE_* variables as overrides.
 result<serve_options> resolve_options(const std::vector<std::string>& arguments) {
   const auto given = read_settings(arguments);
   if (!given)

@@ -9,7 +9,7 @@
 
 namespace quorate::app::etcd_config {
 
-/// Returns the exit code. `etcd_version` is the version that clients are told.
+/// Runs the subcommand, and returns the exit code. `etcd_version` is reported to clients.
 int etcd_command(std::vector<std::string> arguments, std::string_view etcd_version,
                  const etcd_starter& start_etcd);
 

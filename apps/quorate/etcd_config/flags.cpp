@@ -8,7 +8,8 @@ namespace {
 
 struct flag_group {
   treatment handling;
-  /// Separated by spaces. `name?` is a boolean, and `name=value` has a harmless value.
+  /// Space-separated flag names. `name?` marks a boolean, and `name=value` a value that is
+  /// accepted.
   std::string_view names;
   std::string_view explanation;
 };

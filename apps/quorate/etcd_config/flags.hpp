@@ -13,7 +13,7 @@ enum class treatment : std::uint8_t {
   mapped,
   ignored,
   refused,
-  refused_with_https, ///< Without an https client URL it has no effect in etcd either.
+  refused_with_https, ///< Ignored without an https client URL, as in etcd.
   peer_tls,           ///< Refused, unless quorate's own TLS replaces it.
 };
 
@@ -24,7 +24,7 @@ struct flag {
   std::string_view explanation;
 };
 
-/// By name, without dashes and without the prefix `experimental-`.
+/// Returns all known flags, keyed by name without leading dashes or the prefix `experimental-`.
 const std::map<std::string, flag, std::less<>>& all_flags();
 
 } // namespace quorate::app::etcd_config

@@ -44,7 +44,7 @@ error unknown_flag(const std::string& name) {
                       + (nearest.empty() ? "." : "; did you mean '--" + nearest + "'?"));
 }
 
-/// Go's syntax: one or two dashes, and a boolean takes its value only after `=`.
+/// Parses flags in Go's syntax: one or two dashes, and a boolean takes its value only after `=`.
 result<void> read_arguments(const std::vector<std::string>& arguments, settings& target) {
   for (auto next = arguments.begin(); next != arguments.end(); ++next) {
     const auto dashes = next->find_first_not_of('-');
@@ -119,7 +119,8 @@ result<settings> read_settings(const std::vector<std::string>& arguments) {
     return file;
   file->notes.insert(file->notes.end(), direct.notes.begin(), direct.notes.end());
   for (const auto& [name, given] : direct.values) {
-    if (name.rfind("root-password", 0) == 0) // Container images apply it in addition to the file.
+    // Container images apply the password in addition to the file.
+    if (name.rfind("root-password", 0) == 0)
       file->values[name] = given;
     else if (name != "config-file")
       file->notes.push_back(

@@ -15,7 +15,7 @@ struct setting {
 };
 
 struct settings {
-  std::map<std::string, setting> values; ///< By the names of `all_flags`. No value is empty.
+  std::map<std::string, setting> values; ///< Keyed like `all_flags`. No value is empty.
   std::vector<setting_note> notes;
 
   /// Sets a known flag; an empty value restores its default. Errors: `invalid_argument`.

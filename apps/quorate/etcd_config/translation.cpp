@@ -119,7 +119,7 @@ result<void> map_logging(const settings& given, serve_options& options) {
   return {};
 }
 
-/// No message contains a value, which may be a password.
+/// Reports the ignored and unsupported settings. Messages omit values, which may be passwords.
 result<void> report_unmapped(const settings& given, serve_options& options) {
   const bool https = options.process.etcd_tls != "off";
   for (const auto& [name, entry] : given.values) {

@@ -45,7 +45,8 @@ result<url> parse_url(const settings& given, const std::string& name, const std:
   return url{https, std::move(*address)};
 }
 
-/// Sorts loopback addresses last. The result is empty only if setting and fallback are.
+/// Parses a list of URLs, and sorts loopback addresses last. The result is empty only if both the
+/// setting and `fallback` are empty.
 result<std::vector<url>> parse_urls(const settings& given, const std::string& name,
                                     const std::string& fallback = {}) {
   constexpr std::size_t urls_max = 16;
@@ -64,7 +65,7 @@ result<std::vector<url>> parse_urls(const settings& given, const std::string& na
   return urls;
 }
 
-/// For settings of which quorate uses one URL.
+/// Returns the preferred URL of a setting for which quorate supports only one URL.
 result<url> choose_url(const settings& given, const std::string& name, const std::string& fallback,
                        serve_options& options) {
   const auto urls = parse_urls(given, name, fallback);
@@ -76,7 +77,8 @@ result<url> choose_url(const settings& given, const std::string& name, const std
   return urls->front();
 }
 
-/// Sorted by name: etcd allows another order on each member, but the bootstrap doesn't.
+/// Returns the members sorted by name: etcd allows a different order on each member, but quorate's
+/// bootstrap doesn't.
 result<std::map<std::string, url>> parse_initial_cluster(const settings& given) {
   const std::string name = "initial-cluster";
   std::map<std::string, url> members;
@@ -95,7 +97,7 @@ result<std::map<std::string, url>> parse_initial_cluster(const settings& given) 
 result<void> map_members(const settings& given, const std::map<std::string, url>& members,
                          node_options& node) {
   const auto state = given.get("initial-cluster-state", "new");
-  if (state == "existing") { // Such a node must never bootstrap a cluster.
+  if (state == "existing") { // A joining node must never bootstrap a cluster.
     for (const auto& member : members)
       node.seeds.push_back(member.second.advertised_address());
     return {};

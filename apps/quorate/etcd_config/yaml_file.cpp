@@ -57,7 +57,7 @@ std::string security_flag(bool is_peer, const std::string& key) {
   return known_flag(is_peer ? "peer-" + key : key);
 }
 
-/// yaml-cpp's messages don't name these invisible causes.
+/// Adds a hint about tabs and non-breaking spaces, which yaml-cpp's messages don't mention.
 error with_whitespace_hint(error failure, const std::string& text) {
   if (text.find("\n\t") != std::string::npos)
     failure.message += " A line is indented with a tab; use spaces.";
@@ -95,7 +95,7 @@ private:
       return read_security(key, value);
     if (const auto name = known_flag(text); !name.empty())
       return read_value(name, key, value);
-    // Either may be a security setting with a typing error.
+    // An unknown section or a malformed key may be a misspelt security setting, so both are errors.
     if (value.IsMap() && text != "socket-options")
       return invalid_at(origin_of(key), "this section isn't supported.");
     if (!std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; }))

@@ -1,4 +1,4 @@
-// `kv call`: a procedure of the service whose processes the nodes are.
+// `kv call`: calls a stored procedure of the service that embeds quorate.
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -14,7 +14,7 @@ namespace quorate::app {
 namespace {
 
 result<std::string> procedure_input(call& context) {
-  constexpr std::size_t input_bytes_max = std::size_t{2} << 20; // As `client::call` has it.
+  constexpr std::size_t input_bytes_max = std::size_t{2} << 20; // The limit of `client::call`.
   const auto& operands = context.given().operands;
   if (operands.size() < 2)
     return std::string{};

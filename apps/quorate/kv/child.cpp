@@ -15,7 +15,8 @@ namespace quorate::app {
 
 namespace {
 
-/// Returns an error's number. Signals are as a shell would have them: the library takes some.
+/// Spawns the child, and returns 0 or an `errno` value. Resets SIGPIPE and the signal mask, which
+/// the library has changed.
 int spawn_child(pid_t& child, int input, std::vector<std::string> args,
                 std::vector<std::string> environment) {
   sigset_t preset{};

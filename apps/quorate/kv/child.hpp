@@ -1,4 +1,4 @@
-// A command of the user's that runs beside this one.
+// Runs a user's command as a child process.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -10,31 +10,31 @@
 
 namespace quorate::app {
 
-/// `NAME=value` of this process and of `more`, which win.
+/// Returns this process's environment as `NAME=value` strings, with `overrides` applied.
 std::vector<std::string> environment_with(
   const std::vector<std::pair<std::string, std::string>>& overrides);
 
-/// As the system wants them, with a null behind the last.
+/// Returns a null-terminated array of pointers to the strings, as `exec` expects.
 std::vector<char*> to_argv(std::vector<std::string>& args);
 
-/// `invalid_argument`: that can't be done, in the system's words for the number.
+/// Returns an `invalid_argument` error with the system's description of an `errno` value.
 error errno_error(std::string_view message, int number);
 
-/// A file in memory that is read from its beginning: a pipe would wait for a command that doesn't
-/// read. Negative: there is none, and `errno` says why.
+/// Returns the descriptor of an in-memory file that contains `bytes`, or -1 with `errno` set.
+/// Unlike a pipe, a file can't block this process if the child doesn't read.
 int make_memory_file(const std::string& bytes);
 
-/// The exit code of a process that has ended so; 128 and the signal's number if one ended it.
+/// Converts a wait status to an exit code: 128 plus the signal number if the process was killed.
 int exit_code_from_status(int status);
 
 struct child_command {
-  std::string script;                                           ///< For `/bin/sh -c`.
-  std::vector<std::pair<std::string, std::string>> environment; ///< Added to that of this process.
-  std::string input;                                            ///< Its standard input.
+  std::string script;                                           ///< Passed to `/bin/sh -c`.
+  std::vector<std::pair<std::string, std::string>> environment; ///< Additional variables.
+  std::string input;                                            ///< The standard input.
 };
 
-/// Runs it to its end, and returns its exit code; 128 and the signal's number if one ended it.
-/// Errors: `invalid_argument` in the system's words, if it can't be started.
+/// Runs the command to completion, and returns its exit code (128 plus the signal number if it was
+/// killed). Errors: `invalid_argument` if the command can't be started.
 result<int> run_child(const child_command& command);
 
 } // namespace quorate::app

@@ -16,12 +16,13 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-/// How often it is looked whether the command may go on.
+/// How often to check whether the command may continue.
 constexpr std::chrono::milliseconds guard_poll_interval{100};
-/// For a command to end in order.
+/// The time between SIGTERM and SIGKILL.
 constexpr std::chrono::seconds kill_grace_period{10};
 
-/// Between `fork` and `exec` only what a signal handler may do. Returns where it failed.
+/// Sets up the forked child and execs the command, using only async-signal-safe calls. Returns an
+/// `errno` value on failure.
 int exec_child(char* const* args, char* const* environment, const command_streams& streams,
                pid_t parent) {
   const int wanted[] = {streams.stdin_fd, streams.stdout_fd, streams.stderr_fd};
@@ -36,7 +37,7 @@ int exec_child(char* const* args, char* const* environment, const command_stream
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
   prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (getppid() != parent) // It ended before it could be followed.
+  if (getppid() != parent) // The parent exited before `prctl` took effect.
     return ESRCH;
   execvpe(args[0], args, environment);
   return errno;
@@ -44,7 +45,7 @@ int exec_child(char* const* args, char* const* environment, const command_stream
 
 } // namespace
 
-/// The other end of the pipe closes when the command has begun.
+/// The child reports a failed `exec` through a close-on-exec pipe, so end-of-file means success.
 result<pid_t> start_guarded(std::vector<std::string> args,
                             const std::vector<std::pair<std::string, std::string>>& environment,
                             const command_streams& streams) {

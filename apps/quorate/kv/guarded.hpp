@@ -1,4 +1,4 @@
-// A command that runs as long as something holds, and the signals by which people end this one.
+// Runs a child process while a condition holds, and handles termination signals.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -14,25 +14,25 @@
 
 namespace quorate::app {
 
-/// SIGTERM, SIGINT and SIGHUP are held back on this thread for as long as it lives, and taken here.
-/// The library's own threads never have them. SIGHUP stays ignored if it was ignored at the start,
-/// as under `nohup`.
+/// Blocks SIGTERM, SIGINT and SIGHUP on this thread for the object's lifetime, so that `wait` can
+/// receive them. The library's threads always block them. SIGHUP stays ignored if it was ignored at
+/// startup, as under `nohup`.
 ///
-/// Thread safety: of the thread that made it.
+/// Thread safety: use only on the thread that created the object.
 class termination_signals {
 public:
-  /// `keeps_all_ignored`: SIGINT and SIGTERM stay ignored, too.
+  /// With `keeps_all_ignored`, SIGINT and SIGTERM also stay ignored if they were ignored at
+  /// startup.
   explicit termination_signals(bool keeps_all_ignored = false);
   termination_signals(const termination_signals&) = delete;
   termination_signals& operator=(const termination_signals&) = delete;
   ~termination_signals();
 
   struct received_signal {
-    int signal = 0;             ///< None came.
-    bool from_terminal = false; ///< By a terminal: the processes that were started here have it,
-                                ///< too.
+    int signal = 0;             ///< Zero if no signal arrived.
+    bool from_terminal = false; ///< If true, child processes received the signal, too.
   };
-  /// Returns at once if a process that was started here ends.
+  /// Waits for a termination signal. Returns early, without a signal, if a child process exits.
   received_signal wait(std::chrono::milliseconds timeout) const;
 
 private:
@@ -42,29 +42,29 @@ private:
 
 struct guarded_command {
   std::vector<std::string> args;
-  std::vector<std::pair<std::string, std::string>> environment; ///< Added to this process's.
-  std::function<bool()> may_continue; ///< Once it doesn't, the command gets SIGTERM, and SIGKILL
-                                      ///< later.
+  std::vector<std::pair<std::string, std::string>> environment; ///< Additional variables.
+  /// Once this returns false, the command gets SIGTERM, and later SIGKILL.
+  std::function<bool()> may_continue;
 };
 
-/// Where a command's standard streams go; negative: where this process's do.
+/// The descriptors for a child's standard streams. A negative value inherits the stream.
 struct command_streams {
   int stdin_fd = -1;
   int stdout_fd = -1;
   int stderr_fd = -1;
-  bool new_process_group = false; ///< Then no terminal's signals reach it, and `kill(-id)` all of
-                                  ///< it.
+  /// Shields the child from terminal signals, and lets `kill(-pid)` reach its descendants.
+  bool new_process_group = false;
 };
 
-/// Returns its process id. It gets SIGTERM when this thread ends, and so if this process is killed.
-/// Errors: `invalid_argument` in the system's words, and `errno` has the reason.
+/// Starts a child process, and returns its pid. The child gets SIGTERM when the calling thread
+/// exits, even if this process is killed. Errors: `invalid_argument`, with `errno` set.
 result<pid_t> start_guarded(std::vector<std::string> args,
                             const std::vector<std::pair<std::string, std::string>>& environment,
                             const command_streams& streams = {});
 
-/// Runs it to its end, and returns its exit code; 128 and the signal's number if one ended it.
-/// Signals that come meanwhile are passed on. It ends with this process, too, whatever ends that.
-/// Errors: `invalid_argument` in the system's words, if it can't be started.
+/// Runs the command to completion, and returns its exit code (128 plus the signal number if it was
+/// killed). Forwards termination signals to the command, which also gets SIGTERM if this process
+/// dies. Errors: `invalid_argument` if the command can't be started.
 result<int> run_guarded(const guarded_command& command, const termination_signals& signals);
 
 } // namespace quorate::app

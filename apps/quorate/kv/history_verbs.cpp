@@ -1,4 +1,4 @@
-// `kv compact` and `kv status`: the store as a whole.
+// `kv compact`, `kv limit-history` and `kv status`.
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -13,7 +13,7 @@ namespace quorate::app {
 
 namespace {
 
-/// A size as options write it. No option of the library is this one, but one has the same values.
+/// Parses a size such as `64MiB`, by reusing the parser of the `memory-limit` option.
 result<std::uint64_t> parse_size_argument(const std::string& typed, const std::string& label) {
   option_list<node_options> list;
   if (auto read = list.set_from(option_source::command_line, "memory-limit", {typed}, label); !read)

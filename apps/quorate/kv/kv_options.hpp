@@ -1,4 +1,4 @@
-// What the verbs of the store, and the steps of a transaction, read from their words.
+// Command-line options that the `kv` subcommands and transaction steps share.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -10,31 +10,32 @@
 
 namespace quorate::app {
 
-/// `--prefix` and `--to`: KEY is where a range begins.
+/// Returns `--prefix` and `--to`, which make KEY the start of a range.
 std::vector<option> key_range_flags();
-/// Which of these keys are wanted, and how: `--rev`, `--limit`, `--sort-by`, …
+/// Returns the options of range reads, such as `--rev`, `--limit` and `--sort-by`.
 std::vector<option> read_flags();
 std::vector<option> erase_flags();
-/// `--lease`, `--keep-lease` and `--previous`.
+/// Returns the options of a put: `--lease`, `--keep-lease` and `--previous`.
 std::vector<option> put_flags();
 
 std::vector<option> concat_options(std::vector<option> first, std::vector<option> second);
 
-/// Whether `--prefix` or `--to` makes it more than one key.
+/// Returns whether `--prefix` or `--to` is given.
 bool selects_range(const invocation& given);
 
-/// The keys that KEY, the first operand, begins or is. Errors: `key_empty`, `invalid_argument`.
+/// Returns the key or range that the first operand selects. Errors: `key_empty`,
+/// `invalid_argument`.
 result<key_range> keys_from(const invocation& given);
 
-/// Errors, here and below: `invalid_argument`, and those of `keys_from`.
+/// This function and the following ones fail with `invalid_argument` or `key_empty`.
 result<range_options> range_options_from(const invocation& given);
 result<range_request> range_request_from(const invocation& given);
-/// All keys that there are go only with `--all`.
+/// Builds a delete request. Deleting all keys requires `--all`.
 result<erase_request> erase_request_from(const invocation& given);
-/// The second operand is the value.
+/// Builds a put request from the operands KEY and VALUE.
 result<put_request> put_request_from(const invocation& given);
 
-/// The number that an option has, or 0 without it. Errors: `invalid_argument`.
+/// Returns the value of a numeric option, or 0 if the option is absent. Errors: `invalid_argument`.
 result<std::uint64_t> number_from(const invocation& given, const std::string& name);
 
 } // namespace quorate::app

@@ -15,7 +15,7 @@ constexpr std::string_view blanks = " \t";
 std::string in_double_quotes(std::string_view bytes) {
   static constexpr char digits[] = "0123456789abcdef";
   std::string quoted = "\"";
-  // Text keeps its letters; of other bytes nobody knows which belong together.
+  // Non-ASCII bytes stay unescaped only in valid UTF-8 without 0xC2, the lead byte of C1 controls.
   const bool is_text = is_utf8(bytes) && bytes.find('\xc2') == std::string_view::npos;
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
@@ -31,13 +31,13 @@ std::string in_double_quotes(std::string_view bytes) {
   return quoted + '"';
 }
 
-/// Whether it is a word that a terminal shows as it is, and `line_reader` reads as it is shown.
+/// Returns whether `bytes` is non-empty, printable, and doesn't start with a quote.
 bool is_plain(std::string_view bytes) {
   return !bytes.empty() && bytes.front() != '"' && bytes.front() != '\''
          && printable(bytes) == bytes;
 }
 
-/// The bytes of the `\u` escapes at the front, which come in pairs for some characters.
+/// Decodes all leading `\u` escapes together, because they may form surrogate pairs.
 std::string decode_unicode_escapes(std::string_view text, std::size_t& used) {
   constexpr std::size_t escape = 6;
   std::size_t end = 0;
@@ -49,7 +49,7 @@ std::string decode_unicode_escapes(std::string_view text, std::size_t& used) {
   return used != 0 ? read.get<std::string>() : std::string{};
 }
 
-/// What an escape at the front stands for; `used` is 0 if it is none.
+/// Decodes the escape at the start of `text`. Sets `used` to its length, or to 0 if it is invalid.
 std::string decode_escape(std::string_view text, std::size_t& used) {
   static constexpr std::string_view letters = "\"\\/bfnrt";
   static constexpr std::string_view meanings = "\"\\/\b\f\n\r\t";
@@ -127,7 +127,7 @@ json_object object_of(const range_result& range, const range_options& options) {
   auto entries = json_object::array();
   for (const auto& each : range.entries)
     entries.push_back(object_of(each, options.keys_only));
-  // How many there are in all isn't known if the limit left some out.
+  // The total count is unknown if the limit truncated the result.
   return {{"revision", range.at.value},
           {"count", range.more && !options.count_only ? json_object{} : json_object(range.count)},
           {"more", range.more},

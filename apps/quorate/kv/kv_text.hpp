@@ -1,4 +1,4 @@
-// Keys and values, which may be any bytes, on lines and in JSON. Pure.
+// Formats and parses keys and values, which may be arbitrary bytes, as text and JSON. Pure.
 #pragma once
 
 #include "quorate/range.hpp"
@@ -13,28 +13,27 @@
 
 namespace quorate::app {
 
-/// As one word of a line, which `line_reader` reads back: in double quotes, with escapes, if it
-/// isn't one by itself.
+/// Formats `bytes` as one token that `line_reader` can parse, quoted and escaped if necessary.
 std::string quote_token(std::string_view bytes);
-/// The same for what has the rest of a line to itself, so that blanks part nothing.
+/// Like `quote_token`, but for the last field of a line, where inner spaces need no quotes.
 std::string quote_last_field(std::string_view bytes);
 
-/// `KEY VALUE`, or `KEY` alone, and the end of the line.
+/// Returns `KEY VALUE`, or only `KEY`, followed by a newline.
 std::string line_of(const key_value& x, bool keys_only = false);
 
-/// A line for each key, or how many there are.
+/// Returns one line per key, or only the number of keys.
 std::string text_of(const range_result& x, const range_options& options);
 
-/// JSON is UTF-8: bytes that aren't stand in base64, and say so.
+/// Sets a JSON field and its `_encoding` field. Uses base64 if `bytes` isn't valid UTF-8.
 void set_bytes_field(json_object& into, const std::string& name, std::string_view bytes);
-/// `null` for none.
+/// Returns the lease id as JSON, or `null` if there is no lease.
 json_object lease_json(lease_id x);
 json_object object_of(const key_value& entry, bool keys_only = false);
 json_object object_of(const range_result& range, const range_options& options);
 json_object object_of(const erase_result& x);
 
-/// Reads words as a shell has them: blanks part them, and quotes keep them together. Within double
-/// quotes a `\` begins an escape of JSON, or `\xHH`, which is any byte.
+/// Splits a line into tokens like a shell: blanks separate tokens, and quotes group them. Within
+/// double quotes, `\` starts a JSON escape, or `\xHH` for an arbitrary byte.
 class line_reader {
 public:
   explicit line_reader(std::string_view line);
@@ -42,9 +41,10 @@ public:
   bool at_end() const noexcept {
     return remaining_.empty();
   }
-  /// Takes exactly that, if it comes next.
+  /// Consumes `text` if the remaining input starts with it.
   bool consume(std::string_view text);
-  /// The next word, which ends before a blank or one of `ends`. Errors: `invalid_argument`.
+  /// Returns the next token, which ends before a blank or one of `delimiters`. Errors:
+  /// `invalid_argument`.
   result<std::string> next_token(std::string_view delimiters = {});
 
 private:
@@ -54,8 +54,8 @@ private:
   std::string_view remaining_;
 };
 
-/// All of a stream. Errors: `value_too_large` beyond `bytes_max`, `invalid_argument` if it can't be
-/// read; `name` stands in the sentence.
+/// Reads a whole stream; `name` identifies it in error messages. Errors: `value_too_large` beyond
+/// `bytes_max`, `invalid_argument` if the stream can't be read.
 result<std::string> read_all(std::istream& in, std::size_t bytes_max, const std::string& name);
 
 } // namespace quorate::app

@@ -13,7 +13,7 @@ namespace quorate::app {
 
 namespace {
 
-/// The store's own limit (see `client`): what is longer isn't read to its end.
+/// The store's limit on a value (see `client`). Reading of longer input stops early.
 constexpr std::size_t value_bytes_max = std::size_t{2} << 20;
 
 result<condition> condition_from(const invocation& given) {
@@ -31,7 +31,7 @@ result<condition> condition_from(const invocation& given) {
 
 // -- get and ls -----------------------------------------------------------------------------------
 
-/// The value's bytes as they are, without a newline of ours: it may be a file's content.
+/// Prints the raw value without a trailing newline, because it may be the content of a file.
 int show_value(call& context, const std::string& key, const std::optional<versioned_value>& found) {
   json_object body;
   set_bytes_field(body, "key", key);
@@ -51,7 +51,7 @@ int get_one(call& context, const range_request& request) {
   if (!cluster)
     return context.fail(cluster.error());
   auto client = (*cluster)->client();
-  if (!request.how.at) { // Which a cluster without history answers, too.
+  if (!request.how.at) { // A plain get also works on clusters without history.
     const auto found = client.get(key, request.how.level);
     return found ? show_value(context, key, *found) : context.fail(found.error());
   }
@@ -68,7 +68,7 @@ int show_range(call& context, range_request request) {
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
-  if (!context.given().value("timeout")) // Many pages take as long as they need, if nobody objects.
+  if (!context.given().value("timeout")) // A long paginated read has no default timeout.
     context.take_any_time();
   const auto found = (*cluster)->client().range(std::move(request.keys), request.how);
   if (!found)
@@ -111,7 +111,8 @@ int print_written(call& context, const put_request& request, revision written_at
   return context.answer("cli-kv-write", std::move(body), text);
 }
 
-/// A condition with a lease, or with an answer: a transaction of one step.
+/// Runs a put as a one-step transaction, which can combine a condition with a lease or with
+/// returning the previous value.
 int put_by_txn(call& context, client store, const put_request& request,
                const condition& precondition) {
   txn transaction;
@@ -200,7 +201,7 @@ int erase(call& context) {
   return context.answer("cli-kv-erasure", object_of(*done), text);
 }
 
-// -- the table ------------------------------------------------------------------------------------
+// -- subcommand definitions -----------------------------------------------------------------------
 
 option cas_option(std::string help) {
   return with_value("cas", "REVISION", std::move(help));

@@ -1,4 +1,4 @@
-// `kv lease …`: what keys hang on.
+// The `kv lease` subcommands.
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -21,14 +21,14 @@ namespace {
 using clock = std::chrono::steady_clock;
 using milliseconds = std::chrono::milliseconds;
 
-/// How often it is looked whether somebody wants this command to end.
+/// How often to check for termination signals.
 constexpr milliseconds lease_poll_interval{100};
 
 json_object lease_to_json(const lease_state& x) {
   return {{"lease", lease_text(x.id)}, {"ttl_ms", x.ttl.count()}};
 }
 
-/// One that is gone: that is the answer, and no error of the cluster.
+/// Reports a missing or expired lease as a negative result, rather than as a cluster error.
 int report_missing_lease(call& context, lease_id id) {
   context.around().err << "quorate " << context.given().which->path << ": there is no lease "
                        << lease_text(id) << ", or it has expired.\n";
@@ -55,13 +55,13 @@ int grant_lease(call& context) {
   return context.answer("cli-kv-lease", lease_to_json(*granted), lease_text(granted->id) + '\n');
 }
 
-/// Whether it may be asked again what ended so: nobody who could say it was reached.
+/// Returns whether the error means that no node replied, so that a retry may succeed.
 bool is_connectivity_error(errc failure) {
   const auto code = exit_code_of(failure);
   return code == exit_unreachable || code == exit_unknown;
 }
 
-/// Keeps it alive once. None: a signal has come meanwhile.
+/// Sends one keep-alive. Returns nullopt if a signal interrupts the wait.
 std::optional<result<lease_state>> keep_alive_once(client& store, lease_id id,
                                                    const termination_signals& signals) {
   auto pending = store.async_keep_alive({id});
@@ -72,8 +72,8 @@ std::optional<result<lease_state>> keep_alive_once(client& store, lease_id id,
   return renewed ? result<lease_state>{renewed->front()} : renewed.error();
 }
 
-/// Every third of its time, until a signal comes or the lease ends. Where nobody answers, it is
-/// tried for as long as the lease may live.
+/// Renews the lease every third of its TTL, until a signal arrives or the lease expires. While the
+/// cluster is unreachable, retries until the TTL has elapsed.
 int keep_lease_alive(call& context) {
   const auto id = parse_lease_id(context.given().operands[0]);
   if (!id)

@@ -1,4 +1,4 @@
-// `kv lock` and `kv elect`: what one process of many may do.
+// `kv lock` and `kv elect`: distributed locks and leader elections.
 #include "quorate/election.hpp"
 #include "quorate/option_list.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -24,7 +24,7 @@ namespace {
 using clock = std::chrono::steady_clock;
 using milliseconds = std::chrono::milliseconds;
 
-/// How often it is looked whether somebody wants this command to end.
+/// How often to check for termination signals.
 constexpr milliseconds signal_poll_interval{100};
 
 result<lock_options> lock_options_from(const invocation& given) {
@@ -41,14 +41,14 @@ result<lock_options> lock_options_from(const invocation& given) {
   return options;
 }
 
-/// How long the cluster has to say that it is there, where somebody has waited in vain already: as
-/// long as another leader takes.
+/// Timeout for checking that the cluster is reachable after a lock wait has timed out. Long enough
+/// for a leader election.
 constexpr milliseconds cluster_probe_timeout{2'000};
 
-/// How it ended that somebody waited for a lock.
+/// The outcome of waiting for a lock.
 enum class lock_wait_outcome { held, signalled, contended };
 
-/// A lock that is waited for until a signal comes, too.
+/// A pending lock acquisition that a signal can interrupt.
 class pending_lock {
 public:
   pending_lock(client store, const std::string& name, const lock_options& options)
@@ -63,7 +63,7 @@ public:
     // nop
   }
 
-  /// Errors: those of the lock, and of a cluster that nobody reaches.
+  /// Waits for the lock. Fails if the acquisition fails or the cluster is unreachable.
   result<lock_wait_outcome> wait(const termination_signals& signals) {
     while (token_future_.wait_for(signal_poll_interval) != std::future_status::ready) {
       if (signals.wait(milliseconds{0}).signal != 0)
@@ -88,9 +88,9 @@ private:
     return x.valid() && x.wait_for(milliseconds{0}) == std::future_status::ready;
   }
 
-  /// A cluster that is silent has said nothing of others.
+  /// Reports contention only if the cluster responds; otherwise the lock's holder is unknown.
   result<lock_wait_outcome> outcome_after_timeout() {
-    if (!cluster_probe_.valid()) // It has answered before.
+    if (!cluster_probe_.valid()) // The first probe's reply was already consumed.
       cluster_probe_ = client_.async_status();
     if (cluster_probe_.wait_for(cluster_probe_timeout) != std::future_status::ready)
       return make_error(errc::deadline_exceeded,
@@ -104,11 +104,12 @@ private:
   std::future<result<fencing_token>> token_future_;
   const clock::time_point deadline_;
   quorate::lock lock_;
-  /// Whether it is there at all: who waits for others may wait for ever, and not for a cluster.
+  /// Detects an unreachable cluster, which must fail the command even if the wait has no time
+  /// limit.
   std::future<result<store_status>> cluster_probe_;
 };
 
-/// The exit code of a command that hasn't got the lock. None: it has it.
+/// Returns the exit code if the lock wasn't acquired, or nullopt if it was.
 std::optional<int> exit_code_if_not_acquired(call& context,
                                              const result<lock_wait_outcome>& outcome) {
   if (!outcome)
@@ -127,7 +128,7 @@ int report_lock_lost(call& context) {
   return exit_failed;
 }
 
-/// Until a signal comes.
+/// Holds the lock until a signal arrives or the lock is lost.
 int hold_until_signal(call& context, const quorate::lock& held,
                       const termination_signals& signals) {
   while (held.held())
@@ -153,7 +154,7 @@ int run_under_lock(call& context, const quorate::lock& held, const termination_s
   const auto exit_status = run_guarded(command, signals);
   if (!exit_status)
     return context.fail(exit_status.error());
-  // Whatever comes next counts on COMMAND having been alone to its end.
+  // Exit code 0 guarantees that the lock was held until COMMAND exited.
   return *exit_status == exit_ok && !command.may_continue() ? exit_failed : *exit_status;
 }
 
@@ -183,7 +184,7 @@ int take_lock(call& context) {
 
 // -- elections --------------------------------------------------------------------------------------
 
-/// As an object, and as a line: `-` for nobody.
+/// Formats an election's leader as JSON and as a text line, which is `-` if there is no leader.
 std::pair<json_object, std::string> format_leader(const std::string& name,
                                                   const std::optional<elected>& leader) {
   json_object body;
@@ -197,7 +198,7 @@ std::pair<json_object, std::string> format_leader(const std::string& name,
           std::to_string(leader->token.value) + ' ' + quote_last_field(leader->value) + '\n'};
 }
 
-/// False: standard output takes no more.
+/// Prints the leader. Returns false if standard output is no longer writable.
 bool print_leader(call& context, const std::optional<elected>& leader) {
   auto [body, text] = format_leader(context.given().operands[0], leader);
   return context.tell("cli-kv-elected", std::move(body), text);
@@ -217,7 +218,7 @@ int observe_election(call& context, election& contest, const termination_signals
   if (!observer)
     return context.fail(observer.error());
   while (is_output_open && signals.wait(signal_poll_interval).signal == 0) {
-    // Until nobody wants to hear more.
+    // Waits until a signal arrives or standard output is closed.
   }
   return exit_ok;
 }

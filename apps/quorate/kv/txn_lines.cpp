@@ -17,7 +17,7 @@ namespace quorate::app {
 
 namespace {
 
-/// Also as etcdctl calls them.
+/// A name of a comparable field. etcdctl's abbreviations are accepted, too.
 struct field_name {
   std::string_view name;
   compared_field field;
@@ -65,7 +65,8 @@ result<std::uint64_t> compared_number(compared_field field, const std::string& t
   return lease ? result<std::uint64_t>{lease->value} : lease.error();
 }
 
-/// `modified("job/7") = 17`; with `--prefix` behind the key it is about all that begin so.
+/// Parses a comparison such as `modified("job/7") = 17`. With `--prefix` after the key, it applies
+/// to all keys with that prefix.
 result<comparison> comparison_from(line_reader reader) {
   const auto field = field_from(reader);
   if (!field)
@@ -100,7 +101,8 @@ result<comparison> comparison_from(line_reader reader) {
 
 // -- steps ----------------------------------------------------------------------------------------
 
-/// What says how the command works, and what a comparison does better, is no part of a step.
+/// Returns whether a step accepts the option. Connection options and `--local` don't apply to a
+/// single step, and comparisons replace `--cas`.
 bool is_allowed_in_step(const invocation& given, const std::string& name) {
   const auto& known = given.which->options;
   const auto found = std::find_if(known.begin(), known.end(),
@@ -113,7 +115,7 @@ result<txn_step> as_step(result<T> x) {
   return x ? result<txn_step>{txn_step{std::move(*x)}} : x.error();
 }
 
-/// `kv enqueue QUEUE NAME VALUE`
+/// Parses the step `enqueue QUEUE NAME VALUE`. `args` starts with "kv".
 result<txn_step> enqueue_step(const std::vector<std::string>& args) {
   if (args.size() != 5)
     return txn_syntax_error("this step is written as: enqueue QUEUE NAME VALUE.");
@@ -133,7 +135,7 @@ result<txn_step> step_from(line_reader in, const verb_table& table) {
   }
   if (args[1] == "enqueue")
     return enqueue_step(args);
-  if (args[1] == "del") // As etcdctl calls it.
+  if (args[1] == "del") // etcdctl's name.
     args[1] = "erase";
   if (args[1] != "put" && args[1] != "get" && args[1] != "erase")
     return txn_syntax_error("a step must be put, get, erase or enqueue, not '" + printable(args[1])
@@ -184,7 +186,7 @@ result<void> read_line(txn& into, std::size_t part, const std::string& line,
 
 result<txn> parse_txn(const std::string& text, const verb_table& table) {
   txn out;
-  constexpr std::string_view mark = "\xef\xbb\xbf"; // Some editors put it before UTF-8.
+  constexpr std::string_view mark = "\xef\xbb\xbf"; // The UTF-8 byte order mark.
   std::istringstream in{text.compare(0, mark.size(), mark) == 0 ? text.substr(mark.size()) : text};
   std::size_t part = 0;
   std::size_t number = 0;

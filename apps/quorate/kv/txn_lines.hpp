@@ -1,4 +1,4 @@
-// A transaction as people write it, line by line. Pure.
+// Parses the line-based text format of transactions. Pure.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -9,9 +9,9 @@
 
 namespace quorate::app {
 
-/// Three parts, each ended by an empty line, as `etcdctl txn` has them: comparisons, steps if all
-/// of them hold, steps otherwise. A step is `put`, `get` or `erase` with the words of those verbs,
-/// which `table` has. Errors: `invalid_argument`, with the line's number.
+/// Parses the format of `etcdctl txn`: comparisons, success steps and failure steps, each section
+/// ended by an empty line. `put`, `get` and `erase` steps take the arguments of the corresponding
+/// subcommands in `table`. Errors: `invalid_argument`, with the line number.
 result<txn> parse_txn(const std::string& text, const verb_table& table);
 
 } // namespace quorate::app

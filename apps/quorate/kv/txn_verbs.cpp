@@ -1,4 +1,4 @@
-// `kv txn`: several writes and reads that take effect as a whole, or not at all.
+// `kv txn`: runs an atomic transaction.
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
 #include "apps/quorate/command/words.hpp"
@@ -14,7 +14,7 @@ namespace quorate::app {
 
 namespace {
 
-/// A transaction's own limit is 16 MiB; each byte may be written as four.
+/// A transaction is limited to 16 MiB, and an escaped byte takes four characters.
 constexpr std::size_t text_bytes_max = std::size_t{64} << 20;
 
 result<std::string> read_txn_text(call& context) {
@@ -27,15 +27,15 @@ result<std::string> read_txn_text(call& context) {
   return read_all(file, text_bytes_max, operands[0]);
 }
 
-// -- what came of each step -----------------------------------------------------------------------
+// -- step results ---------------------------------------------------------------------------------
 
-/// All steps of the branch that was taken, for programs and for people.
+/// The results of the executed steps, as JSON and as text.
 struct formatted_steps {
   json_object objects = json_object::array();
   std::string lines;
 
   void add(const char* step, json_object object) {
-    object.erase("revision"); // All have that of the transaction.
+    object.erase("revision"); // Every step has the transaction's revision.
     object["step"] = step;
     objects.push_back(std::move(object));
   }
@@ -80,7 +80,8 @@ formatted_steps format_steps(const std::vector<txn_step>& steps,
   return out;
 }
 
-/// The first key that it may have changed, to ask for if nobody knows whether it has.
+/// Returns the first key that the transaction may change. If the outcome is unknown, the user is
+/// advised to read that key.
 std::string first_written_key(const txn& transaction) {
   for (const auto* branch : {&transaction.then, &transaction.otherwise})
     for (const auto& step : *branch) {

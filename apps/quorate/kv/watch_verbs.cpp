@@ -1,4 +1,4 @@
-// `kv watch`: changes as they happen.
+// `kv watch`: prints changes of keys as they happen.
 #include "quorate/watch.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -15,7 +15,7 @@ namespace quorate::app {
 
 namespace {
 
-/// Linux takes 128 KiB with the name.
+/// Linux limits an environment variable to 128 KiB, including its name.
 constexpr std::size_t variable_bytes_max = std::size_t{100} << 10;
 
 const char* name_of(const key_event& x) {
@@ -36,20 +36,21 @@ json_object event_to_json(const key_event& event, bool previous) {
   return body;
 }
 
-/// `17 put KEY VALUE`; what the key had stands on a line of its own before it.
+/// Formats an event as `17 put KEY VALUE`, preceded by a line with the previous value, if any.
 std::string text_of_event(const key_event& x) {
   const auto at = std::to_string(x.now.modified.value);
   return (x.before ? at + " was " + line_of(*x.before) : "") + at + ' ' + name_of(x) + ' '
          + (x.erased ? quote_token(x.now.key) + '\n' : line_of(x.now));
 }
 
-/// One that a variable can't hold is left out.
+/// Adds a QUORATE_WATCH_ variable, unless the value is too long or contains a NUL byte.
 void add_variable(child_command& to, const std::string& name, const std::string& value) {
   if (value.size() <= variable_bytes_max && value.find('\0') == std::string::npos)
     to.environment.emplace_back("QUORATE_WATCH_" + name, value);
 }
 
-/// Whether the command ended well. If not, that is told, and the watch goes on.
+/// Runs the `--exec` command for one event, and returns whether it succeeded. A failure is
+/// reported, but doesn't stop the watch.
 bool run_for_event(call& context, const std::string& script, const key_event& event) {
   child_command command;
   command.script = script;
@@ -72,7 +73,8 @@ bool run_for_event(call& context, const std::string& script, const key_event& ev
   return false;
 }
 
-/// The sentence of the code says nothing of where to go on.
+/// Adds the oldest readable revision to a `compacted` error, so that the user knows where to
+/// resume.
 quorate::error with_revision(quorate::error failure) {
   if (failure.code == errc::compacted && failure.at)
     failure.message = "History starts at revision " + std::to_string(failure.at.value)
@@ -92,7 +94,7 @@ int process_watch_events(call& context, quorate::watch& changes, std::uint64_t e
       if (command)
         code = run_for_event(context, *command, each) ? code : exit_failed;
       else if (!context.tell("cli-kv-event", event_to_json(each, previous), text_of_event(each)))
-        return exit_ok; // The end of the process says that nobody takes it.
+        return exit_ok; // The write error is reported when the process exits.
       if (++event_count == events_max)
         return code;
     }
@@ -113,7 +115,7 @@ int watch_keys(call& context) {
   auto cluster = context.cluster();
   if (!cluster)
     return context.fail(cluster.error());
-  context.take_any_time(); // Once it has begun.
+  context.take_any_time(); // An established watch has no time limit.
   watch_options options;
   options.from = revision{*from};
   options.previous = given.has("previous");

@@ -55,7 +55,7 @@ std::string text_of_backup(const backup::contents& contents) {
 
 // -- save, verify, show ---------------------------------------------------------------------------
 
-/// What is behind the pipe has to take it, or nothing is saved.
+/// Streams the backup to standard output. A failed write fails the backup.
 result<backup::contents> save_to_output(call& context, const client& from,
                                         const backup::save_options& options) {
   auto& out = context.around().out;
@@ -69,7 +69,7 @@ result<backup::contents> save_to_output(call& context, const client& from,
     options);
 }
 
-/// Whether that file is where standard output leads, as `/dev/stdout` is.
+/// Returns whether `file` refers to standard output, as `-` and `/dev/stdout` do.
 bool is_standard_output(const std::string& file) {
   struct stat named {};
   struct stat output {};
@@ -78,7 +78,7 @@ bool is_standard_output(const std::string& file) {
              && named.st_dev == output.st_dev && named.st_ino == output.st_ino);
 }
 
-/// A question that isn't answered for so long won't be: with more time, another replica is asked.
+/// Timeout for each request of a backup. Afterwards another replica is tried, if time remains.
 constexpr std::chrono::seconds backup_request_timeout{10};
 
 int save_backup(call& context) {
@@ -133,7 +133,7 @@ int show_backup(call& context) {
 constexpr std::array<std::string_view, 7> restore_node_option_names{
   "name", "data-dir", "cluster-name", "listen", "advertise", "memory-limit", "initial-nodes"};
 
-/// As `quorate serve` finds them.
+/// Resolves the node options from flags, environment and configuration file, like `quorate serve`.
 result<option_list<node_options>> resolve_node_options(call& context) {
   const auto& given = context.given();
   const auto& environment = context.around().environment;
@@ -185,7 +185,7 @@ std::string restore_summary(const backup::outcome& outcome, const std::string& d
               : "Start " + name + " there.\n");
 }
 
-/// A line every second: so a short run says nothing, and a log isn't flooded.
+/// Returns a callback that prints progress at most once per second, so a short run prints nothing.
 auto make_progress_printer(std::ostream& out) {
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::seconds interval{1};

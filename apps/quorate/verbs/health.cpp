@@ -21,7 +21,8 @@ const node_status* status_of(node_id node, const answers& replies) {
   return found == replies.said.end() || !found->second ? nullptr : &*found->second;
 }
 
-/// Null: the leader wasn't asked, or doesn't know the node as one that takes part any more.
+/// Returns the node's result in the leader's health check. Returns null if there was no check, or
+/// if the leader no longer counts the node as a replica.
 const member_health* probe_result_of(node_id node, const answers& replies) {
   if (!replies.proof)
     return nullptr;
@@ -31,7 +32,8 @@ const member_health* probe_result_of(node_id node, const answers& replies) {
   return found == all.end() ? nullptr : &*found;
 }
 
-/// A learner may take its time: the cluster doesn't count on it yet.
+/// Returns whether the node has persisted the leader's probe. Learners always pass, because the
+/// quorum doesn't depend on them.
 bool has_persisted_probe(const node_row& row, const answers& replies) {
   if (!replies.proof || row.record.state != node_state::member)
     return true;
@@ -39,8 +41,8 @@ bool has_persisted_probe(const node_row& row, const answers& replies) {
   return proof != nullptr && proof->written;
 }
 
-/// Where only one node can be reached, those of an older release can't be asked by way of it. Their
-/// leader's word that they write is enough then.
+/// Nodes of an older release can't be queried through a forwarding node. Such a node counts as
+/// healthy if the leader confirms that it persists entries.
 bool is_confirmed_by_leader(const node_row& row, const answers& replies) {
   const auto& reply = replies.said.at(row.record.id);
   const auto* proof = probe_result_of(row.record.id, replies);
@@ -102,7 +104,7 @@ void count_members(cluster_health& summary, const nodes_view& view, const answer
       continue;
     if (row.record.state == node_state::member) {
       ++summary.members;
-      // A full disk takes no writes, but its node votes; one that hangs keeps no vote either.
+      // A node with a full disk still votes, but a node with a stuck disk can't persist a vote.
       const auto health = health_of(row, replies);
       if (health == "ok" || health == "disk_low" || health == "disk_none" || health == "memory_low")
         ++summary.members_live;
@@ -120,7 +122,7 @@ void count_members(cluster_health& summary, const nodes_view& view, const answer
       summary.term = std::max(summary.term, status->current_term.value);
 }
 
-/// Whether it has no data directory. None: it is of a build that doesn't say.
+/// Returns whether the node has no data directory, or nullopt if its version doesn't report that.
 std::optional<bool> is_in_memory(const node_status& status) {
   for (const auto& counter : status.counters)
     if (counter.name == "storage_in_memory")
@@ -128,7 +130,8 @@ std::optional<bool> is_in_memory(const node_status& status) {
   return std::nullopt;
 }
 
-/// Somebody has forgotten an option. (Where all are in memory, it is meant.)
+/// Warns about in-memory members if other members use disks, which suggests a forgotten
+/// `--data-dir`.
 void warn_about_in_memory_members(cluster_health& summary, const nodes_view& view,
                                   const answers& replies) {
   bool others_on_disk = false;
@@ -183,7 +186,7 @@ std::string health_of(const node_row& row, const answers& replies) {
   const auto& status = *found->second;
   if (status.halted.code != errc::none)
     return "halted";
-  // One that has just started says nothing either before it has read its disk. It isn't there yet.
+  // This includes a starting node that hasn't read its id from disk yet, and so isn't available.
   if (status.id != row.record.id)
     return "mistaken";
   if (disk_hangs(status))
@@ -202,7 +205,7 @@ std::optional<std::uint64_t> lag_of(node_id node, const nodes_view& view, const 
   const auto* leader = status_of(view.leader, replies);
   if (status == nullptr || leader == nullptr || !status->has_log)
     return std::nullopt;
-  // They were asked one after the other, so the node may be ahead of what the leader said.
+  // The two statuses were sampled at different times, so the node may appear ahead of the leader.
   return leader->commit > status->applied ? leader->commit.value - status->applied.value : 0;
 }
 

@@ -16,7 +16,7 @@ void fork_if_init() {
     return;
   const termination_signals signals{true}; // Before the fork, so that no signal is missed.
   const pid_t child = ::fork();
-  if (child <= 0) // If the fork has failed, the work is still done, without reaping.
+  if (child <= 0) // If the fork fails, this process continues without reaping orphans.
     return;
   for (;;) {
     int status = 0;

@@ -24,18 +24,18 @@ namespace {
 
 using steady = std::chrono::steady_clock;
 
-/// How often it is looked whether the command may go on.
+/// How often to check whether the command may continue.
 constexpr int job_poll_interval_ms = 100;
-/// For a command to end in order.
+/// The time between SIGTERM and SIGKILL.
 constexpr std::chrono::seconds job_kill_grace_period{10};
 /// After the command has exited, its children may still write its output, as `tee` does. A daemon
 /// that keeps the pipe open delays the job by this time.
 constexpr std::chrono::seconds output_close_timeout{3};
-/// The end of standard error that is kept as the cause of a failure.
+/// The number of trailing bytes of standard error that are kept as the cause of a failure.
 constexpr std::size_t stderr_tail_bytes = 12'000;
 constexpr std::size_t stderr_summary_bytes_max = 1'000;
 
-/// Closes itself.
+/// Owns a file descriptor.
 class pipe_end {
 public:
   pipe_end() = default;
@@ -67,10 +67,10 @@ private:
   int file_ = -1;
 };
 
-/// What a command writes, read without waiting for it.
+/// A pipe that captures a child's output, and is read without blocking.
 struct captured_stream {
   pipe_end read_end;
-  pipe_end write_end; ///< The command's; closed here once that has begun.
+  pipe_end write_end; ///< Closed in this process once the child has started.
 
   bool open() {
     std::array<int, 2> ends{-1, -1};
@@ -81,7 +81,7 @@ struct captured_stream {
     return ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK) == 0;
   }
 
-  /// Hands on what is there, until `take` wants no more.
+  /// Passes the available bytes to `consume`, until the pipe is empty or `consume` returns false.
   template <class Take>
   void read_available(Take consume) {
     std::array<char, 16'384> bytes{};
@@ -99,7 +99,7 @@ struct captured_stream {
   }
 };
 
-/// From its beginning to its end.
+/// One execution of a job's command, from its start until it is reaped.
 class running_job {
 public:
   explicit running_job(const job_command& command) : command_(command) {
@@ -126,12 +126,13 @@ public:
       read_streams();
       terminate_if_needed();
     }
-    read_streams(); // What it wrote last.
+    read_streams(); // Collects the remaining output.
     return outcome();
   }
 
 private:
-  /// Doesn't reap the command, so that its process id stays valid for signals.
+  /// Returns whether the command has exited, and its streams have closed or timed out. Doesn't reap
+  /// the command, so that its pid stays valid for signals.
   bool has_finished() {
     siginfo_t exit_info{};
     if (!exited_at_
@@ -146,7 +147,8 @@ private:
                 >= (is_terminating_ ? kill_deadline_ : *exited_at_ + output_close_timeout);
   }
 
-  /// A command that has closed its streams ends soon, mostly.
+  /// Waits for output. Once both streams are closed the exit is usually imminent, so this polls
+  /// with a short, growing backoff.
   void wait_for_output() {
     std::array<pollfd, 2> streams{
       {{output_.read_end.get(), POLLIN, 0}, {errors_.read_end.get(), POLLIN, 0}}};
@@ -171,7 +173,7 @@ private:
       stderr_tail_ += bytes;
       stderr_tail_.erase(0, stderr_tail_.size() - std::min(stderr_tail_.size(), stderr_tail_bytes));
       taken += bytes.size();
-      return taken < job_output_max; // The command is looked at in between, whatever it writes.
+      return taken < job_output_max; // Endless output must not starve the cancellation check.
     });
   }
 
@@ -185,7 +187,7 @@ private:
     }
   }
 
-  /// To its group, and to it alone if it has left that.
+  /// Signals the command's process group, or only the command if it has left the group.
   void send_signal(int signal) const {
     if (::kill(-pid_, signal) != 0)
       ::kill(pid_, signal);
@@ -242,7 +244,7 @@ std::string stderr_summary(std::string_view errors) {
     out.pop_back();
   auto from = out.size() - std::min(out.size(), stderr_summary_bytes_max);
   while (from < out.size() && from > 0 && (static_cast<unsigned char>(out[from]) & 0xC0U) == 0x80U)
-    ++from; // In the midst of a character.
+    ++from; // Skips a partial UTF-8 character.
   return printable(std::string_view{out}.substr(from));
 }
 

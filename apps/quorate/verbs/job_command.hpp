@@ -1,4 +1,4 @@
-// A command that does one job of a queue.
+// Runs an external command as the handler of one queue job.
 #pragma once
 
 #include "quorate/result.hpp"
@@ -14,12 +14,13 @@ namespace quorate::app {
 
 struct job_command {
   std::vector<std::string> args;
-  std::vector<std::pair<std::string, std::string>> environment; ///< Added to that of this process.
-  std::string input;                                            ///< Its standard input.
-  /// Once it mustn't, the command and what it has started get SIGTERM, and SIGKILL 10 s later.
+  std::vector<std::pair<std::string, std::string>> environment; ///< Additional variables.
+  std::string input;                                            ///< The standard input.
+  /// Once this returns false, the command's process group gets SIGTERM, and SIGKILL 10 s later.
   std::function<bool()> may_continue;
-  std::function<void(std::string_view)> on_stderr; ///< Gets its standard error as it comes.
-  int permanent_exit_code = 0; ///< This exit code gives the error `job_rejected`; zero: none does.
+  std::function<void(std::string_view)> on_stderr; ///< Receives standard error incrementally.
+  /// The exit code that maps to `job_rejected`; zero disables the mapping.
+  int permanent_exit_code = 0;
   /// Called if the command can't be executed, for a reason that has nothing to do with the job.
   std::function<void(const error&)> on_exec_failure{};
 };
@@ -27,7 +28,7 @@ struct job_command {
 /// Checks that the program exists and is executable, searching PATH as `execvp` does.
 result<void> check_executable(const std::string& program);
 
-/// What a queue records of a job: `queue` takes no more.
+/// The maximum size of a job result that a queue stores.
 inline constexpr std::size_t job_output_max = std::size_t{1} << 20;
 
 /// Runs the command, and returns its output if it exits with code 0 and wasn't interrupted. Errors:
@@ -37,7 +38,7 @@ inline constexpr std::size_t job_output_max = std::size_t{1} << 20;
 /// Thread safety: may be called from any thread.
 result<std::string> run_job_command(const job_command& command);
 
-/// The end of what a command has written to standard error, in one line of up to 1,000 bytes.
+/// Returns the tail of a command's standard error as one line of at most 1,000 bytes.
 std::string stderr_summary(std::string_view errors);
 
 } // namespace quorate::app

@@ -8,7 +8,7 @@ using object = service::json;
 using service::id_json;
 using service::ids_json;
 
-/// A code as its name, or null for none.
+/// Returns the error code's name, or null if there is no error.
 object code_or_null(errc code) {
   return code == errc::none ? object{} : object(to_string(code));
 }

@@ -1,5 +1,5 @@
-// What the library tells, as JSON objects of the schemas in docs/schemas/; those that HTTP shows,
-// too, are in service/json.hpp. Pure.
+// Converts membership reports to the JSON objects of docs/schemas/. Conversions that the HTTP
+// endpoints also use are in service/json.hpp. Pure.
 #pragma once
 
 #include "quorate/explain.hpp"

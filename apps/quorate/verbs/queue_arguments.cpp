@@ -14,9 +14,9 @@ namespace quorate::app {
 
 namespace {
 
-/// The library's limit. Longer input isn't read to its end.
+/// The library's limit on a job's value. Reading of longer input stops early.
 constexpr std::size_t job_value_max = std::size_t{1} << 20;
-/// In the year 2242, before the system clock's range ends.
+/// The latest accepted time: in the year 2242, within the system clock's range.
 constexpr std::int64_t unix_seconds_max = std::int64_t{1} << 33;
 
 /// Returns Unix seconds, or a negative number. A fraction of a second is rounded up.

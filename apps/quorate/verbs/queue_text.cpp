@@ -14,7 +14,7 @@ namespace quorate::app {
 
 namespace {
 
-/// Of a value in a table.
+/// Tables show at most this many bytes of a value.
 constexpr std::size_t shown_bytes = 60;
 
 constexpr std::array<std::pair<job_state, std::string_view>, 4> state_names{
@@ -86,7 +86,7 @@ std::string truncate_for_display(std::string_view value) {
     return quote_last_field(value);
   auto end = shown_bytes;
   while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U)
-    --end; // Not in the midst of a character.
+    --end; // Avoids splitting a UTF-8 character.
   return quote_last_field(value.substr(0, end)) + " ...";
 }
 

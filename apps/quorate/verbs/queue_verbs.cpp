@@ -92,7 +92,7 @@ int resume_queue(call& context) {
               : context.fail(jobs.error());
 }
 
-// -- many jobs --------------------------------------------------------------------------------------
+// -- listing and clearing -------------------------------------------------------------------------
 
 int list_all_queues(call& context, std::uint64_t limit) {
   auto cluster = context.cluster();
@@ -164,7 +164,7 @@ int clear_jobs(call& context) {
   return report_job_count(context, jobs->clear(*state), "cli-queue-cleared", "removed");
 }
 
-// -- the table --------------------------------------------------------------------------------------
+// -- subcommand definitions -----------------------------------------------------------------------
 
 void add_job_verbs(verb_table& table) {
   table.push_back(

@@ -1,4 +1,4 @@
-// `queue work`: a command does the jobs of a queue.
+// `queue work`: runs an external command for each job of a queue.
 #include "quorate/queue.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -27,17 +27,18 @@ namespace {
 using milliseconds = std::chrono::milliseconds;
 using monotonic = std::chrono::steady_clock;
 
-/// Each has up to seven files while it begins, and a process mostly may have 1,024.
+/// Maximum concurrency. A starting command needs up to seven descriptors, and the usual limit is
+/// 1,024.
 constexpr std::uint64_t concurrent_commands_max = 100;
-/// How often signals and the end of the last command are looked at.
+/// How often to check for termination signals and finished commands.
 constexpr milliseconds worker_poll_interval{100};
-/// How often a worker without jobs asks whether any is left.
+/// How often an idle worker with `--once` checks whether the queue is empty.
 constexpr milliseconds empty_check_interval{500};
-/// For the cluster to take the results of the last commands: as long as another leader takes, and
-/// more.
+/// How long shutdown waits for the cluster to record the last results. Longer than a leader
+/// election.
 constexpr std::chrono::seconds record_results_timeout{15};
 
-/// Runs the command for each job, and says how it ended.
+/// Runs the command for each job, and reports the outcome.
 ///
 /// Thread safety: all methods may be called from any thread.
 class job_runner {
@@ -57,7 +58,8 @@ public:
     command.environment = {{"QUORATE_ATTEMPT", std::to_string(current_job.attempt)},
                            {"QUORATE_TOKEN", std::to_string(current_job.token.value)},
                            {"QUORATE_CLAIM", current_job.still_claimed.keys.from}};
-    if (current_job.name.find('\0') == std::string::npos) // Else no variable can hold it.
+    // An environment variable can't contain NUL.
+    if (current_job.name.find('\0') == std::string::npos)
       command.environment.emplace_back("QUORATE_JOB", current_job.name);
     command.input = current_job.value;
     command.may_continue = [&] { return !is_terminating_ && current_job.is_wanted(); };
@@ -88,7 +90,7 @@ public:
                                                                : problem.message)
                           << std::endl;
   }
-  /// Why the command can't be executed any more, if that has happened.
+  /// Returns the error that prevents the command from being executed, if any.
   std::optional<error> fatal_error() {
     const std::lock_guard guard{mutex_};
     return fatal_error_;
@@ -97,14 +99,14 @@ public:
     is_draining_ = true;
   }
 
-  /// Commands under way get SIGTERM, and SIGKILL later.
+  /// Makes running commands receive SIGTERM, and later SIGKILL.
   void terminate_commands() noexcept {
     is_terminating_ = true;
   }
   std::size_t running() const noexcept {
     return running_;
   }
-  /// A job had its last attempt here, in vain.
+  /// Returns whether a job has failed permanently in this worker.
   bool has_permanent_failure() const noexcept {
     return has_permanent_failure_;
   }
@@ -137,7 +139,7 @@ private:
     if (has_failed)
       body["why"] = summary;
     const std::lock_guard guard{mutex_};
-    // Nobody may read that; the jobs are done all the same.
+    // Jobs continue even if standard output is closed.
     static_cast<void>(context_.tell("cli-queue-attempt", std::move(body),
                                     outcome + ' ' + quote_last_field(current_job.name)
                                       + (has_failed ? ": " + summary : "") + '\n'));
@@ -155,7 +157,7 @@ private:
   std::optional<error> fatal_error_;
 };
 
-/// False also if nobody can say.
+/// Returns whether the queue has no pending jobs. Returns false if the query fails.
 bool is_empty(queue& jobs) {
   job_page page;
   do {
@@ -167,7 +169,7 @@ bool is_empty(queue& jobs) {
   return true;
 }
 
-/// Until a signal comes, or with `--once` no job is left.
+/// Blocks until a signal arrives, a fatal error occurs, or, with `--once`, the queue is empty.
 void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
                              const termination_signals& signals) {
   const bool once = context.given().has("once");
@@ -181,8 +183,8 @@ void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
   }
 }
 
-/// Where the cluster takes no results: what waits for it would wait on, so nothing is ended in
-/// order. Others do these jobs when the process's lease is over.
+/// Exits without running destructors, which would block while the cluster accepts no results. Other
+/// workers rerun the jobs after this process's lease expires.
 [[noreturn]] void exit_without_draining(call& context) {
   const int code = context.fail(make_error(
     errc::unreachable, "The cluster accepts no results, so completed jobs may run again."));
@@ -190,7 +192,7 @@ void wait_for_stop_condition(call& context, queue& jobs, job_runner& runner,
   std::_Exit(code);
 }
 
-/// Takes no more jobs, and waits for those under way; a signal ends their commands.
+/// Stops taking jobs, and waits for the running jobs. Another signal terminates their commands.
 void drain_workers(call& context, queue_workers& workers, job_runner& runner,
                    const termination_signals& signals) {
   const auto drained = std::async(std::launch::async, [&] { workers.drain(); });

@@ -1,4 +1,4 @@
-// `auth`, `user` and `role`: who may do what.
+// The `auth`, `user` and `role` subcommands: role-based access control.
 #include "quorate/access_control.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -18,14 +18,14 @@ namespace {
 
 using name_list_result = result<std::vector<std::string>>;
 
-/// Ends with what `ask(rights)` returns.
+/// Connects to the cluster, calls `action` with its access control, and returns the exit code.
 template <class Ask>
 int with_access_control(call& context, Ask action) {
   auto cluster = context.cluster();
   return cluster ? action(access_control{(*cluster)->client()}) : context.fail(cluster.error());
 }
 
-/// Says `done` if `change(rights)` succeeds.
+/// Applies `change`, and prints the message `done` if it succeeds.
 template <class Change>
 int apply_auth_change(call& context, const std::string& done, Change change) {
   return with_access_control(context, [&](const access_control& auth) {
@@ -57,7 +57,8 @@ const std::string& operand(const call& context, std::size_t number) {
 
 // -- auth -----------------------------------------------------------------------------------------
 
-/// Empty for a user who may not list roles.
+/// Returns the roles that may change other users' presence entries. Returns none if the user isn't
+/// allowed to list roles.
 result<std::vector<std::string>> overly_broad_roles(const access_control& auth) {
   const auto roles = auth.roles();
   std::vector<std::string> out;
@@ -109,7 +110,8 @@ int disable_auth(call& context) {
 
 // -- users ----------------------------------------------------------------------------------------
 
-/// Never from the command line, which other users of the machine see.
+/// Reads the password or its hash from standard input, because other local users can see the
+/// command line.
 result<password_hash> password_from(call& context) {
   const bool is_hash = context.given().has("hash-stdin");
   if (!is_hash && !context.given().has("password-stdin"))
@@ -218,7 +220,7 @@ int grant_keys(call& context) {
   });
 }
 
-/// The permissions that all shards and queues share are kept.
+/// Revokes a role's permissions, except those that all shard sets and queues share.
 int revoke_keys(call& context) {
   const auto permissions = permissions_from(context.given());
   if (!permissions)
@@ -277,7 +279,7 @@ int list_roles(call& context) {
   return list_names(context, [](const access_control& x) { return x.roles(); });
 }
 
-// -- the table ------------------------------------------------------------------------------------
+// -- subcommand definitions -----------------------------------------------------------------------
 
 void add_auth_verbs(verb_table& table) {
   table.push_back(

@@ -1,4 +1,4 @@
-// `shards`: who has which part of the work that processes share.
+// The `shards` and `shard` subcommands: show shard ownership, and evict processes.
 #include "quorate/shards.hpp"
 #include "apps/quorate/command/call.hpp"
 #include "apps/quorate/command/options.hpp"
@@ -18,7 +18,7 @@ namespace quorate::app {
 
 namespace {
 
-/// `0-3 7`.
+/// Formats sorted numbers as ranges, such as `0-3 7`.
 std::string format_number_ranges(const std::vector<std::size_t>& numbers) {
   std::string out;
   for (std::size_t i = 0; i < numbers.size();) {
@@ -87,7 +87,7 @@ std::string text_of_faults(const shard_set& set) {
   return out;
 }
 
-/// A line for each process, and one for each shard that isn't where it should be.
+/// Formats one line per process, and one per shard that is moving or has no owner.
 std::string text_of_set(const shard_set& set) {
   std::vector<std::vector<std::string>> rows{{"PROCESS", "WEIGHT", "DEATHS", "HOLDS", "VALUE"}};
   for (const auto& member : set.members) {

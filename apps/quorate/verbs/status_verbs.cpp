@@ -1,4 +1,4 @@
-// `status` and `node ls`: how the cluster is.
+// `status`, `node ls` and `node status`: show the health of the cluster and its nodes.
 #include "quorate/endpoint.hpp"
 #include "quorate/error_kind.hpp"
 #include "apps/quorate/command/call.hpp"
@@ -29,8 +29,9 @@ bool has_lost_quorum(const node_status& node) {
                      [](const counter& x) { return x.name == "quorum_lost" && x.value != 0; });
 }
 
-/// Waits long enough for an election, and longer only if the quorum isn't known to be lost. A
-/// timeout that the user has chosen is always used up, because scripts wait for a cluster that way.
+/// Fetches the nodes config. Waits long enough for an election, and longer only if the quorum isn't
+/// known to be lost. An explicit timeout is always used in full, because scripts rely on it to wait
+/// for a cluster.
 result<nodes_page> query_nodes(call& context, cluster_access& cluster,
                                membership_client& membership, const nodes_filter& filter) {
   using std::chrono::steady_clock;
@@ -59,8 +60,8 @@ result<cluster_report> fetch_cluster_report(call& command, cluster_access& clust
   auto plan = membership.plan();
   if (!plan)
     return plan.error();
-  const auto replies = ask_nodes(cluster, page->nodes); // At last: one that is silent takes all the
-                                                        // time.
+  // Last, because an unresponsive node uses up the timeout.
+  const auto replies = ask_nodes(cluster, page->nodes);
   if (!replies)
     return replies.error();
   cluster_report report{std::move(*page), std::move(*plan), {}};
@@ -195,7 +196,7 @@ int status(call& context) {
 int node_status_verb(call& context) {
   const auto& operands = context.given().operands;
   const auto address = operands.empty() ? std::string{} : without_url_scheme(operands.front());
-  auto cluster = context.cluster(); // Others may have to forward the question.
+  auto cluster = context.cluster(); // Another node may have to forward the query.
   if (!cluster)
     return context.fail(cluster.error());
   if (!operands.empty())
@@ -256,7 +257,7 @@ int list_nodes(call& context) {
     const auto& record = row.record;
     const bool leads = record.id == view.leader;
     const auto lag = lag_of(record.id, view, *replies);
-    // The cluster may not be so far yet as the node's build.
+    // The node's build may support a higher feature level than the cluster has enabled.
     const auto level = std::max(record.versions.format, record.versions.feature_level);
     rows.push_back(
       {to_string(record.id), record.name, std::string{to_string(record.state)},

@@ -4,7 +4,7 @@ namespace quorate::app {
 
 namespace {
 
-/// A verb with a main function of its own; its options stand in its own help text.
+/// Adds a subcommand that has its own main function and its own help text.
 void add_local_subcommand(verb_table& table, std::string path, own_main entry_point,
                           std::string summary, std::string text, std::vector<example> examples) {
   verb subcommand;
